@@ -24,7 +24,7 @@ import { runToCompletion } from '../src/placement/slices.ts'
 import { ClusterView } from '../src/placement/view.ts'
 import { PlacementController } from '../src/server/control/controller.ts'
 import type { PlacementReplica } from '../src/server/control/placement-replica.ts'
-import { WELL } from '../src/server/peers/peer-standings.ts'
+import { HEALTHY } from '../src/server/peers/peer-standings.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
@@ -190,7 +190,7 @@ function heartbeatOf(id: number): Buffer {
     ...{ labels, capacity: weight, version, bootId: 'one', bootCounter: 1, protocol: PROTOCOL },
     ...{ diskFreeBytes: 1e12, diskTotalBytes: 2e12, diskReserveBytes: 1e9 },
     ...{ memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7, full: false },
-    ...{ healthFlags: WELL, alarms: [], shards: led, speaks: RELEASE.supported },
+    ...{ healthFlags: HEALTHY, alarms: [], shards: led, speaks: RELEASE.supported },
   }
   return encodeMessage(wire.HeartbeatRequest, encodeStatusReport('large', heartbeat))
 }
@@ -208,7 +208,7 @@ function heartbeatShare(): number {
     send({ kind: 'register-node', at: AT, ...own, capacity: weight })
   }
   const node = { term: 1, hasRecentQuorum: () => true }
-  const replica = { serving: true, machine, node, propose: () => Promise.resolve() }
+  const replica = { serving: true, machine, raft: node, propose: () => Promise.resolve() }
   const controller = new PlacementController({
     replica: () => replica as unknown as PlacementReplica,
     clock: new HybridClock(systemClock),

@@ -20,9 +20,9 @@ import { SERVER_OPTIONS } from '../src/net/grpc/channel.ts'
 import { Revocations } from '../src/net/grpc/revocations.ts'
 import { GrpcTransport } from '../src/net/peer/grpc-transport.ts'
 import type { MapUpdate, NodeHandlers } from '../src/net/peer/transport.ts'
-import { BeatOutbox } from '../src/server/peers/beat-outbox.ts'
-import { FAR_BEATS } from '../src/server/peers/near-peers.ts'
-import { WELL } from '../src/server/peers/peer-standings.ts'
+import { HeartbeatOutbox } from '../src/server/peers/beat-outbox.ts'
+import { IDLE_HEARTBEATS_MAX } from '../src/server/peers/near-peers.ts'
+import { HEALTHY } from '../src/server/peers/peer-standings.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { idleShare } from './idle-share.ts'
 
@@ -53,7 +53,7 @@ const CHANGE: MapUpdate = {
 
 interface Member {
   readonly transport: GrpcTransport
-  readonly outbox: BeatOutbox
+  readonly outbox: HeartbeatOutbox
   readonly address: string
   readonly watchers: Set<(update: MapUpdate) => void>
 }
@@ -83,7 +83,7 @@ async function memberOf(node: NodeId): Promise<Member> {
       else reject(error)
     })
   })
-  const outbox = new BeatOutbox(transport, `boot-${node}`, () => 1)
+  const outbox = new HeartbeatOutbox(transport, `boot-${node}`, () => 1)
   return { transport, outbox, address: `127.0.0.1:${port}`, watchers }
 }
 
@@ -114,7 +114,7 @@ async function crowd(hub: string): Promise<void> {
     },
     ...{ bootId: 'boot', bootCounter: 1, diskFreeBytes: 1e12, diskTotalBytes: 2e12 },
     ...{ diskReserveBytes: 1e9, memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7 },
-    ...{ healthFlags: WELL, alarms: [], shards: [] },
+    ...{ healthFlags: HEALTHY, alarms: [], shards: [] },
   }
   // Staggers the peers, as in a real cluster.
   members.forEach((member, at) => {
@@ -204,7 +204,7 @@ async function main(): Promise<void> {
   const micros = (seconds: number): string => (seconds * 1e6).toFixed(0)
   const percent = (share: number): string => (share * 100).toFixed(1)
   const shareOf = (peers: number): number => (beat * peers * 1000) / INTERVAL_MS
-  const few = shareOf(FAR_BEATS)
+  const few = shareOf(IDLE_HEARTBEATS_MAX)
   console.log('| message | CPU time, µs |')
   console.log('| --- | --: |')
   console.log(`| heartbeat, sent and received | ${micros(beat)} |`)
@@ -214,7 +214,7 @@ async function main(): Promise<void> {
   console.log(`| an idle node of ${NODES} | % of a core |`)
   console.log('| --- | --: |')
   console.log(`| baseline | ${percent(own)} |`)
-  console.log(`| ${FAR_BEATS} heartbeats per interval | ${percent(few)} |`)
+  console.log(`| ${IDLE_HEARTBEATS_MAX} heartbeats per interval | ${percent(few)} |`)
   console.log(`| **together** | **${percent(own + few)}** |`)
   console.log(
     `| with ${NODES - 1} heartbeats per interval | ${percent(own + shareOf(NODES - 1))} |`,

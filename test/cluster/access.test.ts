@@ -5,7 +5,7 @@ import { RELEASE } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { finalizeVersion } from '../../src/server/admin/cluster-version.ts'
 import { readToken } from '../../src/security/access-token.ts'
-import type { Refusal } from '../../src/server/access/refusals.ts'
+import type { AccessDenial } from '../../src/server/access/refusals.ts'
 import {
   addRole,
   addUser,
@@ -89,7 +89,7 @@ describe('a secure cluster', () => {
     const admin = sessionOf(cluster, 2, 'admin')
     await cluster.settled(admin.put('k', 'v'))
     const { node } = cluster.node(1)
-    node.requests.access.demandOf(admin.identity).cluster('operate')
+    node.requests.access.authorizerFor(admin.identity).cluster('operate')
     await cluster.settled(finalizeVersion(node, { hold: false, plan: false }))
     await cluster.time.until(
       () => cluster.running.every((each) => each.node.cluster.view.access !== undefined),
@@ -102,8 +102,8 @@ describe('a secure cluster', () => {
 
   it('denies requests that no role grants, and notifies listeners', async () => {
     const cluster = await secureCluster()
-    const told: Refusal[] = []
-    cluster.node(2).node.requests.access.refusals.listen((refusal) => told.push(refusal))
+    const told: AccessDenial[] = []
+    cluster.node(2).node.requests.access.denials.listen((refusal) => told.push(refusal))
     const ada = sessionOf(cluster, 2, 'ada')
     await cluster.settled(ada.put('a:1', 'v'))
     assert.equal(await codeOf(cluster.settled(ada.get('b:1'))), 'PERMISSION_DENIED')

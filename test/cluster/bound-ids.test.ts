@@ -8,7 +8,7 @@ import { RELEASE, releaseOf } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
 import { addUser } from '../../src/server/admin/users.ts'
-import { VersionCare } from '../../src/server/control/version-care.ts'
+import { VersionReconciler } from '../../src/server/control/version-care.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
@@ -187,7 +187,7 @@ describe('a cluster that bootstraps while the placement log has unapplied entrie
   it('binds ids from its first request', async () => {
     cluster = new RigCluster({ nodes: 3, settings: SETTINGS })
     // With unapplied entries, this method returns without proposing the version.
-    const backlog = sinon.stub(VersionCare.prototype, 'tick')
+    const backlog = sinon.stub(VersionReconciler.prototype, 'tick')
     for (const id of [1, 2, 3]) await cluster.start(id)
     const registered = () =>
       cluster

@@ -38,7 +38,7 @@ for (const count of [3, 5]) {
         await cluster.settled(client.put(`by ${id}`, 'w'))
       }
       for (const { node } of cluster.running)
-        assert.equal(node.membership.registration.refusal, undefined)
+        assert.equal(node.membership.registration.rejection, undefined)
       cluster.assertHealthy()
     }
 
@@ -84,12 +84,12 @@ for (const count of [3, 5]) {
       await cluster.restartAt(3, taken)
       const { node } = cluster.node(3)
       await cluster.time.until(
-        () => node.membership.registration.refusal !== undefined,
+        () => node.membership.registration.rejection !== undefined,
         'a rejection',
         10_000,
       )
       assert.match(
-        node.membership.registration.refusal!,
+        node.membership.registration.rejection!,
         /^node 2 is at 127\.0\.0\.1:7402: give this node/,
       )
       assert.equal(cluster.node(1).node.cluster.addressOf(cluster.node(3).id), before.get(3))

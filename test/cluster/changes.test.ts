@@ -56,7 +56,7 @@ describe('changes of a shard', () => {
     }
     return cluster.settled(
       new Promise((resolve) => {
-        leader.read({ read, rangeEpoch, deadlineMs: Infinity, readAnswered: resolve })
+        leader.read({ read, rangeEpoch, deadlineMs: Infinity, onReadOutcome: resolve })
       }),
     )
   }
@@ -164,7 +164,7 @@ describe('changes of a shard', () => {
     const client = cluster.client(1)
     client.respond = () => undefined
     const open = (watch: number): void =>
-      watches.ask(client, new wire.Request({ id: watch }), { watch })
+      watches.poll(client, new wire.Request({ id: watch }), { watch })
     open(1)
     open(2)
     assert.throws(() => open(3), { code: 'OVERLOADED' })

@@ -70,7 +70,7 @@ describe('follower reads', () => {
     assert.equal(value, 'one')
     assert.ok(readAt >= at)
     assert.equal(forwards, 0)
-    assert.equal(follower.node.measures.closedLagMs(), 0)
+    assert.equal(follower.node.stats.closedLagMs(), 0)
   })
 
   it('continue while the shard has no leader', async () => {
@@ -131,7 +131,7 @@ describe('follower reads', () => {
           },
           rangeEpoch: 1,
           deadlineMs: Infinity,
-          readAnswered: (outcome) =>
+          onReadOutcome: (outcome) =>
             resolve(outcome.kind === 'read' ? outcome.reply.kind : outcome.code),
         })
       })
@@ -167,10 +167,10 @@ describe('follower reads', () => {
         leader.replica.submit({
           command,
           bytes: encodeCommand(command),
-          log: false,
+          mustLog: false,
           rangeEpoch: 1,
           deadlineMs: Infinity,
-          answered: (outcome) => {
+          onOutcome: (outcome) => {
             assert(outcome.kind === 'reply')
             resolve(outcome.reply)
           },
@@ -240,7 +240,7 @@ describe('follower reads', () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(50)
     const { time, clock } = leader.node.node.peers
-    const closed = leader.replica.closesUpTo()
+    const closed = leader.replica.closeTimestamp()
     // Write before it receives a clock from other nodes, which know the closed timestamp.
     const fallen = sinon.stub(time, 'wallMicros').returns(closed - SECOND)
     const stamp = clock.now()
@@ -252,7 +252,7 @@ describe('follower reads', () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(500)
     const { replica } = cluster.leader(shard)
-    const closed = replica.closesUpTo()
+    const closed = replica.closeTimestamp()
     assert.equal(closed, replica.machine.readBound, 'nothing was written since')
     assert.ok(closed < leader.node.node.clock.peek())
   })

@@ -20,7 +20,7 @@ async function started(seed: number): Promise<RigCluster> {
 }
 
 function ledBy(cluster: RigCluster, id: number): number {
-  return [...cluster.node(id).node.driver.replicas()].filter(({ node }) => node.isLeader).length
+  return [...cluster.node(id).node.driver.replicas()].filter(({ raft }) => raft.isLeader).length
 }
 
 function fill(cluster: RigCluster, ...ids: number[]): void {

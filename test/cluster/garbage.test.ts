@@ -311,8 +311,8 @@ describe('garbage collection', () => {
       cluster.network.tap = ({ from, kind }) =>
         from === leader.id && kind === 'call' && leader.id !== placementLeader ? 'drop' : 'pass'
       if (leader.id === placementLeader) {
-        replica.node.transferLeader(
-          replica.node.confState.voters.find((v) => v !== replica.replica)!,
+        replica.raft.transferLeader(
+          replica.raft.confState.voters.find((v) => v !== replica.id)!,
         )
         await cluster.time.pass(2_000)
       }

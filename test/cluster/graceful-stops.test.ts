@@ -16,7 +16,7 @@ async function started(seed: number, nodes = 3): Promise<RigCluster> {
 }
 
 function ledBy(cluster: RigCluster, id: number): number {
-  return [...cluster.node(id).node.driver.replicas()].filter(({ node }) => node.isLeader).length
+  return [...cluster.node(id).node.driver.replicas()].filter(({ raft }) => raft.isLeader).length
 }
 
 /** Writes to all shards, one put at a time per gateway, and records the longest latency. */
@@ -97,12 +97,12 @@ describe('a graceful shutdown', () => {
     const cluster = await started(5)
     const shard = cluster.shards[0]!
     const { node, replica } = cluster.leader(shard)
-    const heir = replica.node.confState.voters.find((it) => replica.nodeOf(it) !== node.id)!
+    const heir = replica.raft.confState.voters.find((it) => replica.nodeOf(it) !== node.id)!
     const place = cluster.node(replica.nodeOf(heir)!)
     // The message to campaign never arrives; then the transferee announces its shutdown.
     cluster.network.tap = ({ envelopes }) =>
       envelopes.some(({ message }) => message.type === 'MsgTimeoutNow') ? 'drop' : 'pass'
-    replica.node.transferLeader(heir)
+    replica.raft.transferLeader(heir)
     node.node.driver.touch(shard)
     const put = cluster.client(node.id).put(keysOfShards(cluster).get(shard)!, 'meanwhile')
     const sinceMs = cluster.time.nowMs

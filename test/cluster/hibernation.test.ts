@@ -71,9 +71,9 @@ describe('an idle cluster', () => {
   it('keeps its placement leader, and receives placement changes immediately', async () => {
     const { cluster } = await sleepingCluster()
     const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
-    const { term } = leader.node.store.placement!.node
+    const { term } = leader.node.store.placement!.raft
     await cluster.time.pass(120_000)
-    assert.equal(leader.node.store.placement!.node.term, term)
+    assert.equal(leader.node.store.placement!.raft.term, term)
     const change = { kind: 'set-settings', changes: { keyBytes: 2_000 } } as const
     await cluster.settled(leader.node.membership.placement.propose(change))
     await cluster.time.pass(500)
@@ -138,7 +138,7 @@ describe('an idle cluster', () => {
     let rounds = 0
     for (let i = 0; i < 40; i++) {
       await cluster.time.pass(100)
-      if (!replica.node.hasLease(node.time.monotonicMs())) rounds++
+      if (!replica.raft.hasLease(node.time.monotonicMs())) rounds++
       await cluster.settled(cluster.client(node.id).get(key))
     }
     assert.equal(rounds, 0)
@@ -175,7 +175,7 @@ describe('a leader that hibernated', () => {
     const { cluster, keys } = await sleepingCluster()
     const [shard, key] = keys[0]!
     const { node, replica } = cluster.leader(shard)
-    const hasLease = () => replica.node.hasLease(node.time.monotonicMs())
+    const hasLease = () => replica.raft.hasLease(node.time.monotonicMs())
     assert.equal(hasLease(), false)
     cluster.network.isolate(node.id)
     const read = cluster.client(node.id).get(key)
@@ -192,10 +192,10 @@ describe('a leader that hibernated', () => {
     cluster.network.isolate(old.node.id)
     const [other] = others(cluster, old.node)
     await cluster.settled(cluster.client(other!.id).put(key, 'new'))
-    assert.ok(old.replica.node.isLeader, 'it was hibernating when it was replaced')
+    assert.ok(old.replica.raft.isLeader, 'it was hibernating when it was replaced')
     const read = cluster.client(old.node.id).get(key)
     await cluster.time.pass(2_000)
-    assert.ok(!old.replica.node.isLeader, 'a request made it check its quorum')
+    assert.ok(!old.replica.raft.isLeader, 'a request made it check its quorum')
     cluster.network.heal()
     assert.equal(await cluster.settled(read), 'new')
     await asleep(cluster)
@@ -213,12 +213,12 @@ describe('a leader that hibernated', () => {
     const followed = keys.filter(
       ([led]) => old.node.node.store.leaderOf(led)?.node !== old.node.id && led !== shard,
     )
-    const terms = followed.map(([led]) => cluster.leader(led).replica.node.term)
+    const terms = followed.map(([led]) => cluster.leader(led).replica.raft.term)
     old.node.time.resume()
     assert.equal(await cluster.settled(cluster.client(old.node.id).get(key)), 'new')
     await asleep(cluster)
     assert.deepEqual(
-      followed.map(([led]) => cluster.leader(led).replica.node.term),
+      followed.map(([led]) => cluster.leader(led).replica.raft.term),
       terms,
       'no election where it followed',
     )
@@ -256,7 +256,7 @@ describe('while shards hibernate', () => {
     // Shards in which it was a follower keep hibernating.
     for (const [shard] of keys.filter((entry) => !led.includes(entry))) {
       const leader = cluster.leader(shard)
-      assert.ok(leader.replica.node.term > 0)
+      assert.ok(leader.replica.raft.term > 0)
     }
   })
 
@@ -266,13 +266,13 @@ describe('while shards hibernate', () => {
       keys.some(([shard]) => cluster.leader(shard).node.id !== id),
     )!
     const kept = keys.filter(([shard]) => cluster.leader(shard).node !== victim)
-    const terms = kept.map(([shard]) => cluster.leader(shard).replica.node.term)
+    const terms = kept.map(([shard]) => cluster.leader(shard).replica.raft.term)
     cluster.crash(victim.id)
     await cluster.time.pass(5_000)
     await cluster.start(victim.id)
     await asleep(cluster)
     assert.deepEqual(
-      kept.map(([shard]) => cluster.leader(shard).replica.node.term),
+      kept.map(([shard]) => cluster.leader(shard).replica.raft.term),
       terms,
     )
     for (const [shard] of keys) {
@@ -316,11 +316,11 @@ describe('while shards hibernate', () => {
     const [shard, key] = keys[0]!
     const { node: leader, replica } = cluster.leader(shard)
     const [deaf, hearing] = others(cluster, leader)
-    const { term } = replica.node
+    const { term } = replica.raft
     cluster.network.cut(leader.id, deaf!.id)
     await cluster.time.pass(10_000)
-    assert.equal(replica.node.term, term)
-    assert.ok(replica.node.isLeader)
+    assert.equal(replica.raft.term, term)
+    assert.ok(replica.raft.isLeader)
     await cluster.settled(cluster.client(hearing!.id).put(key, 'after'))
     cluster.network.heal()
     await asleep(cluster)
@@ -360,7 +360,7 @@ describe('a lost hibernation message', () => {
 
   it('from a follower: the leader stays awake and retries', async () => {
     const { cluster, keys } = await sleepingCluster()
-    const terms = cluster.shards.map((shard) => cluster.leader(shard).replica.node.term)
+    const terms = cluster.shards.map((shard) => cluster.leader(shard).replica.raft.term)
     // Few enough that the leader keeps its quorum.
     const lost = new Map<number, number>()
     cluster.network.tap = ({ from, beats = [] }) => {
@@ -373,7 +373,7 @@ describe('a lost hibernation message', () => {
     await asleep(cluster)
     assert.deepEqual([...lost.values()], [3, 3, 3])
     assert.deepEqual(
-      cluster.shards.map((shard) => cluster.leader(shard).replica.node.term),
+      cluster.shards.map((shard) => cluster.leader(shard).replica.raft.term),
       terms,
     )
   })

@@ -33,7 +33,7 @@ const invitation = (lifeMs = HOUR_MS) =>
 async function take(cluster: RigCluster, id: number, directory: string): Promise<string> {
   const request = new wire.TakeInvitationRequest({ secretHash: SECRET_HASH, directory })
   try {
-    const taken = new Invitations(cluster.node(id).node).take(request)
+    const taken = new Invitations(cluster.node(id).node).redeem(request)
     return Buffer.from((await cluster.settled(taken)).sealed!).toString()
   } catch (error) {
     return (error as RingKvError).code
@@ -49,7 +49,7 @@ describe('an invitation', () => {
     const [other, third] = [1, 2, 3].filter((id) => id !== leader)
     const request = { secretHash: SECRET_HASH, directory: 'aaaaaaaa' }
     const lost = new Invitations(cluster.node(other!).node)
-      .take(new wire.TakeInvitationRequest(request))
+      .redeem(new wire.TakeInvitationRequest(request))
       .catch(() => undefined)
     cluster.crash(leader)
     await cluster.settled(lost)
@@ -102,7 +102,7 @@ describe('a revoked certificate', () => {
     }
     const stands = (token: string) => {
       const { access } = cluster.node(3).node.requests
-      return access.stands(access.identify({ certificate: undefined, untilMs: 0, token }))
+      return access.isStillValid(access.identify({ certificate: undefined, untilMs: 0, token }))
     }
     const token = await logIn()
     const identity = node.requests.access.identify({ certificate: undefined, untilMs: 0, token })
@@ -115,7 +115,7 @@ describe('a revoked certificate', () => {
     assert.equal(stands(token), true)
     await revoke('AB02', false)
     assert.equal(stands(token), false)
-    assert.equal(node.requests.access.stands(identity), false, 'its open connections end too')
+    assert.equal(node.requests.access.isStillValid(identity), false, 'its open connections end too')
     // A node that presents the certificate could still receive the next key.
     assert.deepEqual(cluster.node(3).node.cluster.view.access!.tokenKeys, [])
     await assert.rejects(logIn(), { code: 'OVERLOADED' })

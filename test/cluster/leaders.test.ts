@@ -62,7 +62,7 @@ describe('leader announcements in a cluster', () => {
           const { shards } = at.node.cluster.view
           return cluster.shards.map((shard) => shards.byShard(shard)!)
         }
-        const said = (at: RigNode) => descriptors(at).map((one) => at.node.measures.leadership(one))
+        const said = (at: RigNode) => descriptors(at).map((one) => at.node.stats.leadership(one))
         const leaders = cluster.shards.map((shard) => ({
           kind: 'led',
           by: cluster.leader(shard).node.id,

@@ -28,7 +28,7 @@ describe('the lease of a partitioned leader', () => {
         assert.equal(await cluster.settled(reader.get('key')), undefined)
         await time.pass(50)
       }
-      assert.ok(replica.node.hasLease(old.time.monotonicMs()))
+      assert.ok(replica.raft.hasLease(old.time.monotonicMs()))
 
       network.isolate(old.id)
       const isolatedMs = time.nowMs
@@ -40,7 +40,7 @@ describe('the lease of a partitioned leader', () => {
         await time.pass(1)
         assert.ok(time.nowMs < isolatedMs + 60_000, 'no new leader was elected')
       }
-      assert.ok(!replica.node.hasLease(old.time.monotonicMs()))
+      assert.ok(!replica.raft.hasLease(old.time.monotonicMs()))
       cluster.assertHealthy()
     })
   }
@@ -68,7 +68,7 @@ describe('the lease of a leader that transfers leadership', () => {
     let heldBefore = 0
     while (successor() === undefined) {
       const asked = cluster.running.some(
-        ({ node }) => (node.store.replica(shard)?.node.term ?? 0) > replica.node.term,
+        ({ node }) => (node.store.replica(shard)?.raft.term ?? 0) > replica.raft.term,
       )
       if (!asked) heldBefore = network.heldPackets.length
       await time.pass(1)
@@ -78,8 +78,8 @@ describe('the lease of a leader that transfers leadership', () => {
     const late = new Set(network.heldPackets.slice(0, heldBefore))
     network.release((packet) => late.has(packet))
     await time.pass(2)
-    assert.ok(replica.node.isLeader, 'it does not know of its successor')
-    assert.equal(replica.node.hasLease(old.time.monotonicMs()), false)
+    assert.ok(replica.raft.isLeader, 'it does not know of its successor')
+    assert.equal(replica.raft.hasLease(old.time.monotonicMs()), false)
     network.tap = () => 'pass'
     network.release()
     assert.equal(await cluster.settled(reader.get('key')), 'new')

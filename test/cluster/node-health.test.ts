@@ -31,7 +31,7 @@ describe('the health of nodes', () => {
 
   const livenessOf = ({ id }: RigNode): string => leader.node.cluster.view.node(id)!.liveness
   const problems = (): string[] => {
-    const answering = { self: leader.id, refusal: undefined, knowsMap: true }
+    const answering = { self: leader.id, rejection: undefined, knowsMap: true }
     const reports = leader.node.membership.placementService.reports()
     return clusterProblems({ ...answering, reports }).map(({ kind, text }) => `${kind}: ${text}`)
   }

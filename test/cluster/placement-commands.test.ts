@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { createKeyspace, dropKeyspace } from '../../src/server/admin/keyspaces.ts'
-import { proposeAgain } from '../../src/server/admin/propose.ts'
+import { proposeWithRetry } from '../../src/server/admin/propose.ts'
 import type { Verdict } from './rig/rig-network.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
@@ -70,7 +70,7 @@ describe('a command to placement whose response is lost', () => {
 
   it('fails with OUTCOME_UNKNOWN even if its retries find no leader', async () => {
     const command = { kind: 'set-node-intent', node: gateway.id, to: 'member' } as const
-    const proposing = proposeAgain(gateway.node, command)
+    const proposing = proposeWithRetry(gateway.node, command)
     await cluster.time.pass(100)
     for (const { id } of cluster.running) if (id !== gateway.id) cluster.crash(id)
     await assert.rejects(cluster.settled(proposing, 120_000), { code: 'OUTCOME_UNKNOWN' })

@@ -149,11 +149,11 @@ describe('the placement group', () => {
       const isThere = (): boolean => {
         return cluster.running.some(({ node }) => {
           const { placement } = node.store
-          return placement?.node.isLeader === true && isReached(placement.descriptor)
+          return placement?.raft.isLeader === true && isReached(placement.descriptor)
         })
       }
       await cluster.time.until(isThere, `step ${at}`, 30_000)
-      const { id } = cluster.running.find(({ node }) => node.store.placement?.node.isLeader)!
+      const { id } = cluster.running.find(({ node }) => node.store.placement?.raft.isLeader)!
       cluster.crash(id)
       await cluster.time.pass(3_000)
       // Voters are swapped only while the others have a quorum without the new one.
@@ -194,8 +194,8 @@ describe('the placement group', () => {
   it('loses the subscribers of a member that no longer receives changes', async () => {
     const watched = nodeId(1)
     const { placement } = leader()!
-    if (placement.node.id === 1) {
-      placement.node.transferLeader(replicaId(2))
+    if (placement.raft.id === 1) {
+      placement.raft.transferLeader(replicaId(2))
       cluster.running[0]!.node.driver.touch(PLACEMENT_SHARD)
       await cluster.time.until(() => (leader()?.at.id ?? watched) !== watched, 'another leader')
     }

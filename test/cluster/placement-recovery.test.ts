@@ -106,7 +106,7 @@ describe('recovered placement', () => {
       'node 6 on the map',
       60_000,
     )
-    assert.equal(late.node.membership.registration.refusal, undefined)
+    assert.equal(late.node.membership.registration.rejection, undefined)
   })
 
   /** Like `recover`, for a node that is already down. */

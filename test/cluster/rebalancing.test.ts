@@ -30,7 +30,7 @@ describe('a rebalancing plan', () => {
   }
 
   const ask = (through: Rebalancing, apply = '') =>
-    cluster.settled(through.answer(new wire.RebalanceRequest({ apply, by: 'ada' })))
+    cluster.settled(through.handle(new wire.RebalanceRequest({ apply, by: 'ada' })))
   const at = (id: number) => new Rebalancing(cluster.node(id).node)
   const tasks = () => cluster.settled(listTasks(cluster.node(1).node))
   const heldBy = (id: number): number => {

@@ -6,8 +6,8 @@ import { RELEASE } from '../../src/base/release.ts'
 import { resolveConfig, settingsOfFlags } from '../../src/config/load.ts'
 import type { ClusterReports, NodeReport } from '../../src/net/peer/transport.ts'
 import { clusterProblems } from '../../src/server/admin/cluster-problems.ts'
-import { WELL } from '../../src/server/peers/peer-standings.ts'
-import { RefusedNodes } from '../../src/server/control/refused-nodes.ts'
+import { HEALTHY } from '../../src/server/peers/peer-standings.ts'
+import { RejectedNodes } from '../../src/server/control/refused-nodes.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigNode } from './rig/rig-node.ts'
 
@@ -29,7 +29,7 @@ function stranger(cluster: RigCluster, id: number, listen: string): RigNode {
 }
 
 function lastIndexOfPlacement(cluster: RigCluster): number {
-  return Math.max(...cluster.running.map(({ node }) => node.store.placement!.node.lastIndex))
+  return Math.max(...cluster.running.map(({ node }) => node.store.placement!.raft.lastIndex))
 }
 
 describe('a node that placement rejects', () => {
@@ -64,7 +64,7 @@ describe('a node that placement rejects', () => {
 
   it('is reported again only after an interval, or for another reason', () => {
     const said: string[] = []
-    const refused = new RefusedNodes(({ reason }) => said.push(reason))
+    const refused = new RejectedNodes(({ reason }) => said.push(reason))
     const one = { node: nodeId(9), address: 'a:1' }
     for (let second = 0; second < 600; second++) {
       refused.add({ ...one, reason: 'unknown' }, second * 1000)
@@ -76,7 +76,7 @@ describe('a node that placement rejects', () => {
   })
 
   it('is not a problem while it exits after its removal, only if it keeps returning', () => {
-    const refused = new RefusedNodes(() => undefined)
+    const refused = new RejectedNodes(() => undefined)
     const gone = { node: nodeId(4), address: 'a:1', reason: 'removed' }
     for (let ms = 0; ms <= 10_000; ms += 1000) refused.add(gone, ms, true)
     assert.deepEqual(refused.list(10_000), [])
@@ -86,7 +86,7 @@ describe('a node that placement rejects', () => {
 
   it('is reported however many others were rejected before', () => {
     const said: string[] = []
-    const refused = new RefusedNodes(({ address }) => said.push(address))
+    const refused = new RejectedNodes(({ address }) => said.push(address))
     for (let port = 1; port <= 300; port++) {
       refused.add({ node: nodeId(9), address: `a:${port}`, reason: 'unknown' }, port * 1000)
     }
@@ -106,7 +106,7 @@ describe('the problem list of a cluster', () => {
     memoryBytes: 2 ** 28,
     memoryLimitBytes: 2 ** 29,
     uptimeSeconds: 5,
-    healthFlags: WELL,
+    healthFlags: HEALTHY,
     alarms: [],
   }
   const well: ClusterReports = {
@@ -118,7 +118,7 @@ describe('the problem list of a cluster', () => {
     replicasWanted: 3,
     growth: [],
   }
-  const asked = { self: nodeId(1), refusal: undefined as string | undefined, knowsMap: true }
+  const asked = { self: nodeId(1), rejection: undefined as string | undefined, knowsMap: true }
   const kinds = (reports: ClusterReports, by: Partial<typeof asked> = {}): string[] =>
     clusterProblems({ ...asked, ...by, reports }).map(({ kind, node }) => `${kind} ${node}`)
 
@@ -129,9 +129,9 @@ describe('the problem list of a cluster', () => {
   it('names a node with a disk, clock or memory problem, or one that is leaving', () => {
     const of = (changes: Partial<NodeReport>) =>
       kinds({ ...well, nodes: [{ ...report, ...changes }] })
-    assert.deepEqual(of({ healthFlags: { ...WELL, diskFull: true } }), ['disk-full 2'])
-    assert.deepEqual(of({ healthFlags: { ...WELL, diskStalled: true } }), ['disk-stalled 2'])
-    assert.deepEqual(of({ healthFlags: { ...WELL, stopping: true } }), ['stopping 2'])
+    assert.deepEqual(of({ healthFlags: { ...HEALTHY, diskFull: true } }), ['disk-full 2'])
+    assert.deepEqual(of({ healthFlags: { ...HEALTHY, diskStalled: true } }), ['disk-stalled 2'])
+    assert.deepEqual(of({ healthFlags: { ...HEALTHY, stopping: true } }), ['stopping 2'])
     assert.deepEqual(of({ memoryBytes: 2 ** 30 }), ['memory 2'])
     const alarm = { shard: shardId(4), node: nodeId(3), text: 'it differs' }
     assert.deepEqual(of({ alarms: [alarm] }), ['replicas-differ 3'])
@@ -145,7 +145,7 @@ describe('the problem list of a cluster', () => {
     assert.deepEqual(kinds(silent, { knowsMap: false }), ['no-map 1'])
     const text = clusterProblems({
       ...asked,
-      refusal: 'there is no node 1',
+      rejection: 'there is no node 1',
       reports: silent,
     })
     assert.deepEqual(text, [

@@ -146,13 +146,13 @@ describe('a replica check', () => {
     await write(cluster, 10)
     const { node: leader } = cluster.leader(shard!)
     const via = cluster.running.find(({ id }) => id !== leader.id)!.id
-    leader.node.maintenance.checks.answer({ shard: shard!, check: 0 })
+    leader.node.maintenance.checks.startOrPoll({ shard: shard!, check: 0 })
     const child = await splitShard(cluster, shard!)
     for (const one of [shard!, child]) {
       const report = await checked(cluster, one, via)
       assert.deepEqual([report.state, report.differences], ['done', []])
     }
-    cluster.leader(shard!).node.node.maintenance.checks.answer({ shard: shard!, check: 0 })
+    cluster.leader(shard!).node.node.maintenance.checks.startOrPoll({ shard: shard!, check: 0 })
     await cluster.time.pass(700)
     const lost = cluster.leader(shard!).node.id
     cluster.crash(lost)
@@ -225,7 +225,7 @@ describe('a diverged replica', () => {
   async function problems(cluster: RigCluster, via: number): Promise<string[]> {
     const { node } = cluster.node(via)
     const reports = await cluster.settled(node.membership.placement.reports())
-    const asked = { self: node.self, refusal: undefined, knowsMap: true, reports }
+    const asked = { self: node.self, rejection: undefined, knowsMap: true, reports }
     // Simulated nodes exceed their memory.
     const found = clusterProblems(asked).filter(({ kind }) => kind !== 'memory')
     return found.map(({ kind, node: at }) => `${kind} ${at}`)
@@ -245,7 +245,7 @@ describe('a diverged replica', () => {
       await quiet(cluster)
       const { node: leader } = cluster.leader(shard!)
       const wrong = cluster.running.find(({ id }) => (id === leader.id) === (who === 'leader'))!
-      const before = wrong.node.store.replica(shard!)!.replica
+      const before = wrong.node.store.replica(shard!)!.id
       await loseRow(cluster, wrong.id)
       await checked(cluster, shard!)
       const [found] = leader.node.maintenance.checks.alarms()
@@ -253,7 +253,7 @@ describe('a diverged replica', () => {
       assert(found!.text.includes(place), found!.text)
       assert.equal(leader.failures.length, 1, 'it is logged as an error, once')
       await cluster.time.until(
-        () => (wrong.node.store.replica(shard!)?.replica ?? before) > before,
+        () => (wrong.node.store.replica(shard!)?.id ?? before) > before,
         'a new replica',
         120_000,
       )
@@ -287,7 +287,7 @@ describe('a diverged replica', () => {
     assert.deepEqual(await problems(cluster, other.id), ['replicas-differ 0'])
 
     const heir = other.node.store.replica(shard!)!
-    leader.node.driver.replica(shard!)!.node.transferLeader(heir.replica)
+    leader.node.driver.replica(shard!)!.raft.transferLeader(heir.id)
     leader.node.driver.touch(shard!)
     await cluster.time.until(() => heir.serving, 'another leader')
     // Balancing eventually moves leadership back.

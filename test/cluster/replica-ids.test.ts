@@ -13,10 +13,10 @@ describe('a replica that was removed from a node', () => {
     assert.ok(shard !== undefined)
     const leader = cluster.leader(shard).node.id
     const victim = cluster.running.find(({ id }) => id !== leader)!
-    const { replica } = victim.node.store.replica(shard)!
+    const { id } = victim.node.store.replica(shard)!
 
     victim.node.driver.remove(shard)
-    const removed = victim.directory.raftLog.drop(shard, replicaId(replica + 1))
+    const removed = victim.directory.raftLog.drop(shard, replicaId(id + 1))
     await cluster.settled(removed)
     await cluster.settled(victim.shutDown())
     await cluster.start(victim.id)

@@ -45,7 +45,7 @@ describe('a node that restarts', () => {
       while (!elected()) {
         await time.pass(1)
         const now = old.time.monotonicMs()
-        const holds = replica.node.hasLease(now)
+        const holds = replica.raft.hasLease(now)
         assert.ok(!elected() || !holds, 'a new leader serves while the old one has a lease')
         assert.ok(time.nowMs < 120_000, 'no new leader was elected')
       }

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { restNode, undrainNode } from '../../src/server/admin/node-tasks.ts'
+import { evictLeaders, undrainNode } from '../../src/server/admin/node-tasks.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 const REST_MS = 20_000
@@ -23,7 +23,7 @@ describe('a node whose leaders are evicted', () => {
 
   function rest(forMs: number, plan = false) {
     const request = new wire.RestNodeRequest({ node: 1, forMs, plan })
-    return cluster.settled(restNode(cluster.node(2).node, request))
+    return cluster.settled(evictLeaders(cluster.node(2).node, request))
   }
 
   it('leads nothing until the eviction expires, and keeps its replicas', async () => {

@@ -240,7 +240,7 @@ describe('a shard that has lost its majority', () => {
     const leads = (): boolean => cluster.node(lost[0]!).node.store.placement?.serving === true
     const placement = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     if (!leads()) {
-      placement.node.store.placement!.node.transferLeader(replicaId(lost[0]!))
+      placement.node.store.placement!.raft.transferLeader(replicaId(lost[0]!))
       placement.node.driver.touch(PLACEMENT_SHARD)
     }
     await cluster.time.until(leads, 'placement is led by a node that will be lost', SOON_MS)
@@ -344,10 +344,10 @@ describe('a shard that has lost its majority', () => {
       const shards = keysOfShards(cluster)
       other = [...shards].find(([id]) => id !== shard)![1]
       const replica = cluster.node(survivor).node.store.replica(shard)!
-      const end = replica.node.lastIndex
+      const end = replica.raft.lastIndex
       // The survivor logs the prepare, but never receives the commit.
       cluster.network.tap = ({ from, to, kind }) => {
-        const isOver = replica.node.lastIndex > end
+        const isOver = replica.raft.lastIndex > end
         return isOver && to === survivor && kind === 'raft' && lost.includes(from) ? 'drop' : 'pass'
       }
       assert.ok(await cluster.settled(cluster.client(lost[0]!).putAll(both())))
@@ -358,7 +358,7 @@ describe('a shard that has lost its majority', () => {
           ...cluster.leader(each).replica.machine.unforgottenBefore(timestamp(2 ** 53 - 1), 9),
         ])
       await cluster.time.until(() => unforgotten().length === 0, 'the others forget it', SOON_MS)
-      assert.deepEqual([replica.node.commit, replica.node.lastIndex], [end, end + 1])
+      assert.deepEqual([replica.raft.commit, replica.raft.lastIndex], [end, end + 1])
       for (const node of lost) cluster.crash(node)
       cluster.network.tap = () => 'pass'
     })

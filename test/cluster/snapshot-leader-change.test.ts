@@ -47,9 +47,9 @@ async function stallTransfer({ cluster, leader, follower }: Lagging): Promise<vo
 
 async function handOver({ cluster, shard, leader, third }: Lagging): Promise<void> {
   const heir = third.node.store.replica(shard)!
-  leader.node.store.replica(shard)!.node.transferLeader(heir.replica)
+  leader.node.store.replica(shard)!.raft.transferLeader(heir.id)
   leader.node.driver.touch(shard)
-  await cluster.time.until(() => heir.node.isLeader, 'the new leader')
+  await cluster.time.until(() => heir.raft.isLeader, 'the new leader')
 }
 
 /** With the old leader gone, a write needs the follower. */

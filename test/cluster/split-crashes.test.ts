@@ -100,10 +100,10 @@ describe('garbage lists', () => {
       store.submit(parent, {
         command,
         bytes: encodeCommand(command),
-        log: false,
+        mustLog: false,
         rangeEpoch: epoch.range,
         deadlineMs: Infinity,
-        answered: () => undefined,
+        onOutcome: () => undefined,
       })
     }
     const [child, grandchild] = [shardId(shard! + 1), shardId(shard! + 2)]
@@ -141,7 +141,7 @@ describe('a node', () => {
     await cluster.start(node.id)
     const before = node.directory.raftLog.shard(child).replica
     await cluster.time.until(
-      () => (node.node.store.replica(child)?.replica ?? before) > before,
+      () => (node.node.store.replica(child)?.id ?? before) > before,
       'a replica with an id of its own',
       120_000,
     )

@@ -421,10 +421,10 @@ function submit(cluster: RigCluster, shard: ShardId, command: Command): Promise<
     cluster.leader(shard).replica.submit({
       command,
       bytes: encodeCommand(command),
-      log: false,
+      mustLog: false,
       rangeEpoch: 1,
       deadlineMs: Infinity,
-      answered: (outcome) => {
+      onOutcome: (outcome) => {
         assert(outcome.kind === 'reply')
         resolve(outcome.reply)
       },

@@ -26,8 +26,8 @@ describe('a suspended machine', () => {
   const others = (): RigNode[] => cluster.running.filter((node) => node !== leader)
   const terms = (): number[] =>
     cluster.running.flatMap(({ node: { store } }) => [
-      store.replica(cluster.shards[0]!)!.node.term,
-      store.placement!.node.term,
+      store.replica(cluster.shards[0]!)!.raft.term,
+      store.placement!.raft.term,
     ])
 
   /**
@@ -115,7 +115,7 @@ describe('a suspended machine', () => {
     await overwriteDuringSuspend()
     const { registration } = others()[0]!.node.membership
     const report: StatusReport = { ...registration.describe(), shards: [], full: false }
-    assert.equal(leader.node.membership.placementService.heartbeat(report).notLeader, true)
+    assert.equal(leader.node.membership.placementService.handleStatusReport(report).notLeader, true)
   })
 
   it('acknowledges nothing with an old majority after a suspend long enough to be replaced', async () => {
@@ -138,8 +138,8 @@ describe('a suspended machine', () => {
     const results = Promise.allSettled([...early, late])
     const states = (await cluster.settled(results)).map(({ status }) => status)
     assert.deepEqual(states, ['rejected', 'rejected', 'rejected'])
-    const { node } = leader.node.store.replica(shard)!
-    await cluster.time.until(() => !node.isLeader, 'the old leader steps down')
+    const { raft } = leader.node.store.replica(shard)!
+    await cluster.time.until(() => !raft.isLeader, 'the old leader steps down')
   })
 
   for (const nodes of [1, 3]) {

@@ -4,7 +4,7 @@ import { FatalError, RingKvError } from '../../src/base/errors.ts'
 import { PLACEMENT_SHARD, replicaId } from '../../src/base/ids.ts'
 import { RELEASE, type Release } from '../../src/base/release.ts'
 import { finalizeVersion, showVersion } from '../../src/server/admin/cluster-version.ts'
-import { VersionCare } from '../../src/server/control/version-care.ts'
+import { VersionReconciler } from '../../src/server/control/version-care.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
 import { CheckedLoad } from './rig/checked-load.ts'
 import { BEFORE, FAR, FIRST, NEXT } from './rig/releases.ts'
@@ -122,7 +122,7 @@ describe('a rolling upgrade', function () {
     const cluster = await RigCluster.started({ nodes: 3, seed: 15 })
     const { node } = await placementLeader(cluster)
     const heir = node === cluster.node(1).node ? 2 : 1
-    node.store.placement!.node.transferLeader(replicaId(heir))
+    node.store.placement!.raft.transferLeader(replicaId(heir))
     node.driver.touch(PLACEMENT_SHARD)
     const serves = (): boolean => cluster.node(heir).node.store.placement!.serving
     await cluster.time.until(serves, 'another leader')
@@ -171,7 +171,7 @@ describe('a rolling upgrade', function () {
     const held = { to: PRESENT, software: RELEASE.versions.at(-1)!.software, held: true, lives: [] }
     const asked = replica.propose({ kind: 'set-cluster-version', ...held })
     // The command to hold the version is logged, but not yet applied.
-    new VersionCare(NEXT).tick(replica, reports)
+    new VersionReconciler(NEXT).tick(replica, reports)
     await cluster.settled(asked)
     await cluster.time.pass(5_000)
     const { number, held: isHeld } = node.cluster.view.clusterVersion
@@ -305,7 +305,7 @@ describe('a command that a node does not know', () => {
     const { placement } = leader.node.store
     const command = { kind: 'set-cluster-version', to: 2, software: '', held: false, lives: [] }
     // Simulate a bug: log a command that no node knows.
-    placement!.node.propose(Buffer.from(JSON.stringify({ version: 2, command })))
+    placement!.raft.propose(Buffer.from(JSON.stringify({ version: 2, command })))
     leader.node.driver.touch(placement!.shard)
     await cluster.time.until(() => cluster.running.length < 3, 'the end of a member')
     const [failure] = cluster.all.flatMap(({ failures }) => failures)

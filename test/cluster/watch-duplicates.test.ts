@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type NodeId } from '../../src/base/ids.ts'
 import { tokenOf } from '../../src/base/token.ts'
-import { Watches } from '../../src/server/replica/watches.ts'
+import { ShardWatches } from '../../src/server/replica/watches.ts'
 import type { ShardWatcher } from '../../src/server/replica/watcher.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { Watching } from './watching.ts'
@@ -17,20 +17,20 @@ const [FIRST, ...OTHERS] = Array.from({ length: 21 }, (_, i) => `p:${i}`).sort(
 
 interface WatchesInternals {
   sent: number
-  answer: (watcher: ShardWatcher, ...rest: unknown[]) => void
+  respond: (watcher: ShardWatcher, ...rest: unknown[]) => void
   isSuperseded: () => boolean
 }
 
 /** Makes leaders number their responses as earlier releases do. Returns how to undo that. */
 function useReusableNumbers(): () => void {
-  const prototype = Watches.prototype as unknown as WatchesInternals
-  const { answer, isSuperseded } = prototype
+  const prototype = ShardWatches.prototype as unknown as WatchesInternals
+  const { respond, isSuperseded } = prototype
   prototype.isSuperseded = () => false
-  prototype.answer = function (this: WatchesInternals, watcher, ...rest) {
+  prototype.respond = function (this: WatchesInternals, watcher, ...rest) {
     this.sent = watcher.sent
-    answer.call(this, watcher, ...rest)
+    respond.call(this, watcher, ...rest)
   }
-  return () => void Object.assign(prototype, { answer, isSuperseded })
+  return () => void Object.assign(prototype, { respond, isSuperseded })
 }
 
 describe('a watch that catches up over several pages', () => {

@@ -72,7 +72,7 @@ describe('many watches at one gateway', function () {
   })
 
   it('resumes the watches of a dead gateway from one shared search of history', async () => {
-    await start({ unsharedLanes: 0 })
+    await start({ unsharedPollers: 0 })
     const watches = many(300, (i) => watching(`user:${i}:`))
     await established(watches)
     for (let i = 0; i < 8; i++) await write(`other:${i}`, '')
@@ -91,7 +91,7 @@ describe('many watches at one gateway', function () {
   })
 
   it('starts a watch from now on after a write that the feed has not received yet', async () => {
-    await start({ unsharedLanes: 0 })
+    await start({ unsharedPollers: 0 })
     await established([watching('a'), watching('b')])
     await cluster.time.until(() => atLeaders() === SHARDS, 'both watches to share a feed')
     cluster.network.tap = ({ kind, to }) =>
@@ -108,7 +108,7 @@ describe('many watches at one gateway', function () {
   })
 
   it('adds watches to a feed that began while the leaders were slow', async () => {
-    await start({ unsharedLanes: 0 })
+    await start({ unsharedPollers: 0 })
     await cluster.time.pass(5_000)
     cluster.network.latencyMs = ({ kind }) => (kind === 'forward' ? 400 : 1)
     await established([watching('a'), watching('b')])
@@ -121,7 +121,7 @@ describe('many watches at one gateway', function () {
   })
 
   it('serves a watch from before the log of the feed from history', async () => {
-    await start({ unsharedLanes: 0, logBytes: 2_000 })
+    await start({ unsharedPollers: 0, logBytes: 2_000 })
     await established([watching('a'), watching('b')])
     const from = await write('start', '')
     for (let i = 0; i < 10; i++) await write('c', `${i}`)
@@ -132,7 +132,7 @@ describe('many watches at one gateway', function () {
   })
 
   it('delays no live watch while the feed searches history for another one', async () => {
-    await start({ unsharedLanes: SHARDS }, {}, 1)
+    await start({ unsharedPollers: SHARDS }, {}, 1)
     const from = await write('start', '')
     for (let i = 0; i < 20; i++) await write(`old${i}`, '')
     const earlier = await watching('live').established()
@@ -160,7 +160,7 @@ describe('many watches at one gateway', function () {
   })
 
   it('skips nothing with slow clients, a short log, crashes and a split', async () => {
-    await start({ unsharedLanes: 0, ownLanes: 2 * SHARDS, logBytes: 4_000 })
+    await start({ unsharedPollers: 0, dedicatedPollers: 2 * SHARDS, logBytes: 4_000 })
     const random = new SeededRandom(1)
     const prefixes = ['k', 'k0', 'k1', 'k2', 'k0', 'k1', 'k2', 'k']
     const watches = prefixes.map((prefix) => watching(prefix))
@@ -205,9 +205,9 @@ describe('many watches at one gateway', function () {
     await cluster.time.pass(500)
     const served = watches.filter(({ events }) => events.length > 0).length
     assert.ok(served > 0 && served * value.length < 2 ** 24 + value.length, `${served} were sent`)
-    const { pool } = (watchesOf(1) as unknown as { sources: { pool: { heldBytes: number } } })
+    const { pool } = (watchesOf(1) as unknown as { sources: { pool: { bufferedBytes: number } } })
       .sources
-    assert.ok(pool.heldBytes <= 2 ** 25, `${pool.heldBytes} bytes are held`)
+    assert.ok(pool.bufferedBytes <= 2 ** 25, `${pool.bufferedBytes} bytes are held`)
     for (const watch of watches) watch.goOn()
     await cluster.time.until(() => watches.every(({ events }) => events.length > 0), 'all events')
   })

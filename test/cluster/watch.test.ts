@@ -39,10 +39,10 @@ describe('a watch', () => {
       cluster.leader(shard).replica.submit({
         command,
         bytes: encodeCommand(command),
-        log: false,
+        mustLog: false,
         rangeEpoch: 1,
         deadlineMs: Infinity,
-        answered: (outcome) => {
+        onOutcome: (outcome) => {
           assert(outcome.kind === 'reply')
           resolve(outcome.reply)
         },

@@ -88,7 +88,7 @@ describe('one wrong clock', () => {
       assert.equal(await alive('held'), keys.length)
       await assertTtlsEndInTime()
       assertUnharmed()
-      assert.deepEqual([...cluster.node(1).node.peers.time.wrongNodes()], [3])
+      assert.deepEqual([...cluster.node(1).node.peers.time.skewedNodes()], [3])
     })
 
     it(`that jumps by ${off / SECOND} s on a leader is never used for a timestamp`, async () => {
@@ -211,7 +211,7 @@ describe('one wrong clock', () => {
       for (const { node } of cluster.running) {
         if (node.peers.time.known) continue
         const replicas = [...node.store.replicas()]
-        leaders = Math.max(leaders, replicas.filter((one) => one.node.isLeader).length)
+        leaders = Math.max(leaders, replicas.filter((one) => one.raft.isLeader).length)
         assert.ok(replicas.every(({ serving }) => !serving))
         assert.equal(node.peers.clockReading, 0, 'no time is reported')
       }
@@ -336,7 +336,7 @@ describe('one wrong clock', () => {
       await cluster.time.pass(500)
       if (step % 8 === 0) await putEverywhere(`step ${step}`)
     }
-    assert.deepEqual([...node.node.peers.time.wrongNodes()], [node.id])
+    assert.deepEqual([...node.node.peers.time.skewedNodes()], [node.id])
     assertUnharmed()
     assert.equal(await alive('held'), keys.length)
   })

@@ -6,7 +6,7 @@ import { resolveConfig, settingsOfEnvironment, settingsOfFlags } from '../../src
 import { printedConfig, printedConfigJson } from '../../src/config/print.ts'
 import { encodeToken, newSecret } from '../../src/security/invitation.ts'
 import { openAuditLog } from '../../src/server/process/audit-log.ts'
-import { openLinks } from '../../src/server/process/links.ts'
+import { openTransportSecurity } from '../../src/server/process/links.ts'
 import { CertificateRoom, DAY_MS } from './support.ts'
 
 describe('the private key of a node', () => {
@@ -45,7 +45,7 @@ describe('the private key of a node', () => {
     const config = resolveConfig(...sources)
     said.push(printedConfig(config, sources), printedConfigJson(config, sources))
     const audit = openAuditLog(config, log)!
-    const links = openLinks(config, log, audit.audit)
+    const links = openTransportSecurity(config, log, audit.audit)
     // Write the key of another certificate, so that the files no longer match.
     writeFileSync(files.certificate, readFileSync(room.files('node-b.example').certificate))
     process.emit('SIGHUP')

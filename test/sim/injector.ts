@@ -555,7 +555,7 @@ export class Injector {
     const replica = leader?.node.store.replica(shard)
     const target = replica?.descriptor.replicas.find(({ node }) => node === nodeId(to))
     if (leader === undefined || replica === undefined || target === undefined) return
-    replica.node.transferLeader(target.replica)
+    replica.raft.transferLeader(target.replica)
     leader.node.driver.touch(shard)
   }
 
@@ -759,7 +759,7 @@ export class Injector {
     let newest: RigNode | undefined
     let newestTerm = 0
     for (const node of this.options.cluster.running) {
-      const raft = node.node.driver.replica(shard)?.node
+      const raft = node.node.driver.replica(shard)?.raft
       if (raft === undefined || !raft.isLeader || raft.term <= newestTerm) continue
       newest = node
       newestTerm = raft.term

@@ -174,7 +174,7 @@ export class Invariants {
   private leads(shard: ShardId, term: number, node: NodeId): void {
     const group = this.group(shard)
     const { store } = this.cluster.node(node).node
-    const core = (shard === PLACEMENT_SHARD ? store.placement : store.replica(shard))?.node
+    const core = (shard === PLACEMENT_SHARD ? store.placement : store.replica(shard))?.raft
     // Use the core only for its current term: a message of an older term may have been delayed.
     const leading = core?.term === term && core.isLeader ? core : undefined
     const known = group.leaders.get(term)
@@ -212,7 +212,7 @@ export class Invariants {
     const group = this.group(shard)
     // The replica may have seen later terms since, so its term is an upper bound on the committing
     // one.
-    group.committed(replica.node.term, entry.index)
+    group.committed(replica.raft.term, entry.index)
     const hash = this.entry(group, shard, entry)
     const replies = hashOfReplies(this.lastReplies)
     const known = this.appliedBefore(group, shard, entry, hash)

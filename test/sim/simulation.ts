@@ -324,7 +324,7 @@ class Simulation implements World {
       const { view } = node.cluster
       const { placement } = node.store
       const own = [...node.store.replicas(), ...(placement === undefined ? [] : [placement])]
-      return own.every(({ shard, replica, descriptor }) => {
+      return own.every(({ shard, id: replica, descriptor }) => {
         const onMap = view.descriptorOf(shard)
         const place = onMap?.replicas.find((member) => member.node === id)
         return place?.replica === replica && place.role === 'voter' && descriptor.settled
@@ -394,7 +394,7 @@ class Simulation implements World {
     ].map((one) => `  ${JSON.stringify(one)}`)
     const groups = running.map(({ id, node }) => {
       const { placement } = node.store
-      const { role, term, leader, commit, lastIndex } = placement?.node ?? {}
+      const { role, term, leader, commit, lastIndex } = placement?.raft ?? {}
       const log = `${role} term ${term} leader ${leader} commit ${commit} last ${lastIndex}`
       const map = `map ${node.cluster.view.version} of ${placement?.machine.version}`
       return `  node ${id} placement: ${log} ${map}`
@@ -409,7 +409,7 @@ class Simulation implements World {
   private describeReplicas(): string {
     return this.cluster.running
       .flatMap(({ id, node }) =>
-        [...node.store.replicas()].map(({ shard, node: raft, serving, machine }) => {
+        [...node.store.replicas()].map(({ shard, raft, serving, machine }) => {
           const { role, term, leader, commit, lastIndex } = raft
           const locks = [...machine.preparedRecords()].map(shown).join('\n    ')
           const place = `term ${term} leader ${leader} commit ${commit} last ${lastIndex}`

@@ -14,7 +14,7 @@ import { SETTINGS } from '../../config/names.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { StartCancelled } from '../../server/membership/admission.ts'
-import { tendHeap } from '../../server/process/collector.ts'
+import { startHeapTuning } from '../../server/process/collector.ts'
 import { FORMATS } from '../../server/process/formats.ts'
 import { standardErrorOutput } from '../../server/process/log-output.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
@@ -111,7 +111,7 @@ async function serve(config: Config): Promise<void> {
   process.on('SIGHUP', () => processLog.reopen())
   process.on('uncaughtException', fatal)
   process.on('unhandledRejection', fatal)
-  tendHeap(systemScheduler, config.memory)
+  startHeapTuning(systemScheduler, config.memory)
   const cancelled = new AbortController()
   const running = startNode(config, processLog, fatal, cancelled.signal)
   let node: RunningNode | undefined

@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { resolveConfig, settingsOfFlags, type Source } from '../../config/load.ts'
-import type { PlacementLeft } from '../../server/store/placement-recovery.ts'
+import type { SurvivingPlacement } from '../../server/store/placement-recovery.ts'
 import { recoverPlacement } from '../../server/process/placement-recovery.ts'
 
 export interface RecoverFlags {
@@ -63,7 +63,7 @@ Check the clock first: if this node cannot reach any other, its clock sets the c
 `
 }
 
-function remainsText({ clusterId, node, members, view, epoch, ...log }: PlacementLeft): string {
+function remainsText({ clusterId, node, members, view, epoch, ...log }: SurvivingPlacement): string {
   const { lastTerm, lastIndex, committed } = log
   return `cluster      ${clusterId}
 placement    members are nodes ${members.join(', ')}; this is node ${node}

@@ -22,11 +22,11 @@ import { RevokedSet, type CertificateId } from '../../security/certificate-id.ts
 import type { Secrets } from '../../security/secrets.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Certificates } from './certificates.ts'
-import { Demand } from './demand.ts'
+import { Authorizer } from './demand.ts'
 import { LoginLimiter } from './login-limiter.ts'
 import { Passwords } from './passwords.ts'
-import { Refusals } from './refusals.ts'
-import { REQUEST_RIGHTS } from './request-rights.ts'
+import { AccessDenials } from './refusals.ts'
+import { REQUEST_PERMISSIONS } from './request-rights.ts'
 
 export interface AccessControlOptions {
   readonly cluster: ClusterState
@@ -46,19 +46,19 @@ export interface AccessControlOptions {
   readonly changed: (users: ReadonlySet<string>) => void
 }
 
-const TOKEN_LIFE_MS = 15 * 60_000
+const TOKEN_TTL_MS = 15 * 60_000
 /** Time after which every node has received a new token key, unless it is partitioned. */
-const KEY_NEWS_MS = 60_000
+const KEY_PROPAGATION_MS = 60_000
 const NO_KEY_RETRY_MS = 1_000
 
 export class AccessControl {
-  readonly refusals = new Refusals()
+  readonly denials = new AccessDenials()
   readonly isSecure: boolean
   /** Undefined = not known yet, or the cluster is insecure. */
   rules: AccessRules | undefined
   private readonly options: AccessControlOptions
   private readonly passwords: Passwords | undefined
-  private byUser = new Map<string, Demand>()
+  private byUser = new Map<string, Authorizer>()
   /**
    * Entries are never removed, because a node that has just started may receive an older list
    * first.
@@ -71,7 +71,7 @@ export class AccessControl {
     this.isSecure = secrets !== undefined
     this.passwords =
       secrets === undefined ? undefined : new Passwords(secrets, new LoginLimiter(options.nowMs))
-    if (this.isSecure) cluster.onChange(() => this.follow(rulesOf(cluster)))
+    if (this.isSecure) cluster.onChange(() => this.updateRules(rulesOf(cluster)))
   }
 
   /**
@@ -85,14 +85,14 @@ export class AccessControl {
    * Authenticates a caller. Invalid credentials yield an anonymous identity whose first request is
    * rejected.
    */
-  readonly identify: Identify = (shown: CallerCredentials): Identity => {
-    const { certificate, untilMs, token, certificateId } = shown
+  readonly identify: Identify = (credentials: CallerCredentials): Identity => {
+    const { certificate, untilMs, token, certificateId } = credentials
     if (token !== '') return this.bearer(token)
-    if (this.isRevoked(certificateId)) return nobody(new RingKvError('UNAUTHENTICATED', REVOKED))
+    if (this.isRevoked(certificateId)) return unauthenticated(new RingKvError('UNAUTHENTICATED', REVOKED))
     if (certificate !== undefined && untilMs > this.options.nowMs()) {
       return { user: certificate, untilMs, certificateId, since: undefined, problem: undefined }
     }
-    return nobody(
+    return unauthenticated(
       new RingKvError(
         'UNAUTHENTICATED',
         'authentication required: present a client certificate that the cluster trusts, or log in with a password',
@@ -104,13 +104,13 @@ export class AccessControl {
    * The authorizer for the caller's permissions.
    * @throws RingKvError UNAUTHENTICATED if the caller is not, or is no longer, a valid user
    */
-  demandOf(identity: Identity | undefined): Demand {
-    const demand = this.byUser.get(identity?.user ?? '')
-    if (demand === undefined || !this.isCurrent(identity!, demand)) throw this.stranger(identity)
+  authorizerFor(identity: Identity | undefined): Authorizer {
+    const authorizer = this.byUser.get(identity?.user ?? '')
+    if (authorizer === undefined || !this.isCurrent(identity!, authorizer)) throw this.authenticationError(identity)
     if (identity!.untilMs <= this.options.nowMs()) {
       throw new RingKvError('UNAUTHENTICATED', 'your credentials have expired: connect again')
     }
-    return demand
+    return authorizer
   }
 
   /** @throws RingKvError UNAUTHENTICATED, PERMISSION_DENIED */
@@ -119,11 +119,11 @@ export class AccessControl {
     if (body === undefined) return
     try {
       // `REQUEST_PERMISSIONS` pairs each request kind with a check of that body type.
-      const check = REQUEST_RIGHTS[body] as (may: Demand, body: unknown) => void
-      check(this.demandOf(from.identity), request[body])
+      const check = REQUEST_PERMISSIONS[body] as (authorizer: Authorizer, body: unknown) => void
+      check(this.authorizerFor(from.identity), request[body])
     } catch (error) {
       if (error instanceof RingKvError) {
-        this.refusals.tell({
+        this.denials.notify({
           user: from.identity?.user ?? '',
           address: from.peer,
           action: `kv.${body}`,
@@ -136,13 +136,13 @@ export class AccessControl {
   }
 
   /** Whether the caller's open sessions and streams may continue. */
-  stands(identity: Identity | undefined): boolean {
+  isStillValid(identity: Identity | undefined): boolean {
     if (!this.isSecure) return true
     if (!this.isReady) return identity?.problem === undefined
-    const demand = this.byUser.get(identity?.user ?? '')
+    const authorizer = this.byUser.get(identity?.user ?? '')
     return (
-      demand !== undefined &&
-      this.isCurrent(identity!, demand) &&
+      authorizer !== undefined &&
+      this.isCurrent(identity!, authorizer) &&
       identity!.untilMs > this.options.nowMs()
     )
   }
@@ -162,20 +162,20 @@ export class AccessControl {
         'this cluster is insecure: there is no need to log in',
       )
     }
-    if (this.signingKey() === undefined) throw noKey()
+    if (this.signingKey() === undefined) throw noSigningKeyError()
     const before = this.userNamed(user)
-    const isRight = await this.passwords.isRight(password, before?.password, { user, from })
+    const isCorrect = await this.passwords.isCorrect(password, before?.password, { user, from })
     // The user may have been dropped, or its password changed, while the hash was computed.
     const now = this.userNamed(user)
-    if (!isRight || now === undefined || now.since !== before?.since) {
+    if (!isCorrect || now === undefined || now.since !== before?.since) {
       throw new RingKvError('UNAUTHENTICATED', 'invalid user name or password')
     }
     const key = this.signingKey()
-    if (key === undefined) throw noKey()
-    const untilMs = this.options.nowMs() + TOKEN_LIFE_MS
+    if (key === undefined) throw noSigningKeyError()
+    const untilMs = this.options.nowMs() + TOKEN_TTL_MS
     const cluster = this.options.clusterId
     const token = signToken({ cluster, user, since: now.since, untilMs }, key)
-    return { token, lifeMs: TOKEN_LIFE_MS }
+    return { token, lifeMs: TOKEN_TTL_MS }
   }
 
   /**
@@ -183,10 +183,10 @@ export class AccessControl {
    * @param from the caller's address, without its port
    * @throws RingKvError PERMISSION_DENIED, OVERLOADED
    */
-  async provenHashOf(user: string, password: string, from: string): Promise<PasswordHash> {
+  async verifiedHashOf(user: string, password: string, from: string): Promise<PasswordHash> {
     const known = this.userNamed(user)?.password
-    const isRight = await this.passwords?.isRight(password, known, { user, from })
-    if (isRight === true) return known!
+    const isCorrect = await this.passwords?.isCorrect(password, known, { user, from })
+    if (isCorrect === true) return known!
     throw new RingKvError(
       'PERMISSION_DENIED',
       known === undefined
@@ -210,7 +210,7 @@ export class AccessControl {
   /** The newest key that has had time to reach all nodes, or else the oldest key. */
   private signingKey(): TokenKey | undefined {
     const keys = this.rules?.tokenKeys ?? []
-    const knownMs = this.options.nowMs() - KEY_NEWS_MS
+    const knownMs = this.options.nowMs() - KEY_PROPAGATION_MS
     return keys.find(({ madeAt }) => madeAt / 1000 <= knownMs) ?? keys.at(-1)
   }
 
@@ -218,18 +218,18 @@ export class AccessControl {
     const { clusterId, nowMs } = this.options
     if (!this.isReady) {
       const message = 'this node is starting and has not loaded the users yet'
-      return nobody(new RingKvError('NO_QUORUM', message))
+      return unauthenticated(new RingKvError('NO_QUORUM', message))
     }
     try {
       const claims = readToken(token, this.rules?.tokenKeys ?? [], clusterId, nowMs())
       return { ...claims, problem: undefined }
     } catch (error) {
       if (!(error instanceof RingKvError)) throw error
-      return nobody(error)
+      return unauthenticated(error)
     }
   }
 
-  private stranger(identity: Identity | undefined): RingKvError {
+  private authenticationError(identity: Identity | undefined): RingKvError {
     if (identity?.problem !== undefined) return identity.problem
     if (this.isRevoked(identity?.certificateId)) return new RingKvError('UNAUTHENTICATED', REVOKED)
     const user = identity?.user ?? ''
@@ -244,10 +244,10 @@ export class AccessControl {
    * when its user's password changes, when the user is recreated, or when its signing key is
    * dropped.
    */
-  private isCurrent({ since, certificateId, key }: Identity, { rights }: Demand): boolean {
+  private isCurrent({ since, certificateId, key }: Identity, { permissions }: Authorizer): boolean {
     if (since !== undefined) {
       const { tokenKeys = [] } = this.rules ?? {}
-      return since === rights.user.since && tokenKeys.some(({ id }) => id === key)
+      return since === permissions.user.since && tokenKeys.some(({ id }) => id === key)
     }
     return !this.isRevoked(certificateId)
   }
@@ -257,21 +257,21 @@ export class AccessControl {
     return this.revoked.covers(id) || this.options.certificates?.isRevoked(id) === true
   }
 
-  private follow(rules: AccessRules | undefined): void {
+  private updateRules(rules: AccessRules | undefined): void {
     if (rules === this.rules || rules === undefined) return
     const before = this.byUser
     const revokedBefore = this.rules?.revoked
     this.rules = rules
     this.byUser = new Map(
-      rules.users.map((user) => [user.name, new Demand(new UserPermissions(user, rules))]),
+      rules.users.map((user) => [user.name, new Authorizer(new UserPermissions(user, rules))]),
     )
     if (rules.revoked !== revokedBefore) {
       this.revoked.add(rules.revoked)
       this.options.certificates?.revoke(rules.revoked)
     }
     const changed = new Set<string>()
-    for (const [name, { rights }] of before) {
-      if (this.byUser.get(name)?.rights.fingerprint !== rights.fingerprint) changed.add(name)
+    for (const [name, { permissions }] of before) {
+      if (this.byUser.get(name)?.permissions.fingerprint !== permissions.fingerprint) changed.add(name)
     }
     if (changed.size > 0) this.options.changed(changed)
   }
@@ -291,11 +291,11 @@ function rulesOf({ view }: ClusterState): AccessRules | undefined {
  * There is no signing key while a node starts, and for a few seconds after all tokens were
  * invalidated.
  */
-function noKey(): RingKvError {
+function noSigningKeyError(): RingKvError {
   const details = { retryAfterMs: NO_KEY_RETRY_MS }
   return new RingKvError('OVERLOADED', 'login is unavailable for a few seconds: try again', details)
 }
 
-function nobody(problem: RingKvError): Identity {
+function unauthenticated(problem: RingKvError): Identity {
   return { user: '', untilMs: Infinity, since: undefined, problem }
 }

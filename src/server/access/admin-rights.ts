@@ -5,13 +5,13 @@
 import { keyspaceId } from '../../base/ids.ts'
 import type { ADMIN_SERVICE } from '../../net/grpc/services.ts'
 import type { ClusterView } from '../../placement/view.ts'
-import type { Demand } from './demand.ts'
+import type { Authorizer } from './demand.ts'
 
 type Service = typeof ADMIN_SERVICE
 type RequestOf<Name extends keyof Service> = ReturnType<Service[Name]['requestDeserialize']>
 
 /** @throws RingKvError PERMISSION_DENIED */
-type Check<Request> = (may: Demand, request: Request, view: ClusterView) => void
+type Check<Request> = (authorizer: Authorizer, request: Request, view: ClusterView) => void
 
 interface Rule<Request> {
   /** Undefined = the RPC is open to unauthenticated callers. */
@@ -20,88 +20,88 @@ interface Rule<Request> {
   readonly changes: boolean
 }
 
-const observes = { check: (may: Demand) => may.cluster('observe'), changes: false }
-const operates = { check: (may: Demand) => may.cluster('operate'), changes: true }
-const secures = { check: (may: Demand) => may.cluster('security'), changes: true }
-const ofKeyspace = {
-  check: (may: Demand, { name }: { readonly name: string }) => may.keyspace(name),
+const observeRule = { check: (authorizer: Authorizer) => authorizer.cluster('observe'), changes: false }
+const operateRule = { check: (authorizer: Authorizer) => authorizer.cluster('operate'), changes: true }
+const securityRule = { check: (authorizer: Authorizer) => authorizer.cluster('security'), changes: true }
+const keyspaceRule = {
+  check: (authorizer: Authorizer, { name }: { readonly name: string }) => authorizer.keyspace(name),
   changes: true,
 }
-const ofHold = {
-  check: (may: Demand, { id }: { readonly id: number }, view: ClusterView) => {
-    const hold = view.protectedTimestamps.find((each) => each.id === id)
+const protectedTimestampRule = {
+  check: (authorizer: Authorizer, { id }: { readonly id: number }, view: ClusterView) => {
+    const record = view.protectedTimestamps.find((each) => each.id === id)
     // A protected timestamp that no longer exists has no keyspace. The handler then changes
     // nothing.
-    if (hold === undefined && may.rights.coversSome('admin')) return
-    may.keyspace(hold === undefined ? '' : view.keyspace(keyspaceId(hold.keyspace))?.name)
+    if (record === undefined && authorizer.permissions.coversSome('admin')) return
+    authorizer.keyspace(record === undefined ? '' : view.keyspace(keyspaceId(record.keyspace))?.name)
   },
   changes: true,
 }
 
-export const ADMIN_RIGHTS: { readonly [Name in keyof Service]: Rule<RequestOf<Name>> } = {
-  Status: observes,
-  ListNodes: observes,
-  ListShards: observes,
-  CheckRemoval: observes,
-  ListTasks: observes,
-  ListEvents: observes,
-  ListMaintenance: observes,
-  ListKeyspaces: observes,
+export const ADMIN_PERMISSIONS: { readonly [Name in keyof Service]: Rule<RequestOf<Name>> } = {
+  Status: observeRule,
+  ListNodes: observeRule,
+  ListShards: observeRule,
+  CheckRemoval: observeRule,
+  ListTasks: observeRule,
+  ListEvents: observeRule,
+  ListMaintenance: observeRule,
+  ListKeyspaces: observeRule,
   ShowKeyspace: {
-    check: (may, { name }) => {
-      if (!may.administers(name)) may.cluster('observe')
+    check: (authorizer, { name }) => {
+      if (!authorizer.administers(name)) authorizer.cluster('observe')
     },
     changes: false,
   },
-  ListHolds: observes,
-  ListSettings: observes,
-  ShowVersion: observes,
-  SplitShard: operates,
-  DrainNode: operates,
-  RestNode: operates,
-  UndrainNode: operates,
-  MoveReplica: operates,
-  Rebalance: operates,
-  TransferLeader: operates,
-  CancelTask: operates,
-  SetMaintenance: operates,
+  ListHolds: observeRule,
+  ListSettings: observeRule,
+  ShowVersion: observeRule,
+  SplitShard: operateRule,
+  DrainNode: operateRule,
+  RestNode: operateRule,
+  UndrainNode: operateRule,
+  MoveReplica: operateRule,
+  Rebalance: operateRule,
+  TransferLeader: operateRule,
+  CancelTask: operateRule,
+  SetMaintenance: operateRule,
   // The next three RPCs reveal keys, so `observe` is not enough.
-  CheckShard: operates,
-  RecoverShard: operates,
-  ListUndecided: { ...operates, changes: false },
-  DecideTransaction: operates,
-  AdoptClock: operates,
-  ChangeSettings: operates,
-  FinalizeVersion: operates,
-  CreateKeyspace: ofKeyspace,
-  AlterKeyspace: ofKeyspace,
-  DropKeyspace: ofKeyspace,
-  TakeHold: { check: (may, { keyspace }) => may.keyspace(keyspace), changes: true },
-  RenewHold: ofHold,
-  ReleaseHold: ofHold,
+  CheckShard: operateRule,
+  RecoverShard: operateRule,
+  ListUndecided: { ...operateRule, changes: false },
+  DecideTransaction: operateRule,
+  AdoptClock: operateRule,
+  ChangeSettings: operateRule,
+  FinalizeVersion: operateRule,
+  CreateKeyspace: keyspaceRule,
+  AlterKeyspace: keyspaceRule,
+  DropKeyspace: keyspaceRule,
+  TakeHold: { check: (authorizer, { keyspace }) => authorizer.keyspace(keyspace), changes: true },
+  RenewHold: protectedTimestampRule,
+  ReleaseHold: protectedTimestampRule,
   // Open to unauthenticated callers. Failures are rate-limited, and the guard audits the result.
   Login: { check: undefined, changes: false },
   WhoAmI: { check: () => undefined, changes: false },
-  ListUsers: { ...secures, changes: false },
-  AddUser: secures,
-  DropUser: secures,
+  ListUsers: { ...securityRule, changes: false },
+  AddUser: securityRule,
+  DropUser: securityRule,
   SetPassword: {
     // The handler verifies the old password.
-    check: (may, { name, oldPassword }) => {
-      if (oldPassword === '' || name !== may.rights.user.name) may.cluster('security')
+    check: (authorizer, { name, oldPassword }) => {
+      if (oldPassword === '' || name !== authorizer.permissions.user.name) authorizer.cluster('security')
     },
     changes: true,
   },
-  ChangeUser: secures,
-  ListRoles: { ...secures, changes: false },
-  AddRole: secures,
-  DropRole: secures,
-  ChangeRole: secures,
-  InviteNode: secures,
-  ListInvitations: { ...secures, changes: false },
-  WithdrawInvitation: secures,
+  ChangeUser: securityRule,
+  ListRoles: { ...securityRule, changes: false },
+  AddRole: securityRule,
+  DropRole: securityRule,
+  ChangeRole: securityRule,
+  InviteNode: securityRule,
+  ListInvitations: { ...securityRule, changes: false },
+  WithdrawInvitation: securityRule,
   // Open to unauthenticated callers, and audited like Login. A 256-bit secret needs no rate limit.
   TakeInvitation: { check: undefined, changes: false },
-  RevokeCertificates: secures,
-  ListRevoked: { ...secures, changes: false },
+  RevokeCertificates: securityRule,
+  ListRevoked: { ...securityRule, changes: false },
 }

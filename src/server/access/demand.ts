@@ -26,53 +26,53 @@ const DEFAULT_KEYSPACE = 'default'
 const NO_BYTES = new Uint8Array(0)
 const SHOWN_CHARS = 100
 
-export class Demand {
-  readonly rights: UserPermissions
+export class Authorizer {
+  readonly permissions: UserPermissions
 
-  constructor(rights: UserPermissions) {
-    this.rights = rights
+  constructor(permissions: UserPermissions) {
+    this.permissions = permissions
   }
 
   /** @throws RingKvError PERMISSION_DENIED, like all checks of this class */
-  cluster(right: ClusterPermission): void {
-    if (!this.rights.allows(right)) throw this.missing(right, 'the cluster')
+  cluster(permission: ClusterPermission): void {
+    if (!this.permissions.allows(permission)) throw this.permissionDenied(permission, 'the cluster')
   }
 
-  key(right: KeyPermission, keyspace: Name, key: Bytes): void {
+  key(permission: KeyPermission, keyspace: Name, key: Bytes): void {
     const name = keyspace || DEFAULT_KEYSPACE
-    if (this.rights.coversKey(right, name, bytesOf(key))) return
-    throw this.missing(right, `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`)
+    if (this.permissions.coversKey(permission, name, bytesOf(key))) return
+    throw this.permissionDenied(permission, `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`)
   }
 
   /** Requires either the read or the write permission on the key. */
   readOrWrite(keyspace: Name, key: Bytes): void {
-    if (this.rights.coversKey('write', keyspace || DEFAULT_KEYSPACE, bytesOf(key))) return
+    if (this.permissions.coversKey('write', keyspace || DEFAULT_KEYSPACE, bytesOf(key))) return
     this.key('read', keyspace, key)
   }
 
   /** Requires the permission on every key of the range. */
-  range(right: KeyPermission, range: KeyRange): void {
+  range(permission: KeyPermission, range: KeyRange): void {
     const name = range.keyspace || DEFAULT_KEYSPACE
     const prefix = bytesOf(range.prefix)
     const from = bytesOf(range.start)
     const to = bytesOf(range.end)
     if (prefix.length === 0) {
-      if (this.rights.coversRange(right, name, from, to)) return
+      if (this.permissions.coversRange(permission, name, from, to)) return
       const all = from.length === 0 && to.length === 0
       const keys = all ? 'all keys' : `the keys from ${shownKey(from)} to ${shownKey(to)}`
-      throw this.missing(right, `${keys} of keyspace "${shown(name)}"`)
+      throw this.permissionDenied(permission, `${keys} of keyspace "${shown(name)}"`)
     }
     // A prefix should come without other bounds. A request with both needs the permission on all
     // keys.
     const isPlain = from.length === 0 && to.length === 0
     const end = isPlain ? Buffer.from(endOfPrefix(keyOfBytes(prefix)), 'latin1') : NO_BYTES
-    if (this.rights.coversRange(right, name, isPlain ? prefix : NO_BYTES, end)) return
-    throw this.missing(right, `the keys ${shownKey(prefix)}… of keyspace "${shown(name)}"`)
+    if (this.permissions.coversRange(permission, name, isPlain ? prefix : NO_BYTES, end)) return
+    throw this.permissionDenied(permission, `the keys ${shownKey(prefix)}… of keyspace "${shown(name)}"`)
   }
 
   /** Whether the user has the `admin` permission on the keyspace; empty = on all of them. */
   administers(name: Name): boolean {
-    return this.rights.coversRange('admin', name || EVERY_KEYSPACE, NO_BYTES, NO_BYTES)
+    return this.permissions.coversRange('admin', name || EVERY_KEYSPACE, NO_BYTES, NO_BYTES)
   }
 
   /** Requires the `admin` permission on the keyspace; empty = on all of them. */
@@ -80,14 +80,14 @@ export class Demand {
     if (this.administers(name)) return
     const keyspace = name || EVERY_KEYSPACE
     const which = keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${shown(keyspace)}"`
-    throw this.missing('admin', which)
+    throw this.permissionDenied('admin', which)
   }
 
-  private missing(right: KeyPermission | ClusterPermission, what: string): RingKvError {
-    const { name } = this.rights.user
+  private permissionDenied(permission: KeyPermission | ClusterPermission, what: string): RingKvError {
+    const { name } = this.permissions.user
     return rejectionError(
       'PERMISSION_DENIED',
-      `user "${name}" lacks the permission "${right}" on ${what}`,
+      `user "${name}" lacks the permission "${permission}" on ${what}`,
     )
   }
 }

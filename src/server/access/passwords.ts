@@ -16,21 +16,21 @@ const SALT_BYTES = 16
 const PASSWORD_CHARS_MIN = 8
 const PASSWORD_CHARS_MAX = 1024
 /** Compared against when the user has no password hash, so that timing does not reveal it. */
-const NOBODY: PasswordHash = { salt: '00'.repeat(SALT_BYTES), hash: '00'.repeat(32) }
+const DUMMY_HASH: PasswordHash = { salt: '00'.repeat(SALT_BYTES), hash: '00'.repeat(32) }
 
-interface Waiting {
+interface QueuedAttempt {
   /** The caller's address, without its port. */
   readonly from: string
   readonly begin: () => void
-  readonly refuse: (error: RingKvError) => void
+  readonly reject: (error: RingKvError) => void
 }
 
 export class Passwords {
   private readonly secrets: Secrets
   private readonly limiter: LoginLimiter
-  private waiting: readonly Waiting[] = []
+  private waiting: readonly QueuedAttempt[] = []
   /** The address whose attempt is being verified, or was verified last. */
-  private served = ''
+  private lastServed = ''
   private isBusy = false
 
   constructor(secrets: Secrets, limiter: LoginLimiter) {
@@ -57,23 +57,23 @@ export class Passwords {
    * @param known undefined = there is no such user, or it has no password
    * @throws RingKvError OVERLOADED if the queue is full, or after too many failures
    */
-  async isRight(
+  async isCorrect(
     password: string,
     known: PasswordHash | undefined,
     attempt: LoginAttempt,
   ): Promise<boolean> {
-    const { salt, hash } = known ?? NOBODY
+    const { salt, hash } = known ?? DUMMY_HASH
     this.limiter.check(attempt)
-    await this.turnOf(attempt.from)
+    await this.enqueue(attempt.from)
     try {
       // Attempts that were ahead in the queue may have used up the limit.
       this.limiter.check(attempt)
       const tried = await this.secrets.hash(password.slice(0, PASSWORD_CHARS_MAX), salt)
       const isSame = timingSafeEqual(Buffer.from(tried, 'hex'), Buffer.from(hash, 'hex'))
-      const isRight = isSame && known !== undefined
-      if (isRight) this.limiter.succeeded(attempt)
+      const isCorrect = isSame && known !== undefined
+      if (isCorrect) this.limiter.succeeded(attempt)
       else this.limiter.failed(attempt)
-      return isRight
+      return isCorrect
     } finally {
       this.isBusy = false
       this.next()
@@ -81,26 +81,26 @@ export class Passwords {
   }
 
   /** @throws RingKvError OVERLOADED */
-  private turnOf(from: string): Promise<void> {
-    return new Promise((begin, refuse) => {
-      this.waiting = [...this.waiting, { from, begin, refuse }]
+  private enqueue(from: string): Promise<void> {
+    return new Promise((begin, reject) => {
+      this.waiting = [...this.waiting, { from, begin, reject }]
       this.next()
-      if (this.waiting.length > WAITING_MAX) this.refuseOne()
+      if (this.waiting.length > WAITING_MAX) this.shedOne()
     })
   }
 
   private next(): void {
     if (this.isBusy) return
-    const next = this.waiting.find(({ from }) => from !== this.served) ?? this.waiting[0]
+    const next = this.waiting.find(({ from }) => from !== this.lastServed) ?? this.waiting[0]
     if (next === undefined) return
     this.waiting = this.waiting.filter((each) => each !== next)
     this.isBusy = true
-    this.served = next.from
+    this.lastServed = next.from
     next.begin()
   }
 
   /** Rejects the newest attempt of the address with the most queued attempts. */
-  private refuseOne(): void {
+  private shedOne(): void {
     const count = (address: string) => this.waiting.filter(({ from }) => from === address).length
     const greediest = this.waiting.reduce((a, b) => (count(b.from) >= count(a.from) ? b : a))
     this.waiting = this.waiting.filter((each) => each !== greediest)
@@ -111,6 +111,6 @@ export class Passwords {
         retryAfterMs: RETRY_AFTER_MS,
       },
     )
-    greediest.refuse(error)
+    greediest.reject(error)
   }
 }

@@ -1,7 +1,7 @@
 /** Publishes every authentication or authorization failure to listeners such as the audit log. */
 import type { ErrorCode } from '../../base/errors.ts'
 
-export interface Refusal {
+export interface AccessDenial {
   /** Empty if the caller did not authenticate. */
   readonly user: string
   /** Address of the caller. */
@@ -14,18 +14,18 @@ export interface Refusal {
   readonly reason: string
 }
 
-export type RefusalListener = (refusal: Refusal) => void
+export type DenialListener = (denial: AccessDenial) => void
 
-export class Refusals {
-  private readonly listeners = new Set<RefusalListener>()
+export class AccessDenials {
+  private readonly listeners = new Set<DenialListener>()
 
   /** Returns a function that unsubscribes. Listeners must not throw. */
-  listen(listener: RefusalListener): () => void {
+  listen(listener: DenialListener): () => void {
     this.listeners.add(listener)
     return () => this.listeners.delete(listener)
   }
 
-  tell(refusal: Refusal): void {
-    for (const listener of this.listeners) listener(refusal)
+  notify(denial: AccessDenial): void {
+    for (const listener of this.listeners) listener(denial)
   }
 }

@@ -4,27 +4,27 @@
  * increment returns the sum, and a conflict returns other clients' values.
  */
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { Demand } from './demand.ts'
+import type { Authorizer } from './demand.ts'
 
 type RequestBody = NonNullable<wire.Request['body']>
 
 /** @throws RingKvError PERMISSION_DENIED */
-type Check<Body> = (may: Demand, body: Body) => void
+type Check<Body> = (authorizer: Authorizer, body: Body) => void
 
 type Overwrite = wire.PutRequest.$Properties & wire.DeleteRequest.$Properties
 type Edit = Pick<wire.IncrementRequest.$Properties, 'keyspace' | 'key'>
 
-export const REQUEST_RIGHTS: {
+export const REQUEST_PERMISSIONS: {
   readonly [Body in RequestBody]: Check<NonNullable<wire.Request[Body]>>
 } = {
   get: readKey,
-  batchGet: (may, { keyspace, keys }) => {
-    for (const key of keys ?? []) may.key('read', keyspace, key)
+  batchGet: (authorizer, { keyspace, keys }) => {
+    for (const key of keys ?? []) authorizer.key('read', keyspace, key)
   },
-  scan: (may, range) => may.range('read', range),
-  watch: (may, watch) => {
-    if ((watch.key?.length ?? 0) > 0) may.key('read', watch.keyspace, watch.key)
-    else may.range('read', watch)
+  scan: (authorizer, range) => authorizer.range('read', range),
+  watch: (authorizer, watch) => {
+    if ((watch.key?.length ?? 0) > 0) authorizer.key('read', watch.keyspace, watch.key)
+    else authorizer.range('read', watch)
   },
   conflicts: readKey,
   history: readKey,
@@ -35,55 +35,55 @@ export const REQUEST_RIGHTS: {
   listPrepend: edit,
   listRemove: edit,
   // The response reveals the number of keys.
-  deleteRange: (may, range) => {
-    may.range('write', range)
-    may.range('read', range)
+  deleteRange: (authorizer, range) => {
+    authorizer.range('write', range)
+    authorizer.range('read', range)
   },
-  batchPut: (may, { puts }) => {
-    for (const put of puts ?? []) overwrite(may, put)
+  batchPut: (authorizer, { puts }) => {
+    for (const put of puts ?? []) overwrite(authorizer, put)
   },
-  transact: (may, { compare, then, otherwise }) => {
-    for (const each of compare ?? []) readKey(may, each)
-    for (const operation of then ?? []) operate(may, operation)
-    for (const operation of otherwise ?? []) operate(may, operation)
+  transact: (authorizer, { compare, then, otherwise }) => {
+    for (const each of compare ?? []) readKey(authorizer, each)
+    for (const operation of then ?? []) checkOperation(authorizer, operation)
+    for (const operation of otherwise ?? []) checkOperation(authorizer, operation)
   },
   // Returns only a timestamp, so no permission is required.
   begin: () => undefined,
-  commit: (may, { reads, ranges, writes }) => {
-    for (const read of reads ?? []) readKey(may, read)
+  commit: (authorizer, { reads, ranges, writes }) => {
+    for (const read of reads ?? []) readKey(authorizer, read)
     for (const range of ranges ?? []) {
-      may.range('read', range)
-      for (const row of range.rows ?? []) may.key('read', range.keyspace, row.key)
+      authorizer.range('read', range)
+      for (const row of range.rows ?? []) authorizer.key('read', range.keyspace, row.key)
     }
-    for (const operation of writes ?? []) operate(may, operation)
+    for (const operation of writes ?? []) checkOperation(authorizer, operation)
   },
   // The operation being resolved may have read some of its keys and written others.
-  resolve: (may, { keys }) => {
-    for (const { keyspace, key } of keys ?? []) may.readOrWrite(keyspace, key)
+  resolve: (authorizer, { keys }) => {
+    for (const { keyspace, key } of keys ?? []) authorizer.readOrWrite(keyspace, key)
   },
 }
 
-function readKey(may: Demand, { keyspace, key }: Edit): void {
-  may.key('read', keyspace, key)
+function readKey(authorizer: Authorizer, { keyspace, key }: Edit): void {
+  authorizer.key('read', keyspace, key)
 }
 
-function edit(may: Demand, { keyspace, key }: Edit): void {
-  may.key('write', keyspace, key)
-  may.key('read', keyspace, key)
+function edit(authorizer: Authorizer, { keyspace, key }: Edit): void {
+  authorizer.key('write', keyspace, key)
+  authorizer.key('read', keyspace, key)
 }
 
-function overwrite(may: Demand, write: Overwrite): void {
+function overwrite(authorizer: Authorizer, write: Overwrite): void {
   const { keyspace, key, context, ownDots, ifAbsent } = write
-  may.key('write', keyspace, key)
+  authorizer.key('write', keyspace, key)
   const isPlain = !context?.length && !ownDots?.length && ifAbsent !== true
-  if (!isPlain) may.key('read', keyspace, key)
+  if (!isPlain) authorizer.key('read', keyspace, key)
 }
 
 /** A malformed operation may set several kinds at once, so each is checked. */
-function operate(may: Demand, operation: wire.Operation.$Properties): void {
+function checkOperation(authorizer: Authorizer, operation: wire.Operation.$Properties): void {
   const { put, get, increment, listAppend, listPrepend, listRemove } = operation
-  if (put) overwrite(may, put)
-  if (operation.delete) overwrite(may, operation.delete)
-  if (get) readKey(may, get)
-  for (const each of [increment, listAppend, listPrepend, listRemove]) if (each) edit(may, each)
+  if (put) overwrite(authorizer, put)
+  if (operation.delete) overwrite(authorizer, operation.delete)
+  if (get) readKey(authorizer, get)
+  for (const each of [increment, listAppend, listPrepend, listRemove]) if (each) edit(authorizer, each)
 }

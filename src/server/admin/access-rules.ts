@@ -7,9 +7,9 @@ import { accessChangeProblem, type AccessChange, type AccessRules } from '../../
 import type { PlacementReply } from '../../placement/command.ts'
 import { isAdmissionChange } from '../../placement/invitations.ts'
 import type { Node } from '../node/node.ts'
-import { proposeAgain } from './propose.ts'
+import { proposeWithRetry } from './propose.ts'
 
-const HEARD_WITHIN_MS = 1000
+const PROPAGATION_TIMEOUT_MS = 1000
 
 /** @throws RingKvError INVALID_ARGUMENT in an insecure cluster */
 export function rulesOf({ requests: { access } }: Node): AccessRules {
@@ -37,12 +37,12 @@ export async function changeRules(
   if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
   const command = { kind: 'change-access', change, by } as const
   const reply = isAdmissionChange(change)
-    ? await proposeAgain(node, command)
+    ? await proposeWithRetry(node, command)
     : await node.membership.placement.propose(command)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   if (reply.kind !== 'access')
     throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
-  const isHere = () => (node.cluster.view.access?.revision ?? 0) >= reply.revision
-  await node.membership.placement.heard(isHere, HEARD_WITHIN_MS)
+  const isApplied = () => (node.cluster.view.access?.revision ?? 0) >= reply.revision
+  await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
   return reply
 }

@@ -18,7 +18,7 @@ import { adoptClock, aheadOf, clockOf, wrongClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
 import { clusterProblems } from './cluster-problems.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
-import { listHolds, releaseHold, renewHold, takeHold } from './holds.ts'
+import { listProtectedTimestamps, releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './holds.ts'
 import { Invitations } from './invitations.ts'
 import {
   alterKeyspace,
@@ -30,7 +30,7 @@ import {
 import { listMaintenance, setMaintenance } from './maintenance.ts'
 import { moveReplica, transferLeader } from './moves.ts'
 import type { Node } from '../node/node.ts'
-import { checkRemoval, drainNode, restNode, undrainNode } from './node-tasks.ts'
+import { checkRemoval, drainNode, evictLeaders, undrainNode } from './node-tasks.ts'
 import { Rebalancing } from './rebalancing.ts'
 import { checkShard } from './shard-checks.ts'
 import { callerOf, guarded, hostOf } from './guard.ts'
@@ -70,24 +70,24 @@ export interface AdminServiceOptions {
  * How long a change waits for bootstrap, which normally takes a second or two but can be blocked by
  * missing nodes.
  */
-const FOUNDED_WITHIN_MS = 5_000
+const BOOTSTRAP_WAIT_MS = 5_000
 
 /** The implementation to add to a server together with `ADMIN_SERVICE`. */
 export function adminService(
   node: Node,
   options: AdminServiceOptions,
 ): Handlers<typeof ADMIN_SERVICE> {
-  const reads = <In, Out>(answer: (request: In) => Out | Promise<Out>) =>
-    unary(options, node, answer, false)
+  const reads = <In, Out>(handle: (request: In) => Out | Promise<Out>) =>
+    unary(options, node, handle, false)
   // Before bootstrap completes there is nothing to change, so early requests wait for it.
-  const isFounded = (): boolean => node.cluster.view.shards.size > 0
-  const changes = <In, Out>(answer: (request: In) => Out | Promise<Out>) =>
+  const isBootstrapped = (): boolean => node.cluster.view.shards.size > 0
+  const changes = <In, Out>(handle: (request: In) => Out | Promise<Out>) =>
     unary(
       options,
       node,
       async (request: In) => {
-        if (!isFounded()) await node.membership.placement.heard(isFounded, FOUNDED_WITHIN_MS)
-        return await answer(request)
+        if (!isBootstrapped()) await node.membership.placement.waitForMap(isBootstrapped, BOOTSTRAP_WAIT_MS)
+        return await handle(request)
       },
       true,
     )
@@ -106,11 +106,11 @@ export function adminService(
     AdoptClock: changes((request: wire.AdoptClockRequest) => adoptClock(node, request)),
     SplitShard: changes((request: wire.SplitShardRequest) => splitShard(node, request)),
     DrainNode: changes((request: wire.DrainNodeRequest) => drainNode(node, request)),
-    RestNode: changes((request: wire.RestNodeRequest) => restNode(node, request)),
+    RestNode: changes((request: wire.RestNodeRequest) => evictLeaders(node, request)),
     UndrainNode: changes((request: wire.UndrainNodeRequest) => undrainNode(node, request)),
     CheckRemoval: reads((request: wire.CheckRemovalRequest) => checkRemoval(node, request)),
     MoveReplica: changes((request: wire.MoveReplicaRequest) => moveReplica(node, request)),
-    Rebalance: changes((request: wire.RebalanceRequest) => rebalancing.answer(request)),
+    Rebalance: changes((request: wire.RebalanceRequest) => rebalancing.handle(request)),
     TransferLeader: changes((request: wire.TransferLeaderRequest) => transferLeader(node, request)),
     SetMaintenance: changes((request: wire.SetMaintenanceRequest) => setMaintenance(node, request)),
     ListMaintenance: reads(async () => ({ windows: await listMaintenance(node) })),
@@ -122,10 +122,10 @@ export function adminService(
     AlterKeyspace: changes((request: wire.AlterKeyspaceRequest) => alterKeyspace(node, request)),
     ShowKeyspace: reads((request: wire.ShowKeyspaceRequest) => showKeyspace(node, request)),
     DropKeyspace: changes((request: wire.DropKeyspaceRequest) => dropKeyspace(node, request)),
-    TakeHold: changes((request: wire.TakeHoldRequest) => takeHold(node, request)),
-    RenewHold: changes((request: wire.RenewHoldRequest) => renewHold(node, request)),
-    ReleaseHold: changes((request: wire.ReleaseHoldRequest) => releaseHold(node, request)),
-    ListHolds: reads(() => ({ holds: listHolds(node) })),
+    TakeHold: changes((request: wire.TakeHoldRequest) => protectTimestamp(node, request)),
+    RenewHold: changes((request: wire.RenewHoldRequest) => renewProtectedTimestamp(node, request)),
+    ReleaseHold: changes((request: wire.ReleaseHoldRequest) => releaseProtectedTimestamp(node, request)),
+    ListHolds: reads(() => ({ holds: listProtectedTimestamps(node) })),
     ShowVersion: reads(() => showVersion(node)),
     FinalizeVersion: changes((request: wire.FinalizeVersionRequest) =>
       finalizeVersion(node, request),
@@ -150,7 +150,7 @@ export function adminService(
     WithdrawInvitation: changes((request: wire.WithdrawInvitationRequest) =>
       invitations.withdraw(request),
     ),
-    TakeInvitation: changes((request: wire.TakeInvitationRequest) => invitations.take(request)),
+    TakeInvitation: changes((request: wire.TakeInvitationRequest) => invitations.redeem(request)),
     RevokeCertificates: changes((request: wire.RevokeCertificatesRequest) =>
       revokeCertificates(node, request),
     ),
@@ -167,14 +167,14 @@ export function adminService(
 function unary<In, Out>(
   { clock, scheduler }: AdminServiceOptions,
   node: Node,
-  answer: (request: In) => Out | Promise<Out>,
+  handle: (request: In) => Out | Promise<Out>,
   changes: boolean,
 ): Unary<In, Out> {
   return (call, callback) => {
-    let answered = false
-    const once = (send: () => void): void => {
-      if (answered) return
-      answered = true
+    let hasResponded = false
+    const respondOnce = (send: () => void): void => {
+      if (hasResponded) return
+      hasResponded = true
       timer.cancel()
       send()
     }
@@ -184,18 +184,18 @@ function unary<In, Out>(
         node.environment.log('error', 'a request failed with an unexpected error', { error })
       const known = encodeError(isBug && changes ? failedChange() : asRingKvError(error))
       const status = { ...statusOfError(known), name: 'RingKvError', message: known.message ?? '' }
-      once(() => callback(status))
+      respondOnce(() => callback(status))
     }
     const leftMs = Number(call.getDeadline()) - clock.wallMicros() / 1000
     const timeMs = Math.min(leftMs - responseMarginMs(leftMs), TIMEOUT_MS_MAX)
-    const timer = scheduler.after(Math.max(0, timeMs), () => fail(outOfTime(changes)))
+    const timer = scheduler.after(Math.max(0, timeMs), () => fail(timeoutError(changes)))
     Promise.resolve()
       .then(() => {
         const { request } = call
         if (request instanceof UndecodableRequest) throw request.error
-        return answer(request)
+        return handle(request)
       })
-      .then((response) => once(() => callback(null, response)), fail)
+      .then((response) => respondOnce(() => callback(null, response)), fail)
       .catch(fail)
   }
 }
@@ -206,7 +206,7 @@ function failedChange(): RingKvError {
   return new RingKvError('OUTCOME_UNKNOWN', message)
 }
 
-function outOfTime(changes: boolean): RingKvError {
+function timeoutError(changes: boolean): RingKvError {
   const why = 'the placement group did not respond in time; it may have no leader'
   return changes
     ? new RingKvError(
@@ -229,12 +229,12 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
   const isUp = new Set(up.map(({ id }) => id))
   for (const slot of view.shards.overlapping({ start: 0, end: 2 ** 32 })) {
     const descriptor = view.shards.descriptorAt(slot)
-    const { kind } = node.measures.leadership(descriptor)
+    const { kind } = node.stats.leadership(descriptor)
     if (kind === 'led') led++
     else if (kind === 'unknown') unknown++
     const { replicas } = descriptor
-    const isShort = replicas.filter(({ role }) => isVoting(role)).length < wanted
-    if (isShort || replicas.some((replica) => !isUp.has(replica.node))) underReplicated++
+    const lacksVoters = replicas.filter(({ role }) => isVoting(role)).length < wanted
+    if (lacksVoters || replicas.some((replica) => !isUp.has(replica.node))) underReplicated++
   }
   return {
     clusterId: node.config.clusterId,
@@ -248,7 +248,7 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     replicasWanted: reports.replicasWanted,
     problems: clusterProblems({
       self: node.self,
-      refusal: node.membership.registration.refusal,
+      rejection: node.membership.registration.rejection,
       knowsMap: view.shards.size > 0,
       reports,
     }),
@@ -256,7 +256,7 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     placementLeader: node.membership.placement.leader ?? 0,
     placementNodes: [...view.placementNodes],
     clock: node.clock.peek(),
-    closedLagMs: node.measures.closedLagMs(),
+    closedLagMs: node.stats.closedLagMs(),
     wrongClocks: wrongClocks(node.peers.time),
     timeAgreed: node.peers.time.confirmed,
     ...aheadOf(node),
@@ -291,7 +291,7 @@ async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]> {
   for (const slot of view.shards.overlapping({ start: 0, end: 2 ** 32 })) {
     const descriptor = view.shards.descriptorAt(slot)
     for (const place of descriptor.replicas) count(replicas, place.node)
-    const leadership = node.measures.leadership(descriptor)
+    const leadership = node.stats.leadership(descriptor)
     if (leadership.kind === 'led') count(leaders, leadership.by)
   }
   return view.nodes().map((each) => {
@@ -325,7 +325,7 @@ async function listShards(node: Node): Promise<wire.ShardInfo.$Properties[]> {
   return shards.overlapping({ start: 0, end: 2 ** 32 }).map((slot) => {
     const descriptor = shards.descriptorAt(slot)
     const { shard, range, epoch, replicas } = descriptor
-    const leadership = node.measures.leadership(descriptor)
+    const leadership = node.stats.leadership(descriptor)
     return {
       shard,
       start: range.start,

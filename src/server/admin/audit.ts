@@ -58,13 +58,13 @@ export function actionOf(
   subject: string,
   audit: Audit,
 ): Omit<AuditEntry, 'outcome'> {
-  const [given] = call.metadata.get(REQUEST_ID_HEADER)
+  const [requestId] = call.metadata.get(REQUEST_ID_HEADER)
   return {
     subject,
     address: call.getPeer(),
     action: call.getPath().split('/').at(-1)!,
     target: call.request,
-    requestId: given?.toString().slice(0, REQUEST_ID_MAX) ?? audit.newRequestId(),
+    requestId: requestId?.toString().slice(0, REQUEST_ID_MAX) ?? audit.newRequestId(),
   }
 }
 

@@ -6,22 +6,22 @@
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { AgreedClock } from '../peers/agreed-clock.ts'
+import type { ClusterClock } from '../peers/agreed-clock.ts'
 import type { Node } from '../node/node.ts'
 
-export function wrongClocks(time: AgreedClock): wire.ClockFinding.$Properties[] {
-  return [...time.wrongNodes()].map((node) => ({ node, aheadMs: inMs(time.aheadOf(node) ?? 0) }))
+export function wrongClocks(time: ClusterClock): wire.ClockFinding.$Properties[] {
+  return [...time.skewedNodes()].map((node) => ({ node, aheadMs: inMs(time.aheadOf(node) ?? 0) }))
 }
 
 export function clockOf(
-  time: AgreedClock,
+  time: ClusterClock,
   node: NodeId,
 ): Pick<wire.NodeInfo.$Properties, 'clockKnown' | 'clockAheadMs' | 'clockWrong'> {
   const ahead = time.aheadOf(node)
   return {
     clockKnown: ahead !== undefined,
     clockAheadMs: inMs(ahead ?? 0),
-    clockWrong: time.isWrong(node),
+    clockWrong: time.isNodeSkewed(node),
   }
 }
 
@@ -33,10 +33,10 @@ export function aheadOf(node: Node): {
   readonly shardAhead: number
   readonly shardAheadMs: number
 } {
-  const most = node.measures.logsAhead()
-  const usual = 2 * node.cluster.limits.clockMaxAheadMicros + CEILING_MICROS
-  if (most === undefined || most.aheadMicros <= usual) return { shardAhead: 0, shardAheadMs: 0 }
-  return { shardAhead: most.shard, shardAheadMs: inMs(most.aheadMicros) }
+  const furthest = node.stats.logsAhead()
+  const tolerated = 2 * node.cluster.limits.clockMaxAheadMicros + READ_BOUND_LEAD_MICROS
+  if (furthest === undefined || furthest.aheadMicros <= tolerated) return { shardAhead: 0, shardAheadMs: 0 }
+  return { shardAhead: furthest.shard, shardAheadMs: inMs(furthest.aheadMicros) }
 }
 
 /**
@@ -67,7 +67,7 @@ export async function adoptClock(
 /**
  * How far a leader sets its read-timestamp bound ahead of its current timestamp, in microseconds.
  */
-const CEILING_MICROS = 100_000
+const READ_BOUND_LEAD_MICROS = 100_000
 
 function inMs(micros: number): number {
   return Math.round(micros / 1000)

@@ -27,22 +27,22 @@ export interface ClusterProblem {
   readonly text: string
 }
 
-export interface Answering {
+export interface LocalStatus {
   readonly self: NodeId
   /** Why the cluster rejects this node; undefined if it is accepted. */
-  readonly refusal: string | undefined
+  readonly rejection: string | undefined
   readonly knowsMap: boolean
   readonly reports: ClusterReports
 }
 
-export function clusterProblems({ self, refusal, knowsMap, reports }: Answering): ClusterProblem[] {
+export function clusterProblems({ self, rejection, knowsMap, reports }: LocalStatus): ClusterProblem[] {
   const problems: ClusterProblem[] = []
   const add = (kind: ProblemKind, node: NodeId | 0, text: string): void => {
     problems.push({ kind, node, text })
   }
   // Report only the first of these, since the later ones follow from it.
-  if (refusal !== undefined)
-    add('refused', self, `node ${self} is rejected by the cluster: ${refusal}`)
+  if (rejection !== undefined)
+    add('refused', self, `node ${self} is rejected by the cluster: ${rejection}`)
   else if (!knowsMap) add('no-map', self, `node ${self} has not received the shard map yet`)
   else if (reports.notLeader) {
     add(

@@ -5,15 +5,15 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 import { versionCommand, versionOutlook, type BlockingNode } from '../../placement/cluster-version.ts'
 import type { Node } from '../node/node.ts'
-import { proposeAgain } from './propose.ts'
+import { proposeWithRetry } from './propose.ts'
 
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
  */
-const HEARD_WITHIN_MS = 1000
+const PROPAGATION_TIMEOUT_MS = 1000
 /** Time within which a new placement leader receives a status report from every live node. */
 const REPORTED_WITHIN_MS = 3000
-const ASK_AGAIN_MS = 200
+const POLL_INTERVAL_MS = 200
 
 export async function showVersion(node: Node): Promise<wire.VersionInfo.$Properties> {
   return infoOf(node, await node.membership.placement.reports())
@@ -27,7 +27,7 @@ export async function finalizeVersion(
   node: Node,
   { hold, plan }: Pick<wire.FinalizeVersionRequest, 'hold' | 'plan'>,
 ): Promise<wire.VersionInfo.$Properties> {
-  const reports = await reportsOfAll(node)
+  const reports = await waitForReports(node)
   if (reports.notLeader)
     throw new RingKvError('NO_QUORUM', 'the placement group has no reachable leader')
   const { view } = node.cluster
@@ -35,20 +35,20 @@ export async function finalizeVersion(
   const { number, held } = view.clusterVersion
   const { reachable, blockers } = versionOutlook(view, reports.nodes, release)
   if (!hold && blockers.length > 0) {
-    const who = blockers.map((holder) => describe(node, holder)).join('; ')
-    throw new RingKvError('CONFLICT', `the cluster stays at version ${number}: ${who}`)
+    const details = blockers.map((blocker) => describe(node, blocker)).join('; ')
+    throw new RingKvError('CONFLICT', `the cluster stays at version ${number}: ${details}`)
   }
   const to = hold ? number : reachable
   // The first version cannot be proposed: software that supports only that version does not know
   // the command.
   if (to === FIRST_VERSION.number) return infoOf(node, reports)
   if (!plan && (to !== number || held !== hold)) {
-    await proposeAgain(node, versionCommand(view, release, { to, held: hold }, reports.nodes))
+    await proposeWithRetry(node, versionCommand(view, release, { to, held: hold }, reports.nodes))
     const isKnown = (): boolean => {
-      const present = view.clusterVersion
-      return present.number >= to && present.held === hold
+      const current = view.clusterVersion
+      return current.number >= to && current.held === hold
     }
-    await node.membership.placement.heard(isKnown, HEARD_WITHIN_MS)
+    await node.membership.placement.waitForMap(isKnown, PROPAGATION_TIMEOUT_MS)
   }
   return { ...infoOf(node, reports), version: to, held: hold }
 }
@@ -57,13 +57,13 @@ export async function finalizeVersion(
  * The latest status reports, after waiting briefly for a placement leader and for nodes that have
  * not reported yet.
  */
-async function reportsOfAll(node: Node): Promise<ClusterReports> {
-  for (let waitedMs = 0; ; waitedMs += ASK_AGAIN_MS) {
+async function waitForReports(node: Node): Promise<ClusterReports> {
+  for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
     const reports = await node.membership.placement.reports()
     const { blockers } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)
-    const isWhole = !reports.notLeader && blockers.every(({ speaks }) => speaks !== undefined)
-    if (isWhole || waitedMs >= REPORTED_WITHIN_MS) return reports
-    await node.membership.placement.heard(() => false, ASK_AGAIN_MS)
+    const isComplete = !reports.notLeader && blockers.every(({ speaks }) => speaks !== undefined)
+    if (isComplete || waitedMs >= REPORTED_WITHIN_MS) return reports
+    await node.membership.placement.waitForMap(() => false, POLL_INTERVAL_MS)
   }
 }
 

@@ -14,8 +14,8 @@ import {
 } from '../../net/wire/error-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { UndecodableRequest } from '../../net/wire/request-check.ts'
-import { ADMIN_RIGHTS } from '../access/admin-rights.ts'
-import type { Demand } from '../access/demand.ts'
+import { ADMIN_PERMISSIONS } from '../access/admin-rights.ts'
+import type { Authorizer } from '../access/demand.ts'
 import type { Node } from '../node/node.ts'
 import { actionOf, type Audit } from './audit.ts'
 import { idOfInvitation } from './invitation-id.ts'
@@ -58,67 +58,67 @@ export function guarded(
 
 function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | undefined): Handler {
   const { access } = node.requests
-  const { changes } = ADMIN_RIGHTS[name]
+  const { changes } = ADMIN_PERMISSIONS[name]
   return (call, callback) => {
     const identity = access.isSecure ? access.identify(credentialsOf(call)) : undefined
     const user = identity?.user ?? ''
-    const refuse = (problem: RingKvError): void => {
+    const reject = (problem: RingKvError): void => {
       const { name: kind, message } = problem
       callback({ ...statusOfError(encodeError(problem)), name: kind, message })
     }
-    const problem = access.isSecure ? refusalOf(node, name, identity, call.request) : undefined
+    const problem = access.isSecure ? authorizationError(node, name, identity, call.request) : undefined
     if (problem !== undefined) {
       const { code, message: reason } = problem
-      access.refusals.tell({ user, address: call.getPeer(), action: name, code, reason })
-      refuse(problem)
+      access.denials.notify({ user, address: call.getPeer(), action: name, code, reason })
+      reject(problem)
       return
     }
-    if (identity !== undefined) introduce(call, identity)
+    if (identity !== undefined) attachCaller(call, identity)
     let ended: ReturnType<Audit['begin']> | undefined
     if (changes && !(call.request instanceof UndecodableRequest)) {
       try {
         ended = audit?.begin(actionOf(call, user, audit))
       } catch (error) {
-        refuse(asRingKvError(error))
+        reject(asRingKvError(error))
         return
       }
     }
-    handler(call, (failure, ...answer) => {
+    handler(call, (failure, ...response) => {
       ended?.(codeOf(failure))
-      if (!(call.request instanceof UndecodableRequest)) tellOfStranger(call, codeOf(failure))
-      callback(failure, ...answer)
+      if (!(call.request instanceof UndecodableRequest)) auditOpenCall(call, codeOf(failure))
+      callback(failure, ...response)
     })
   }
 
   /** Audits the RPCs that are open to unauthenticated callers. */
-  function tellOfStranger(call: Call, code: 'ok' | ErrorCode): void {
-    if (name === 'Login') loggedIn(call, code)
-    if (name === 'TakeInvitation') invitationTaken(call, code)
+  function auditOpenCall(call: Call, code: 'ok' | ErrorCode): void {
+    if (name === 'Login') auditLogin(call, code)
+    if (name === 'TakeInvitation') auditInvitation(call, code)
   }
 
-  function invitationTaken(call: Call, code: 'ok' | ErrorCode): void {
+  function auditInvitation(call: Call, code: 'ok' | ErrorCode): void {
     const entry = { address: call.getPeer(), action: name }
     const { secretHash } = call.request as wire.TakeInvitationRequest
     const target = { invitation: idOfInvitation(secretHash) }
     if (code === 'ok') audit?.write({ ...entry, subject: '', target, outcome: code })
-    else access.refusals.tell({ ...entry, user: '', code, reason: 'the join token is invalid' })
+    else access.denials.notify({ ...entry, user: '', code, reason: 'the join token is invalid' })
   }
 
   /**
    * Failed logins are logged as denials, which are rate-limited, because any caller can cause many.
    */
-  function loggedIn(call: Call, code: 'ok' | ErrorCode): void {
+  function auditLogin(call: Call, code: 'ok' | ErrorCode): void {
     const { user = '' } = call.request as wire.LoginRequest.$Properties
     const entry = { address: call.getPeer(), action: name }
     if (code === 'ok') audit?.write({ ...entry, subject: user ?? '', outcome: code })
     else if (code === 'OVERLOADED') {
       // Cheap to cause. Without the claimed name, the audit log aggregates them by address.
-      access.refusals.tell({ ...entry, user: '', code, reason: 'the login was rate-limited' })
-    } else access.refusals.tell({ ...entry, user: user ?? '', code, reason: 'the login failed' })
+      access.denials.notify({ ...entry, user: '', code, reason: 'the login was rate-limited' })
+    } else access.denials.notify({ ...entry, user: user ?? '', code, reason: 'the login failed' })
   }
 }
 
-function refusalOf(
+function authorizationError(
   node: Node,
   name: Name,
   identity: Identity | undefined,
@@ -129,14 +129,14 @@ function refusalOf(
   // The handler reports the decoding error.
   if (request instanceof UndecodableRequest) return undefined
   // `ADMIN_PERMISSIONS` pairs each RPC with a check of its request type.
-  const check = ADMIN_RIGHTS[name].check as
-    ((may: Demand, request: unknown, view: typeof cluster.view) => void) | undefined
+  const check = ADMIN_PERMISSIONS[name].check as
+    ((authorizer: Authorizer, request: unknown, view: typeof cluster.view) => void) | undefined
   if (check === undefined) return undefined
   if (!access.isReady) {
     return new RingKvError('NO_QUORUM', 'this node is starting and has not loaded the users yet')
   }
   try {
-    check(access.demandOf(identity), request, cluster.view)
+    check(access.authorizerFor(identity), request, cluster.view)
     return undefined
   } catch (error) {
     if (error instanceof RingKvError) return error
@@ -148,7 +148,7 @@ function refusalOf(
  * Records the caller, and overwrites `by` so that the event history names the authenticated user
  * instead of a claimed one.
  */
-function introduce(call: Call, identity: Identity): void {
+function attachCaller(call: Call, identity: Identity): void {
   const request = call.request as object
   CALLERS.set(request, { identity, host: call.getPeer().replace(/:\d+$/, '') })
   if ('by' in request) request.by = identity.user

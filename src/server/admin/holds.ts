@@ -13,14 +13,14 @@ import type { Node } from '../node/node.ts'
 /**
  * @throws RingKvError KEYSPACE_UNKNOWN, INVALID_ARGUMENT, SNAPSHOT_TOO_OLD, CLOCK_AHEAD, OVERLOADED
  */
-export async function takeHold(
+export async function protectTimestamp(
   node: Node,
   { keyspace: name, readAt, purpose, lifeMs }: wire.TakeHoldRequest,
 ): Promise<wire.HoldInfo.$Properties> {
   const keyspace = name === '' ? undefined : node.cluster.view.keyspaceNamed(name)
   if (name !== '' && keyspace === undefined) throw unknownKeyspace(node.cluster, name)
   const at = node.clock.now()
-  return changeHold(node, {
+  return proposeChange(node, {
     kind: 'take-hold',
     at,
     keyspace: keyspace?.id ?? 0,
@@ -31,15 +31,15 @@ export async function takeHold(
 }
 
 /** @throws RingKvError NOT_FOUND, INVALID_ARGUMENT */
-export function renewHold(
+export function renewProtectedTimestamp(
   node: Node,
   { id, lifeMs }: wire.RenewHoldRequest,
 ): Promise<wire.HoldInfo.$Properties> {
-  return changeHold(node, { kind: 'renew-hold', at: node.clock.now(), hold: id, lifeMs })
+  return proposeChange(node, { kind: 'renew-hold', at: node.clock.now(), hold: id, lifeMs })
 }
 
 /** @throws RingKvError INVALID_ARGUMENT */
-export async function releaseHold(
+export async function releaseProtectedTimestamp(
   node: Node,
   { id }: wire.ReleaseHoldRequest,
 ): Promise<wire.ReleaseHoldResponse.$Properties> {
@@ -55,24 +55,24 @@ export async function releaseHold(
 }
 
 /** The unexpired protected timestamps in this node's view. */
-export function listHolds(node: Node): wire.HoldInfo.$Properties[] {
+export function listProtectedTimestamps(node: Node): wire.HoldInfo.$Properties[] {
   const now = node.clock.peek()
-  const lasting = node.cluster.view.protectedTimestamps.filter(({ expiresAt }) => expiresAt > now)
-  return lasting.map((hold) => holdInfo(node, hold))
+  const active = node.cluster.view.protectedTimestamps.filter(({ expiresAt }) => expiresAt > now)
+  return active.map((record) => infoOf(node, record))
 }
 
-async function changeHold(
+async function proposeChange(
   node: Node,
   command: PlacementCommand,
 ): Promise<wire.HoldInfo.$Properties> {
   const reply = await node.membership.placement.propose(command)
-  if (reply.kind === 'hold') return holdInfo(node, reply.hold)
+  if (reply.kind === 'hold') return infoOf(node, reply.hold)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
 }
 
-function holdInfo(node: Node, hold: ProtectedTimestamp): wire.HoldInfo.$Properties {
-  const { id, keyspace, readAt, purpose, takenAt, expiresAt } = hold
+function infoOf(node: Node, record: ProtectedTimestamp): wire.HoldInfo.$Properties {
+  const { id, keyspace, readAt, purpose, takenAt, expiresAt } = record
   const name = keyspace === 0 ? '' : (node.cluster.view.keyspace(keyspace)?.name ?? `#${keyspace}`)
   return { id, keyspace: name, readAt, purpose, takenAt, expiresAt }
 }

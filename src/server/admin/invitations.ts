@@ -25,7 +25,7 @@ export class Invitations {
    * Hashes of the invitations being redeemed. Unauthenticated callers get one proposal in flight
    * per invitation.
    */
-  private readonly taking = new Set<string>()
+  private readonly redeeming = new Set<string>()
 
   constructor(node: Node) {
     this.node = node
@@ -83,10 +83,10 @@ export class Invitations {
    *   if it has expired or another data directory used it; OVERLOADED; INVALID_ARGUMENT in an
    *   insecure cluster
    */
-  async take(
+  async redeem(
     request: wire.TakeInvitationRequest,
   ): Promise<wire.TakeInvitationResponse.$Properties> {
-    const { node, taking } = this
+    const { node, redeeming } = this
     const { clock } = node
     const { access } = node.requests
     if (access.isSecure && !access.isReady) {
@@ -100,7 +100,7 @@ export class Invitations {
     const found = rulesOf(node).invitations.find((each) => each.secretHash === secretHash)
     const problem = redemptionProblem(found, directory, clock.peek())
     if (problem !== undefined) throw new RingKvError(problem.error, problem.message)
-    if (taking.has(secretHash)) {
+    if (redeeming.has(secretHash)) {
       const details = { retryAfterMs: RETRY_AFTER_MS }
       throw new RingKvError(
         'OVERLOADED',
@@ -108,14 +108,14 @@ export class Invitations {
         details,
       )
     }
-    taking.add(secretHash)
+    redeeming.add(secretHash)
     try {
       const at = clock.peek()
       const change = { kind: 'take-invitation', at, secretHash, directory } as const
       const { sealed = '' } = await changeRules(node, change, undefined)
       return { sealed: Buffer.from(sealed, 'base64') }
     } finally {
-      taking.delete(secretHash)
+      redeeming.delete(secretHash)
     }
   }
 }

@@ -19,7 +19,7 @@ import { encodePartition } from '../../net/wire/partition-codec.ts'
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
  */
-const HEARD_WITHIN_MS = 1000
+const PROPAGATION_TIMEOUT_MS = 1000
 
 type Info = wire.KeyspaceInfo.$Properties
 
@@ -39,7 +39,7 @@ export async function showKeyspace(
   if (keyspace === undefined) throw unknownKeyspace(node.cluster, name)
   const reports = await node.membership.placement.reports()
   const shards = reports.shards.flatMap(({ shard, usage }) =>
-    usage.filter((use) => use.keyspace === keyspace.id).map((use) => ({ shard, ...shownUse(use) })),
+    usage.filter((use) => use.keyspace === keyspace.id).map((use) => ({ shard, ...clampedUsage(use) })),
   )
   shards.sort((a, b) => a.shard - b.shard)
   const written = reports.growth.find((each) => each.keyspace === keyspace.id)
@@ -64,7 +64,7 @@ function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<KeyspaceUse,
     total.historyBytes += historyBytes
     totals.set(keyspace, total)
   }
-  for (const [keyspace, total] of totals) totals.set(keyspace, shownUse(total))
+  for (const [keyspace, total] of totals) totals.set(keyspace, clampedUsage(total))
   return totals
 }
 
@@ -72,7 +72,7 @@ function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<KeyspaceUse,
  * A split divides its counts by estimate instead of scanning, so one shard's count can be too high
  * and the other's too low, even negative. Only the sum is exact.
  */
-function shownUse({ keys, bytes, historyBytes }: Omit<KeyspaceUse, 'keyspace'>) {
+function clampedUsage({ keys, bytes, historyBytes }: Omit<KeyspaceUse, 'keyspace'>) {
   return {
     keys: Math.max(0, keys),
     bytes: Math.max(0, bytes),
@@ -95,9 +95,9 @@ export async function createKeyspace(
     quotaBytes: request.quotaBytes,
   })
   const { view } = node.cluster
-  await node.membership.placement.heard(
+  await node.membership.placement.waitForMap(
     () => view.keyspace(keyspace.id) !== undefined,
-    HEARD_WITHIN_MS,
+    PROPAGATION_TIMEOUT_MS,
   )
   return { ...keyspaceInfo(keyspace), existed }
 }
@@ -114,7 +114,7 @@ export async function alterKeyspace(node: Node, request: wire.AlterKeyspaceReque
   })
   const text = JSON.stringify(keyspace)
   const isKnown = () => JSON.stringify(node.cluster.view.keyspace(keyspace.id)) === text
-  await node.membership.placement.heard(isKnown, HEARD_WITHIN_MS)
+  await node.membership.placement.waitForMap(isKnown, PROPAGATION_TIMEOUT_MS)
   return keyspaceInfo(keyspace)
 }
 
@@ -127,9 +127,9 @@ export async function dropKeyspace(node: Node, request: wire.DropKeyspaceRequest
     name,
     id: keyspaceId(request.id),
   })
-  await node.membership.placement.heard(
+  await node.membership.placement.waitForMap(
     () => node.cluster.view.isDropped(keyspace.id),
-    HEARD_WITHIN_MS,
+    PROPAGATION_TIMEOUT_MS,
   )
   return keyspaceInfo(keyspace)
 }

@@ -6,17 +6,17 @@ import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { hasLabels, sameLabels } from '../../placement/nodes.ts'
 import type { Node } from '../node/node.ts'
-import { proposeAgain } from './propose.ts'
+import { proposeWithRetry } from './propose.ts'
 
 type Labels = Readonly<Record<string, string>>
 
 /** @throws RingKvError NOT_FOUND if no node has these labels, INVALID_ARGUMENT, NO_QUORUM */
 export async function setMaintenance(
   node: Node,
-  { labels: given, forMs, plan }: wire.SetMaintenanceRequest,
+  { labels: requested, forMs, plan }: wire.SetMaintenanceRequest,
 ): Promise<wire.SetMaintenanceResponse.$Properties> {
-  const labels = Object.fromEntries(given.map(({ name, value }) => [name ?? '', value ?? '']))
-  if (given.length === 0 && forMs > 0) {
+  const labels = Object.fromEntries(requested.map(({ name, value }) => [name ?? '', value ?? '']))
+  if (requested.length === 0 && forMs > 0) {
     throw new RingKvError(
       'INVALID_ARGUMENT',
       'specify the labels of the nodes that are under maintenance',
@@ -24,21 +24,21 @@ export async function setMaintenance(
   }
   const { maintenance } = await node.membership.placement.work()
   const names = Object.keys(labels)
-  const concerned =
+  const matching =
     names.length === 0
       ? maintenance
       : maintenance.filter((window) => sameLabels(window.labels, labels))
   const nodes =
     names.length === 0
-      ? [...new Set(concerned.flatMap((window) => nodesWith(node, window.labels)))]
+      ? [...new Set(matching.flatMap((window) => nodesWith(node, window.labels)))]
       : nodesWith(node, labels)
-  if (forMs === 0 && concerned.length === 0) return { nothing: true }
+  if (forMs === 0 && matching.length === 0) return { nothing: true }
   if (forMs > 0 && nodes.length === 0) {
     throw new RingKvError('NOT_FOUND', `no node has the labels ${textOf(labels)}`)
   }
   if (!plan) {
     const at = node.clock.now()
-    await proposeAgain(node, { kind: 'set-maintenance', at, labels, forMs })
+    await proposeWithRetry(node, { kind: 'set-maintenance', at, labels, forMs })
   }
   return { nodes }
 }

@@ -18,7 +18,7 @@ import { taskInfo } from './tasks.ts'
  * Timeout of a leadership transfer. It is long enough for an election to fail once and be retried.
  */
 const TRANSFER_WITHIN_MS = 5_000
-const ASK_EVERY_MS = 100
+const POLL_INTERVAL_MS = 100
 
 /**
  * Starts a move task, or returns the identical one that is running. `plan` makes it a dry run.
@@ -77,21 +77,21 @@ export async function transferLeader(
   node: Node,
   { shard: id, to, plan }: wire.TransferLeaderRequest,
 ): Promise<wire.TransferLeaderResponse.$Properties> {
-  const [shard, heir] = [shardId(id), nodeId(to)]
-  nodeNamed(node.cluster, heir)
+  const [shard, transferee] = [shardId(id), nodeId(to)]
+  nodeNamed(node.cluster, transferee)
   const from = node.requests.router.leaderOf(shard)?.node ?? 0
   const untilMs = node.peers.time.monotonicMs() + TRANSFER_WITHIN_MS
   let mayHaveBegun = false
   for (;;) {
     const descriptor = shardNamed(node.cluster, shard)
-    if (replicaOn(descriptor, heir)?.role !== 'voter') {
+    if (replicaOn(descriptor, transferee)?.role !== 'voter') {
       throw new RingKvError('CONFLICT', `node ${to} has no voter of shard ${shard}`)
     }
     if (plan) return { from }
-    const answer = await askLeader(node, shard, descriptor, heir)
-    const response = answer === 'lost' ? undefined : answer
+    const result = await requestTransfer(node, shard, descriptor, transferee)
+    const response = result === 'lost' ? undefined : result
     if (response?.done === true) return { from }
-    mayHaveBegun ||= answer === 'lost' || response?.note === TRANSFER_BEGUN
+    mayHaveBegun ||= result === 'lost' || response?.note === TRANSFER_BEGUN
     if (node.peers.time.monotonicMs() >= untilMs) {
       const why = response?.note ?? 'the shard has no reachable leader'
       if (mayHaveBegun) {
@@ -100,7 +100,7 @@ export async function transferLeader(
       }
       throw new RingKvError('NO_QUORUM', `node ${to} does not lead shard ${shard}: ${why}`)
     }
-    await node.membership.placement.heard(() => false, ASK_EVERY_MS)
+    await node.membership.placement.waitForMap(() => false, POLL_INTERVAL_MS)
   }
 }
 
@@ -108,24 +108,24 @@ export async function transferLeader(
  * Undefined if no leader was found; `lost` if the request may have reached one but no response
  * arrived.
  */
-async function askLeader(
+async function requestTransfer(
   node: Node,
   shard: ShardId,
   descriptor: Descriptor,
-  heir: NodeId,
+  transferee: NodeId,
 ): Promise<MembersResponse | 'lost' | undefined> {
   const leader = node.requests.router.leaderOf(shard)?.node
   if (leader === undefined) return undefined
-  const { replica } = replicaOn(descriptor, heir)!
+  const { replica } = replicaOn(descriptor, transferee)!
   const request = {
     shard,
     epoch: descriptor.epoch,
     step: { kind: 'lead', replica, forBalance: false },
   } as const
-  const answer =
+  const result =
     leader === node.self
       ? node.store.changeMembers(request)
       : await node.transport.changeMembers(leader, request).catch(() => undefined)
-  if (answer === undefined) return 'lost'
-  return answer.notLeader ? undefined : answer
+  if (result === undefined) return 'lost'
+  return result.notLeader ? undefined : result
 }

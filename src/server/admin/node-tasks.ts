@@ -15,13 +15,13 @@ import { isEvictingLeaders, type NodeIntent } from '../../placement/nodes.ts'
 import { isVoting, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 import { nodeNamed, planOf, problemsText, removalInput } from './preflight.ts'
-import { proposeAgain, proposeTask } from './propose.ts'
+import { proposeWithRetry, proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
  */
-const HEARD_WITHIN_MS = 1000
+const PROPAGATION_TIMEOUT_MS = 1000
 
 /**
  * Starts a drain or removal task, or returns the identical one that is running. `plan` makes it a
@@ -36,10 +36,10 @@ export async function drainNode(
   const { intent, liveness } = nodeNamed(node.cluster, target)
   if (intent === 'removed') return { nothing: `node ${id} has already been removed` }
   const input = await removalInput(node)
-  const held = [...input.view.shards.descriptors()].filter((descriptor) => {
+  const descriptors = [...input.view.shards.descriptors()].filter((descriptor) => {
     return replicaOn(descriptor, target) !== undefined
   })
-  if (!remove && intent === 'draining' && held.length === 0) {
+  if (!remove && intent === 'draining' && descriptors.length === 0) {
     return { nothing: `node ${id} is already drained` }
   }
   // Placement takes a few seconds to notice a failure. Accept a node that the listings already show
@@ -47,18 +47,18 @@ export async function drainNode(
   if (lost && liveness === 'up' && !node.peers.isUnresponsive(target)) {
     throw new RingKvError('CONFLICT', `node ${id} is up, so its data is not lost: stop it first`)
   }
-  refuseImpossible(target, held, input)
-  const moves = held.map(({ shard }) => ({ shard, from: target, to: 0 as const }))
+  checkDrainable(target, descriptors, input)
+  const moves = descriptors.map(({ shard }) => ({ shard, from: target, to: 0 as const }))
   const planned = planOf(moves, input)
   if (plan) return planned
   if (lost && liveness !== 'down') {
-    const death = { kind: 'set-node-liveness', node: target, from: liveness, to: 'down' } as const
-    await proposeAgain(node, death)
+    const markDown = { kind: 'set-node-liveness', node: target, from: liveness, to: 'down' } as const
+    await proposeWithRetry(node, markDown)
   }
   const at = node.clock.now()
   const request = { kind: remove ? 'remove' : 'drain', node: target } as const
   const task = await proposeTask(node, { kind: 'task-add', at, by, request })
-  await heardIntent(node, target, (now) => now !== 'member')
+  await waitForIntent(node, target, (now) => now !== 'member')
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
 }
 
@@ -74,7 +74,7 @@ export async function undrainNode(
   const target = nodeId(id)
   const record = nodeNamed(node.cluster, target)
   const { intent } = record
-  const rested = isEvictingLeaders(record, node.clock.peek())
+  const wasEvicting = isEvictingLeaders(record, node.clock.peek())
   const { tasks } = await node.membership.placement.work()
   const running = tasks.find(({ task: { state, request } }) => {
     return state === 'running' && 'node' in request && request.node === target
@@ -82,9 +82,9 @@ export async function undrainNode(
   // Always end leader eviction, because this node's view may not show it yet.
   if (!plan) {
     const at = node.clock.now()
-    await proposeAgain(node, { kind: 'rest-node', at, node: target, forMs: 0 })
+    await proposeWithRetry(node, { kind: 'rest-node', at, node: target, forMs: 0 })
   }
-  if (running === undefined && intent === 'member') return { wasMember: !rested }
+  if (running === undefined && intent === 'member') return { wasMember: !wasEvicting }
   if (intent === 'removed') {
     throw new RingKvError(
       'CONFLICT',
@@ -97,9 +97,9 @@ export async function undrainNode(
   const ended = task !== 0 && (await proposeTask(node, { kind: 'task-end', task, ...end }))
   // A completed drain leaves the node in the draining state, even if it completed just now.
   if (ended === false || ended.state === 'done') {
-    await proposeAgain(node, { kind: 'set-node-intent', node: target, to: 'member' })
+    await proposeWithRetry(node, { kind: 'set-node-intent', node: target, to: 'member' })
   }
-  await heardIntent(node, target, (now) => now === 'member')
+  await waitForIntent(node, target, (now) => now === 'member')
   return { task }
 }
 
@@ -107,7 +107,7 @@ export async function undrainNode(
  * Evicts leaders from the node for `forMs`, and returns how many shards it still leads.
  * @throws RingKvError NOT_FOUND, CONFLICT for a node that was removed, NO_QUORUM
  */
-export async function restNode(
+export async function evictLeaders(
   node: Node,
   { node: id, forMs, plan }: wire.RestNodeRequest,
 ): Promise<wire.RestNodeResponse.$Properties> {
@@ -115,10 +115,10 @@ export async function restNode(
   nodeNamed(node.cluster, target)
   if (!plan) {
     const at = node.clock.now()
-    await proposeAgain(node, { kind: 'rest-node', at, node: target, forMs })
+    await proposeWithRetry(node, { kind: 'rest-node', at, node: target, forMs })
   }
   const led = [...node.cluster.view.shards.descriptors()].filter((descriptor) => {
-    const leadership = node.measures.leadership(descriptor)
+    const leadership = node.stats.leadership(descriptor)
     return leadership.kind === 'led' && leadership.by === target
   })
   return { leaders: led.length }
@@ -135,16 +135,16 @@ export async function checkRemoval(
 }
 
 /** Rejects a drain that could never finish. */
-function refuseImpossible(target: NodeId, held: readonly Descriptor[], input: RemovalInput): void {
-  const problems = [...withoutMajority(held, input), ...drainProblems([target], input)]
+function checkDrainable(target: NodeId, descriptors: readonly Descriptor[], input: RemovalInput): void {
+  const problems = [...withoutMajority(descriptors, input), ...drainProblems([target], input)]
   if (problems.length === 0) return
   const what = `node ${target} cannot be drained: ${problemsText(problems)}`
   throw new RingKvError('CONFLICT', what)
 }
 
 /** The shards that currently lack the quorum for a membership change. */
-function withoutMajority(held: readonly Descriptor[], { view }: RemovalInput): RemovalProblem[] {
-  return held
+function withoutMajority(descriptors: readonly Descriptor[], { view }: RemovalInput): RemovalProblem[] {
+  return descriptors
     .filter(({ replicas }) => {
       const voters = replicas.filter(({ role }) => isVoting(role))
       const live = voters.filter(({ node }) => view.node(node)?.liveness === 'up')
@@ -153,10 +153,10 @@ function withoutMajority(held: readonly Descriptor[], { view }: RemovalInput): R
     .map(({ shard }) => ({ code: 'NO_QUORUM', shard, domain: '' }))
 }
 
-function heardIntent(
+function waitForIntent(
   { membership: { placement }, cluster }: Node,
   target: NodeId,
   isWanted: (intent: NodeIntent) => boolean,
 ): Promise<void> {
-  return placement.heard(() => isWanted(cluster.view.node(target)!.intent), HEARD_WITHIN_MS)
+  return placement.waitForMap(() => isWanted(cluster.view.node(target)!.intent), PROPAGATION_TIMEOUT_MS)
 }

@@ -15,16 +15,16 @@ const RETRY_MS = 200
  * @throws RingKvError placement's rejection, NO_QUORUM, or OUTCOME_UNKNOWN if any attempt may have
  *   been logged
  */
-export async function proposeAgain(
+export async function proposeWithRetry(
   node: Node,
   command: PlacementCommand,
 ): Promise<Exclude<PlacementReply, PlacementRejection>> {
-  const reply = await answered(node, command)
+  const reply = await retryUntilReply(node, command)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   return reply
 }
 
-async function answered(node: Node, command: PlacementCommand): Promise<PlacementReply> {
+async function retryUntilReply(node: Node, command: PlacementCommand): Promise<PlacementReply> {
   let unknownOutcome: RingKvError | undefined
   for (let tries = 1; ; tries++) {
     try {
@@ -32,7 +32,7 @@ async function answered(node: Node, command: PlacementCommand): Promise<Placemen
     } catch (error) {
       if (error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN') unknownOutcome = error
       if (tries === TRIES_MAX) throw unknownOutcome ?? error
-      await node.membership.placement.heard(() => false, RETRY_MS)
+      await node.membership.placement.waitForMap(() => false, RETRY_MS)
     }
   }
 }
@@ -42,7 +42,7 @@ export async function proposeTask(
   node: Node,
   command: Extract<PlacementCommand, { kind: 'task-add' | 'task-end' }>,
 ): Promise<Task> {
-  const reply = await proposeAgain(node, command)
+  const reply = await proposeWithRetry(node, command)
   if (reply.kind !== 'task')
     throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
   return reply.task

@@ -27,7 +27,7 @@ export class Rebalancing {
   }
 
   /** @throws RingKvError NO_QUORUM, CONFLICT */
-  async answer({ apply, by }: wire.RebalanceRequest): Promise<wire.RebalanceResponse.$Properties> {
+  async handle({ apply, by }: wire.RebalanceRequest): Promise<wire.RebalanceResponse.$Properties> {
     const { node } = this
     const input = await removalInput(node)
     const work = await node.membership.placement.work()

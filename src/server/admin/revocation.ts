@@ -10,7 +10,7 @@ import { changeRules, rulesOf } from './access-rules.ts'
 import { callerOf } from './guard.ts'
 
 /** Validity assumed for a certificate whose expiry is unknown: 100 years, in microseconds. */
-const LIFE_MICROS_MAX = 36_500 * 24 * 3_600 * 1_000_000
+const VALIDITY_MICROS_MAX = 36_500 * 24 * 3_600 * 1_000_000
 
 /**
  * @throws RingKvError INVALID_ARGUMENT, OVERLOADED, and CONFLICT without `force` if the revocation
@@ -28,7 +28,7 @@ export async function revokeCertificates(
     serial: checkedSerial(serial ?? ''),
     ...(keepsFingerprints && fingerprint ? { fingerprint: fingerprint.toLowerCase() } : {}),
     name: name ?? '',
-    until: timestamp(endsAt || now + LIFE_MICROS_MAX),
+    until: timestamp(endsAt || now + VALIDITY_MICROS_MAX),
   }))
   if (!request.force) {
     const revoked = new RevokedSet(certificates)

@@ -15,7 +15,7 @@ import type { Node } from '../node/node.ts'
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
  */
-const HEARD_WITHIN_MS = 1000
+const PROPAGATION_TIMEOUT_MS = 1000
 
 export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
   const { settings } = node.cluster.view
@@ -47,7 +47,7 @@ export async function changeSettings(
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   const isKnown = (): boolean =>
     changes.every(({ name, to }) => node.cluster.view.settings[name] === to)
-  await node.membership.placement.heard(isKnown, HEARD_WITHIN_MS)
+  await node.membership.placement.waitForMap(isKnown, PROPAGATION_TIMEOUT_MS)
   return { changes }
 }
 

@@ -20,7 +20,7 @@ export async function checkShard(
   const leader = node.requests.router.leaderOf(shard)?.node
   if (leader === undefined) throw new RingKvError('NO_QUORUM', `shard ${shard} has no leader`)
   const request = { shard, check }
-  if (leader === node.self) return encodeReport(node.maintenance.checks.answer(request))
+  if (leader === node.self) return encodeReport(node.maintenance.checks.startOrPoll(request))
   try {
     return encodeReport(await node.transport.checkReplicas(leader, request))
   } catch {

@@ -14,7 +14,7 @@ import type { Node } from '../node/node.ts'
 /**
  * How long to wait for the committed change to reach this node's view. The RPC succeeds either way.
  */
-const HEARD_MS = 2_000
+const PROPAGATION_TIMEOUT_MS = 2_000
 
 /** @throws RingKvError NOT_FOUND, CONFLICT, NO_QUORUM */
 export async function recoverShard(
@@ -27,12 +27,12 @@ export async function recoverShard(
   if (known?.isReplaced === true) return { shard, ...stateOf(known) }
   const descriptor = view.shards.byShard(shard)
   if (descriptor === undefined) throw new RingKvError('NOT_FOUND', `there is no shard ${shard}`)
-  const { survivors, silent } = await askReplicas(node, descriptor)
+  const { survivors, silent: unreachable } = await findSurvivors(node, descriptor)
   const [best] = survivors
-  const refusal = refusalOf(node, descriptor, survivors, silent)
-  const found = { shard, survivors: survivors.map(encodeSurvivor), lost: silent }
-  if (request.plan) return { ...found, refusal: refusal ?? '', ...stateOf(known) }
-  if (refusal !== undefined || best === undefined) throw new RingKvError('CONFLICT', refusal!)
+  const rejection = recoveryProblem(node, descriptor, survivors, unreachable)
+  const found = { shard, survivors: survivors.map(encodeSurvivor), lost: unreachable }
+  if (request.plan) return { ...found, refusal: rejection ?? '', ...stateOf(known) }
+  if (rejection !== undefined || best === undefined) throw new RingKvError('CONFLICT', rejection!)
   // Keep a previously chosen replica as long as its node is reachable.
   const chosen = survivors.find(({ replica }) => replica === known?.replica) ?? best
   const reply = await node.membership.placement.propose({
@@ -44,22 +44,22 @@ export async function recoverShard(
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   if (reply.kind !== 'lost-shard')
     throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
-  await node.membership.placement.heard(() => view.lostShard(shard) !== undefined, HEARD_MS)
+  await node.membership.placement.waitForMap(() => view.lostShard(shard) !== undefined, PROPAGATION_TIMEOUT_MS)
   return { ...found, ...stateOf(reply.lost) }
 }
 
 /** Why the shard cannot be abandoned now; undefined if it can. */
-function refusalOf(
+function recoveryProblem(
   { cluster, config }: Node,
   descriptor: Descriptor,
   survivors: readonly Survivor[],
-  silent: readonly NodeId[],
+  unreachable: readonly NodeId[],
 ): string | undefined {
   // An unreachable node that is not down yet may have a longer log than the survivors.
-  const unclear = silent.filter((id) => !isLost(cluster.view.node(id)))
-  if (unclear.length > 0) {
+  const notDown = unreachable.filter((id) => !isLost(cluster.view.node(id)))
+  if (notDown.length > 0) {
     const seconds = Math.round(config.nodeDownAfter / 1000)
-    return `no response from node ${unclear.join(', ')}, which is not declared down until it has been unreachable for ${seconds} s`
+    return `no response from node ${notDown.join(', ')}, which is not declared down until it has been unreachable for ${seconds} s`
   }
   const problem = majorityProblem(descriptor, (id) => cluster.view.node(id))
   if (problem !== undefined) return problem
@@ -69,24 +69,24 @@ function refusalOf(
 }
 
 /** Queries all replicas. The survivor with the most up-to-date log is first. */
-async function askReplicas(
+async function findSurvivors(
   node: Node,
   { shard, replicas }: Descriptor,
 ): Promise<{ readonly survivors: Survivor[]; readonly silent: NodeId[] }> {
-  const silent: NodeId[] = []
-  const ask = async (id: NodeId): Promise<Survivor | undefined> => {
+  const unreachable: NodeId[] = []
+  const query = async (id: NodeId): Promise<Survivor | undefined> => {
     try {
       return await survivorOn(node, id, shard)
     } catch {
-      silent.push(id)
+      unreachable.push(id)
       return undefined
     }
   }
-  const answers = await Promise.all(replicas.map((place) => ask(place.node)))
-  const survivors = answers
-    .filter((answer) => answer !== undefined)
+  const responses = await Promise.all(replicas.map((place) => query(place.node)))
+  const survivors = responses
+    .filter((response) => response !== undefined)
     .sort((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex || a.node - b.node)
-  return { survivors, silent: silent.sort((a, b) => a - b) }
+  return { survivors, silent: unreachable.sort((a, b) => a - b) }
 }
 
 function survivorOn(node: Node, id: NodeId, shard: ShardId): Promise<Survivor | undefined> {

@@ -10,7 +10,7 @@ import { unknownKeyspace } from '../../net/wire/request-context.ts'
 import { operatorSteps, requestProblem, type Operator } from '../../placement/operator.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
-import { proposeAgain } from './propose.ts'
+import { proposeWithRetry } from './propose.ts'
 
 /** Time after which an unfinished split operator times out. */
 const TIMEOUT_MS = 60_000
@@ -31,7 +31,7 @@ export async function splitShard(
     if (problem !== undefined) throw new RingKvError('CONFLICT', problem)
     return plan
   }
-  const reply = await proposeAgain(node, {
+  const reply = await proposeWithRetry(node, {
     kind: 'operator-add',
     at: node.clock.now(),
     shard: descriptor.shard,

@@ -13,8 +13,8 @@ import type { Node } from '../node/node.ts'
 const DECIDE_WITHIN_MS = 5_000
 
 export async function listUndecided(node: Node): Promise<wire.ListUndecidedResponse.$Properties> {
-  const { found, silent } = await findUndecided(node)
-  return { transactions: found.map(encodeUndecided), silent }
+  const { found, silent: unreachable } = await findUndecided(node)
+  return { transactions: found.map(encodeUndecided), silent: unreachable }
 }
 
 /** @throws RingKvError NOT_FOUND, NO_QUORUM */
@@ -22,12 +22,12 @@ export async function decideTransaction(
   node: Node,
   { client, sequence, commit }: wire.DecideTransactionRequest,
 ): Promise<wire.DecideTransactionResponse.$Properties> {
-  const { found, silent } = await findUndecided(node)
+  const { found, silent: unreachable } = await findUndecided(node)
   // The decision must reach every participant, so all of them must be reachable.
-  if (silent.length > 0) {
+  if (unreachable.length > 0) {
     throw new RingKvError(
       'NO_QUORUM',
-      `the leaders of shards ${silent.join(', ')} are not responding`,
+      `the leaders of shards ${unreachable.join(', ')} are not responding`,
     )
   }
   const parts = found.filter(({ id }) => id.client === client && id.sequence === sequence)
@@ -38,9 +38,9 @@ export async function decideTransaction(
     )
   }
   const at = parts.map(({ preparedAt }) => preparedAt).reduce((a, b) => (a > b ? a : b))
-  const refusal = { code: 'RETRY', message: 'an administrator aborted the transaction' } as const
+  const rejection = { code: 'RETRY', message: 'an administrator aborted the transaction' } as const
   for (const { id, token } of parts) {
-    const abort: Command = { kind: 'abort', id, participants: [], abortRecord: refusal }
+    const abort: Command = { kind: 'abort', id, participants: [], abortRecord: rejection }
     await submit(node, token, commit ? { kind: 'commit', id, at } : abort)
   }
   return { shards: parts.map(({ shard }) => shard) }
@@ -52,17 +52,17 @@ async function findUndecided(
 ): Promise<{ readonly found: UndecidedTransaction[]; readonly silent: ShardId[] }> {
   const { shards } = node.cluster.view
   const found: UndecidedTransaction[] = []
-  const silent: ShardId[] = []
+  const unreachable: ShardId[] = []
   for (const { shard, incarnation } of [...shards.descriptors()]) {
     if (incarnation === node.config.clusterId) continue
-    const answer = await leaderSays(node, shard, node.requests.router.leaderOf(shard)?.node)
-    if (answer === undefined) silent.push(shard)
-    else found.push(...answer)
+    const response = await queryLeader(node, shard, node.requests.router.leaderOf(shard)?.node)
+    if (response === undefined) unreachable.push(shard)
+    else found.push(...response)
   }
-  return { found, silent }
+  return { found, silent: unreachable }
 }
 
-async function leaderSays(
+async function queryLeader(
   node: Node,
   shard: ShardId,
   leader: NodeId | undefined,
@@ -72,7 +72,7 @@ async function leaderSays(
     return node.store.leads(shard) ? node.store.survivor(shard)?.undecided : undefined
   }
   return node.transport.survivor(leader, shard).then(
-    (answer) => answer?.undecided,
+    (response) => response?.undecided,
     () => undefined,
   )
 }
@@ -80,7 +80,7 @@ async function leaderSays(
 function submit(node: Node, token: number, command: Command): Promise<void> {
   return new Promise((resolve, reject) => {
     node.requests.router.send({
-      ...{ token, command, read: undefined, resent: false, step: false },
+      ...{ token, command, read: undefined, resent: false, isCommitStep: false },
       deadlineMs: node.environment.clock.monotonicMs() + DECIDE_WITHIN_MS,
       done: (result) => {
         if (result.kind === 'reply') resolve()

@@ -46,12 +46,12 @@ export function whoAmI(
   identity: Identity | undefined,
 ): wire.WhoAmIResponse.$Properties {
   if (!node.requests.access.isSecure) return {}
-  const { user } = node.requests.access.demandOf(identity).rights
+  const { user } = node.requests.access.authorizerFor(identity).permissions
   const roles = rulesOf(node).roles.filter(({ name }) => user.roles.includes(name))
   return {
     user: user.name,
     roles: [...user.roles],
-    rights: roles.flatMap(({ grants }) => grants.map(encodeRight)),
+    rights: roles.flatMap(({ grants }) => grants.map(encodePermission)),
     shown: identity!.since === undefined ? 'certificate' : 'token',
     expiresAt: Math.floor(identity!.untilMs * 1000),
   }
@@ -87,12 +87,12 @@ export async function setPassword(
   from = '',
 ): Promise<UserInfo> {
   const { name, password, oldPassword } = request
-  const proven =
+  const verified =
     oldPassword === ''
       ? {}
-      : { was: await node.requests.access.provenHashOf(name, oldPassword, from) }
+      : { was: await node.requests.access.verifiedHashOf(name, oldPassword, from) }
   const hashed = await node.requests.access.hashOf(password)
-  await change(node, request, { kind: 'set-password', name, password: hashed, ...proven })
+  await change(node, request, { kind: 'set-password', name, password: hashed, ...verified })
   return userNamed(node, name)
 }
 
@@ -111,7 +111,7 @@ export function listRoles(node: Node): RoleInfo[] {
 /** @throws RingKvError ALREADY_EXISTS, INVALID_ARGUMENT */
 export async function addRole(node: Node, request: wire.AddRoleRequest): Promise<RoleInfo> {
   const { name, rights } = request
-  const grants = rights.map(decodeRight)
+  const grants = rights.map(decodePermission)
   await change(node, request, { kind: 'add-role', name, grants })
   return { ...roleNamed(node, name), warnings: warningsOf(node, grants) }
 }
@@ -126,7 +126,7 @@ export async function dropRole(node: Node, request: wire.DropRoleRequest): Promi
 /** @throws RingKvError NOT_FOUND, INVALID_ARGUMENT */
 export async function changeRole(node: Node, request: wire.ChangeRoleRequest): Promise<RoleInfo> {
   const { name, grant, revoke } = request
-  const [granted, revoked] = [grant.map(decodeRight), revoke.map(decodeRight)]
+  const [granted, revoked] = [grant.map(decodePermission), revoke.map(decodePermission)]
   await change(node, request, { kind: 'change-role', name, grant: granted, revoke: revoked })
   return { ...roleNamed(node, name), warnings: warningsOf(node, granted) }
 }
@@ -165,18 +165,18 @@ function roleNamed(node: Node, name: string): RoleInfo {
 }
 
 function roleInfo({ users }: AccessRules, { name, grants }: Role): RoleInfo {
-  const having = users.filter(({ roles }) => roles.includes(name))
-  return { name, rights: grants.map(encodeRight), users: having.map((user) => user.name) }
+  const holders = users.filter(({ roles }) => roles.includes(name))
+  return { name, rights: grants.map(encodePermission), users: holders.map((user) => user.name) }
 }
 
-function encodeRight(grant: Grant): wire.Right.$Properties {
+function encodePermission(grant: Grant): wire.Right.$Properties {
   if (!('keyspace' in grant)) return { name: grant.right }
   const { right, keyspace, prefix } = grant
   return { name: right, keyspace, prefix: keyBytes(prefix as Key) }
 }
 
 /** The result is validated with the command that contains it. */
-function decodeRight({ name, keyspace, prefix }: wire.Right.$Properties): Grant {
+function decodePermission({ name, keyspace, prefix }: wire.Right.$Properties): Grant {
   if (!keyspace) return { right: (name ?? '') as ClusterPermission }
   return { right: (name ?? '') as KeyPermission, keyspace, prefix: keyOfBytes(bytesOf(prefix)) }
 }

@@ -14,7 +14,7 @@ import type { CommandReply, Read, ReadReply } from '../../shard/messages/request
  * unknown whether one did. It carries a routing hint and reports whether the request may have taken
  * effect.
  */
-export interface Refused {
+export interface CallRejection {
   readonly kind: 'refused'
   readonly code: ErrorCode
   readonly message: string
@@ -27,8 +27,8 @@ export interface Refused {
   readonly retryAfterMs: number
 }
 
-export type CommandOutcome = { readonly kind: 'reply'; readonly reply: CommandReply } | Refused
-export type ReadOutcome = { readonly kind: 'read'; readonly reply: ReadReply } | Refused
+export type CommandOutcome = { readonly kind: 'reply'; readonly reply: CommandReply } | CallRejection
+export type ReadOutcome = { readonly kind: 'read'; readonly reply: ReadReply } | CallRejection
 
 /** A command submitted to the local leader. */
 export interface CommandCall {
@@ -39,12 +39,12 @@ export interface CommandCall {
    * An earlier copy of the command may be in the Raft log, so only an outcome that the log records
    * is final.
    */
-  readonly log: boolean
+  readonly mustLog: boolean
   readonly rangeEpoch: number
   /** Monotonic time after which no caller waits for the outcome, in milliseconds. */
   readonly deadlineMs: number
   /** Called exactly once. */
-  answered(outcome: CommandOutcome): void
+  onOutcome(outcome: CommandOutcome): void
 }
 
 /** A read submitted to the local leader. */
@@ -52,25 +52,25 @@ export interface ReadCall {
   readonly read: Read
   readonly rangeEpoch: number
   readonly deadlineMs: number
-  readAnswered(outcome: ReadOutcome): void
+  onReadOutcome(outcome: ReadOutcome): void
 }
 
 /**
  * Creates a call for a command that the shard leader proposes on its own behalf.
  * @param onDone called when the command has been applied or rejected
  */
-export function ownCall(command: Command, rangeEpoch: number, ended: () => void): CommandCall {
+export function internalCall(command: Command, rangeEpoch: number, onDone: () => void): CommandCall {
   return {
     command,
     bytes: encodeCommand(command),
-    log: false,
+    mustLog: false,
     rangeEpoch,
     deadlineMs: Infinity,
-    answered: ended,
+    onOutcome: onDone,
   }
 }
 
-export function refused(code: ErrorCode, message: string, extra: Partial<Refused> = {}): Refused {
+export function rejected(code: ErrorCode, message: string, extra: Partial<CallRejection> = {}): CallRejection {
   return {
     kind: 'refused',
     code,
@@ -86,9 +86,9 @@ export function refused(code: ErrorCode, message: string, extra: Partial<Refused
 /**
  * The error for a read below the MVCC GC point: versions superseded before `oldest` were collected.
  */
-export function snapshotTooOld(at: Timestamp, oldest: Timestamp): Refused {
+export function snapshotTooOld(at: Timestamp, oldest: Timestamp): CallRejection {
   const seconds = Math.ceil((oldest - at) / 1_000_000)
-  return refused(
+  return rejected(
     'SNAPSHOT_TOO_OLD',
     `timestamp ${at} is outside the keyspace's retention: ` +
       `the oldest readable timestamp is ${oldest}, ${seconds} s later`,

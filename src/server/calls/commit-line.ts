@@ -13,42 +13,42 @@ import { assert } from '../../base/assert.ts'
  * A backlog of up to this many commands does not count as queueing. They can share one Raft round,
  * whose latency does not depend on their number and is high between distant nodes.
  */
-const ONE_ROUND = 1024
+const COMMANDS_PER_ROUND = 1024
 
 /** A probe that resumes when the count of completed commands reaches `resumeAt`. */
 interface Waiter {
-  readonly behind: number
-  readonly goOn: () => void
+  readonly resumeAt: number
+  readonly resume: () => void
 }
 
-export class CommitLine {
-  private entered = 0
-  private left = 0
+export class CommitBacklog {
+  private added = 0
+  private completed = 0
   /** In FIFO order. */
   private readonly waiters = new Set<Waiter>()
 
   get length(): number {
-    return this.entered - this.left
+    return this.added - this.completed
   }
 
   /** Whether a new command would wait for more than its own Raft round. */
-  get isLong(): boolean {
-    return this.length > ONE_ROUND
+  get isQueueing(): boolean {
+    return this.length > COMMANDS_PER_ROUND
   }
 
-  enter(): void {
-    this.entered++
+  add(): void {
+    this.added++
   }
 
   /** Records that `count` commands were applied or rejected. */
-  leave(count: number): void {
-    this.left += count
-    assert(this.left <= this.entered, 'more commands were removed from the backlog than were added')
+  remove(count: number): void {
+    this.completed += count
+    assert(this.completed <= this.added, 'more commands were removed from the backlog than were added')
     if (this.waiters.size === 0) return
     for (const waiter of this.waiters) {
-      if (waiter.behind > this.left) return
+      if (waiter.resumeAt > this.completed) return
       this.waiters.delete(waiter)
-      waiter.goOn()
+      waiter.resume()
     }
   }
 
@@ -56,9 +56,9 @@ export class CommitLine {
    * Calls `resume` when at most one round of the current backlog remains. Requires `isQueueing`.
    * Returns a function that cancels the wait.
    */
-  wait(goOn: () => void): () => void {
-    assert(this.isLong, 'waiting on a backlog that is not queueing')
-    const waiter = { behind: this.entered - ONE_ROUND, goOn }
+  wait(resume: () => void): () => void {
+    assert(this.isQueueing, 'waiting on a backlog that is not queueing')
+    const waiter = { resumeAt: this.added - COMMANDS_PER_ROUND, resume }
     this.waiters.add(waiter)
     return () => void this.waiters.delete(waiter)
   }

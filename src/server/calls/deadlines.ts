@@ -30,7 +30,7 @@ export class Deadlines<Item extends Expiring> {
   /** The bucket that the timer is set for. */
   private timerBucket = Infinity
   /** All buckets below this one have fired and accept no more items. */
-  private next = 0
+  private nextBucket = 0
   private closed = false
 
   constructor(clock: Clock, scheduler: Scheduler) {
@@ -39,23 +39,23 @@ export class Deadlines<Item extends Expiring> {
   }
 
   add(item: Item): void {
-    const bucket = Math.max(this.bucketOf(item.deadlineMs), this.next)
+    const bucket = Math.max(this.bucketOf(item.deadlineMs), this.nextBucket)
     let items = this.buckets.get(bucket)
     if (items === undefined) {
       this.buckets.set(bucket, (items = new Set()))
       this.insert(bucket)
     }
     items.add(item)
-    if (bucket < this.timerBucket) this.standAt(bucket)
+    if (bucket < this.timerBucket) this.setTimer(bucket)
   }
 
   remove(item: Item): void {
     const items = this.buckets.get(this.bucketOf(item.deadlineMs))
-    if (items?.delete(item) !== true) this.buckets.get(this.next)?.delete(item)
+    if (items?.delete(item) !== true) this.buckets.get(this.nextBucket)?.delete(item)
   }
 
   /** Visits every queued item. The callback may add and remove items. */
-  each(visit: (item: Item) => void): void {
+  forEach(visit: (item: Item) => void): void {
     for (const items of [...this.buckets.values()]) for (const item of [...items]) visit(item)
   }
 
@@ -88,7 +88,7 @@ export class Deadlines<Item extends Expiring> {
     order.splice(at, 0, bucket)
   }
 
-  private standAt(bucket: number): void {
+  private setTimer(bucket: number): void {
     if (this.closed) return
     this.timer?.cancel()
     this.timerBucket = bucket
@@ -103,17 +103,17 @@ export class Deadlines<Item extends Expiring> {
     while (this.order.length > 0 && this.order[0]! <= now) {
       const bucket = this.order.shift()!
       // Advance first: an item that a callback adds must go into a later bucket.
-      this.next = bucket + 1
+      this.nextBucket = bucket + 1
       const items = this.buckets.get(bucket)!
       this.buckets.delete(bucket)
       for (const item of items) item.expired()
     }
-    this.next = Math.max(this.next, now + 1)
-    this.standAtFirst()
+    this.nextBucket = Math.max(this.nextBucket, now + 1)
+    this.setTimerForEarliest()
   }
 
   /** Sets the timer for the earliest non-empty bucket, and drops the empty buckets before it. */
-  private standAtFirst(): void {
+  private setTimerForEarliest(): void {
     const { order, buckets } = this
     let empty = 0
     while (empty < order.length && buckets.get(order[empty]!)!.size === 0) {
@@ -121,6 +121,6 @@ export class Deadlines<Item extends Expiring> {
       empty++
     }
     order.splice(0, empty)
-    if (order.length > 0 && order[0]! < this.timerBucket) this.standAt(order[0]!)
+    if (order.length > 0 && order[0]! < this.timerBucket) this.setTimer(order[0]!)
   }
 }

@@ -4,7 +4,7 @@ import type { WriteResult } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 
 /** Encoding overhead of one row in bytes, excluding key, value, context and author. */
-const ROW_BYTES = 64
+const ROW_OVERHEAD_BYTES = 64
 
 /** Estimated bytes of the rows of a multi-key read; 0 for a single row. */
 export function rowsBytes(rows: readonly ReadRow[]): number {
@@ -27,6 +27,6 @@ export function resultsBytes(results: readonly (WriteResult | ReadRow)[]): numbe
 
 /** Estimated bytes of one row in a response. */
 export function rowBytes({ key, value, context, author }: ReadRow): number {
-  const ofValue = value === undefined ? 0 : valueBytes(value)
-  return ROW_BYTES + key.length + context.length + author.length + ofValue
+  const valueSize = value === undefined ? 0 : valueBytes(value)
+  return ROW_OVERHEAD_BYTES + key.length + context.length + author.length + valueSize
 }

@@ -39,14 +39,14 @@ const JOBS_MAX = 4
  * How long a job waits for the engine to reach the requested state, in milliseconds. The engine
  * normally trails the Raft log by a few seconds; a replica that lags longer returns no digest.
  */
-const BEHIND_MS = 30_000
-const LOOK_AGAIN_MS = 250
+const CATCH_UP_TIMEOUT_MS = 30_000
+const POLL_INTERVAL_MS = 250
 /** A job is abandoned when it has not been polled for this long, in milliseconds. */
-const FORGOTTEN_MS = 10_000
+const ABANDON_AFTER_MS = 10_000
 
 interface Job {
-  askedMs: number
-  answer: DigestResponse | undefined
+  polledMs: number
+  response: DigestResponse | undefined
 }
 
 export interface RangeDigestsOptions {
@@ -67,37 +67,37 @@ export class RangeDigests {
   }
 
   /** Starts the job or polls it. A finished digest is returned once and then discarded. */
-  answer(request: DigestRequest): DigestResponse {
-    const name = JSON.stringify(request)
-    const askedMs = this.options.clock.monotonicMs()
-    for (const [other, job] of this.jobs) if (this.isForgotten(job)) this.jobs.delete(other)
-    const known = this.jobs.get(name)
-    if (known !== undefined) {
-      known.askedMs = askedMs
-      if (known.answer !== undefined) this.jobs.delete(name)
-      return known.answer ?? WORKING
+  poll(request: DigestRequest): DigestResponse {
+    const jobKey = JSON.stringify(request)
+    const polledMs = this.options.clock.monotonicMs()
+    for (const [other, job] of this.jobs) if (this.isAbandoned(job)) this.jobs.delete(other)
+    const existing = this.jobs.get(jobKey)
+    if (existing !== undefined) {
+      existing.polledMs = polledMs
+      if (existing.response !== undefined) this.jobs.delete(jobKey)
+      return existing.response ?? WORKING
     }
     if (this.jobs.size < JOBS_MAX) {
-      const job = { askedMs, answer: undefined }
-      this.jobs.set(name, job)
-      void this.work(job, request)
+      const job = { polledMs, response: undefined }
+      this.jobs.set(jobKey, job)
+      void this.runJob(job, request)
     }
     return WORKING
   }
 
-  private isForgotten({ askedMs }: Job): boolean {
-    return this.options.clock.monotonicMs() - askedMs > FORGOTTEN_MS
+  private isAbandoned({ polledMs }: Job): boolean {
+    return this.options.clock.monotonicMs() - polledMs > ABANDON_AFTER_MS
   }
 
-  private async work(job: Job, request: DigestRequest): Promise<void> {
+  private async runJob(job: Job, request: DigestRequest): Promise<void> {
     const { engine, fatal } = this.options
     try {
-      await this.caughtUp(job, request)
+      await this.waitForCatchUp(job, request)
       const snapshot = engine.snapshot()
       try {
         const meta = await metaOf(snapshot, request.shard)
         const obstacle = digestObstacle(meta, request)
-        job.answer =
+        job.response =
           obstacle === undefined
             ? await this.digest(job, request, snapshot, meta!)
             : { kind: obstacle }
@@ -106,20 +106,20 @@ export class RangeDigests {
       }
     } catch (error) {
       // The engine rejects reads during shutdown.
-      const stops = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      if (!stops) fatal(error)
+      const isShuttingDown = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
+      if (!isShuttingDown) fatal(error)
     }
   }
 
   /** Waits up to `CATCH_UP_TIMEOUT_MS` for the engine to contain the requested state. */
-  private async caughtUp(job: Job, request: DigestRequest): Promise<void> {
+  private async waitForCatchUp(job: Job, request: DigestRequest): Promise<void> {
     const { engine, clock, scheduler } = this.options
-    const untilMs = clock.monotonicMs() + BEHIND_MS
+    const untilMs = clock.monotonicMs() + CATCH_UP_TIMEOUT_MS
     for (;;) {
       const meta = await metaOf(engine, request.shard)
-      const waits = digestObstacle(meta, request) === 'behind' && !this.isForgotten(job)
-      if (!waits || clock.monotonicMs() > untilMs) return
-      await new Promise<void>((resolve) => void scheduler.after(LOOK_AGAIN_MS, resolve))
+      const shouldWait = digestObstacle(meta, request) === 'behind' && !this.isAbandoned(job)
+      if (!shouldWait || clock.monotonicMs() > untilMs) return
+      await new Promise<void>((resolve) => void scheduler.after(POLL_INTERVAL_MS, resolve))
     }
   }
 
@@ -138,25 +138,25 @@ export class RangeDigests {
       const isLast = reachedEnd(range, heads)
       const next = isLast ? end : placeAfter(heads[heads.length - 1]!)
       digest.addHeads(heads)
-      bytes += await this.paid(heads)
+      bytes += await this.throttle(heads)
       const history = { ...historyBetween(meta, keyspace, start, next), ...PAGE }
       for await (const rows of scanPages(reader, history)) {
         digest.addHistory(rows)
-        bytes += await this.paid(rows)
-        if (this.isForgotten(job)) return WORKING
+        bytes += await this.throttle(rows)
+        if (this.isAbandoned(job)) return WORKING
       }
       if (isLast || next === undefined || (cutBytes > 0 && bytes >= cutBytes)) {
         const { value, versions, first, last } = digest
         const cut = isLast ? undefined : next
         return { kind: 'digest', digest: value, versions, bytes, end: cut, first, last }
       }
-      if (this.isForgotten(job)) return WORKING
+      if (this.isAbandoned(job)) return WORKING
       start = next
     }
   }
 
   /** Charges the rows to the rate limiter and returns their size in bytes. */
-  private async paid(rows: readonly Row[]): Promise<number> {
+  private async throttle(rows: readonly Row[]): Promise<number> {
     let bytes = 0
     for (const row of rows) bytes += rowBytes(row)
     await this.rate.take(bytes)

@@ -28,11 +28,11 @@ import type { RangeDigests } from './range-digests.ts'
 import { ShardCheck, type ShardCheckOptions } from './shard-check.ts'
 
 /** Interval between polls of a check that runs on another node, in milliseconds. */
-const LOOK_AGAIN_MS = 5_000
+const POLL_INTERVAL_MS = 5_000
 /** Interval between searches for due shards, in microseconds of cluster time. */
-const LOOK_MICROS = 10_000_000
+const SCHEDULE_INTERVAL_MICROS = 10_000_000
 /** The fractional parts of multiples of the golden ratio are spread evenly over [0, 1). */
-const GOLDEN = 0.618_033_988_749_895
+const GOLDEN_RATIO = 0.618_033_988_749_895
 
 export interface ReplicaChecksOptions {
   readonly self: NodeId
@@ -57,10 +57,10 @@ export class ReplicaChecks {
   /** The latest check that this node ran for each shard. */
   private readonly checks = new Map<ShardId, ShardCheck>()
   /** The latest completed check of each shard for which it found differences. */
-  private readonly alarming = new Map<ShardId, ShardCheck>()
+  private readonly failedChecks = new Map<ShardId, ShardCheck>()
   /** Shards that are due for a check. */
   private readonly due = new Set<ShardId>()
-  private lastLook: number | undefined
+  private lastScheduledAt: number | undefined
   private lastId = 0
   private isChecking = false
   private isHandingOver = false
@@ -72,37 +72,37 @@ export class ReplicaChecks {
   /** Call once a second. */
   tick(): void {
     this.findDue()
-    for (const [shard, check] of this.alarming) if (this.isOutdated(check)) this.due.add(shard)
+    for (const [shard, check] of this.failedChecks) if (this.isOutdated(check)) this.due.add(shard)
     if (!this.isChecking && this.due.size > 0) void this.checkDue()
-    if (!this.isHandingOver && this.alarming.size > 0) void this.handOver()
+    if (!this.isHandingOver && this.failedChecks.size > 0) void this.handOver()
   }
 
   /** Starts a check (id 0) or reports the progress of an existing one. */
-  answer({ shard, check: id }: CheckRequest): CheckReport {
-    const known = this.checks.get(shard)
+  startOrPoll({ shard, check: id }: CheckRequest): CheckReport {
+    const existing = this.checks.get(shard)
     if (
-      known !== undefined &&
-      (id === known.id || (id === 0 && known.report.state === 'running'))
+      existing !== undefined &&
+      (id === existing.id || (id === 0 && existing.report.state === 'running'))
     ) {
-      return known.report
+      return existing.report
     }
-    if (id !== 0) return givenUp(shard, id, 'the node that ran the check has restarted')
+    if (id !== 0) return abortedReport(shard, id, 'the node that ran the check has restarted')
     const replica = this.options.replicaOf(shard)
-    if (replica?.serving !== true) return givenUp(shard, 0, 'the shard leader has changed')
-    const check = this.prepare(replica)
+    if (replica?.serving !== true) return abortedReport(shard, 0, 'the shard leader has changed')
+    const check = this.createCheck(replica)
     void this.run(check)
     return check.report
   }
 
   /** The differences known to this node, for the placement group and administrators. */
   alarms(): ReplicaAlarm[] {
-    return [...this.alarming.values()].flatMap((check) => {
-      return alarmsOf(check.report).filter(({ node }) => node === 0 || this.isHere(check, node))
+    return [...this.failedChecks.values()].flatMap((check) => {
+      return alarmsOf(check.report).filter(({ node }) => node === 0 || this.hasSameReplica(check, node))
     })
   }
 
   /** Whether `node` still has the replica that was compared. */
-  private isHere({ descriptor }: ShardCheck, node: NodeId): boolean {
+  private hasSameReplica({ descriptor }: ShardCheck, node: NodeId): boolean {
     const now = this.options.replicaOf(descriptor.shard)?.descriptor
     return (
       now === undefined || replicaOn(now, node)?.replica === replicaOn(descriptor, node)?.replica
@@ -112,22 +112,22 @@ export class ReplicaChecks {
   /** Whether a diverged replica has been replaced since the check. */
   private isOutdated(check: ShardCheck): boolean {
     return check.report.differences.some(({ nodes }) => {
-      return nodes.some((node) => !this.isHere(check, node))
+      return nodes.some((node) => !this.hasSameReplica(check, node))
     })
   }
 
   /** Marks the locally led shards whose scheduled time has passed since the last call. */
   private findDue(): void {
     const { everyMs, replicas, now } = this.options
-    const before = this.lastLook
-    const look = now()
-    if (before !== undefined && look - before < LOOK_MICROS) return
-    this.lastLook = look
+    const before = this.lastScheduledAt
+    const current = now()
+    if (before !== undefined && current - before < SCHEDULE_INTERVAL_MICROS) return
+    this.lastScheduledAt = current
     if (everyMs === 0 || before === undefined) return
     const periodOf = (shard: ShardId, at: number): number =>
-      Math.floor(at / 1000 / everyMs + shard * GOLDEN)
+      Math.floor(at / 1000 / everyMs + shard * GOLDEN_RATIO)
     for (const { shard, serving } of replicas()) {
-      if (serving && periodOf(shard, look) > periodOf(shard, before)) this.due.add(shard)
+      if (serving && periodOf(shard, current) > periodOf(shard, before)) this.due.add(shard)
     }
   }
 
@@ -136,21 +136,21 @@ export class ReplicaChecks {
     for (const shard of this.due) {
       this.due.delete(shard)
       const replica = this.options.replicaOf(shard)
-      if (replica?.serving === true) await this.run(this.prepare(replica))
+      if (replica?.serving === true) await this.run(this.createCheck(replica))
     }
     this.isChecking = false
   }
 
-  private prepare(replica: KvReplica): ShardCheck {
+  private createCheck(replica: KvReplica): ShardCheck {
     const { clock, scheduler, now, settings, replicaOf } = this.options
     const { shard } = replica
     this.lastId = Math.max(this.lastId + 1, clock.wallMicros())
     const options: ShardCheckOptions = {
       ...{ clock, scheduler, now, settings },
       digest: (node, request) => this.digest(node, request),
-      leads: (one) => one.serving && replicaOf(shard) === one,
-      differs: (difference) => {
-        this.options.alarm(textOf(shard, difference, 0), { shard, ...difference })
+      isLeader: (candidate) => candidate.serving && replicaOf(shard) === candidate,
+      onDifference: (difference) => {
+        this.options.alarm(describeDifference(shard, difference, 0), { shard, ...difference })
       },
     }
     const check = new ShardCheck(this.lastId, replica, options)
@@ -166,22 +166,22 @@ export class ReplicaChecks {
     }
     const { report } = check
     if (report.state !== 'done') return
-    if (report.differences.length > 0) this.alarming.set(report.shard, check)
-    else this.alarming.delete(report.shard)
+    if (report.differences.length > 0) this.failedChecks.set(report.shard, check)
+    else this.failedChecks.delete(report.shard)
   }
 
   private async digest(node: NodeId, request: DigestRequest): Promise<DigestResponse> {
     const { self, digests, transport } = this.options
-    return node === self ? digests.answer(request) : transport.digest(node, request)
+    return node === self ? digests.poll(request) : transport.digest(node, request)
   }
 
   /** For each shard with an alarm that another node now leads, asks that node to run a check. */
   private async handOver(): Promise<void> {
     this.isHandingOver = true
-    for (const shard of this.alarming.keys()) {
+    for (const shard of this.failedChecks.keys()) {
       const leader = this.options.leaderOf(shard)
       if (leader === undefined || leader === this.options.self) continue
-      if (await this.isCheckedBy(leader, shard)) this.alarming.delete(shard)
+      if (await this.isCheckedBy(leader, shard)) this.failedChecks.delete(shard)
     }
     this.isHandingOver = false
   }
@@ -192,7 +192,7 @@ export class ReplicaChecks {
       for (let check = 0; ;) {
         const report = await transport.checkReplicas(leader, { shard, check })
         if (report.state === 'done') return true
-        await new Promise<void>((resolve) => void scheduler.after(LOOK_AGAIN_MS, resolve))
+        await new Promise<void>((resolve) => void scheduler.after(POLL_INTERVAL_MS, resolve))
         if (report.state === 'given-up') return false
         check = report.check
       }
@@ -203,7 +203,7 @@ export class ReplicaChecks {
   }
 }
 
-function givenUp(shard: ShardId, check: number, reason: string): CheckReport {
+function abortedReport(shard: ShardId, check: number, reason: string): CheckReport {
   const counts = { ranges: 0, versions: 0, bytes: 0 }
   return { shard, check, state: 'given-up', reason, ...counts, replicas: [], differences: [] }
 }
@@ -213,18 +213,18 @@ function alarmsOf({ shard, differences }: CheckReport): ReplicaAlarm[] {
   const alarms: ReplicaAlarm[] = []
   for (const node of new Set(differences.flatMap(({ nodes }) => nodes))) {
     const [first, ...others] = differences.filter(({ nodes }) => nodes.includes(node))
-    alarms.push({ shard, node, text: textOf(shard, { ...first!, nodes: [node] }, others.length) })
+    alarms.push({ shard, node, text: describeDifference(shard, { ...first!, nodes: [node] }, others.length) })
   }
   const [first, ...others] = differences.filter(({ nodes }) => nodes.length === 0)
   if (first !== undefined)
-    alarms.push({ shard, node: 0, text: textOf(shard, first, others.length) })
+    alarms.push({ shard, node: 0, text: describeDifference(shard, first, others.length) })
   return alarms
 }
 
 /** @param others the number of additional ranges that differ in the same way */
-function textOf(shard: ShardId, difference: ReplicaDifference, others: number): string {
+function describeDifference(shard: ShardId, difference: ReplicaDifference, others: number): string {
   const { first, last, nodes, keyspace } = difference
-  const keys = first === last ? `at key ${name(first)}` : `from key ${name(first)} to ${name(last)}`
+  const keys = first === last ? `at key ${quotedKey(first)}` : `from key ${quotedKey(first)} to ${quotedKey(last)}`
   const more = others === 0 ? '' : ` and in ${others} more ${others === 1 ? 'range' : 'ranges'}`
   const where = `${keys} of keyspace ${keyspace} (in token order)${more}`
   return nodes.length === 0
@@ -232,6 +232,6 @@ function textOf(shard: ShardId, difference: ReplicaDifference, others: number): 
     : `the replica of shard ${shard} on node ${nodes.join(' and ')} differs from the others ${where}`
 }
 
-function name(key: Parameters<typeof keyText>[0]): string {
+function quotedKey(key: Parameters<typeof keyText>[0]): string {
   return quoted(keyText(key))
 }

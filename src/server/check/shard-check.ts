@@ -30,7 +30,7 @@ import {
   type KeyPlace,
   type ResolvedState,
 } from '../../shard/range-digest.ts'
-import { ownCall } from '../calls/calls.ts'
+import { internalCall } from '../calls/calls.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { verdictOf } from './majority.ts'
@@ -40,14 +40,14 @@ const RANGE_BYTES = 4 << 20
  * History that leaves retention within this time is not compared, because it may be garbage
  * collected while the replicas read. In microseconds.
  */
-const READING_MICROS = 60_000_000
-const ASK_AGAIN_MS = 250
+const GC_MARGIN_MICROS = 60_000_000
+const POLL_INTERVAL_MS = 250
 /** A replica that has not responded for this long is excluded, in milliseconds. */
-const SILENT_MS = 30_000
+const UNRESPONSIVE_MS = 30_000
 /**
  * Maximum number of consecutive retries of a range because garbage collection overtook the check.
  */
-const RENEWALS_MAX = 10
+const RETRIES_MAX = 10
 /** Maximum number of differences listed in a report. */
 const DIFFERENCES_MAX = 100
 
@@ -59,13 +59,13 @@ export interface ShardCheckOptions {
   readonly settings: () => ShardSettings
   readonly digest: (node: NodeId, request: DigestRequest) => Promise<DigestResponse>
   /** Whether this replica instance is still the leader of its shard. */
-  readonly leads: (replica: KvReplica) => boolean
+  readonly isLeader: (replica: KvReplica) => boolean
   /** Called for each range in which the replicas differ. */
-  readonly differs: (difference: ReplicaDifference) => void
+  readonly onDifference: (difference: ReplicaDifference) => void
 }
 
 /** Thrown when a precondition of the check no longer holds. */
-class GivenUp extends Error {
+class CheckAborted extends Error {
   override readonly name = 'CheckAborted'
 }
 
@@ -77,7 +77,7 @@ export class ShardCheck {
   private readonly options: ShardCheckOptions
   private readonly rangeEpoch: number
   private readonly nodes: readonly NodeId[]
-  private readonly silent = new Set<NodeId>()
+  private readonly unresponsive = new Set<NodeId>()
   private readonly differing = new Set<NodeId>()
   private readonly differences: ReplicaDifference[] = []
   private hasUnclear = false
@@ -110,13 +110,13 @@ export class ShardCheck {
   /** Resolves when the check has completed or was aborted. */
   async run(): Promise<void> {
     try {
-      let settled = await this.logged()
+      let state = await this.commitNoop()
       for (const keyspace of [...this.replica.machine.keyspaces()].sort((a, b) => a - b)) {
-        settled = await this.compareKeyspace(keyspace, settled)
+        state = await this.compareKeyspace(keyspace, state)
       }
       this.state = 'done'
     } catch (error) {
-      if (!(error instanceof GivenUp)) throw error
+      if (!(error instanceof CheckAborted)) throw error
       this.state = 'given-up'
       this.reason = error.message
     }
@@ -124,20 +124,20 @@ export class ShardCheck {
 
   private stateOf(node: NodeId): CheckedState {
     if (this.differing.has(node)) return 'differs'
-    if (this.silent.has(node)) return 'silent'
+    if (this.unresponsive.has(node)) return 'silent'
     return this.hasUnclear ? 'unclear' : 'equal'
   }
 
   /** Commits a no-op entry and returns the state after it, which all replicas then compare. */
-  private logged(): Promise<ResolvedState> {
+  private commitNoop(): Promise<ResolvedState> {
     const { replica, rangeEpoch } = this
     return new Promise((resolve, reject) => {
       replica.submit({
-        ...ownCall({ kind: 'raise-ceiling' }, rangeEpoch, () => undefined),
-        answered: (outcome) => {
+        ...internalCall({ kind: 'raise-ceiling' }, rangeEpoch, () => undefined),
+        onOutcome: (outcome) => {
           const isApplied = outcome.kind === 'reply' && outcome.reply.kind === 'done'
           if (isApplied) resolve(resolvedState(replica.machine))
-          else reject(new GivenUp('the shard could not commit the check request'))
+          else reject(new CheckAborted('the shard could not commit the check request'))
         },
       })
     })
@@ -146,35 +146,35 @@ export class ShardCheck {
   /** Returns the state used for the last range, which is newer than `from` after a retry. */
   private async compareKeyspace(keyspace: KeyspaceId, from: ResolvedState): Promise<ResolvedState> {
     const { machine } = this.replica
-    let settled = from
-    let renewals = 0
+    let state = from
+    let retries = 0
     let start: KeyPlace | undefined = { token: machine.descriptor.range.start, key: '' as Key }
     while (start !== undefined && !machine.wasDropped(keyspace)) {
-      const collectedUpTo = this.collectedUpTo(keyspace, settled)
+      const collectedUpTo = this.collectedUpTo(keyspace, state)
       const { rangeEpoch } = this
-      const range = { shard: machine.shard, rangeEpoch, keyspace, start, collectedUpTo, ...settled }
+      const range = { shard: machine.shard, rangeEpoch, keyspace, start, collectedUpTo, ...state }
       const compared = await this.compareRange(range)
       if (compared === 'gone') {
         if (machine.wasDropped(keyspace)) break
-        throw new GivenUp('the shard changed during the check')
+        throw new CheckAborted('the shard changed during the check')
       }
       if (compared === 'collected') {
-        if (++renewals > RENEWALS_MAX)
-          throw new GivenUp('history is garbage collected faster than it can be compared')
-        settled = await this.logged()
+        if (++retries > RETRIES_MAX)
+          throw new CheckAborted('history is garbage collected faster than it can be compared')
+        state = await this.commitNoop()
         continue
       }
-      renewals = 0
+      retries = 0
       start = compared.end
     }
-    return settled
+    return state
   }
 
   /** The timestamp up to which replicas may garbage collect while they compute their digests. */
   private collectedUpTo(keyspace: KeyspaceId, { settledAt }: ResolvedState): Timestamp {
     const { now, settings } = this.options
     const retention = settings().keyspaces.get(keyspace)?.retentionMicros ?? 0
-    const soon = now() - retention + READING_MICROS
+    const soon = now() - retention + GC_MARGIN_MICROS
     const point = Math.max(this.replica.machine.gcPoint(keyspace), soon, 0)
     return timestamp(Math.min(point, settledAt))
   }
@@ -183,55 +183,55 @@ export class ShardCheck {
     range: Omit<DigestRequest, 'end' | 'cutBytes'>,
   ): Promise<Digest | 'collected' | 'gone'> {
     const self = this.replica.environment.self
-    const own = await this.ask(self, { ...range, end: undefined, cutBytes: RANGE_BYTES })
-    if (own?.kind === 'collected' || own?.kind === 'gone') return own.kind
-    if (own?.kind !== 'digest') throw new GivenUp("the leader's storage engine lags behind its log")
-    const others = this.nodes.filter((node) => node !== self && !this.silent.has(node))
-    const digests = new Map([[self, own]])
-    const answers = await Promise.all(
-      others.map((node) => this.ask(node, { ...range, end: own.end, cutBytes: 0 })),
+    const local = await this.fetchDigest(self, { ...range, end: undefined, cutBytes: RANGE_BYTES })
+    if (local?.kind === 'collected' || local?.kind === 'gone') return local.kind
+    if (local?.kind !== 'digest') throw new CheckAborted("the leader's storage engine lags behind its log")
+    const others = this.nodes.filter((node) => node !== self && !this.unresponsive.has(node))
+    const digests = new Map([[self, local]])
+    const responses = await Promise.all(
+      others.map((node) => this.fetchDigest(node, { ...range, end: local.end, cutBytes: 0 })),
     )
-    for (const [i, answer] of answers.entries()) {
-      if (answer?.kind === 'collected' || answer?.kind === 'gone') return answer.kind
-      if (answer?.kind === 'digest') digests.set(others[i]!, answer)
-      else this.silent.add(others[i]!)
+    for (const [i, response] of responses.entries()) {
+      if (response?.kind === 'collected' || response?.kind === 'gone') return response.kind
+      if (response?.kind === 'digest') digests.set(others[i]!, response)
+      else this.unresponsive.add(others[i]!)
     }
-    if (digests.size === 1 && this.nodes.length > 1) throw new GivenUp('no other replica responds')
+    if (digests.size === 1 && this.nodes.length > 1) throw new CheckAborted('no other replica responds')
     this.ranges += 1
-    this.versions += own.versions
-    this.bytes += own.bytes
-    this.judge(range.keyspace, digests)
-    return own
+    this.versions += local.versions
+    this.bytes += local.bytes
+    this.compareDigests(range.keyspace, digests)
+    return local
   }
 
-  private judge(keyspace: KeyspaceId, digests: ReadonlyMap<NodeId, Digest>): void {
+  private compareDigests(keyspace: KeyspaceId, digests: ReadonlyMap<NodeId, Digest>): void {
     const verdict = verdictOf(new Map([...digests].map(([node, { digest }]) => [node, digest])))
     if (verdict.kind === 'equal') return
     const nodes = verdict.kind === 'minority' ? verdict.nodes : []
     for (const node of nodes) this.differing.add(node)
     if (nodes.length === 0) this.hasUnclear = true
-    const places = [...digests.values()]
+    const positions = [...digests.values()]
       .flatMap(({ first, last }) => [first, last])
-      .filter((place) => place !== undefined)
+      .filter((position) => position !== undefined)
       .sort(comparePlaces)
-    const [first, last] = [places[0]!.key, places[places.length - 1]!.key]
+    const [first, last] = [positions[0]!.key, positions[positions.length - 1]!.key]
     const difference = { keyspace, first, last, nodes }
     if (this.differences.length < DIFFERENCES_MAX) this.differences.push(difference)
-    this.options.differs(difference)
+    this.options.onDifference(difference)
   }
 
   /** Polls `node` until it has a result. Returns undefined if the node is unresponsive. */
-  private async ask(node: NodeId, request: DigestRequest): Promise<DigestResponse | undefined> {
+  private async fetchDigest(node: NodeId, request: DigestRequest): Promise<DigestResponse | undefined> {
     const { clock, scheduler, digest } = this.options
-    let heardMs = clock.monotonicMs()
+    let respondedMs = clock.monotonicMs()
     for (;;) {
-      const answer = await digest(node, request).catch(() => undefined)
-      if (!this.options.leads(this.replica)) throw new GivenUp('the shard leader has changed')
-      if (answer !== undefined && answer.kind !== 'working') return answer
+      const response = await digest(node, request).catch(() => undefined)
+      if (!this.options.isLeader(this.replica)) throw new CheckAborted('the shard leader has changed')
+      if (response !== undefined && response.kind !== 'working') return response
       const nowMs = clock.monotonicMs()
-      if (answer !== undefined) heardMs = nowMs
-      else if (nowMs - heardMs > SILENT_MS) return undefined
-      await new Promise<void>((resolve) => void scheduler.after(ASK_AGAIN_MS, resolve))
+      if (response !== undefined) respondedMs = nowMs
+      else if (nowMs - respondedMs > UNRESPONSIVE_MS) return undefined
+      await new Promise<void>((resolve) => void scheduler.after(POLL_INTERVAL_MS, resolve))
     }
   }
 }

@@ -40,7 +40,7 @@ export class ClusterState implements RequestContext {
    * should then request the changes since `view.version`.
    */
   apply(delta: MapDelta): boolean {
-    const former = this.beginsEra(delta) ? [...this.view.shards.descriptors()] : []
+    const former = this.startsRecoveryEpoch(delta) ? [...this.view.shards.descriptors()] : []
     this.formerReplicas.observe(this.view, delta)
     if (!this.view.apply(delta)) return false
     this.refresh()
@@ -56,13 +56,13 @@ export class ClusterState implements RequestContext {
    */
   learn(descriptors: readonly Descriptor[]): void {
     if (!this.isCoveredBy(descriptors)) return
-    this.formerReplicas.observe(this.view, { ...NO_NEWS, descriptors })
-    const news = descriptors.filter((descriptor) => this.view.shards.upsert(descriptor))
-    if (news.length === 0) return
-    for (const listener of this.listeners) listener({ ...NO_NEWS, descriptors: news })
+    this.formerReplicas.observe(this.view, { ...EMPTY_DELTA, descriptors })
+    const updated = descriptors.filter((descriptor) => this.view.shards.upsert(descriptor))
+    if (updated.length === 0) return
+    for (const listener of this.listeners) listener({ ...EMPTY_DELTA, descriptors: updated })
   }
 
-  private beginsEra({ full, placement }: MapDelta): boolean {
+  private startsRecoveryEpoch({ full, placement }: MapDelta): boolean {
     return full && recoveryEpochOf(placement) > recoveryEpochOf(this.view.placement)
   }
 
@@ -143,7 +143,7 @@ export class ClusterState implements RequestContext {
   }
 }
 
-const NO_NEWS: MapDelta = {
+const EMPTY_DELTA: MapDelta = {
   since: 0,
   version: 0,
   full: false,

@@ -21,23 +21,23 @@ export interface LeaderHint {
 
 interface Entry extends KnownLeader {
   /** Whether the node has reported that it is no longer the leader. */
-  readonly left: boolean
+  readonly hasSteppedDown: boolean
 }
 
 export class LeaderTable {
   private readonly entries = new Map<ShardId, Entry>()
 
   /** Records a leader announcement. Returns false if it is already known or outdated. */
-  take(shard: ShardId, node: NodeId, term: number): boolean {
+  update(shard: ShardId, node: NodeId, term: number): boolean {
     const known = this.entries.get(shard)
     if (known !== undefined) {
       if (known.term > term) return false
-      if (known.term === term && known.node === node && !known.left) return false
+      if (known.term === term && known.node === node && !known.hasSteppedDown) return false
       // A term has one leader, so an announcement of another is wrong. Without a term, the latest
       // one wins.
       if (known.term === term && known.node !== node && term !== 0) return false
     }
-    this.entries.set(shard, { node, term, left: false })
+    this.entries.set(shard, { node, term, hasSteppedDown: false })
     return true
   }
 
@@ -45,15 +45,15 @@ export class LeaderTable {
    * Records that the node is no longer the leader. Its term is kept, so that older announcements
    * are still ignored.
    */
-  leave(shard: ShardId, node: NodeId): boolean {
+  markSteppedDown(shard: ShardId, node: NodeId): boolean {
     const known = this.entries.get(shard)
-    if (known?.node !== node || known.left) return false
-    this.entries.set(shard, { ...known, left: true })
+    if (known?.node !== node || known.hasSteppedDown) return false
+    this.entries.set(shard, { ...known, hasSteppedDown: true })
     return true
   }
 
   of(shard: ShardId): KnownLeader | undefined {
     const known = this.entries.get(shard)
-    return known?.left === true ? undefined : known
+    return known?.hasSteppedDown === true ? undefined : known
   }
 }

@@ -13,7 +13,7 @@ import type { LeaderHint } from './leader-table.ts'
 
 const REDIAL_MS = 200
 /** A source is abandoned if it has not delivered the leader's version within this time. */
-const TRAILS_MS = 5_000
+const LAG_TIMEOUT_MS = 5_000
 
 export interface MapFeedOptions {
   readonly cluster: ClusterState
@@ -38,7 +38,7 @@ export class MapFeed {
   /** A version that the leader has had since `sinceMs` and that has not arrived here yet. */
   private missing: { readonly version: number; readonly sinceMs: number } | undefined
   /** Whether the source, possibly this node's own replica, lags behind the leader. */
-  private trails = false
+  private isSourceLagging = false
 
   constructor(options: MapFeedOptions) {
     this.options = options
@@ -54,21 +54,21 @@ export class MapFeed {
     const { cluster, clock, isOwnSource } = this.options
     const { missing } = this
     if (missing !== undefined && cluster.view.version < missing.version) {
-      if (clock.monotonicMs() - missing.sinceMs >= TRAILS_MS) {
-        this.trails = true
+      if (clock.monotonicMs() - missing.sinceMs >= LAG_TIMEOUT_MS) {
+        this.isSourceLagging = true
         this.missing = undefined
         this.stop()
       }
     }
-    if (isOwnSource() && !this.trails) this.stop()
+    if (isOwnSource() && !this.isSourceLagging) this.stop()
     else this.follow()
   }
 
   /** Records the placement leader's map version, to detect a lagging source. */
-  leaderHas(version: number): void {
+  observeLeaderVersion(version: number): void {
     const { cluster, clock } = this.options
     const own = cluster.view.version
-    if (own >= version) this.trails = false
+    if (own >= version) this.isSourceLagging = false
     if (own >= (this.missing?.version ?? 0)) this.missing = undefined
     if (own < version) this.missing ??= { version, sinceMs: clock.monotonicMs() }
   }
@@ -90,8 +90,8 @@ export class MapFeed {
     const source = nextSource()
     try {
       if (source === undefined) throw new Error('no node with a placement replica is known')
-      const take = (update: MapUpdate): void => this.take(source, update, cancelled)
-      await transport.watchMap(source, cluster.view.version, take, cancelled)
+      const onUpdate = (update: MapUpdate): void => this.onUpdate(source, update, cancelled)
+      await transport.watchMap(source, cluster.view.version, onUpdate, cancelled)
     } catch {
       // Retry with the next source.
     }
@@ -102,7 +102,7 @@ export class MapFeed {
     this.timer = this.options.scheduler.after(REDIAL_MS, () => void this.watch(cancelled))
   }
 
-  private take(source: NodeId, update: MapUpdate, cancelled: AbortSignal): void {
+  private onUpdate(source: NodeId, update: MapUpdate, cancelled: AbortSignal): void {
     if (cancelled.aborted) return
     const { cluster, isMember, hinted } = this.options
     if (update.delta.length > 0) cluster.apply(decodeDelta(update.delta))

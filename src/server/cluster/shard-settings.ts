@@ -6,7 +6,7 @@
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { KeyspaceRules, Limits } from '../../shard/messages/command.ts'
 import { droppedMessage } from '../../shard/evaluation/entry-context.ts'
-import { refused, type Refused } from '../calls/calls.ts'
+import { rejected, type CallRejection } from '../calls/calls.ts'
 
 export interface ShardSettings {
   readonly limits: Limits
@@ -30,8 +30,8 @@ export interface ShardSettings {
  * The rejection for a request to a keyspace that has no rules here. The gateway may have learned of
  * the keyspace before this node did, in which case it retries shortly.
  */
-export function withoutRules(settings: ShardSettings, keyspace: KeyspaceId): Refused {
+export function withoutRules(settings: ShardSettings, keyspace: KeyspaceId): CallRejection {
   return settings.wasDropped(keyspace)
-    ? refused('KEYSPACE_UNKNOWN', droppedMessage(keyspace))
-    : refused('STALE_EPOCH', `the shard's leader does not know keyspace ${keyspace} yet`)
+    ? rejected('KEYSPACE_UNKNOWN', droppedMessage(keyspace))
+    : rejected('STALE_EPOCH', `the shard's leader does not know keyspace ${keyspace} yet`)
 }

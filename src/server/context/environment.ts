@@ -55,14 +55,14 @@ export interface NodeEnvironment {
   /** The address book that this node last persisted. */
   readonly contacts: Contacts
   /** Persists the address book. Calls must not overlap. */
-  readonly keepContacts: (contacts: Contacts) => Promise<void>
+  readonly saveContacts: (contacts: Contacts) => Promise<void>
   /** This software's release, with the cluster versions that it supports. */
   readonly release: Release
   /**
    * Persists the cluster version, so that software that does not support it refuses to start on
    * this data directory.
    */
-  readonly keepVersion: (version: ClusterVersion) => Promise<void>
+  readonly saveVersion: (version: ClusterVersion) => Promise<void>
   /** 32 random hexadecimal digits, new at every start. */
   readonly gatewayId: string
   /** Undefined in an insecure cluster, which has no users. */

@@ -18,7 +18,7 @@ import {
 } from '../../storage/engine.ts'
 
 /** Repeats a read in an engine snapshot. */
-type Again = <Result>(read: (reader: EngineReader) => Promise<Result>) => Promise<Result>
+type RetryInSnapshot = <Result>(read: (reader: EngineReader) => Promise<Result>) => Promise<Result>
 
 /** The result fulfills the contract of `Engine`. Page limits apply to the joined rows. */
 export function joinedEngine(engine: Engine): Engine {
@@ -26,12 +26,12 @@ export function joinedEngine(engine: Engine): Engine {
     const frozen = engine.snapshot()
     return { ...joinedReader(frozen, undefined), close: () => frozen.close() }
   }
-  const again: Again = (read) => {
+  const retryInSnapshot: RetryInSnapshot = (read) => {
     const frozen = snapshot()
     return read(frozen).finally(() => frozen.close())
   }
   return {
-    ...joinedReader(engine, again),
+    ...joinedReader(engine, retryInSnapshot),
     snapshot,
     write: (batch) => engine.write(batch),
     flush: () => engine.flush(),
@@ -43,13 +43,13 @@ export function joinedEngine(engine: Engine): Engine {
 }
 
 /** @param retryInSnapshot undefined if the reader already is a snapshot */
-function joinedReader(reader: EngineReader, again: Again | undefined): EngineReader {
+function joinedReader(reader: EngineReader, retryInSnapshot: RetryInSnapshot | undefined): EngineReader {
   async function multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     const values = await reader.multiGet(keys)
     if (!values.some((value, i) => value && targetOf(keys[i]!, value))) return values
     const targets = values.map((value, i) => value && targetOf(keys[i]!, value))
-    const isWhole = await join(reader, targets, values)
-    return isWhole || again === undefined ? values : again((frozen) => frozen.multiGet(keys))
+    const isComplete = await join(reader, targets, values)
+    return isComplete || retryInSnapshot === undefined ? values : retryInSnapshot((frozen) => frozen.multiGet(keys))
   }
 
   async function iterate(range: ScanRange): Promise<Row[]> {
@@ -58,10 +58,10 @@ function joinedReader(reader: EngineReader, again: Again | undefined): EngineRea
     const rows = pageOf(stored, range)
     const targets = rows.map((row) => neededTarget(row, range))
     const values = rows.map(({ value }) => value)
-    const isWhole = await join(reader, targets, values)
-    if (!isWhole && again !== undefined) return again((frozen) => frozen.iterate(range))
-    const whole = rows.map(({ key }, i) => ({ key, value: values[i]! }))
-    return pageOf(whole, range)
+    const isComplete = await join(reader, targets, values)
+    if (!isComplete && retryInSnapshot !== undefined) return retryInSnapshot((frozen) => frozen.iterate(range))
+    const joinedRows = rows.map(({ key }, i) => ({ key, value: values[i]! }))
+    return pageOf(joinedRows, range)
   }
 
   return { multiGet, iterate, get: async (key) => (await multiGet([key]))[0] }
@@ -80,11 +80,11 @@ async function join(
   targets: readonly (Target | undefined)[],
   values: (Buffer | undefined)[],
 ): Promise<boolean> {
-  const wanted = targets.flatMap((target, place) => (target ? [{ place, key: target.key }] : []))
+  const wanted = targets.flatMap((target, index) => (target ? [{ index, key: target.key }] : []))
   const found = await reader.multiGet(wanted.map(({ key }) => key))
-  wanted.forEach(({ place }, i) => {
+  wanted.forEach(({ index }, i) => {
     const large = found[i]
-    if (large !== undefined) values[place] = joined(values[place]!, large)
+    if (large !== undefined) values[index] = joined(values[index]!, large)
   })
   return !found.includes(undefined)
 }

@@ -2,13 +2,13 @@
  * Event loop lag, measured as the delay of the node's own ticks. A separate monitoring timer would
  * wake idle nodes needlessly.
  */
-export class Lateness {
-  private mostMs = 0
+export class EventLoopLag {
+  private maxMs = 0
   private readonly listeners: ((lateMs: number) => void)[] = []
 
   /** Records that a tick ran `lateMs` milliseconds late. */
-  note(lateMs: number): void {
-    this.mostMs = Math.max(this.mostMs, lateMs)
+  record(lateMs: number): void {
+    this.maxMs = Math.max(this.maxMs, lateMs)
     for (const listener of this.listeners) listener(lateMs)
   }
 
@@ -18,9 +18,9 @@ export class Lateness {
   }
 
   /** Returns the largest lag since the last call, in milliseconds. */
-  take(): number {
-    const { mostMs } = this
-    this.mostMs = 0
-    return mostMs
+  takeMax(): number {
+    const { maxMs } = this
+    this.maxMs = 0
+    return maxMs
   }
 }

@@ -8,7 +8,7 @@ import type { Transport } from '../../net/peer/transport.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { NodeEnvironment } from './environment.ts'
-import type { Lateness } from './lateness.ts'
+import type { EventLoopLag } from './lateness.ts'
 import type { Ticker } from './ticker.ts'
 
 export interface NodeContext {
@@ -24,5 +24,5 @@ export interface NodeContext {
   readonly transport: Transport
   readonly ticker: Ticker
   /** Measured by the ticker. */
-  readonly lateness: Lateness
+  readonly eventLoopLag: EventLoopLag
 }

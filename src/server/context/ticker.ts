@@ -14,17 +14,17 @@ export interface TickerOptions {
   readonly scheduler: Pick<Scheduler, 'after'>
   readonly tickMs: number
   /** How many ticks the next wakeup may cover; more than 1 only while the node is idle. */
-  readonly atOnce: () => number
+  readonly ticksPerWakeup: () => number
   /** Called at each wakeup with the event loop lag, in milliseconds. */
-  readonly late: (lateMs: number) => void
+  readonly onLag: (lateMs: number) => void
 }
 
 export class Ticker {
   private readonly options: TickerOptions
   /** Monotonic time up to which all ticks have been delivered. */
-  private countedMs = 0
+  private deliveredMs = 0
   /** Number of ticks that the timer covers; 0 during their delivery, and after `stop`. */
-  private awaited = 0
+  private scheduledTicks = 0
   private timer: Timer | undefined
   private isStopped = false
   private tick: (ticks: number) => void = () => undefined
@@ -37,63 +37,63 @@ export class Ticker {
   start(tick: (ticks: number) => void): void {
     this.isStopped = false
     this.tick = tick
-    this.countedMs = this.options.clock.monotonicMs()
+    this.deliveredMs = this.options.clock.monotonicMs()
     this.wait(1)
   }
 
   stop(): void {
     this.isStopped = true
-    this.awaited = 0
+    this.scheduledTicks = 0
     this.timer?.cancel()
     this.timer = undefined
   }
 
   /** Delivers the ticks that are already due. Call before handling an external event. */
   catchUp(): void {
-    const { awaited } = this
-    if (awaited <= 1) return
+    const { scheduledTicks } = this
+    if (scheduledTicks <= 1) return
     const due = this.due()
-    if (due >= awaited) this.count(awaited, this.options.clock.monotonicMs())
-    else if (due > 0) this.count(due, this.countedMs + due * this.options.tickMs)
+    if (due >= scheduledTicks) this.deliver(scheduledTicks, this.options.clock.monotonicMs())
+    else if (due > 0) this.deliver(due, this.deliveredMs + due * this.options.tickMs)
   }
 
   /** Stops coalescing, because the node is no longer idle: the next tick is delivered on time. */
-  hurry(): void {
-    if (this.awaited <= 1) return
+  expedite(): void {
+    if (this.scheduledTicks <= 1) return
     this.timer?.cancel()
-    this.wait(Math.min(this.due() + 1, this.awaited))
+    this.wait(Math.min(this.due() + 1, this.scheduledTicks))
   }
 
   /** Restarts the timer, because more ticks may be coalesced now than when it was set. */
-  relax(): void {
-    if (this.awaited === 0) return
+  extendWait(): void {
+    if (this.scheduledTicks === 0) return
     this.timer?.cancel()
-    this.wait(this.options.atOnce())
+    this.wait(this.options.ticksPerWakeup())
   }
 
   /** Number of ticks that have passed but have not been delivered. */
   private due(): number {
     const { clock, tickMs } = this.options
-    return Math.floor((clock.monotonicMs() - this.countedMs) / tickMs)
+    return Math.floor((clock.monotonicMs() - this.deliveredMs) / tickMs)
   }
 
-  private count(ticks: number, upToMs: number): void {
+  private deliver(ticks: number, upToMs: number): void {
     this.timer?.cancel()
     this.timer = undefined
-    this.awaited = 0
-    this.countedMs = upToMs
+    this.scheduledTicks = 0
+    this.deliveredMs = upToMs
     this.tick(ticks)
-    if (!this.isStopped) this.wait(this.options.atOnce())
+    if (!this.isStopped) this.wait(this.options.ticksPerWakeup())
   }
 
   private wait(ticks: number): void {
-    const { clock, scheduler, tickMs, late } = this.options
-    const dueMs = this.countedMs + ticks * tickMs
-    this.awaited = ticks
+    const { clock, scheduler, tickMs, onLag } = this.options
+    const dueMs = this.deliveredMs + ticks * tickMs
+    this.scheduledTicks = ticks
     this.timer = scheduler.after(Math.ceil(dueMs - clock.monotonicMs()), () => {
       const nowMs = clock.monotonicMs()
-      late(Math.max(0, nowMs - dueMs))
-      this.count(ticks, nowMs)
+      onLag(Math.max(0, nowMs - dueMs))
+      this.deliver(ticks, nowMs)
     })
   }
 }

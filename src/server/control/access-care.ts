@@ -13,20 +13,20 @@ import type { PlacementReplica } from './placement-replica.ts'
  * Key rotation interval. It far exceeds a token's lifetime, so every valid token is signed by one
  * of the two newest keys.
  */
-const KEY_LIFE_MICROS = 24 * 3_600 * 1_000_000
+const KEY_ROTATION_MICROS = 24 * 3_600 * 1_000_000
 /**
  * Delay before a new key is created after all tokens were invalidated. By then every node has
  * received the revocation and disconnected the certificate's holder, which therefore cannot learn
  * the new key.
  */
-const HUNG_UP_MICROS = 10_000_000
+const DISCONNECT_GRACE_MICROS = 10_000_000
 
-export class AccessCare {
+export class AccessReconciler {
   private readonly clock: HybridClock
   private readonly secrets: Secrets | undefined
-  private isAsking = false
+  private isProposing = false
   /** When this leader first saw that all tokens were invalidated; undefined if a key exists. */
-  private voidSince: number | undefined
+  private invalidatedAt: number | undefined
 
   /** @param secrets undefined = the cluster is insecure */
   constructor(clock: HybridClock, secrets: Secrets | undefined) {
@@ -36,11 +36,11 @@ export class AccessCare {
 
   /** Call once a second on the placement leader. */
   tick(replica: PlacementReplica): void {
-    if (this.secrets === undefined || this.isAsking) return
+    if (this.secrets === undefined || this.isProposing) return
     const change = this.dueChange(this.secrets, replica)
     if (change === undefined) return
-    this.isAsking = true
-    void replica.propose({ kind: 'change-access', change }).then(() => (this.isAsking = false))
+    this.isProposing = true
+    void replica.propose({ kind: 'change-access', change }).then(() => (this.isProposing = false))
   }
 
   private dueChange(secrets: Secrets, { machine }: PlacementReplica): AccessChange | undefined {
@@ -49,11 +49,11 @@ export class AccessCare {
     const newKey = () => newTokenKey((bytes) => secrets.random(bytes), now)
     if (access === undefined) return { kind: 'begin', admin: INITIAL_USER.name, key: newKey() }
     const [newest] = access.tokenKeys
-    this.voidSince = newest === undefined ? (this.voidSince ?? now) : undefined
+    this.invalidatedAt = newest === undefined ? (this.invalidatedAt ?? now) : undefined
     const isDue =
-      this.voidSince === undefined
-        ? newest!.madeAt + KEY_LIFE_MICROS <= now
-        : this.voidSince + HUNG_UP_MICROS <= now
+      this.invalidatedAt === undefined
+        ? newest!.madeAt + KEY_ROTATION_MICROS <= now
+        : this.invalidatedAt + DISCONNECT_GRACE_MICROS <= now
     if (isDue) return { kind: 'new-key', after: newest?.id ?? '', key: newKey() }
     const { invitations, revoked } = access
     const hasExpired = [...invitations, ...revoked].some(({ until }) => until <= now)

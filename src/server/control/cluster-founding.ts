@@ -8,7 +8,7 @@ import { nodeId } from '../../base/ids.ts'
 import type { PlacementCommand } from '../../placement/command.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
-export interface ClusterFoundingOptions {
+export interface ClusterBootstrapOptions {
   readonly clock: HybridClock
   readonly clusterId: string
   readonly members: readonly { readonly node: number; readonly address: string }[]
@@ -16,15 +16,15 @@ export interface ClusterFoundingOptions {
   readonly initialShards: number
   readonly version: string
   /** Whether the cluster version has been determined, so that the initial shards may be created. */
-  readonly mayMakeShards: (replica: PlacementReplica) => boolean
+  readonly mayCreateShards: (replica: PlacementReplica) => boolean
   readonly log: (message: string, fields: Record<string, unknown>) => void
 }
 
-export class ClusterFounding {
-  private readonly options: ClusterFoundingOptions
+export class ClusterBootstrap {
+  private readonly options: ClusterBootstrapOptions
   private isProposing = false
 
-  constructor(options: ClusterFoundingOptions) {
+  constructor(options: ClusterBootstrapOptions) {
     this.options = options
   }
 
@@ -32,7 +32,7 @@ export class ClusterFounding {
    * Takes the next step if possible. Call on the placement leader whenever the state may have
    * changed.
    */
-  goOn(replica: PlacementReplica): void {
+  advance(replica: PlacementReplica): void {
     if (this.isProposing || !replica.serving) return
     const command = this.next(replica)
     if (command === undefined) return
@@ -51,8 +51,8 @@ export class ClusterFounding {
     if (cluster === undefined) return this.bootstrap()
     if (view.shards.size > 0) return undefined
     const registered = view.nodes().filter(({ identity }) => identity !== '')
-    const { members, mayMakeShards } = this.options
-    const isReady = registered.length >= members.length && mayMakeShards(replica)
+    const { members, mayCreateShards } = this.options
+    const isReady = registered.length >= members.length && mayCreateShards(replica)
     return isReady ? { kind: 'create-initial-shards' } : undefined
   }
 

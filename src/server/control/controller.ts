@@ -30,19 +30,19 @@ import type { Waiting } from '../../placement/decide/waiting.ts'
 import { DEFAULT_LIVENESS, LivenessTracker } from '../../placement/liveness.ts'
 import { usesNothing, type KeyspaceUse } from '../../shard/state/usage.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
-import { Decisions, type ShardLoadReport } from './decisions.ts'
+import { SchedulingLoop, type ShardLoadReport } from './decisions.ts'
 import type { Secrets } from '../../security/secrets.ts'
-import { AccessCare } from './access-care.ts'
-import { ClusterFounding } from './cluster-founding.ts'
-import { GroupCare } from './group-care.ts'
+import { AccessReconciler } from './access-care.ts'
+import { ClusterBootstrap } from './cluster-founding.ts'
+import { GroupReconciler } from './group-care.ts'
 import { GrowthMeter } from './keyspace-growth.ts'
 import { Reachability, type ReachabilityOptions } from './reachability.ts'
-import { RefusedNodes } from './refused-nodes.ts'
+import { RejectedNodes } from './refused-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
 import { SplitOperators, type AskSplit } from './split-operators.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 import { IdCutoff } from './id-cutoff.ts'
-import { VersionCare } from './version-care.ts'
+import { VersionReconciler } from './version-care.ts'
 
 const TICK_MS = 1_000
 /** A tick that is late by more than this indicates that the leader's own process was paused. */
@@ -94,7 +94,7 @@ export class PlacementController {
   /** Nodes from which this leader has received a full shard list. */
   private readonly complete = new Set<NodeId>()
   private readonly reports = new Map<NodeId, StatusReport>()
-  private reportsOfShards = 0
+  private shardReportCount = 0
   private readonly shardBytes = new Map<ShardId, number>()
   private readonly shardLoads = new Map<ShardId, ShardLoadReport>()
   /** Keyspace usage per shard, with the term of the shard leader that reported it. */
@@ -102,16 +102,16 @@ export class PlacementController {
   private growth: GrowthMeter
   private readonly leaders = new Map<ShardId, LeaderHint>()
   private readonly registering = new Set<NodeId>()
-  private founding: ClusterFounding
-  private judging = false
-  private readonly group: GroupCare
-  private readonly versions: VersionCare
+  private bootstrap: ClusterBootstrap
+  private isProposingQuota = false
+  private readonly group: GroupReconciler
+  private readonly versions: VersionReconciler
   private readonly idCutoff: IdCutoff
-  private readonly access: AccessCare
+  private readonly access: AccessReconciler
   private readonly splits: SplitOperators
   private readonly replacements: ReplaceOperators
-  private decisions: Decisions
-  private readonly refused = new RefusedNodes(({ node, address, reason }) => {
+  private scheduling: SchedulingLoop
+  private readonly rejectedNodes = new RejectedNodes(({ node, address, reason }) => {
     this.options.log(`node ${node} at ${address} is rejected by the cluster: ${reason}`, {
       node,
       address,
@@ -123,10 +123,10 @@ export class PlacementController {
     this.liveness = this.newLiveness()
     this.reachability = this.newReachability()
     this.growth = new GrowthMeter(options.monotonic.monotonicMs())
-    this.group = new GroupCare(options.clock)
-    this.versions = new VersionCare(options.release)
+    this.group = new GroupReconciler(options.clock)
+    this.versions = new VersionReconciler(options.release)
     this.idCutoff = new IdCutoff(options.clock)
-    this.access = new AccessCare(options.clock, options.secrets)
+    this.access = new AccessReconciler(options.clock, options.secrets)
     this.splits = new SplitOperators(options.clock, options.askSplit)
     this.replacements = new ReplaceOperators({
       clock: options.clock,
@@ -134,8 +134,8 @@ export class PlacementController {
         shard === PLACEMENT_SHARD ? options.replica().leaderNode : this.leaders.get(shard)?.leader,
       ask: options.askLeader,
     })
-    this.decisions = this.newDecisions()
-    this.founding = this.newFounding()
+    this.scheduling = this.newScheduling()
+    this.bootstrap = this.newBootstrap()
   }
 
   /** The latest reports of nodes and shard leaders; empty if this replica is not the leader. */
@@ -160,10 +160,10 @@ export class PlacementController {
     const shards = [...this.usage].map(([shard, { usage }]) => {
       return { shard, approximateBytes: this.shardBytes.get(shard) ?? 0, usage }
     })
-    const refused = this.refused.list(nowMs)
+    const rejectedNodes = this.rejectedNodes.list(nowMs)
     const replicasWanted = replica.machine.cluster?.replicas ?? 0
     const growth = this.growth.growth(nowMs)
-    return { notLeader: false, leader: nodeId(0), nodes, shards, refused, replicasWanted, growth }
+    return { notLeader: false, leader: nodeId(0), nodes, shards, refused: rejectedNodes, replicasWanted, growth }
   }
 
   leaderHints(): readonly LeaderHint[] {
@@ -173,7 +173,7 @@ export class PlacementController {
   /** The work that was blocked at the last tick, with the reasons. */
   get waiting(): readonly Waiting[] {
     const { waiting } = this.group
-    return [...(waiting === undefined ? [] : [waiting]), ...this.decisions.waiting]
+    return [...(waiting === undefined ? [] : [waiting]), ...this.scheduling.waiting]
   }
 
   heartbeat(heartbeat: StatusReport): PlacementVerdict {
@@ -182,32 +182,32 @@ export class PlacementController {
     const noNode = nodeId(0)
     // Nodes treat the responder's map as the newest, so a leader that may have been deposed must
     // not respond.
-    if (!replica.serving || !replica.node.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)) {
+    if (!replica.serving || !replica.raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)) {
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, rejection: undefined }
     }
-    this.noteTerm()
+    this.resetOnNewTerm()
     const { node, address } = heartbeat
-    const refusal = this.refusalOf(heartbeat)
-    if (refusal !== undefined) {
+    const rejection = this.rejectionOf(heartbeat)
+    if (rejection !== undefined) {
       // Ignore the rest of a rejected node's report.
       const isRemoved = replica.machine.view.node(node)?.intent === 'removed'
-      const refused = { node, address, reason: refusal.message }
-      this.refused.add(refused, monotonic.monotonicMs(), isRemoved)
-      return { notLeader: false, leader: noNode, wantFull: false, rejection: refusal }
+      const rejectedNodes = { node, address, reason: rejection.message }
+      this.rejectedNodes.add(rejectedNodes, monotonic.monotonicMs(), isRemoved)
+      return { notLeader: false, leader: noNode, wantFull: false, rejection }
     }
-    this.refused.remove(node, address)
+    this.rejectedNodes.remove(node, address)
     if (node !== replica.leaderNode) {
       const nowMs = monotonic.monotonicMs()
       this.reachability.reported(heartbeat, () => this.liveness.heartbeat(node, nowMs))
     }
     if (heartbeat.full) this.complete.add(node)
     this.reports.set(node, heartbeat)
-    if (heartbeat.shards.length > 0) this.reportsOfShards++
-    this.takeSizes(heartbeat)
-    this.takeHints(heartbeat)
+    if (heartbeat.shards.length > 0) this.shardReportCount++
+    this.recordSizes(heartbeat)
+    this.recordLeaders(heartbeat)
     this.register(heartbeat)
-    this.founding.goOn(replica)
+    this.bootstrap.advance(replica)
     // No caller can authenticate until the initial user exists, so create it without waiting for a
     // tick.
     if (replica.machine.view.access === undefined) this.access.tick(replica)
@@ -219,7 +219,7 @@ export class PlacementController {
    * Why the cluster rejects the node; undefined if it is accepted, or if that cannot be decided
    * yet.
    */
-  private refusalOf(heartbeat: StatusReport): NodeRejection | undefined {
+  private rejectionOf(heartbeat: StatusReport): NodeRejection | undefined {
     const { machine } = this.options.replica()
     if (machine.cluster === undefined) return undefined
     const { node, address } = heartbeat
@@ -227,14 +227,14 @@ export class PlacementController {
     if (heartbeat.protocol !== PROTOCOL) {
       return { error: 'UNIMPLEMENTED', message: protocolProblem(heartbeat.protocol) }
     }
-    const unspoken = rangeProblem(heartbeat.speaks, machine.view.clusterVersion)
-    if (unspoken !== undefined) return { error: 'UNIMPLEMENTED', message: unspoken }
+    const unsupported = rangeProblem(heartbeat.speaks, machine.view.clusterVersion)
+    if (unsupported !== undefined) return { error: 'UNIMPLEMENTED', message: unsupported }
     const command = this.registrationOf(heartbeat)
     if (known?.intent === 'removed' || !isRegistered(known, command)) {
       const problem = commandProblem(command)
       if (problem !== undefined) return { error: 'INVALID_ARGUMENT', message: problem }
-      const refusal = machine.registrationRejection(command)
-      if (refusal !== undefined) return refusal
+      const rejection = machine.registrationRejection(command)
+      if (rejection !== undefined) return rejection
     }
     this.addresses.record(node, address, this.options.monotonic.monotonicMs())
     const holder = this.holderOfAddress(heartbeat)
@@ -268,12 +268,12 @@ export class PlacementController {
     const { monotonic } = this.options
     const replica = this.options.replica()
     if (!replica.serving) return
-    this.noteTerm()
-    this.founding.goOn(replica)
+    this.resetOnNewTerm()
+    this.bootstrap.advance(replica)
     if (replica.machine.cluster === undefined) return
     const now = monotonic.monotonicMs()
     const { view } = replica.machine
-    this.judgeQuotas(replica)
+    this.checkQuotas(replica)
     const reports = [...this.reports.values()]
     this.versions.tick(replica, reports)
     this.idCutoff.tick(replica, reports)
@@ -281,7 +281,7 @@ export class PlacementController {
     this.access.tick(replica)
     this.splits.tick(replica)
     this.replacements.tick(replica)
-    this.decisions.tick(replica)
+    this.scheduling.tick(replica)
     this.updateLiveness(replica, now)
     const at = this.options.clock.peek()
     if (view.protectedTimestamps.some(({ expiresAt }) => expiresAt <= at)) {
@@ -313,11 +313,11 @@ export class PlacementController {
    * its quota or dropped below it. It waits until every shard has reported, because a partial sum
    * would unblock a full keyspace.
    */
-  private judgeQuotas(replica: PlacementReplica): void {
+  private checkQuotas(replica: PlacementReplica): void {
     const { view } = replica.machine
     for (const { shard, isReplaced } of view.lostShards) if (isReplaced) this.usage.delete(shard)
     const limited = view.keyspaces().filter(({ quotaBytes }) => quotaBytes > 0)
-    if (limited.length === 0 || this.judging || this.usage.size < view.shards.size) return
+    if (limited.length === 0 || this.isProposingQuota || this.usage.size < view.shards.size) return
     const used = new Map<KeyspaceId, number>()
     for (const { usage } of this.usage.values()) {
       for (const { keyspace, bytes } of usage) {
@@ -328,19 +328,19 @@ export class PlacementController {
       const { id, name, fullBytes } = keyspace
       const usedBytes = used.get(id) ?? 0
       if ((fullBytesOf(keyspace, usedBytes) === 0) === (fullBytes === 0)) continue
-      this.judging = true
+      this.isProposingQuota = true
       const state = fullBytes === 0 ? 'has reached its quota' : 'is below its quota again'
       this.options.log(`keyspace ${name} ${state}`, { keyspace: name, usedBytes })
       void replica.propose({ kind: 'judge-quota', keyspace: id, usedBytes }).then(() => {
-        this.judging = false
+        this.isProposingQuota = false
       })
       return
     }
   }
 
   /** Discards the soft state when this replica leads in a new term. */
-  private noteTerm(): void {
-    const { term } = this.options.replica().node
+  private resetOnNewTerm(): void {
+    const { term } = this.options.replica().raft
     if (term === this.term) return
     this.term = term
     this.liveness = this.newLiveness()
@@ -351,9 +351,9 @@ export class PlacementController {
     this.usage.clear()
     this.growth = new GrowthMeter(this.options.monotonic.monotonicMs())
     this.registering.clear()
-    this.founding = this.newFounding()
-    this.judging = false
-    this.decisions = this.newDecisions()
+    this.bootstrap = this.newBootstrap()
+    this.isProposingQuota = false
+    this.scheduling = this.newScheduling()
   }
 
   private newLiveness(): LivenessTracker {
@@ -365,22 +365,22 @@ export class PlacementController {
     return new Reachability({ clock, isConnected, probe })
   }
 
-  private newDecisions(): Decisions {
+  private newScheduling(): SchedulingLoop {
     const { clock, monotonic, askLeader } = this.options
     const { reports: nodes, leaders, shardBytes: bytes, shardLoads: loads } = this
-    const reports = { nodes, leaders, bytes, loads, version: () => this.reportsOfShards }
-    return new Decisions({ clock, monotonic, reports, askLeader })
+    const reports = { nodes, leaders, bytes, loads, version: () => this.shardReportCount }
+    return new SchedulingLoop({ clock, monotonic, reports, askLeader })
   }
 
-  private newFounding(): ClusterFounding {
+  private newBootstrap(): ClusterBootstrap {
     const { versions } = this
-    return new ClusterFounding({
+    return new ClusterBootstrap({
       ...this.options,
-      mayMakeShards: (replica) => {
+      mayCreateShards: (replica) => {
         const reports = [...this.reports.values()]
         // Let the version reconciler propose the newest version first.
         versions.tick(replica, reports)
-        return versions.mayFound(replica, reports, this.options.clock.peek())
+        return versions.mayCreateShards(replica, reports, this.options.clock.peek())
       },
     })
   }
@@ -402,11 +402,11 @@ export class PlacementController {
           address,
         })
       }
-      this.founding.goOn(this.options.replica())
+      this.bootstrap.advance(this.options.replica())
     })
   }
 
-  private takeSizes({ shards }: StatusReport): void {
+  private recordSizes({ shards }: StatusReport): void {
     const nowMs = this.options.monotonic.monotonicMs()
     for (const report of shards) {
       const { shard, leading, term, approximateBytes, usage } = report
@@ -419,21 +419,21 @@ export class PlacementController {
       if (approximateBytes > 0) this.shardBytes.set(shard, approximateBytes)
       else if (usesNothing(usage)) this.shardBytes.delete(shard)
       this.shardLoads.set(shard, report)
-      if (known !== undefined) this.growth.note(known.usage, usage, nowMs)
+      if (known !== undefined) this.growth.record(known.usage, usage, nowMs)
       this.usage.set(shard, { term, usage })
     }
   }
 
-  private takeHints(heartbeat: StatusReport): void {
-    const news: LeaderHint[] = []
+  private recordLeaders(heartbeat: StatusReport): void {
+    const updates: LeaderHint[] = []
     for (const { shard, leading, term } of heartbeat.shards) {
       if (!leading) continue
       const known = this.leaders.get(shard)
       if (known !== undefined && known.term >= term) continue
       const hint = { shard, leader: heartbeat.node, term }
       this.leaders.set(shard, hint)
-      news.push(hint)
+      updates.push(hint)
     }
-    if (news.length > 0) this.options.hinted(news)
+    if (updates.length > 0) this.options.hinted(updates)
   }
 }

@@ -17,8 +17,8 @@ import {
 import { endedTasks } from '../../placement/decide/task-work.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
-import { isWell } from '../peers/peer-standings.ts'
-import { LeaderSpread, type AskLeader } from './leader-spread.ts'
+import { isHealthy } from '../peers/peer-standings.ts'
+import { LeaderBalancer, type AskLeader } from './leader-spread.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 /** Time budget for rebalance planning per tick. Planning blocks the event loop. */
@@ -28,7 +28,7 @@ const PLANNING_MS = 10
  * most of the time, and scanning many shards is expensive. Only time-based conditions need these
  * rounds.
  */
-const CALM_MS = 10_000
+const IDLE_INTERVAL_MS = 10_000
 
 /** The soft state that the placement leader has from status reports. */
 export interface Reports {
@@ -44,30 +44,30 @@ export interface Reports {
 /** A shard leader's report of its load and its candidate split points. */
 export type ShardLoadReport = Pick<WireShardReport, 'byteMiddle' | 'load' | 'loadMiddle'>
 
-export interface DecisionsOptions {
+export interface SchedulingLoopOptions {
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
   readonly reports: Reports
   readonly askLeader: AskLeader
 }
 
-export class Decisions {
-  private readonly options: DecisionsOptions
-  private readonly deciding = new PlacementScheduler()
-  private readonly spread: LeaderSpread
+export class SchedulingLoop {
+  private readonly options: SchedulingLoopOptions
+  private readonly scheduler = new PlacementScheduler()
+  private readonly leaderBalancer: LeaderBalancer
   private last: ScheduleResult | undefined
   /** Fingerprint of the last round's inputs, and its monotonic time. */
-  private lastNews = ''
+  private lastFingerprint = ''
   private lastMs = -Infinity
   /** Cached, and rebuilt only after a new shard report, because there may be many shards. */
   private shards: ReadonlyMap<ShardId, ShardReport> = new Map()
   private versionOfShards = -1
   /** Number of proposals whose outcome is not known yet. */
-  private underWay = 0
+  private inFlight = 0
 
-  constructor(options: DecisionsOptions) {
+  constructor(options: SchedulingLoopOptions) {
     this.options = options
-    this.spread = new LeaderSpread(options.askLeader)
+    this.leaderBalancer = new LeaderBalancer(options.askLeader)
   }
 
   /** The work that was blocked in the last round, with the reasons. */
@@ -81,14 +81,14 @@ export class Decisions {
     const { cluster } = machine
     // Scheduling again before the last round's proposals are applied would propose everything
     // twice.
-    if (cluster === undefined || machine.view.shards.size === 0 || this.underWay > 0) return
-    const { deciding } = this
+    if (cluster === undefined || machine.view.shards.size === 0 || this.inFlight > 0) return
+    const { scheduler } = this
     const { clock, monotonic } = this.options
     const now = clock.peek()
     const observations = this.observations(machine)
     const nowMs = monotonic.monotonicMs()
-    if (this.isCalm(this.newsOf(replica, observations), nowMs)) return
-    this.last = deciding.schedule({
+    if (this.canSkip(this.fingerprintOf(replica, observations), nowMs)) return
+    this.last = scheduler.schedule({
       view: machine.view,
       replicas: cluster.replicas,
       operators: machine.operators(),
@@ -98,29 +98,29 @@ export class Decisions {
     })
     for (const command of this.last.commands) {
       this.propose(replica, command, (why) => {
-        if (command.kind === 'operator-add') deciding.rejected(command, clock.peek(), why)
+        if (command.kind === 'operator-add') scheduler.rejected(command, clock.peek(), why)
       })
     }
     for (const command of endedTasks(machine.tasks(), machine.view, machine.operators(), now)) {
       this.propose(replica, command, () => undefined)
     }
-    this.spread.tick(machine, observations, nowMs)
+    this.leaderBalancer.tick(machine, observations, nowMs)
     const untilMs = monotonic.monotonicMs() + PLANNING_MS
-    while (deciding.plan() && monotonic.monotonicMs() < untilMs);
+    while (scheduler.plan() && monotonic.monotonicMs() < untilMs);
   }
 
   /** A string that changes whenever the scheduler's inputs may have changed. */
-  private newsOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
-    const told = [...nodes].map(([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`)
-    return [appliedIndex, this.versionOfShards, ...told, 'broken', ...broken].join()
+  private fingerprintOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
+    const reported = [...nodes].map(([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`)
+    return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
   }
 
-  private isCalm(news: string, nowMs: number): boolean {
-    const { last, deciding, spread } = this
+  private canSkip(fingerprint: string, nowMs: number): boolean {
+    const { last, scheduler, leaderBalancer } = this
     const isDone = last?.commands.length === 0 && last.waiting.length === 0
-    const isEven = deciding.isBalanced && spread.isEven
-    if (isDone && isEven && news === this.lastNews && nowMs - this.lastMs < CALM_MS) return true
-    this.lastNews = news
+    const isBalanced = scheduler.isBalanced && leaderBalancer.isBalanced
+    if (isDone && isBalanced && fingerprint === this.lastFingerprint && nowMs - this.lastMs < IDLE_INTERVAL_MS) return true
+    this.lastFingerprint = fingerprint
     this.lastMs = nowMs
     return false
   }
@@ -128,12 +128,12 @@ export class Decisions {
   private propose(
     replica: PlacementReplica,
     command: Parameters<PlacementReplica['propose']>[0],
-    refused: (why: string) => void,
+    onRejected: (why: string) => void,
   ): void {
-    this.underWay++
+    this.inFlight++
     void replica.propose(command).then((reply) => {
-      this.underWay--
-      if (reply?.kind === 'error') refused(reply.message)
+      this.inFlight--
+      if (reply?.kind === 'error') onRejected(reply.message)
     })
   }
 
@@ -144,13 +144,13 @@ export class Decisions {
     const shards = new Map<ShardId, ShardReport>()
     for (const [shard, { leader }] of reports.leaders) {
       const bytes = reports.bytes.get(shard) ?? 0
-      const told = reports.loads.get(shard)
+      const reported = reports.loads.get(shard)
       shards.set(shard, {
         leader,
         bytes,
-        load: told?.load ?? 0,
-        byteMiddle: middleOf(told?.byteMiddle),
-        loadMiddle: middleOf(told?.loadMiddle),
+        load: reported?.load ?? 0,
+        byteMiddle: middleOf(reported?.byteMiddle),
+        loadMiddle: middleOf(reported?.loadMiddle),
       })
     }
     this.versionOfShards = version
@@ -164,9 +164,9 @@ export class Decisions {
     const nodes = new Map<NodeId, NodeReport>()
     for (const [node, { healthFlags }] of reports.nodes) {
       const disk = healthFlags.diskFull ? 'full' : 'good'
-      nodes.set(node, { disk, shouldNotLead: !isWell(healthFlags) })
+      nodes.set(node, { disk, shouldNotLead: !isHealthy(healthFlags) })
     }
-    const alarms = [...reports.nodes].map(([node, told]) => [node, told.alarms] as const)
+    const alarms = [...reports.nodes].map(([node, reported]) => [node, reported.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)
     return { shards: this.shardReports(), nodes, broken, maintenance }
   }

@@ -18,11 +18,11 @@ import type { PlacementReplica } from './placement-replica.ts'
  */
 const TIMEOUT_MS = 60_000
 
-export class GroupCare {
+export class GroupReconciler {
   private readonly clock: HybridClock
   private readonly backoff = new Backoff()
-  private isAsking = false
-  private waits: Waiting | undefined
+  private isProposing = false
+  private blocked: Waiting | undefined
 
   constructor(clock: HybridClock) {
     this.clock = clock
@@ -30,7 +30,7 @@ export class GroupCare {
 
   /** Why the next change was blocked at the last tick; undefined if it was not. */
   get waiting(): Waiting | undefined {
-    return this.waits
+    return this.blocked
   }
 
   /** Call once a second on the placement leader. */
@@ -40,16 +40,16 @@ export class GroupCare {
     const operators = machine.operators()
     this.backoff.observe(operators)
     // Until the initial shards exist, an initial member may not have registered yet.
-    if (placement === undefined || shards.size === 0 || this.isAsking) return
+    if (placement === undefined || shards.size === 0 || this.isProposing) return
     const departing = emptiedNodes(machine.tasks(), shards)
     const change = groupChange(placement, machine.view.nodes(), departing)
     const now = this.clock.now()
-    this.waits = change !== undefined && 'code' in change ? change : undefined
+    this.blocked = change !== undefined && 'code' in change ? change : undefined
     if (change === undefined || 'code' in change) return
     const attempt = { shard: PLACEMENT_SHARD, reason: change.reason }
     const failure = this.backoff.blockingFailure(attempt, now)
     if (failure !== undefined) {
-      this.waits = { ...attempt, code: 'FAILED', detail: failure }
+      this.blocked = { ...attempt, code: 'FAILED', detail: failure }
       return
     }
     const running = operators.find(({ shard, state }) => {
@@ -62,10 +62,10 @@ export class GroupCare {
       }
       return
     }
-    this.isAsking = true
-    const asked = { ...change, shard: PLACEMENT_SHARD, timeoutMs: TIMEOUT_MS }
-    void replica.propose({ kind: 'operator-add', at: now, ...asked }).then((reply) => {
-      this.isAsking = false
+    this.isProposing = true
+    const request = { ...change, shard: PLACEMENT_SHARD, timeoutMs: TIMEOUT_MS }
+    void replica.propose({ kind: 'operator-add', at: now, ...request }).then((reply) => {
+      this.isProposing = false
       if (reply?.kind === 'error') this.backoff.failed(attempt, now, reply.message)
     })
   }

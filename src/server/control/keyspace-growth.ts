@@ -27,8 +27,8 @@ export class GrowthMeter {
   }
 
   /** Records a shard's usage report `now`, given its previous report `before`. */
-  note(before: readonly KeyspaceUse[], now: readonly KeyspaceUse[], nowMs: number): void {
-    this.turn(nowMs)
+  record(before: readonly KeyspaceUse[], now: readonly KeyspaceUse[], nowMs: number): void {
+    this.rotate(nowMs)
     const { bytes } = this.current
     for (const use of now) {
       const { keyspace } = use
@@ -39,7 +39,7 @@ export class GrowthMeter {
   }
 
   growth(nowMs: number): KeyspaceGrowth[] {
-    this.turn(nowMs)
+    this.rotate(nowMs)
     const periods = this.before === undefined ? [this.current] : [this.before, this.current]
     const seconds = Math.floor((nowMs - periods[0]!.startMs) / 1000)
     const keyspaces = new Set(periods.flatMap(({ bytes }) => [...bytes.keys()]))
@@ -49,7 +49,7 @@ export class GrowthMeter {
     })
   }
 
-  private turn(nowMs: number): void {
+  private rotate(nowMs: number): void {
     const late = nowMs - this.current.startMs
     if (late < PERIOD_MS) return
     // After a gap of a whole period, the earlier data is discarded.

@@ -27,25 +27,25 @@ import type { WriteBatch } from '../../storage/write-batch.ts'
 import { encodePlacementRow, PLACEMENT_ROW_KEY } from './placement-row.ts'
 import type { Replica } from '../multiraft/raft-group.ts'
 import type { ReplicatedState } from '../multiraft/replicated-state.ts'
-import { NOT_LED } from '../replica/kv-replica.ts'
-import { MemberChanges, type ChangingGroup } from '../replica/member-changes.ts'
+import { NOT_LEADER_RESPONSE } from '../replica/kv-replica.ts'
+import { MemberChanges, type ReconfigurableGroup } from '../replica/member-changes.ts'
 
 export interface PlacementReplicaOptions {
-  readonly node: RawNode
+  readonly raft: RawNode
   readonly machine: PlacementMachine
   /** Index and term of the last entry that `machine` has applied. */
   readonly appliedIndex: number
   readonly appliedTerm: number
   /** The group's descriptor to use while `machine` has none yet. */
-  readonly begunWith: Descriptor
-  readonly lives: (node: NodeId) => boolean
+  readonly initialDescriptor: Descriptor
+  readonly isLive: (raft: NodeId) => boolean
   /** Whether the node is live and eligible to lead. */
-  readonly mayLead: (node: NodeId) => boolean
+  readonly mayLead: (raft: NodeId) => boolean
   /** Whether this node knows cluster time, which it needs to timestamp commands. */
   readonly timeKnown: () => boolean
   readonly wake: () => void
   /** The highest cluster version that this software supports. */
-  readonly newestSpoken: number
+  readonly maxSupportedVersion: number
   readonly durablyApplied: (index: number) => void
   /** Called when an entry changes the cluster view, to publish the delta. */
   readonly changed: (delta: MapDelta) => void
@@ -61,37 +61,37 @@ interface Proposal {
 
 export class PlacementReplica implements Replica, ReplicatedState {
   readonly shard = PLACEMENT_SHARD
-  readonly replica: ReplicaId
-  readonly node: RawNode
+  readonly id: ReplicaId
+  readonly raft: RawNode
   readonly machine: PlacementMachine
   appliedIndex: number
   /** The log index as of which the engine's row holds the state. */
-  sealedIndex: number
+  stagedIndex: number
   /** Apply is never deferred, because the node must act on a new map immediately. */
-  readonly mayLag = false
+  readonly mayDeferApply = false
   /** The whole state is a single row. */
-  readonly unsealedRows = 1
-  readonly unsealedBytes = 0
+  readonly pendingRows = 1
+  readonly pendingBytes = 0
   private appliedTerm: number
   private readonly options: PlacementReplicaOptions
   private readonly proposals = new Map<number, Proposal>()
   private readonly members: MemberChanges
   /** The nodes of replicas that sent messages but are not, or not yet, in the descriptor. */
-  private readonly strangers = new Map<ReplicaId, NodeId>()
+  private readonly unlistedReplicas = new Map<ReplicaId, NodeId>()
   private checkpointDue = false
 
   constructor(options: PlacementReplicaOptions) {
     this.options = options
-    this.node = options.node
+    this.raft = options.raft
     this.machine = options.machine
-    this.replica = options.node.id
-    this.appliedIndex = this.sealedIndex = options.appliedIndex
+    this.id = options.raft.id
+    this.appliedIndex = this.stagedIndex = options.appliedIndex
     this.appliedTerm = options.appliedTerm
     this.members = new MemberChanges(this.changingGroup())
   }
 
   get descriptor(): Descriptor {
-    return this.machine.view.placement ?? this.options.begunWith
+    return this.machine.view.placement ?? this.options.initialDescriptor
   }
 
   get state(): ReplicatedState {
@@ -102,26 +102,26 @@ export class PlacementReplica implements Replica, ReplicatedState {
    * Whether this replica is the leader, has applied an entry of its term, and knows cluster time.
    */
   get serving(): boolean {
-    const { node, appliedTerm, options } = this
-    return node.isLeader && appliedTerm === node.term && options.timeKnown()
+    const { raft, appliedTerm, options } = this
+    return raft.isLeader && appliedTerm === raft.term && options.timeKnown()
   }
 
   /** Whether it has applied every entry of its log. */
   get isCurrent(): boolean {
-    return this.appliedIndex === this.node.lastIndex
+    return this.appliedIndex === this.raft.lastIndex
   }
 
   get leaderNode(): NodeId | undefined {
-    const { leader } = this.node
+    const { leader } = this.raft
     return leader === 0 ? undefined : this.nodeOf(leader)
   }
 
   nodeOf(replica: ReplicaId): NodeId | undefined {
-    return this.memberNode(replica) ?? this.strangers.get(replica)
+    return this.memberNode(replica) ?? this.unlistedReplicas.get(replica)
   }
 
-  heardFrom(replica: ReplicaId, node: NodeId): void {
-    if (this.memberNode(replica) === undefined) this.strangers.set(replica, node)
+  recordSender(replica: ReplicaId, node: NodeId): void {
+    if (this.memberNode(replica) === undefined) this.unlistedReplicas.set(replica, node)
   }
 
   private memberNode(replica: ReplicaId): NodeId | undefined {
@@ -130,7 +130,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
 
   /** Executes one step of a membership change of the placement group. Only the leader does. */
   changeMembers(request: MembersRequest): MembersResponse {
-    return this.serving ? this.members.take(request) : NOT_LED
+    return this.serving ? this.members.executeStep(request) : NOT_LEADER_RESPONSE
   }
 
   /**
@@ -140,9 +140,9 @@ export class PlacementReplica implements Replica, ReplicatedState {
    */
   propose(command: PlacementCommand): Promise<ProposalOutcome> {
     if (!this.serving) return Promise.resolve(undefined)
-    const refusal = this.refusalOf(command)
-    if (refusal !== undefined) return Promise.resolve(refusal)
-    const result = this.node.propose(encodeCommand(command))
+    const rejection = this.rejectionOf(command)
+    if (rejection !== undefined) return Promise.resolve(rejection)
+    const result = this.raft.propose(encodeCommand(command))
     if (typeof result !== 'object') return Promise.resolve(undefined)
     this.options.wake()
     return new Promise((done) => this.proposals.set(result.index, { term: result.term, done }))
@@ -152,7 +152,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
    * Checks the feature gates: a command must not enter the log while some member may not support
    * it.
    */
-  private refusalOf(command: PlacementCommand): PlacementRejection | undefined {
+  private rejectionOf(command: PlacementCommand): PlacementRejection | undefined {
     const { view } = this.machine
     const raises = command.kind === 'set-cluster-version'
     const problem = gateProblem(command.kind, raises ? command.to : view.clusterVersion.number)
@@ -162,16 +162,16 @@ export class PlacementReplica implements Replica, ReplicatedState {
 
   /** A Raft snapshot for a follower that is behind the retained log. */
   snapshot(): Snapshot {
-    const { appliedIndex: index, appliedTerm: term, node } = this
-    return { index, term, confState: node.confState, data: this.row() }
+    const { appliedIndex: index, appliedTerm: term, raft } = this
+    return { index, term, confState: raft.confState, data: this.row() }
   }
 
-  closesUpTo(): number {
+  closeTimestamp(): number {
     // Placement has no MVCC history to read.
     return 0
   }
 
-  leaderClosed(): void {
+  receiveClosedTimestamp(): void {
     // Placement has no closed timestamps.
   }
 
@@ -196,7 +196,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     if (this.serving) this.members.tick()
   }
 
-  mayRest(): boolean {
+  canHibernate(): boolean {
     // Never hibernates: the leader acts for the whole cluster, and must detect by itself that it
     // was deposed.
     return false
@@ -211,16 +211,16 @@ export class PlacementReplica implements Replica, ReplicatedState {
     this.proposals.clear()
   }
 
-  foresee(): undefined {
+  prefetch(): undefined {
     return undefined
   }
 
   apply(entry: Entry): undefined {
-    this.reached(entry)
+    this.advanceTo(entry)
     if (entry.data.length === 0) return
     const { reply, changes } = this.machine.apply(
       entry.index,
-      decodeCommand(entry.data, this.options.newestSpoken),
+      decodeCommand(entry.data, this.options.maxSupportedVersion),
     )
     if (changes.version !== changes.since) this.options.changed(changes)
     this.proposals.get(entry.index)?.done(reply)
@@ -228,12 +228,12 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   applyConfChange(entry: Entry): void {
-    this.reached(entry)
-    const { node, machine, options } = this
+    this.advanceTo(entry)
+    const { raft, machine, options } = this
     const change = decodeConfChange(entry.data)
     const descriptor = descriptorAfter(this.descriptor, change)
     if (descriptor === undefined) return
-    const confState = node.applyConfChange(change)
+    const confState = raft.applyConfChange(change)
     assert(
       isDeepStrictEqual(confState, confStateOf(descriptor)),
       'the Raft configuration of the placement group does not match its descriptor',
@@ -241,7 +241,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     options.changed(machine.changeMembers(entry.index, descriptor))
   }
 
-  private reached(entry: Entry): void {
+  private advanceTo(entry: Entry): void {
     this.appliedIndex = entry.index
     this.appliedTerm = entry.term
     // Terms never decrease in a log, so a pending proposal of an earlier term can no longer appear.
@@ -252,11 +252,11 @@ export class PlacementReplica implements Replica, ReplicatedState {
     }
   }
 
-  seal(_sequence: number, batch: WriteBatch): void {
+  stage(_sequence: number, batch: WriteBatch): void {
     // A replica that started empty has no state to write yet.
     if (!this.checkpointDue || this.appliedIndex === 0) return
     this.checkpointDue = false
-    this.sealedIndex = this.appliedIndex
+    this.stagedIndex = this.appliedIndex
     batch.put(PLACEMENT_ROW_KEY, this.row())
   }
 
@@ -268,20 +268,20 @@ export class PlacementReplica implements Replica, ReplicatedState {
     this.checkpointDue = true
   }
 
-  private changingGroup(): ChangingGroup {
+  private changingGroup(): ReconfigurableGroup {
     const descriptorNow = (): Descriptor => this.descriptor
     return {
-      node: this.node,
+      raft: this.raft,
       get descriptor() {
         return descriptorNow()
       },
       isBeingSplit: false,
       nodeOf: (replica) => this.nodeOf(replica),
-      lives: (node) => this.options.lives(node),
+      isLive: (node) => this.options.isLive(node),
       mayLead: (node) => this.options.mayLead(node),
       wake: () => this.options.wake(),
-      settle: ({ config }, answered) => {
-        void this.propose({ kind: 'settle-placement', config }).then(answered)
+      finalize: ({ config }, done) => {
+        void this.propose({ kind: 'settle-placement', config }).then(done)
       },
     }
   }

@@ -5,26 +5,26 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { RejectedNode } from '../../net/peer/transport.ts'
 
-const SAID_AGAIN_MS = 600_000
+const LOG_INTERVAL_MS = 600_000
 /** A rejected node is dropped from the list after this long without a report. */
-const FORGOTTEN_MS = 10_000
+const EXPIRY_MS = 10_000
 /** Time that a removed node has to shut down after its first rejection, before it is listed. */
-const LEAVES_WITHIN_MS = 10_000
+const SHUTDOWN_GRACE_MS = 10_000
 const NODES_MAX = 100
 
-interface Known extends RejectedNode {
-  readonly heardMs: number
-  readonly saidMs: number
+interface TrackedNode extends RejectedNode {
+  readonly lastReportMs: number
+  readonly loggedMs: number
   /** The node is listed only if it reports after this time. */
-  readonly excusedMs: number
+  readonly graceUntilMs: number
 }
 
-export class RefusedNodes {
-  private readonly nodes = new Map<string, Known>()
-  private readonly said: (refused: RejectedNode) => void
+export class RejectedNodes {
+  private readonly nodes = new Map<string, TrackedNode>()
+  private readonly log: (rejected: RejectedNode) => void
 
-  constructor(said: (refused: RejectedNode) => void) {
-    this.said = said
+  constructor(log: (rejected: RejectedNode) => void) {
+    this.log = log
   }
 
   /**
@@ -32,18 +32,18 @@ export class RefusedNodes {
    * @param isRemoved whether the node was removed; the rejection is then the normal signal for it
    *   to shut down
    */
-  add(refused: RejectedNode, nowMs: number, isRemoved = false): void {
-    const key = keyOf(refused)
+  add(rejected: RejectedNode, nowMs: number, isRemoved = false): void {
+    const key = keyOf(rejected)
     const known = this.nodes.get(key)
     if (known === undefined && this.nodes.size >= NODES_MAX) {
-      this.forgetSilent(nowMs)
+      this.expire(nowMs)
       if (this.nodes.size >= NODES_MAX) return
     }
-    const isNews = known?.reason !== refused.reason || nowMs - known.saidMs >= SAID_AGAIN_MS
-    const excusedMs = known?.excusedMs ?? (isRemoved ? nowMs + LEAVES_WITHIN_MS : -Infinity)
-    const saidMs = isNews ? nowMs : known.saidMs
-    this.nodes.set(key, { ...refused, heardMs: nowMs, saidMs, excusedMs })
-    if (isNews) this.said(refused)
+    const shouldLog = known?.reason !== rejected.reason || nowMs - known.loggedMs >= LOG_INTERVAL_MS
+    const graceUntilMs = known?.graceUntilMs ?? (isRemoved ? nowMs + SHUTDOWN_GRACE_MS : -Infinity)
+    const loggedMs = shouldLog ? nowMs : known.loggedMs
+    this.nodes.set(key, { ...rejected, lastReportMs: nowMs, loggedMs, graceUntilMs })
+    if (shouldLog) this.log(rejected)
   }
 
   /** Records that placement now accepts this node. */
@@ -52,15 +52,15 @@ export class RefusedNodes {
   }
 
   list(nowMs: number): RejectedNode[] {
-    this.forgetSilent(nowMs)
+    this.expire(nowMs)
     return [...this.nodes.values()]
-      .filter(({ heardMs, excusedMs }) => heardMs > excusedMs)
+      .filter(({ lastReportMs, graceUntilMs }) => lastReportMs > graceUntilMs)
       .map(({ node, address, reason }) => ({ node, address, reason }))
   }
 
-  private forgetSilent(nowMs: number): void {
-    for (const [key, { heardMs }] of this.nodes) {
-      if (nowMs - heardMs > FORGOTTEN_MS) this.nodes.delete(key)
+  private expire(nowMs: number): void {
+    for (const [key, { lastReportMs }] of this.nodes) {
+      if (nowMs - lastReportMs > EXPIRY_MS) this.nodes.delete(key)
     }
   }
 }

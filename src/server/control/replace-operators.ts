@@ -37,7 +37,7 @@ export interface ReplaceOperatorsOptions {
 export class ReplaceOperators {
   private readonly options: ReplaceOperatorsOptions
   /** Shards with a request in flight. */
-  private readonly asking = new Set<ShardId>()
+  private readonly inFlight = new Set<ShardId>()
 
   constructor(options: ReplaceOperatorsOptions) {
     this.options = options
@@ -78,8 +78,8 @@ export class ReplaceOperators {
     else if (next.kind === 'failed') {
       this.report(replica, operator, { result: 'failed', note: next.note })
     } else if (next.kind === 'ask') {
-      void this.ask(descriptor, next.step).then((answer) => {
-        if (answer !== undefined) this.answered(replica, operator, answer)
+      void this.ask(descriptor, next.step).then((response) => {
+        if (response !== undefined) this.onResponse(replica, operator, response)
       })
     }
   }
@@ -91,8 +91,8 @@ export class ReplaceOperators {
     void this.ask(descriptor, { kind: 'remove-learner', replica: learner.replica })
   }
 
-  private answered(replica: PlacementReplica, operator: Operator, answer: MembersResponse): void {
-    const { done, note, entries, entriesTotal } = answer
+  private onResponse(replica: PlacementReplica, operator: Operator, response: MembersResponse): void {
+    const { done, note, entries, entriesTotal } = response
     const progress = { done: entries, total: entriesTotal }
     if (done) this.report(replica, operator, { result: 'finished', note: '' })
     else if (note !== operator.note || entries !== operator.progress.done) {
@@ -105,16 +105,16 @@ export class ReplaceOperators {
     step: MembersRequest['step'],
   ): Promise<MembersResponse | undefined> {
     const leader = this.options.leaderOf(shard)
-    if (leader === undefined || this.asking.has(shard)) return undefined
-    this.asking.add(shard)
+    if (leader === undefined || this.inFlight.has(shard)) return undefined
+    this.inFlight.add(shard)
     try {
-      const answer = await this.options.ask(leader, { shard, epoch, step })
-      return answer.notLeader ? undefined : answer
+      const response = await this.options.ask(leader, { shard, epoch, step })
+      return response.notLeader ? undefined : response
     } catch {
       // The next tick retries, possibly with a new leader.
       return undefined
     } finally {
-      this.asking.delete(shard)
+      this.inFlight.delete(shard)
     }
   }
 
@@ -144,7 +144,7 @@ function nextOf(
 ): Next {
   const place = add === 0 ? undefined : replicaOn(descriptor, add)
   const step = currentStep(operator)
-  if ((step === 'add-learner' || step === 'catch-up') && !mayTake(view, add)) {
+  if ((step === 'add-learner' || step === 'catch-up') && !acceptsReplicas(view, add)) {
     return { kind: 'failed', note: `node ${add} no longer accepts replicas` }
   }
   switch (step) {
@@ -155,16 +155,16 @@ function nextOf(
         : { kind: 'ask', step: { kind: 'add-learner', node: add } }
     case 'catch-up':
       return place === undefined
-        ? isGone(add)
+        ? replicaGone(add)
         : { kind: 'ask', step: { kind: 'catch-up', replica: place.replica } }
     case 'swap': {
       if (isJointMembership(descriptor)) return { kind: 'wait' }
-      if (add !== 0 && place === undefined) return isGone(add)
+      if (add !== 0 && place === undefined) return replicaGone(add)
       const isThere = (id: number): boolean => descriptor.replicas.some((one) => one.replica === id)
-      const joins = place?.role === 'learner' ? place.replica : 0
-      const goes = remove !== 0 && isThere(remove) ? remove : 0
-      if (joins === 0 && goes === 0) return { kind: 'done' }
-      return { kind: 'ask', step: { kind: 'swap', add: joins, remove: goes } }
+      const joining = place?.role === 'learner' ? place.replica : 0
+      const leaving = remove !== 0 && isThere(remove) ? remove : 0
+      if (joining === 0 && leaving === 0) return { kind: 'done' }
+      return { kind: 'ask', step: { kind: 'swap', add: joining, remove: leaving } }
     }
     case 'settle':
       return { kind: descriptor.settled ? 'done' : 'wait' }
@@ -173,11 +173,11 @@ function nextOf(
   }
 }
 
-function isGone(node: NodeId | 0): Next {
+function replicaGone(node: NodeId | 0): Next {
   return { kind: 'failed', note: `the new replica on node ${node} no longer exists` }
 }
 
-function mayTake(view: ClusterView, node: NodeId | 0): boolean {
+function acceptsReplicas(view: ClusterView, node: NodeId | 0): boolean {
   const record = node === 0 ? undefined : view.node(node)
   return record !== undefined && mayHoldReplicas(record)
 }

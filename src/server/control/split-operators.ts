@@ -22,7 +22,7 @@ export class SplitOperators {
   private readonly clock: HybridClock
   private readonly ask: AskSplit
   /** Operators with a command in flight. */
-  private readonly asking = new Set<number>()
+  private readonly inFlight = new Set<number>()
 
   constructor(clock: HybridClock, ask: AskSplit) {
     this.clock = clock
@@ -55,12 +55,12 @@ export class SplitOperators {
     } else if (parent === undefined || token <= parent.range.start || token >= parent.range.end) {
       const note = `shard ${operator.shard} no longer owns token ${token}`
       this.report(replica, operator, { result: 'failed', note })
-    } else if (!this.asking.has(operator.id)) {
-      this.asking.add(operator.id)
+    } else if (!this.inFlight.has(operator.id)) {
+      this.inFlight.add(operator.id)
       const { epoch, range } = parent
       const command: SplitCommand = { kind: 'split', child, token, epoch, shares: [] }
       void this.ask(command, range.start).then((note) => {
-        this.asking.delete(operator.id)
+        this.inFlight.delete(operator.id)
         if (note !== '' && note !== operator.note) {
           this.report(replica, operator, { result: 'working', note })
         }

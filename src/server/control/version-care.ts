@@ -10,11 +10,11 @@ import type { PlacementReplica } from './placement-replica.ts'
  * How long the creation of the initial shards waits for initial members that have not reported
  * their versions.
  */
-const FOUNDING_MICROS = 10_000_000
+const BOOTSTRAP_WAIT_MICROS = 10_000_000
 
-export class VersionCare {
+export class VersionReconciler {
   private readonly release: Release
-  private isAsking = false
+  private isProposing = false
 
   constructor(release: Release) {
     this.release = release
@@ -25,28 +25,28 @@ export class VersionCare {
     const { view } = replica.machine
     const { number, held } = view.clusterVersion
     // A pin is ignored until there are shards: an empty cluster has nothing to roll back.
-    if (this.isAsking || (held && view.shards.size > 0)) return
+    if (this.isProposing || (held && view.shards.size > 0)) return
     // An entry that is not applied yet may pin the version.
     if (!replica.isCurrent) return
     const { reachable: to } = versionOutlook(view, reports, this.release)
     if (to === number) return
-    this.isAsking = true
+    this.isProposing = true
     void replica
       .propose(versionCommand(view, this.release, { to, held: false }, reports))
       .then(() => {
-        this.isAsking = false
+        this.isProposing = false
       })
   }
 
   /**
    * Whether the initial shards may be created. A new cluster must first reach the newest version.
    */
-  mayFound(replica: PlacementReplica, reports: readonly VersionReport[], now: number): boolean {
+  mayCreateShards(replica: PlacementReplica, reports: readonly VersionReport[], now: number): boolean {
     const { cluster, view } = replica.machine
     const { blockers, reachable } = versionOutlook(view, reports, this.release)
     // `tick` postpones the raise while entries are unapplied. It must precede the shards.
-    if (reachable > view.clusterVersion.number && !this.isAsking) return false
-    const isOld = now - (cluster?.createdAt ?? 0) > FOUNDING_MICROS
-    return isOld || blockers.every(({ speaks }) => speaks !== undefined)
+    if (reachable > view.clusterVersion.number && !this.isProposing) return false
+    const hasTimedOut = now - (cluster?.createdAt ?? 0) > BOOTSTRAP_WAIT_MICROS
+    return hasTimedOut || blockers.every(({ speaks }) => speaks !== undefined)
   }
 }

@@ -8,73 +8,73 @@ import { keyText } from '../../base/ids.ts'
 import { describeValue } from '../../base/shown.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 import type { GatewayContext } from './context.ts'
-import { areTogether, partsOf, type Part } from './parts.ts'
+import { isSingleShard, groupByShard, type ShardFragment } from './parts.ts'
 import { expectReply } from './replies.ts'
 import type { TransactionCaller } from './transaction-caller.ts'
 import type { ConfirmPlan } from './transaction-plan.ts'
 
-export class ConfirmRun {
+export class ReadOnlyValidation {
   private readonly context: GatewayContext
   private readonly caller: TransactionCaller
   private readonly plan: ConfirmPlan
   /** Number of fragments that are not confirmed yet. */
-  private open: number
-  private over = false
+  private pending: number
+  private isDone = false
 
   constructor(context: GatewayContext, caller: TransactionCaller, plan: ConfirmPlan) {
     this.context = context
     this.caller = caller
     this.plan = plan
-    this.open = plan.parts.length
+    this.pending = plan.fragments.length
   }
 
   start(): void {
-    for (const part of this.plan.parts) this.ask(part)
+    for (const fragment of this.plan.fragments) this.validate(fragment)
   }
 
-  private ask(part: Part): void {
-    const { reads, ranges, tokens } = part
+  private validate(fragment: ShardFragment): void {
+    const { reads, ranges, tokens } = fragment
     this.context.router.send({
-      token: part.participant.token,
+      token: fragment.participant.token,
       command: undefined,
-      read: { kind: 'confirm', at: this.plan.answer.timestamp, reads, ranges },
+      read: { kind: 'confirm', at: this.plan.outcome.timestamp, reads, ranges },
       deadlineMs: this.caller.deadlineMs,
       resent: false,
-      step: false,
-      whole: () => areTogether(this.context.shards, tokens),
-      done: (result) => this.asked(part, result),
+      isCommitStep: false,
+      isSingleShard: () => isSingleShard(this.context.shards, tokens),
+      done: (result) => this.onResult(fragment, result),
     })
   }
 
-  private asked(part: Part, result: RoutedResult): void {
+  private onResult(fragment: ShardFragment, result: RoutedResult): void {
     if (result.kind === 'spans-shards') {
-      this.askAgain(part)
+      this.regroup(fragment)
       return
     }
     const reply = expectReply(result, 'confirmed')
-    if (reply instanceof RingKvError) this.end(reply)
+    if (reply instanceof RingKvError) this.finish(reply)
     else if (reply.changed !== undefined) {
       const name = describeValue(keyText(reply.changed))
-      this.end(new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`))
-    } else if (--this.open === 0) this.end(undefined)
+      this.finish(new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`))
+    } else if (--this.pending === 0) this.finish(undefined)
   }
 
   /** Regroups a fragment that spans several shards after a split. */
-  private askAgain({ reads, ranges }: Part): void {
+  private regroup({ reads, ranges }: ShardFragment): void {
     try {
-      const parts = partsOf(this.context, reads, ranges, [])
-      this.open += parts.length - 1
-      for (const part of parts) this.ask(part)
+      const fragments = groupByShard(this.context, reads, ranges, [])
+      this.pending += fragments.length - 1
+      for (const fragment of fragments) this.validate(fragment)
     } catch (error) {
       // A keyspace has been dropped in the meantime.
-      this.end(error)
+      this.finish(error)
     }
   }
 
-  private end(error: unknown): void {
-    if (this.over) return
-    this.over = true
-    if (error === undefined) this.caller.succeed(this.plan.answer)
+  private finish(error: unknown): void {
+    if (this.isDone) return
+    this.isDone = true
+    if (error === undefined) this.caller.succeed(this.plan.outcome)
     else this.caller.fail(error)
   }
 }

@@ -11,7 +11,7 @@ import type { ConflictRecord } from '../../shard/rows/conflict-codec.ts'
 import type { ReadReply } from '../../shard/messages/request.ts'
 import type { ConflictSide } from '../../versions/version.ts'
 import type { GatewayContext } from './context.ts'
-import { readKeys, type FoundKeys } from './read-keys.ts'
+import { readKeys, type ReadKeysResult } from './read-keys.ts'
 import { expectReply } from './replies.ts'
 
 type ConflictsReply = Extract<ReadReply, { kind: 'conflicts' }>
@@ -33,12 +33,12 @@ export class GatewayConflicts {
       read,
       deadlineMs,
       resent: false,
-      step: false,
+      isCommitStep: false,
       done: (result) => {
         const reply = expectReply(result, 'conflicts')
         if (reply instanceof RingKvError) context.respondError(from, request.id, reply)
         else if (read.at === 0) this.respond(from, request.id, reply)
-        else this.complete(from, request.id, reply, deadlineMs)
+        else this.respondInFull(from, request.id, reply, deadlineMs)
       },
     })
   }
@@ -51,16 +51,16 @@ export class GatewayConflicts {
     from.respond(id, { conflicts: { conflicts, since } })
   }
 
-  private complete(from: Requester, id: number, reply: ConflictsReply, deadlineMs: number): void {
+  private respondInFull(from: Requester, id: number, reply: ConflictsReply, deadlineMs: number): void {
     const [record] = reply.records
     if (record === undefined) {
       this.respond(from, id, reply)
       return
     }
     const { base, theirs, mine } = record.explanation
-    this.wholeSides(record, [base, theirs, record.merged], deadlineMs, (sides) => {
-      const [wholeBase, wholeTheirs, merged] = sides
-      const explanation = { ...record.explanation, base: wholeBase, theirs: wholeTheirs, mine }
+    this.restoreSides(record, [base, theirs, record.merged], deadlineMs, (sides) => {
+      const [fullBase, fullTheirs, merged] = sides
+      const explanation = { ...record.explanation, base: fullBase, theirs: fullTheirs, mine }
       this.respond(from, id, { ...reply, records: [{ ...record, explanation, merged }] })
     })
   }
@@ -69,32 +69,32 @@ export class GatewayConflicts {
    * Restores the full value of each truncated side. A side that history no longer has stays
    * truncated.
    */
-  private wholeSides(
+  private restoreSides(
     { keyspace, key }: ConflictRecord,
     sides: readonly (ConflictSide | undefined)[],
     deadlineMs: number,
     done: (sides: readonly (ConflictSide | undefined)[]) => void,
   ): void {
-    const whole = [...sides]
-    let open = 1
-    const settle = (): void => {
-      if (--open === 0) done(whole)
+    const restored = [...sides]
+    let pending = 1
+    const finishOne = (): void => {
+      if (--pending === 0) done(restored)
     }
     sides.forEach((side, position) => {
       if (side?.truncated !== true) return
-      open++
+      pending++
       const read = { kind: 'get', keyspace, keys: [key], at: side.timestamp } as const
       readKeys(this.context, read, deadlineMs, (found) => {
-        const value = wholeValue(found, side)
-        if (value !== undefined) whole[position] = { ...side, value, truncated: false }
-        settle()
+        const value = fullValue(found, side)
+        if (value !== undefined) restored[position] = { ...side, value, truncated: false }
+        finishOne()
       })
     })
-    settle()
+    finishOne()
   }
 }
 
-function wholeValue(found: FoundKeys, side: ConflictSide): ConflictSide['value'] {
+function fullValue(found: ReadKeysResult, side: ConflictSide): ConflictSide['value'] {
   const row = 'rows' in found ? found.rows[0] : undefined
   return row?.timestamp === side.timestamp ? row.value : undefined
 }

@@ -21,7 +21,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { actorOf } from '../../net/wire/request-context.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { ShardMap } from '../../placement/map.ts'
-import type { CommitLine } from '../calls/commit-line.ts'
+import type { CommitBacklog } from '../calls/commit-line.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import { boundId } from '../access/bound-ids.ts'
@@ -39,7 +39,7 @@ export interface GatewayOptions {
   readonly access: AccessControl
   readonly router: ShardRouter
   readonly transactions: TransactionRunner
-  readonly commits: CommitLine
+  readonly commitBacklog: CommitBacklog
   readonly clock: HybridClock
   /** Whether this node has established cluster time. */
   readonly timeKnown: () => boolean
@@ -57,7 +57,7 @@ export interface GatewayOptions {
    * Memory limit for in-flight client requests on this node, in bytes. Each watch keeps one request
    * open.
    */
-  readonly requestsMax: number
+  readonly requestBytesMax: number
   readonly clusterId: string
   /**
    * The client id in operation ids that this gateway mints: 32 hexadecimal digits, random for each
@@ -69,7 +69,7 @@ export interface GatewayOptions {
 }
 
 /** Identifies one write request for deduplication. */
-export interface Identified {
+export interface WriteIdentity {
   readonly id: OperationId
   readonly lowWater: number
   readonly resent: boolean
@@ -111,7 +111,7 @@ export class GatewayContext {
    * The error for a client timestamp that is too far in the future. A node that only estimates
    * cluster time cannot blame the client, because the cluster may have issued that timestamp.
    */
-  aheadOfTime(message: string): RingKvError {
+  futureTimestampError(message: string): RingKvError {
     return this.options.timeGuessed()
       ? new RingKvError(
           'NO_QUORUM',
@@ -136,7 +136,7 @@ export class GatewayContext {
     from: Requester,
     header: wire.WriteHeader.$Properties | null | undefined,
     actor: string | null | undefined,
-  ): Identified {
+  ): WriteIdentity {
     const decoded: WriteHeader = decodeHeader(header, from.client)
     const author = from.client === '' ? actorOf(actor) : from.actor
     const { lowWater, resent } = decoded
@@ -158,7 +158,7 @@ export class GatewayContext {
   storedId(from: Requester, id: OperationId): OperationId {
     const { access, clock, cluster } = this.options
     if (id.expiry > clock.peek() + EXPIRY_MICROS_MAX) {
-      throw this.aheadOfTime(
+      throw this.futureTimestampError(
         'the operation id expires more than 10 minutes from now; derive its expiry from cluster time',
       )
     }
@@ -179,7 +179,7 @@ export class GatewayContext {
   checkReadTime(at: Timestamp): void {
     const { clock, cluster } = this.options
     if (!clock.isNear(at, cluster.limits.clockMaxAheadMicros)) {
-      throw this.aheadOfTime(
+      throw this.futureTimestampError(
         `timestamp ${at} is more than ${cluster.limits.clockMaxAheadMicros / 1000} ms ahead of this node's clock; use a timestamp issued by the cluster`,
       )
     }

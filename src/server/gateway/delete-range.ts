@@ -14,41 +14,41 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import { rangeTooLargeMessage } from '../../shard/commands/delete-range.ts'
 import type { Command } from '../../shard/messages/command.ts'
-import type { GatewayContext, Identified } from './context.ts'
-import { errorOfRefusal, expectReply } from './replies.ts'
+import type { GatewayContext, WriteIdentity } from './context.ts'
+import { errorOfRejection, expectReply } from './replies.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 
 const PAGE_BYTES = 1 << 20
 
-export class DeleteRangeRun {
+export class RangeDeletion {
   private readonly context: GatewayContext
   private readonly from: Requester
   private readonly request: wire.Request
   private readonly range: DeleteRange
-  private readonly identified: Identified
+  private readonly writeIdentity: WriteIdentity
   private readonly deadlineMs: number
-  private found = 0
+  private rowCount = 0
 
   constructor(
     context: GatewayContext,
     from: Requester,
     request: wire.Request,
     range: DeleteRange,
-    identified: Identified,
+    writeIdentity: WriteIdentity,
   ) {
     this.context = context
     this.from = from
     this.request = request
     this.range = range
-    this.identified = identified
+    this.writeIdentity = writeIdentity
     this.deadlineMs = context.deadlineOf(request)
   }
 
   start(): void {
-    this.look(undefined)
+    this.countRows(undefined)
   }
 
-  private look(after: { readonly token: number; readonly key: Key } | undefined): void {
+  private countRows(after: { readonly token: number; readonly key: Key } | undefined): void {
     const { keyspace, token, start, end } = this.range
     const limit = this.context.cluster.limits.transactionOperations + 1
     const read = {
@@ -61,46 +61,46 @@ export class DeleteRangeRun {
     } as const
     const { deadlineMs } = this
     this.context.router.send({
-      ...{ token, command: undefined, read, deadlineMs, resent: false, step: false },
-      done: (result) => this.looked(result),
+      ...{ token, command: undefined, read, deadlineMs, resent: false, isCommitStep: false },
+      done: (result) => this.onPage(result),
     })
   }
 
-  private looked(result: RoutedResult): void {
+  private onPage(result: RoutedResult): void {
     const reply = expectReply(result, 'page')
     if (reply instanceof RingKvError) {
-      this.notLooked(reply)
+      this.onCountFailed(reply)
       return
     }
     const { rows, next } = reply
-    this.found += rows.length
-    const { id, lowWater, author } = this.identified
+    this.rowCount += rows.length
+    const { id, lowWater, author } = this.writeIdentity
     const limit = this.context.cluster.limits.transactionOperations
-    if (this.found > limit) {
-      const refusal = { code: 'TXN_TOO_LARGE', message: rangeTooLargeMessage(this.found, limit) } as const
-      this.log({ kind: 'abort', id, participants: [], abortRecord: refusal })
-    } else if (next !== undefined) this.look(next)
-    else this.log({ kind: 'delete-range', id, lowWater, author, ...this.range })
+    if (this.rowCount > limit) {
+      const rejection = { code: 'TXN_TOO_LARGE', message: rangeTooLargeMessage(this.rowCount, limit) } as const
+      this.submit({ kind: 'abort', id, participants: [], abortRecord: rejection })
+    } else if (next !== undefined) this.countRows(next)
+    else this.submit({ kind: 'delete-range', id, lowWater, author, ...this.range })
   }
 
   /** Counting failed. This attempt has no effect, but an earlier one may have deleted the range. */
-  private notLooked(error: RingKvError): void {
-    const { id, resent } = this.identified
+  private onCountFailed(error: RingKvError): void {
+    const { id, resent } = this.writeIdentity
     const details = { operation: id }
     this.fail(resent ? new RingKvError('OUTCOME_UNKNOWN', error.message, details) : error)
   }
 
-  private log(command: Command): void {
+  private submit(command: Command): void {
     const { token } = this.range
     const { deadlineMs } = this
-    const { resent } = this.identified
+    const { resent } = this.writeIdentity
     this.context.router.send({
-      ...{ token, command, read: undefined, deadlineMs, resent, step: false },
-      done: (result) => this.logged(result),
+      ...{ token, command, read: undefined, deadlineMs, resent, isCommitStep: false },
+      done: (result) => this.onResult(result),
     })
   }
 
-  private logged(result: RoutedResult): void {
+  private onResult(result: RoutedResult): void {
     const reply = expectReply(result, 'range-deleted', 'recorded', 'refused', 'participant')
     if (reply instanceof RingKvError) {
       this.fail(reply)
@@ -108,17 +108,17 @@ export class DeleteRangeRun {
     }
     switch (reply.kind) {
       case 'range-deleted':
-        this.answer(reply.timestamp, reply.deleted)
+        this.respond(reply.timestamp, reply.deleted)
         break
       case 'recorded':
-        this.answer(reply.at, undefined)
+        this.respond(reply.at, undefined)
         break
       case 'refused':
-        this.fail(errorOfRefusal(reply.rejection))
+        this.fail(errorOfRejection(reply.rejection))
         break
       case 'participant':
-        if (reply.response.kind === 'committed') this.answer(reply.response.at, undefined)
-        else if (reply.response.kind === 'refused') this.fail(errorOfRefusal(reply.response.rejection))
+        if (reply.response.kind === 'committed') this.respond(reply.response.at, undefined)
+        else if (reply.response.kind === 'refused') this.fail(errorOfRejection(reply.response.rejection))
         else {
           const message =
             'the operation id has expired or its outcome was acknowledged; this request had no effect'
@@ -128,8 +128,8 @@ export class DeleteRangeRun {
     }
   }
 
-  private answer(at: number, deleted: number | undefined): void {
-    const { minted } = this.identified
+  private respond(at: number, deleted: number | undefined): void {
+    const { minted } = this.writeIdentity
     this.from.respond(this.request.id, {
       rangeDeleted: {
         timestamp: at,
@@ -141,6 +141,6 @@ export class DeleteRangeRun {
   }
 
   private fail(error: RingKvError): void {
-    this.context.respondError(this.from, this.request.id, error, this.identified.id)
+    this.context.respondError(this.from, this.request.id, error, this.writeIdentity.id)
   }
 }

@@ -27,7 +27,7 @@ import { GatewayConflicts } from './conflicts.ts'
 import { readHistory } from './history.ts'
 import { GatewayReads } from './reads.ts'
 import { GatewayTransactions } from './transactions.ts'
-import { GatewayWatches, stopping } from './watches.ts'
+import { GatewayWatches, shuttingDownError } from './watches.ts'
 import { GatewayWrites, type WriteBody } from './writes.ts'
 import type { RouteFeed } from './route-feed.ts'
 
@@ -35,12 +35,12 @@ import type { RouteFeed } from './route-feed.ts'
  * Interval at which a request that arrived during startup checks whether the node is ready, in
  * milliseconds.
  */
-const MAP_PAUSE_MS = 25
+const READY_POLL_MS = 25
 /**
  * How long a new keyspace may take to propagate from the placement group to a gateway, in
  * milliseconds.
  */
-const KEYSPACE_NEWS_MS = 1000
+const KEYSPACE_PROPAGATION_MS = 1000
 /**
  * The timeout left to a request that has waited until its deadline, in milliseconds. 0 would select
  * the default timeout.
@@ -62,8 +62,8 @@ export class Gateway implements SessionHandler {
   private readonly routes: RouteFeed
   private readonly sessions = new Set<SessionRequester>()
   /** The node is shutting down gracefully. */
-  private leaving = false
-  private refusing = false
+  private isDraining = false
+  private isRejecting = false
   /** A majority of the other nodes is unreachable from this one. */
   private isCutOff = false
 
@@ -82,10 +82,10 @@ export class Gateway implements SessionHandler {
   /**
    * Starts a graceful shutdown: redirects clients to other nodes, but keeps serving their requests.
    */
-  leave(): void {
-    this.leaving = true
+  drain(): void {
+    this.isDraining = true
     for (const session of this.sessions) session.notifyLeaving()
-    this.watches.leave()
+    this.watches.drain()
   }
 
   /** While this node is partitioned from the majority, clients prefer other nodes. */
@@ -96,24 +96,24 @@ export class Gateway implements SessionHandler {
   }
 
   /** Ends the sessions and watches of users whose permissions have changed or were revoked. */
-  rightsChanged(users: ReadonlySet<string>): void {
-    this.dismiss((identity) => !users.has(identity?.user ?? ''))
+  permissionsChanged(users: ReadonlySet<string>): void {
+    this.disconnectUnless((identity) => !users.has(identity?.user ?? ''))
   }
 
   /** Call once per second. Ends sessions and watches whose certificate or token has expired. */
   tick(): void {
     const { access } = this.context.options
-    if (access.isSecure) this.dismiss((identity) => access.stands(identity))
+    if (access.isSecure) this.disconnectUnless((identity) => access.isStillValid(identity))
   }
 
-  private dismiss(stands: (identity: Identity | undefined) => boolean): void {
-    for (const session of [...this.sessions]) if (!stands(session.identity)) session.forceReauthentication()
-    this.watches.dismiss(({ identity }) => stands(identity))
+  private disconnectUnless(isValid: (identity: Identity | undefined) => boolean): void {
+    for (const session of [...this.sessions]) if (!isValid(session.identity)) session.forceReauthentication()
+    this.watches.disconnectUnless(({ identity }) => isValid(identity))
   }
 
   /** Rejects every request from now on. */
-  refuse(): void {
-    this.refusing = true
+  rejectAll(): void {
+    this.isRejecting = true
   }
 
   /** Number of sessions that their clients have not closed. */
@@ -123,13 +123,13 @@ export class Gateway implements SessionHandler {
 
   opened(session: SessionRequester): void {
     this.sessions.add(session)
-    if (this.leaving) session.notifyLeaving()
+    if (this.isDraining) session.notifyLeaving()
     if (this.isCutOff) session.notifyCutOff(true)
-    if (session.wantsRoutes && this.isUser(session)) this.routes.add(session)
+    if (session.wantsRoutes && this.isAuthenticated(session)) this.routes.add(session)
   }
 
-  private isUser({ identity }: SessionRequester): boolean {
-    return this.context.options.access.stands(identity)
+  private isAuthenticated({ identity }: SessionRequester): boolean {
+    return this.context.options.access.isStillValid(identity)
   }
 
   closed(session: SessionRequester): void {
@@ -141,16 +141,16 @@ export class Gateway implements SessionHandler {
   request(from: Requester, request: wire.Request): void {
     // A watch is identified by its sender across requests, so the sender must not be wrapped. It
     // writes nothing.
-    this.take(request.body === 'watch' ? from : this.context.writerOf(from), request)
+    this.handleRequest(request.body === 'watch' ? from : this.context.writerOf(from), request)
   }
 
-  private take(from: Requester, request: wire.Request): void {
-    if (this.refusing) {
-      this.context.respondError(from, request.id, stopping())
+  private handleRequest(from: Requester, request: wire.Request): void {
+    if (this.isRejecting) {
+      this.context.respondError(from, request.id, shuttingDownError())
       return
     }
     if (!this.isReady) {
-      this.awaitMap(from, request, this.context.deadlineOf(request))
+      this.awaitReady(from, request, this.context.deadlineOf(request))
       return
     }
     try {
@@ -162,9 +162,9 @@ export class Gateway implements SessionHandler {
   }
 
   /** Reduces the request's timeout by the time it has spent waiting. */
-  private spendTime(request: wire.Request, deadlineMs: number): void {
-    const leftMs = deadlineMs - this.context.options.monotonic.monotonicMs()
-    request.timeoutMs = Math.max(TIMEOUT_MS_MIN, leftMs)
+  private deductWait(request: wire.Request, deadlineMs: number): void {
+    const remainingMs = deadlineMs - this.context.options.monotonic.monotonicMs()
+    request.timeoutMs = Math.max(TIMEOUT_MS_MIN, remainingMs)
   }
 
   /**
@@ -174,10 +174,10 @@ export class Gateway implements SessionHandler {
   private awaitKeyspace(from: Requester, request: wire.Request, name: string): void {
     const { cluster, router, options } = this.context
     const deadlineMs = this.context.deadlineOf(request)
-    const goOn = bindToScope(() => {
+    const resume = bindToScope(() => {
       stop()
       timer.cancel()
-      this.spendTime(request, deadlineMs)
+      this.deductWait(request, deadlineMs)
       try {
         this.dispatch(from, request)
       } catch (error) {
@@ -185,11 +185,11 @@ export class Gateway implements SessionHandler {
       }
     })
     const stop = cluster.onChange(() => {
-      if (cluster.keyspace(name) !== undefined) goOn()
+      if (cluster.keyspace(name) !== undefined) resume()
     })
     const remainingMs = deadlineMs - options.monotonic.monotonicMs()
-    const waitMs = Math.min(KEYSPACE_NEWS_MS, remainingMs)
-    const timer = router.options.scheduler.after(waitMs, goOn)
+    const waitMs = Math.min(KEYSPACE_PROPAGATION_MS, remainingMs)
+    const timer = router.options.scheduler.after(waitMs, resume)
   }
 
   /** Whether this node has the shard map, cluster time and the access control state. */
@@ -199,15 +199,15 @@ export class Gateway implements SessionHandler {
   }
 
   /** Holds a request that arrived during startup until the node is ready or the deadline passes. */
-  private awaitMap(from: Requester, request: wire.Request, deadlineMs: number): void {
+  private awaitReady(from: Requester, request: wire.Request, deadlineMs: number): void {
     const { cluster, router, options } = this.context
-    const pauseMs = Math.min(MAP_PAUSE_MS, deadlineMs - options.monotonic.monotonicMs())
+    const pauseMs = Math.min(READY_POLL_MS, deadlineMs - options.monotonic.monotonicMs())
     router.options.scheduler.after(Math.max(0, pauseMs), () => {
       if (this.isReady) {
-        this.spendTime(request, deadlineMs)
-        this.take(from, request)
+        this.deductWait(request, deadlineMs)
+        this.handleRequest(from, request)
       } else if (options.monotonic.monotonicMs() < deadlineMs)
-        this.awaitMap(from, request, deadlineMs)
+        this.awaitReady(from, request, deadlineMs)
       else {
         const message =
           cluster.view.shards.size === 0
@@ -262,6 +262,6 @@ function handlersOf(context: GatewayContext, watches: GatewayWatches): RequestHa
     resolve: transactions.resolve.bind(transactions),
     conflicts: conflicts.read.bind(conflicts),
     history: (from, request, body) => readHistory(context, from, request, body),
-    watch: watches.ask.bind(watches),
+    watch: watches.poll.bind(watches),
   }
 }

@@ -27,42 +27,42 @@ export function readHistory(
 ): void {
   const read = decodeGet(context.cluster, body)
   context.checkReadTime(read.at)
-  const wanted = body.limit ?? 0
-  const limit = Math.min(wanted === 0 ? VERSIONS_DEFAULT : wanted, VERSIONS_MAX)
+  const requested = body.limit ?? 0
+  const limit = Math.min(requested === 0 ? VERSIONS_DEFAULT : requested, VERSIONS_MAX)
   const token = context.tokenOf(read.keyspace, read.keys[0]!)
   const deadlineMs = context.deadlineOf(request)
   const rows: wire.Row.$Properties[] = []
   let bytes = 0
-  const answer = (complete: boolean): void => {
+  const respond = (complete: boolean): void => {
     from.respond(request.id, { history: { rows, complete } })
   }
-  const take = (row: ReadRow): void => {
+  const addRow = (row: ReadRow): void => {
     if (row.timestamp === 0) {
-      answer(true)
+      respond(true)
       return
     }
     rows.push(encodeRow(row))
     if (row.value !== undefined) bytes += valueBytes(row.value)
-    if (rows.length >= limit || bytes >= VALUE_BYTES_MAX) answer(false)
-    else ask(timestamp(row.timestamp - 1))
+    if (rows.length >= limit || bytes >= VALUE_BYTES_MAX) respond(false)
+    else readAt(timestamp(row.timestamp - 1))
   }
   const done = (result: RoutedResult): void => {
     const reply = expectReply(result, 'rows')
-    if (!(reply instanceof RingKvError)) take(reply.rows[0]!)
+    if (!(reply instanceof RingKvError)) addRow(reply.rows[0]!)
     // The oldest version may have been garbage collected while the newer ones were read.
-    else if (reply.code === 'SNAPSHOT_TOO_OLD' && rows.length > 0) answer(true)
+    else if (reply.code === 'SNAPSHOT_TOO_OLD' && rows.length > 0) respond(true)
     else context.respondError(from, request.id, reply)
   }
-  const ask = (at: Timestamp): void => {
+  const readAt = (at: Timestamp): void => {
     context.router.send({
       token,
       command: undefined,
       read: { ...read, at },
       deadlineMs,
       resent: false,
-      step: false,
+      isCommitStep: false,
       done,
     })
   }
-  ask(read.at)
+  readAt(read.at)
 }

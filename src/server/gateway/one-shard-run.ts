@@ -7,25 +7,25 @@ import type { Token } from '../../base/ids.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
-import { areTogether } from './parts.ts'
-import { errorOfRefusal, expectReply } from './replies.ts'
-import type { TransactionCall, TransactionWays } from './transaction-call.ts'
+import { isSingleShard } from './parts.ts'
+import { errorOfRejection, expectReply } from './replies.ts'
+import type { TransactionCall, TransactionExecutor } from './transaction-call.ts'
 import { isReadOnly, type OneShardPlan, type Transaction } from './transaction-plan.ts'
 
-export class OneShardRun implements RoutedRequest {
+export class OnePhaseCommit implements RoutedRequest {
   readonly read = undefined
-  readonly step = false
+  readonly isCommitStep = false
   readonly token: Token
   readonly command: Extract<Command, { kind: 'transact' }>
   readonly deadlineMs: number
   readonly resent: boolean
-  private readonly ways: TransactionWays
+  private readonly executor: TransactionExecutor
   private readonly call: TransactionCall
   private readonly tokens: readonly Token[]
 
-  constructor(ways: TransactionWays, call: TransactionCall, plan: OneShardPlan) {
-    const { id, lowWater, author, resent } = call.identified
-    this.ways = ways
+  constructor(executor: TransactionExecutor, call: TransactionCall, plan: OneShardPlan) {
+    const { id, lowWater, author, resent } = call.writeIdentity
+    this.executor = executor
     this.call = call
     this.tokens = plan.tokens
     this.token = plan.tokens[0]!
@@ -38,33 +38,33 @@ export class OneShardRun implements RoutedRequest {
     this.call.context.router.send(this)
   }
 
-  whole(): boolean {
-    return areTogether(this.call.context.shards, this.tokens)
+  isSingleShard(): boolean {
+    return isSingleShard(this.call.context.shards, this.tokens)
   }
 
   done(result: RoutedResult): void {
     if (result.kind === 'spans-shards') {
-      this.scattered(result.maybeLogged)
+      this.onSplit(result.maybeLogged)
       return
     }
     const reply = expectReply(result, 'transacted', 'recorded', 'participant', 'refused')
     if (reply instanceof RingKvError) this.call.caller.fail(reply)
-    else if (reply.kind === 'refused') this.call.refused(errorOfRefusal(reply.rejection))
+    else if (reply.kind === 'refused') this.call.respondRejected(errorOfRejection(reply.rejection))
     else if (reply.kind === 'transacted') {
       const { succeeded, results, timestamp } = reply
       const resultsTooLarge = lacksResults(reply, this.command)
-      this.call.happened({ succeeded, results, timestamp, resultsTooLarge })
-    } else this.known(reply)
+      this.call.respondCommitted({ succeeded, results, timestamp, resultsTooLarge })
+    } else this.onDuplicate(reply)
   }
 
   /** Handles a split that has spread the keys over several shards. */
-  private scattered(maybeLogged: boolean): void {
+  private onSplit(maybeLogged: boolean): void {
     if (maybeLogged && !isReadOnly(this.call.request.transaction)) {
       this.call.resolve()
       return
     }
     try {
-      this.ways.start(this.call)
+      this.executor.start(this.call)
     } catch (error) {
       this.call.caller.fail(error)
     }
@@ -74,11 +74,11 @@ export class OneShardRun implements RoutedRequest {
    * The shard already knows the operation id. Another attempt may have taken the other branch,
    * which may involve more shards than this one.
    */
-  private known(reply: Extract<CommandReply, { kind: 'recorded' | 'participant' }>): void {
+  private onDuplicate(reply: Extract<CommandReply, { kind: 'recorded' | 'participant' }>): void {
     const { context, request } = this.call
-    if (reply.kind === 'recorded' && areTogether(context.shards, request.tokens)) {
+    if (reply.kind === 'recorded' && isSingleShard(context.shards, request.tokens)) {
       const { at, succeeded, outcomes } = reply
-      this.call.repeat({ at, succeeded, participants: [] }, outcomes)
+      this.call.respondFromRecord({ at, succeeded, participants: [] }, outcomes)
     } else this.call.resolve()
   }
 }

@@ -5,20 +5,20 @@ import type { ShardMap } from '../../placement/map.ts'
 import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { Participant, RangeCheck, ReadCheck } from '../../txn/types.ts'
 
-export interface Located {
+export interface KeyRef {
   readonly keyspace: KeyspaceId
   readonly key: Key
 }
 
 /** Maps keys to tokens and tokens to shards. */
-export interface Places {
+export interface KeyLocator {
   readonly shards: ShardMap
   /** @throws RingKvError KEYSPACE_UNKNOWN if the keyspace was dropped */
   tokenOf(keyspace: KeyspaceId, key: Key): Token
 }
 
 /** The reads, ranges and writes of a transaction that belong to one participant. */
-export interface Part {
+export interface ShardFragment {
   readonly participant: Participant
   /** The tokens of all its keys and ranges. */
   tokens: Token[]
@@ -30,18 +30,18 @@ export interface Part {
 }
 
 /** A string that identifies a key across keyspaces, for use as a map key. */
-export function locatedKey(keyspace: KeyspaceId, key: Key): string {
+export function qualifiedKey(keyspace: KeyspaceId, key: Key): string {
   return `${keyspace}/${key}`
 }
 
-export function tokensOf(places: Places, named: readonly Located[]): Token[] {
-  return named.map(({ keyspace, key }) => places.tokenOf(keyspace, key))
+export function tokensOf(locator: KeyLocator, refs: readonly KeyRef[]): Token[] {
+  return refs.map(({ keyspace, key }) => locator.tokenOf(keyspace, key))
 }
 
 /** The distinct keys of each keyspace, in order of first occurrence. */
-export function keysByKeyspace(named: readonly Located[]): Map<KeyspaceId, Set<Key>> {
+export function keysByKeyspace(refs: readonly KeyRef[]): Map<KeyspaceId, Set<Key>> {
   const byKeyspace = new Map<KeyspaceId, Set<Key>>()
-  for (const { keyspace, key } of named) {
+  for (const { keyspace, key } of refs) {
     const keys = byKeyspace.get(keyspace)
     if (keys === undefined) byKeyspace.set(keyspace, new Set([key]))
     else keys.add(key)
@@ -50,7 +50,7 @@ export function keysByKeyspace(named: readonly Located[]): Map<KeyspaceId, Set<K
 }
 
 /** Whether one shard owns all these tokens. */
-export function areTogether(shards: ShardMap, tokens: readonly Token[]): boolean {
+export function isSingleShard(shards: ShardMap, tokens: readonly Token[]): boolean {
   if (tokens.length === 0) return true
   const slot = shards.slotOf(tokens[0]!)
   for (let i = 1; i < tokens.length; i++) if (shards.slotOf(tokens[i]!) !== slot) return false
@@ -71,37 +71,37 @@ export function participantsOf(shards: ShardMap, tokens: readonly Token[]): read
  * Returns one fragment for each shard that the transaction touches.
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
-export function partsOf(
-  places: Places,
+export function groupByShard(
+  locator: KeyLocator,
   reads: readonly ReadCheck[],
   ranges: readonly RangeCheck[],
   writes: readonly WriteOperation[],
-): readonly Part[] {
-  const parts = new Map<number, Part>()
-  const { shards } = places
-  const at = (token: Token): Part => {
+): readonly ShardFragment[] {
+  const fragments = new Map<number, ShardFragment>()
+  const { shards } = locator
+  const fragmentFor = (token: Token): ShardFragment => {
     const slot = shards.slotOf(token)
-    let part = parts.get(slot)
-    if (part === undefined) {
+    let fragment = fragments.get(slot)
+    if (fragment === undefined) {
       const participant = { shard: shards.shardAt(slot), token }
-      part = { participant, tokens: [], reads: [], ranges: [], writes: [], positions: [] }
-      parts.set(slot, part)
+      fragment = { participant, tokens: [], reads: [], ranges: [], writes: [], positions: [] }
+      fragments.set(slot, fragment)
     }
-    part.tokens = appended(part.tokens, token)
-    return part
+    fragment.tokens = appended(fragment.tokens, token)
+    return fragment
   }
   for (const read of reads) {
-    const part = at(places.tokenOf(read.keyspace, read.key))
-    part.reads = appended(part.reads, read)
+    const fragment = fragmentFor(locator.tokenOf(read.keyspace, read.key))
+    fragment.reads = appended(fragment.reads, read)
   }
   for (const range of ranges) {
-    const part = at(range.token)
-    part.ranges = appended(part.ranges, range)
+    const fragment = fragmentFor(range.token)
+    fragment.ranges = appended(fragment.ranges, range)
   }
   writes.forEach((write, position) => {
-    const part = at(places.tokenOf(write.keyspace, write.key))
-    part.writes = appended(part.writes, write)
-    part.positions = appended(part.positions, position)
+    const fragment = fragmentFor(locator.tokenOf(write.keyspace, write.key))
+    fragment.writes = appended(fragment.writes, write)
+    fragment.positions = appended(fragment.positions, position)
   })
-  return [...parts.values()]
+  return [...fragments.values()]
 }

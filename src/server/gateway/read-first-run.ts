@@ -5,23 +5,23 @@
  */
 import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
-import { keysByKeyspace, locatedKey } from './parts.ts'
-import { readKeys, type FoundKeys } from './read-keys.ts'
-import type { TransactionCall, TransactionWays } from './transaction-call.ts'
+import { keysByKeyspace, qualifiedKey } from './parts.ts'
+import { readKeys, type ReadKeysResult } from './read-keys.ts'
+import type { TransactionCall, TransactionExecutor } from './transaction-call.ts'
 import { planBranch } from './transaction-plan.ts'
 
-export class ReadFirstRun {
-  private readonly ways: TransactionWays
+export class TransactionReadPhase {
+  private readonly executor: TransactionExecutor
   private readonly call: TransactionCall
   private readonly since: Timestamp
   private readonly rows = new Map<string, ReadRow>()
   private readAt = timestamp(0)
   /** Number of keyspaces whose reads are still in flight. */
-  private open = 0
+  private pending = 0
   private failed = false
 
-  constructor(ways: TransactionWays, call: TransactionCall) {
-    this.ways = ways
+  constructor(executor: TransactionExecutor, call: TransactionCall) {
+    this.executor = executor
     this.call = call
     this.since = call.context.options.clock.peek()
   }
@@ -29,34 +29,34 @@ export class ReadFirstRun {
   start(): void {
     const { compares, then, otherwise } = this.call.request.transaction
     const gets = [...then, ...otherwise].filter(({ op }) => op === 'get')
-    const wanted = keysByKeyspace([...compares, ...gets])
-    this.open = wanted.size
-    for (const [keyspace, keys] of wanted) this.ask(keyspace, [...keys])
+    const keysToRead = keysByKeyspace([...compares, ...gets])
+    this.pending = keysToRead.size
+    for (const [keyspace, keys] of keysToRead) this.readKeyspace(keyspace, [...keys])
   }
 
-  private ask(keyspace: KeyspaceId, keys: readonly Key[]): void {
+  private readKeyspace(keyspace: KeyspaceId, keys: readonly Key[]): void {
     const { context, caller } = this.call
     const read = { kind: 'get', keyspace, keys, at: timestamp(0) } as const
-    readKeys(context, read, caller.deadlineMs, (result) => this.found(keyspace, result))
+    readKeys(context, read, caller.deadlineMs, (result) => this.onRows(keyspace, result))
   }
 
-  private found(keyspace: KeyspaceId, result: FoundKeys): void {
+  private onRows(keyspace: KeyspaceId, result: ReadKeysResult): void {
     if (this.failed) return
     if ('error' in result) {
       this.failed = true
       this.call.caller.fail(result.error)
       return
     }
-    for (const row of result.rows) this.rows.set(locatedKey(keyspace, row.key), row)
+    for (const row of result.rows) this.rows.set(qualifiedKey(keyspace, row.key), row)
     if (result.readAt > this.readAt) this.readAt = result.readAt
-    if (--this.open === 0) this.choose()
+    if (--this.pending === 0) this.chooseBranch()
   }
 
-  private choose(): void {
+  private chooseBranch(): void {
     const { call, rows, readAt, since } = this
     try {
       const branch = planBranch(call.context, call.request.transaction, { rows, readAt, since })
-      this.ways.run(call, branch)
+      this.executor.run(call, branch)
     } catch (error) {
       // A keyspace was dropped between the read phase and the commit.
       call.caller.fail(error)

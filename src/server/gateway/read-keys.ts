@@ -10,11 +10,11 @@ import type { ReadReply, ReadRow } from '../../shard/messages/request.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 import type { GatewayContext } from './context.ts'
-import { areTogether } from './parts.ts'
+import { isSingleShard } from './parts.ts'
 import { expectReply } from './replies.ts'
 
 /** The rows, in the order of the requested keys, or an error. */
-export type FoundKeys =
+export type ReadKeysResult =
   | {
       readonly rows: readonly ReadRow[]
       /** The greatest read timestamp of any shard. */
@@ -32,29 +32,29 @@ export function readKeys(
   context: GatewayContext,
   read: PointRead,
   deadlineMs: number,
-  done: (found: FoundKeys) => void,
+  done: (result: ReadKeysResult) => void,
 ): void {
-  new KeysRead(context, read, deadlineMs, done).start()
+  new MultiKeyRead(context, read, deadlineMs, done).start()
 }
 
-class KeysRead {
+class MultiKeyRead {
   readonly context: GatewayContext
   readonly read: PointRead
   readonly deadlineMs: number
-  private readonly done: (found: FoundKeys) => void
+  private readonly done: (result: ReadKeysResult) => void
   private readonly rows: ReadRow[]
   private readonly rowsReadAt: Timestamp[]
   private readAt = 0
   private bytes = 0
   /** Number of shards that have not responded yet. */
-  private open = 0
+  private pending = 0
   private failed = false
 
   constructor(
     context: GatewayContext,
     read: PointRead,
     deadlineMs: number,
-    done: (found: FoundKeys) => void,
+    done: (result: ReadKeysResult) => void,
   ) {
     this.context = context
     this.read = read
@@ -78,39 +78,39 @@ class KeysRead {
       this.fail(error)
       return
     }
-    this.ask(tokens, keys, [...keys.keys()])
+    this.dispatch(tokens, keys, [...keys.keys()])
   }
 
   /** @param positions the indexes of these keys in the result */
-  ask(tokens: readonly Token[], keys: readonly Key[], positions: readonly number[]): void {
+  dispatch(tokens: readonly Token[], keys: readonly Key[], positions: readonly number[]): void {
     const { shards } = this.context
-    const parts = new Map<number, KeysOfShard>()
+    const requests = new Map<number, ShardKeysRequest>()
     tokens.forEach((token, i) => {
       const slot = shards.slotOf(token)
-      let part = parts.get(slot)
-      if (part === undefined) parts.set(slot, (part = new KeysOfShard(this, token)))
-      part.tokens.push(token)
-      part.read.keys.push(keys[i]!)
-      part.positions.push(positions[i]!)
+      let request = requests.get(slot)
+      if (request === undefined) requests.set(slot, (request = new ShardKeysRequest(this, token)))
+      request.tokens.push(token)
+      request.read.keys.push(keys[i]!)
+      request.positions.push(positions[i]!)
     })
-    this.open += parts.size
-    for (const part of parts.values()) this.context.router.send(part)
+    this.pending += requests.size
+    for (const request of requests.values()) this.context.router.send(request)
   }
 
-  answered(part: KeysOfShard, result: RoutedResult): void {
+  onResult(request: ShardKeysRequest, result: RoutedResult): void {
     if (this.failed) return
     if (result.kind === 'spans-shards') {
-      this.open--
-      this.ask(part.tokens, part.read.keys, part.positions)
+      this.pending--
+      this.dispatch(request.tokens, request.read.keys, request.positions)
       return
     }
     const reply = expectReply(result, 'rows')
     if (reply instanceof RingKvError) this.fail(reply)
-    else this.take(part, reply)
+    else this.addRows(request, reply)
   }
 
-  private take(
-    { positions }: KeysOfShard,
+  private addRows(
+    { positions }: ShardKeysRequest,
     { rows, readAt }: Extract<ReadReply, { kind: 'rows' }>,
   ): void {
     for (const row of rows) this.bytes += rowBytes(row)
@@ -123,7 +123,7 @@ class KeysRead {
       this.rowsReadAt[position] = readAt
     })
     this.readAt = Math.max(this.readAt, readAt)
-    if (--this.open > 0) return
+    if (--this.pending > 0) return
     this.done({ rows: this.rows, readAt: timestamp(this.readAt), rowsReadAt: this.rowsReadAt })
   }
 
@@ -134,29 +134,29 @@ class KeysRead {
 }
 
 /** The request for the keys that one shard owns. */
-class KeysOfShard implements RoutedRequest {
+class ShardKeysRequest implements RoutedRequest {
   readonly command = undefined
   readonly resent = false
-  readonly step = false
+  readonly isCommitStep = false
   readonly token: Token
   readonly deadlineMs: number
   readonly read: PointRead & { readonly keys: Key[] }
   readonly tokens: Token[] = []
   readonly positions: number[] = []
-  private readonly run: KeysRead
+  private readonly parent: MultiKeyRead
 
-  constructor(run: KeysRead, token: Token) {
-    this.run = run
+  constructor(parent: MultiKeyRead, token: Token) {
+    this.parent = parent
     this.token = token
-    this.deadlineMs = run.deadlineMs
-    this.read = { ...run.read, keys: [] }
+    this.deadlineMs = parent.deadlineMs
+    this.read = { ...parent.read, keys: [] }
   }
 
-  whole(): boolean {
-    return areTogether(this.run.context.shards, this.tokens)
+  isSingleShard(): boolean {
+    return isSingleShard(this.parent.context.shards, this.tokens)
   }
 
   done(result: RoutedResult): void {
-    this.run.answered(this, result)
+    this.parent.onResult(this, result)
   }
 }

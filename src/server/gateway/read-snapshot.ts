@@ -26,22 +26,22 @@ export function readSnapshot(
   deadlineMs: number,
   done: (snapshot: Snapshot) => void,
 ): void {
-  readKeys(context, read, deadlineMs, (found) => {
-    if ('error' in found || read.at !== 0) {
-      done(found)
+  readKeys(context, read, deadlineMs, (result) => {
+    if ('error' in result || read.at !== 0) {
+      done(result)
       return
     }
-    const { rows, rowsReadAt } = found
+    const { rows, rowsReadAt } = result
     const changedAt = timestamp(rows.reduce((at, row) => Math.max(at, lastChangeOf(row)), 0))
-    const validUpTo = rowsReadAt.reduce((at, readAt) => (readAt < at ? readAt : at), found.readAt)
+    const validUpTo = rowsReadAt.reduce((at, readAt) => (readAt < at ? readAt : at), result.readAt)
     if (changedAt <= validUpTo) {
       done({ rows, readAt: validUpTo })
       return
     }
     const outdated = [...rows.keys()].filter((position) => rowsReadAt[position]! < changedAt)
     const keys = outdated.map((position) => read.keys[position]!)
-    readKeys(context, { ...read, keys, at: changedAt }, deadlineMs, (again) => {
-      done('error' in again ? again : withRows(rows, outdated, again.rows, changedAt))
+    readKeys(context, { ...read, keys, at: changedAt }, deadlineMs, (reread) => {
+      done('error' in reread ? reread : withRows(rows, outdated, reread.rows, changedAt))
     })
   })
 }

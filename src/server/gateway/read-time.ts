@@ -22,14 +22,14 @@ const { CONSISTENCY_STRICT, CONSISTENCY_SNAPSHOT } = wire.Consistency
  * The consistency fields common to all read requests. `floor` is the client's minimum timestamp:
  * the newest one that it has seen.
  */
-export interface AskedConsistency {
+export interface ConsistencyOptions {
   readonly at?: number | null
   readonly consistency?: wire.Consistency | null
   readonly maxStalenessMs?: number | null
   readonly floor?: number | null
 }
 
-export function isStrict({ consistency }: AskedConsistency): boolean {
+export function isStrict({ consistency }: ConsistencyOptions): boolean {
   return (consistency ?? CONSISTENCY_STRICT) === CONSISTENCY_STRICT
 }
 
@@ -39,26 +39,26 @@ export function isStrict({ consistency }: AskedConsistency): boolean {
  */
 export function readTime(
   context: GatewayContext,
-  asked: AskedConsistency,
+  requested: ConsistencyOptions,
   tokens: Iterable<number>,
 ): Timestamp {
-  const at = timestamp(asked.at ?? 0)
-  const floor = timestamp(asked.floor ?? 0)
-  context.checkReadTime(floor)
-  if (asked.consistency === CONSISTENCY_SNAPSHOT) {
+  const at = timestamp(requested.at ?? 0)
+  const minTimestamp = timestamp(requested.floor ?? 0)
+  context.checkReadTime(minTimestamp)
+  if (requested.consistency === CONSISTENCY_SNAPSHOT) {
     if (at !== 0) return at
     checkClockIsCurrent(context)
-    return timestamp(Math.max(context.options.clock.now(), floor))
+    return timestamp(Math.max(context.options.clock.now(), minTimestamp))
   }
   if (at !== 0)
     throw invalid(
       'a stale read chooses its own timestamp; use snapshot consistency to read at a given timestamp',
     )
-  const stalenessMs = asked.maxStalenessMs ?? 0
-  const leftMicros = stalenessLeft(context, stalenessMs === 0 ? STALENESS_DEFAULT_MS : stalenessMs)
+  const stalenessMs = requested.maxStalenessMs ?? 0
+  const remainingMicros = remainingStaleness(context, stalenessMs === 0 ? STALENESS_DEFAULT_MS : stalenessMs)
   const now = context.options.clock.peek()
-  const oldest = now - leftMicros
-  return timestamp(Math.max(1, oldest, floor, Math.min(now, closedUpTo(context, tokens))))
+  const oldest = now - remainingMicros
+  return timestamp(Math.max(1, oldest, minTimestamp, Math.min(now, closedUpTo(context, tokens))))
 }
 
 /**
@@ -66,16 +66,16 @@ export function readTime(
  * @throws RingKvError NO_QUORUM if the clock may be behind after a suspend
  */
 export function checkClockIsCurrent(context: GatewayContext): void {
-  stalenessLeft(context, 0)
+  remainingStaleness(context, 0)
 }
 
 /**
  * The accepted staleness minus the possible lag of this node's clock, in microseconds.
  * @throws RingKvError NO_QUORUM if the lag alone may exceed it
  */
-function stalenessLeft({ options }: GatewayContext, stalenessMs: number): number {
-  const leftMicros = stalenessMs * 1000 - Math.ceil(options.possibleLagMicros())
-  if (leftMicros >= 0) return leftMicros
+function remainingStaleness({ options }: GatewayContext, stalenessMs: number): number {
+  const remainingMicros = stalenessMs * 1000 - Math.ceil(options.possibleLagMicros())
+  if (remainingMicros >= 0) return remainingMicros
   throw new RingKvError(
     'NO_QUORUM',
     'this node was suspended or its wall clock was set, and other nodes have not confirmed the time yet',
@@ -89,10 +89,10 @@ function stalenessLeft({ options }: GatewayContext, stalenessMs: number): number
 function closedUpTo(context: GatewayContext, tokens: Iterable<number>): number {
   const { shards } = context.cluster.view
   const { local } = context.router.options
-  let least = Infinity
+  let minimum = Infinity
   for (const token of tokens) {
     const slot = shards.slotOf(token as Parameters<typeof shards.slotOf>[0])
-    least = Math.min(least, local.closedUpTo(shards.shardAt(slot)))
+    minimum = Math.min(minimum, local.closedUpTo(shards.shardAt(slot)))
   }
-  return Number.isFinite(least) ? least : 0
+  return Number.isFinite(minimum) ? minimum : 0
 }

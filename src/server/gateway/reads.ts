@@ -18,7 +18,7 @@ import type { GatewayContext } from './context.ts'
 import { checkClockIsCurrent, isStrict, readTime } from './read-time.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { expectReply } from './replies.ts'
-import { ScanRun } from './scan-run.ts'
+import { ScanCoordinator } from './scan-run.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 
 export class GatewayReads {
@@ -33,23 +33,23 @@ export class GatewayReads {
     const read = decodeGet(context.cluster, body)
     context.checkReadTime(read.at)
     const token = context.tokenOf(read.keyspace, read.keys[0]!)
-    const placed = isStrict(body) ? read : anyReplicaAt(read, readTime(context, body, [token]))
-    context.router.send(new PointGet(context, from, request, placed, token))
+    const routed = isStrict(body) ? read : anyReplicaAt(read, readTime(context, body, [token]))
+    context.router.send(new PointGet(context, from, request, routed, token))
   }
 
   batchGet(from: Requester, request: wire.Request, body: wire.BatchGetRequest.$Properties): void {
     const { context } = this
-    const asked = decodeBatchGet(context.cluster, body)
-    context.checkReadTime(asked.at)
-    let read = asked
+    const requested = decodeBatchGet(context.cluster, body)
+    context.checkReadTime(requested.at)
+    let read = requested
     if (!isStrict(body)) {
-      const tokens = asked.keys.map((key) => context.tokenOf(asked.keyspace, key))
-      read = anyReplicaAt(asked, readTime(context, body, tokens))
+      const tokens = requested.keys.map((key) => context.tokenOf(requested.keyspace, key))
+      read = anyReplicaAt(requested, readTime(context, body, tokens))
     }
-    readSnapshot(context, read, context.deadlineOf(request), (found) => {
-      if ('error' in found) context.respondError(from, request.id, found.error)
+    readSnapshot(context, read, context.deadlineOf(request), (result) => {
+      if ('error' in result) context.respondError(from, request.id, result.error)
       else {
-        const { rows, readAt } = found
+        const { rows, readAt } = result
         from.respond(request.id, { batchGet: { rows: rows.map(encodeRow), readAt } })
       }
     })
@@ -60,13 +60,13 @@ export class GatewayReads {
     const { context } = this
     const page = decodeScan(context.cluster, body)
     context.checkReadTime(page.at)
-    new ScanRun(context, from, request, this.timed(page, body)).start()
+    new ScanCoordinator(context, from, request, this.withReadTimestamp(page, body)).start()
   }
 
   /**
    * Chooses the read timestamp of a non-strict scan. Later pages reuse the timestamp of the first.
    */
-  private timed(page: ScanPage, body: wire.ScanRequest.$Properties): ScanPage {
+  private withReadTimestamp(page: ScanPage, body: wire.ScanRequest.$Properties): ScanPage {
     const { context } = this
     if (isStrict(body)) {
       // A multi-shard scan takes its timestamp from this node's clock.
@@ -93,7 +93,7 @@ function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {
 class PointGet implements RoutedRequest {
   readonly command = undefined
   readonly resent = false
-  readonly step = false
+  readonly isCommitStep = false
   readonly token: Token
   readonly read: PointRead
   readonly deadlineMs: number

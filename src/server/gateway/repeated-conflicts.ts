@@ -15,15 +15,15 @@ import type { Read } from '../../shard/messages/request.ts'
 import type { RejectedWrite } from '../../txn/types.ts'
 import type { GatewayContext } from './context.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
-import { locatedKey } from './parts.ts'
-import { errorOfRefusal, expectReply } from './replies.ts'
+import { qualifiedKey } from './parts.ts'
+import { errorOfRejection, expectReply } from './replies.ts'
 
 /** Number of a key's most recent conflicts that are searched for the rejected write. */
 const CONFLICTS_SEARCHED = 1000
 /** Maximum number of keys per transaction whose conflicts are looked up. */
 const KEYS_MAX = 100
 
-export interface RefusedRequest {
+export interface RejectedRequest {
   readonly id: OperationId
   /** The writes of every branch that the request may have taken. */
   readonly writes: readonly WriteOperation[]
@@ -37,7 +37,7 @@ export interface RefusedRequest {
  */
 export function explainConflicts(
   context: GatewayContext,
-  { id, writes, deadlineMs }: RefusedRequest,
+  { id, writes, deadlineMs }: RejectedRequest,
   error: RingKvError,
   done: (error: RingKvError) => void,
 ): void {
@@ -45,67 +45,67 @@ export function explainConflicts(
     done(error)
     return
   }
-  const named = (write: WriteOperation) => [locatedKey(write.keyspace, write.key), write] as const
-  const byKey = new Map(writes.filter(mayConflict).map(named))
-  const tell = (conflicts: readonly RejectedWrite[]): void => {
-    done(conflicts.length > 0 ? errorOfRefusal(conflictRejection(conflicts)) : error)
+  const entryOf = (write: WriteOperation) => [qualifiedKey(write.keyspace, write.key), write] as const
+  const byKey = new Map(writes.filter(mayConflict).map(entryOf))
+  const finish = (conflicts: readonly RejectedWrite[]): void => {
+    done(conflicts.length > 0 ? errorOfRejection(conflictRejection(conflicts)) : error)
   }
-  const { conflicts: told } = (error.details ?? {}) as { conflicts?: readonly RejectedWrite[] }
-  if (told !== undefined) {
-    const ofKey = new Map<string, RejectedWrite>()
-    for (const one of told) {
-      const name = locatedKey(one.keyspace, one.key)
-      if (!ofKey.has(name)) ofKey.set(name, one)
+  const { conflicts: reported } = (error.details ?? {}) as { conflicts?: readonly RejectedWrite[] }
+  if (reported !== undefined) {
+    const reportedByKey = new Map<string, RejectedWrite>()
+    for (const conflict of reported) {
+      const name = qualifiedKey(conflict.keyspace, conflict.key)
+      if (!reportedByKey.has(name)) reportedByKey.set(name, conflict)
     }
-    tell([...byKey.keys()].map((name) => ofKey.get(name)).filter((one) => one !== undefined))
+    finish([...byKey.keys()].map((name) => reportedByKey.get(name)).filter((conflict) => conflict !== undefined))
     return
   }
-  const wanted = [...byKey.values()].slice(0, KEYS_MAX)
-  const found = new Array<RejectedWrite | undefined>(wanted.length).fill(undefined)
-  let open = wanted.length
-  if (open === 0) done(error)
-  wanted.forEach((write, i) => {
-    findAgain(context, id, write, deadlineMs, (refused) => {
-      found[i] = refused
-      if (--open === 0) tell(found.filter((one) => one !== undefined))
+  const candidates = [...byKey.values()].slice(0, KEYS_MAX)
+  const found = new Array<RejectedWrite | undefined>(candidates.length).fill(undefined)
+  let pending = candidates.length
+  if (pending === 0) done(error)
+  candidates.forEach((write, i) => {
+    lookUpConflict(context, id, write, deadlineMs, (rejectedWrite) => {
+      found[i] = rejectedWrite
+      if (--pending === 0) finish(found.filter((conflict) => conflict !== undefined))
     })
   })
 }
 
-function findAgain(
+function lookUpConflict(
   context: GatewayContext,
   id: OperationId,
   { keyspace, key }: WriteOperation,
   deadlineMs: number,
-  done: (refused: RejectedWrite | undefined) => void,
+  done: (rejectedWrite: RejectedWrite | undefined) => void,
 ): void {
   if (context.cluster.rules(keyspace) === undefined) {
     done(undefined)
     return
   }
   const token = context.tokenOf(keyspace, key)
-  const ask = (read: Read, answered: (result: RoutedResult) => void): void => {
-    const request = { token, command: undefined, read, deadlineMs, resent: false, step: false }
-    context.router.send({ ...request, done: answered })
+  const sendRead = (read: Read, onResult: (result: RoutedResult) => void): void => {
+    const request = { token, command: undefined, read, deadlineMs, resent: false, isCommitStep: false }
+    context.router.send({ ...request, done: onResult })
   }
   const newestAt = (at: Timestamp, then: (newest: Uint8Array | undefined) => void): void => {
-    ask({ kind: 'get', keyspace, keys: [key], at }, (result) => {
+    sendRead({ kind: 'get', keyspace, keys: [key], at }, (result) => {
       const reply = expectReply(result, 'rows')
       then(reply instanceof RingKvError ? undefined : reply.rows[0]!.context)
     })
   }
   const limit = CONFLICTS_SEARCHED
-  ask({ kind: 'conflicts', keyspace, key, at: timestamp(0), limit }, (result) => {
+  sendRead({ kind: 'conflicts', keyspace, key, at: timestamp(0), limit }, (result) => {
     const reply = expectReply(result, 'conflicts')
-    const own = (reply instanceof RingKvError ? [] : reply.records).find(
+    const logged = (reply instanceof RingKvError ? [] : reply.records).find(
       (record) => record.outcome === undefined && operationKey(record.id) === operationKey(id),
     )
-    if (own === undefined) {
+    if (logged === undefined) {
       done(undefined)
       return
     }
-    const conflict = own.explanation
-    newestAt(timestamp(own.at - 1), (newest) => {
+    const conflict = logged.explanation
+    newestAt(timestamp(logged.at - 1), (newest) => {
       done(newest && { keyspace, key, conflict, newest })
     })
   })

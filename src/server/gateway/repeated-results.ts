@@ -17,7 +17,7 @@ import { editValue } from '../../versions/operations.ts'
 import type { Value } from '../../versions/value.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import type { GatewayContext } from './context.ts'
-import { keysByKeyspace, locatedKey, partsOf, type Located } from './parts.ts'
+import { keysByKeyspace, qualifiedKey, groupByShard, type KeyRef } from './parts.ts'
 import { readKeys } from './read-keys.ts'
 import { expectReply } from './replies.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-answers.ts'
@@ -28,9 +28,9 @@ type Outcomes = readonly WriteOutcome[]
  * Why the results are unavailable: they cannot be reconstructed, or they exceed the response size
  * limit.
  */
-type Lost = 'forgotten' | 'too-large'
+type Unavailable = 'forgotten' | 'too-large'
 
-export interface Happened {
+export interface CommittedTransaction {
   readonly id: OperationId
   readonly at: Timestamp
   /** Empty for a one-phase commit. */
@@ -40,40 +40,40 @@ export interface Happened {
   readonly deadlineMs: number
 }
 
-export class RepeatedResults {
+export class ResultRebuilder {
   private readonly context: GatewayContext
-  private readonly happened: Happened
+  private readonly transaction: CommittedTransaction
 
-  constructor(context: GatewayContext, happened: Happened) {
+  constructor(context: GatewayContext, transaction: CommittedTransaction) {
     this.context = context
-    this.happened = happened
+    this.transaction = transaction
   }
 
   /**
    * @param recorded the outcome of each write, in order; undefined = query the shards for them
    * @throws RingKvError KEYSPACE_UNKNOWN
    */
-  rebuild(recorded: Outcomes | undefined, done: (results: Results | Lost) => void): void {
-    const writes = this.happened.operations.filter(isWrite)
+  rebuild(recorded: Outcomes | undefined, done: (results: Results | Unavailable) => void): void {
+    const writes = this.transaction.operations.filter(isWrite)
     const found = (outcomes: Outcomes | undefined): void => {
       if (outcomes?.length !== writes.length) done('forgotten')
-      else this.readAgain(outcomes, done)
+      else this.rebuildFromHistory(outcomes, done)
     }
     if (recorded !== undefined) found(recorded)
     else if (!writes.some(isCompared)) found(writes.map(() => 'APPLIED'))
-    else this.askOutcomes(writes, found)
+    else this.fetchOutcomes(writes, found)
   }
 
   /** Queries the shards that own the writes for their recorded outcomes. */
-  private askOutcomes(
+  private fetchOutcomes(
     writes: readonly WriteOperation[],
     done: (outcomes: Outcomes | undefined) => void,
   ): void {
-    const { id, participants, deadlineMs } = this.happened
-    const parts = partsOf(this.context, [], [], writes)
+    const { id, participants, deadlineMs } = this.transaction
+    const fragments = groupByShard(this.context, [], [], writes)
     const outcomes = new Array<WriteOutcome | undefined>(writes.length).fill(undefined)
-    let open = parts.length
-    for (const { participant, positions } of parts) {
+    let pending = fragments.length
+    for (const { participant, positions } of fragments) {
       const { token } = participant
       this.context.router.send({
         token,
@@ -81,20 +81,20 @@ export class RepeatedResults {
         read: undefined,
         deadlineMs,
         resent: true,
-        step: false,
+        isCommitStep: false,
         done: (result) => {
           const reply = expectReply(result, 'participant')
-          const answer = reply instanceof RingKvError ? undefined : reply.response
-          placeOutcomes(outcomes, positions, outcomesOf(answer))
-          if (--open > 0) return
+          const state = reply instanceof RingKvError ? undefined : reply.response
+          mergeOutcomes(outcomes, positions, outcomesOf(state))
+          if (--pending > 0) return
           done(outcomes.includes(undefined) ? undefined : (outcomes as Outcomes))
         },
       })
     }
   }
 
-  private readAgain(outcomes: Outcomes, done: (results: Results | Lost) => void): void {
-    const { operations, at, participants } = this.happened
+  private rebuildFromHistory(outcomes: Outcomes, done: (results: Results | Unavailable) => void): void {
+    const { operations, at, participants } = this.transaction
     this.readRows(timestamp(at - 1), neededBefore(operations, outcomes), (before) => {
       if (before === 'too-large') {
         done(before)
@@ -105,11 +105,11 @@ export class RepeatedResults {
           done(after)
           return
         }
-        const written = writtenAgain(this.happened, outcomes, before, after)
+        const written = rebuildWriteResults(this.transaction, outcomes, before, after)
         if (written === undefined) done('forgotten')
         else if (participants.length > 0) {
-          done(severalShards(operations, written, before, at) ?? 'forgotten')
-        } else done(oneShard(operations, written, before, after) ?? 'forgotten')
+          done(multiShardResults(operations, written, before, at) ?? 'forgotten')
+        } else done(singleShardResults(operations, written, before, after) ?? 'forgotten')
       })
     })
   }
@@ -117,30 +117,30 @@ export class RepeatedResults {
   /** Rows that cannot be read are missing from the result. */
   private readRows(
     at: Timestamp,
-    wanted: readonly Located[],
+    refs: readonly KeyRef[],
     done: (rows: Rows | 'too-large') => void,
   ): void {
     const rows = new Map<string, ReadRow>()
-    const byKeyspace = keysByKeyspace(wanted)
-    let open = byKeyspace.size
+    const byKeyspace = keysByKeyspace(refs)
+    let pending = byKeyspace.size
     let isTooLarge = false
-    if (open === 0) done(rows)
+    if (pending === 0) done(rows)
     for (const [keyspace, keys] of byKeyspace) {
       const read = { kind: 'get', keyspace, keys: [...keys], at } as const
-      readKeys(this.context, read, this.happened.deadlineMs, (found) => {
+      readKeys(this.context, read, this.transaction.deadlineMs, (found) => {
         if ('rows' in found) {
-          for (const row of found.rows) rows.set(locatedKey(keyspace, row.key), row)
+          for (const row of found.rows) rows.set(qualifiedKey(keyspace, row.key), row)
         } else if (found.error.code === 'ANSWER_TOO_LARGE') isTooLarge = true
-        if (--open === 0) done(isTooLarge ? 'too-large' : rows)
+        if (--pending === 0) done(isTooLarge ? 'too-large' : rows)
       })
     }
   }
 }
 
 /** The outcome of each write; undefined if the shard has no record of the transaction. */
-function outcomesOf(answer: ParticipantResponse | undefined): Outcomes | undefined {
-  if (answer?.kind === 'committed') return answer.outcomes
-  return answer?.kind === 'prepared' ? answer.results.map(({ outcome }) => outcome) : undefined
+function outcomesOf(state: ParticipantResponse | undefined): Outcomes | undefined {
+  if (state?.kind === 'committed') return state.outcomes
+  return state?.kind === 'prepared' ? state.results.map(({ outcome }) => outcome) : undefined
 }
 
 /**
@@ -148,26 +148,26 @@ function outcomesOf(answer: ParticipantResponse | undefined): Outcomes | undefin
  * @param positions the indexes of the writes whose keys the shard owns now
  * @param found one outcome for each write that the shard owned at commit time
  */
-function placeOutcomes(
+function mergeOutcomes(
   outcomes: (WriteOutcome | undefined)[],
   positions: readonly number[],
   found: Outcomes | undefined,
 ): void {
   if (found === undefined) return
-  const isWhole = found.length === outcomes.length
-  const isPart = found.length === positions.length
+  const coversTransaction = found.length === outcomes.length
+  const coversFragment = found.length === positions.length
   // After a split, the record covers more writes than the shard still owns, and does not identify
   // them.
   const isUniform = found.every((outcome) => outcome === 'APPLIED')
   positions.forEach((position, i) => {
-    if (isPart) outcomes[position] = found[i]
-    else if (isWhole) outcomes[position] = found[position]
+    if (coversFragment) outcomes[position] = found[i]
+    else if (coversTransaction) outcomes[position] = found[position]
     else if (isUniform && found.length > positions.length) outcomes[position] = 'APPLIED'
   })
 }
 
 /** The keys to read before the commit: those of gets, and the inputs of computed values. */
-function neededBefore(operations: readonly TransactOperation[], outcomes: Outcomes): Located[] {
+function neededBefore(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
   const later = laterWrites(operations)
   let write = 0
   return operations.filter((operation, i) => {
@@ -180,13 +180,13 @@ function neededBefore(operations: readonly TransactOperation[], outcomes: Outcom
  * The keys to read at the commit timestamp: those whose last write returns a value, may be a
  * duplicate, or is followed by a get.
  */
-function neededAfter(operations: readonly TransactOperation[], outcomes: Outcomes): Located[] {
+function neededAfter(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
   const later = laterWrites(operations)
   let write = 0
   return operations.filter((operation, i) => {
     if (operation.op === 'get') return !later[i]!
-    const isWanted = returnsValue(operation, outcomes[write++]!) || mayBeDuplicate(operation)
-    return isWanted && !later[i]!
+    const isNeeded = returnsValue(operation, outcomes[write++]!) || mayBeDuplicate(operation)
+    return isNeeded && !later[i]!
   })
 }
 
@@ -196,7 +196,7 @@ function laterWrites(operations: readonly TransactOperation[]): boolean[] {
   const later = new Array<boolean>(operations.length).fill(false)
   for (let i = operations.length - 1; i >= 0; i--) {
     const operation = operations[i]!
-    const name = locatedKey(operation.keyspace, operation.key)
+    const name = qualifiedKey(operation.keyspace, operation.key)
     later[i] = written.has(name)
     if (isWrite(operation)) written.add(name)
   }
@@ -204,45 +204,45 @@ function laterWrites(operations: readonly TransactOperation[]): boolean[] {
 }
 
 /** A key's value partway through the transaction; `lost` = it cannot be computed. */
-type Passing = Value | 'absent' | 'lost'
+type IntermediateValue = Value | 'absent' | 'lost'
 
 /** The result of each write as in the original response; undefined if any of them is unknown. */
-function writtenAgain(
-  { operations, participants, at }: Happened,
+function rebuildWriteResults(
+  { operations, participants, at }: CommittedTransaction,
   outcomes: Outcomes,
   before: Rows,
   after: Rows,
 ): WriteResult[] | undefined {
-  const passing = new Map<string, Passing>()
+  const intermediate = new Map<string, IntermediateValue>()
   const later = laterWrites(operations)
   const written: WriteResult[] = []
   for (const [i, operation] of operations.entries()) {
     if (operation.op === 'get') continue
     const outcome = outcomes[written.length]!
-    const name = locatedKey(operation.keyspace, operation.key)
-    const value = valueAfter(operation, passing.get(name) ?? valueIn(before.get(name)))
-    passing.set(name, value)
+    const name = qualifiedKey(operation.keyspace, operation.key)
+    const value = valueAfter(operation, intermediate.get(name) ?? valueIn(before.get(name)))
+    intermediate.set(name, value)
     const row = after.get(name)
     if (!returnsValue(operation, outcome)) {
       // For a write that had already been applied, a one-phase commit returns the original
       // timestamp.
-      const isOld = participants.length === 0 && mayBeDuplicate(operation)
-      if (isOld && (row === undefined || later[i]!)) return undefined
-      written.push({ outcome, timestamp: isOld ? row!.timestamp : at, value: undefined })
+      const mayPredateCommit = participants.length === 0 && mayBeDuplicate(operation)
+      if (mayPredateCommit && (row === undefined || later[i]!)) return undefined
+      written.push({ outcome, timestamp: mayPredateCommit ? row!.timestamp : at, value: undefined })
       continue
     }
-    const kept = later[i]! ? value : row?.timestamp === at ? valueIn(row) : 'lost'
-    if (kept === 'lost' || kept === 'absent') return undefined
-    written.push({ outcome, timestamp: at, value: kept })
+    const returned = later[i]! ? value : row?.timestamp === at ? valueIn(row) : 'lost'
+    if (returned === 'lost' || returned === 'absent') return undefined
+    written.push({ outcome, timestamp: at, value: returned })
   }
   return written
 }
 
-function valueIn(row: ReadRow | undefined): Passing {
+function valueIn(row: ReadRow | undefined): IntermediateValue {
   return row === undefined ? 'lost' : (row.value ?? 'absent')
 }
 
-function valueAfter(operation: WriteOperation, passing: Passing): Passing {
+function valueAfter(operation: WriteOperation, intermediate: IntermediateValue): IntermediateValue {
   switch (operation.op) {
     case 'put':
       return isBlind(operation) && !operation.ifAbsent ? operation.value : 'lost'
@@ -252,8 +252,8 @@ function valueAfter(operation: WriteOperation, passing: Passing): Passing {
     case 'append':
     case 'prepend':
     case 'remove': {
-      if (passing === 'lost') return 'lost'
-      const edited = editValue(passing === 'absent' ? undefined : passing, operation, Infinity)
+      if (intermediate === 'lost') return 'lost'
+      const edited = editValue(intermediate === 'absent' ? undefined : intermediate, operation, Infinity)
       return edited.kind === 'edited' ? edited.value : 'lost'
     }
   }
@@ -281,37 +281,37 @@ function returnsValue({ op }: WriteOperation, outcome: WriteOutcome): boolean {
  * As in the gateway's original response, a get returns the row before the commit, overlaid with the
  * transaction's own writes.
  */
-function severalShards(
+function multiShardResults(
   operations: readonly TransactOperation[],
   written: readonly WriteResult[],
   before: Rows,
   at: Timestamp,
 ): Results | undefined {
-  const isThere = (operation: TransactOperation): boolean =>
-    isWrite(operation) || before.has(locatedKey(operation.keyspace, operation.key))
-  return operations.every(isThere) ? resultsOf(operations, written, before, at) : undefined
+  const isAvailable = (operation: TransactOperation): boolean =>
+    isWrite(operation) || before.has(qualifiedKey(operation.keyspace, operation.key))
+  return operations.every(isAvailable) ? resultsOf(operations, written, before, at) : undefined
 }
 
 /**
  * As in the shard's original reply, a get returns the complete stored row, even after the
  * transaction's own write.
  */
-function oneShard(
+function singleShardResults(
   operations: readonly TransactOperation[],
   written: readonly WriteResult[],
   before: Rows,
   after: Rows,
 ): Results | undefined {
   const later = laterWrites(operations)
-  const own = new Set<string>()
+  const writtenKeys = new Set<string>()
   let write = 0
   const results = operations.map((operation, i) => {
-    const name = locatedKey(operation.keyspace, operation.key)
+    const name = qualifiedKey(operation.keyspace, operation.key)
     if (isWrite(operation)) {
-      own.add(name)
+      writtenKeys.add(name)
       return written[write++]
     }
-    if (!own.has(name)) return before.get(name)
+    if (!writtenKeys.has(name)) return before.get(name)
     // An intermediate value between two writes is not stored in any version.
     return later[i]! ? undefined : after.get(name)
   })

@@ -23,14 +23,14 @@ export function expectReply<Kind extends Reply['kind']>(
   if (result.kind === 'failed') return errorOfResult(result)
   if (result.kind === 'spans-shards') return unexpectedReply(result.kind)
   const { reply } = result
-  const is = reply.kind
-  return is === kind || is === second || is === third || is === fourth
+  const actual = reply.kind
+  return actual === kind || actual === second || actual === third || actual === fourth
     ? (reply as Extract<Reply, { readonly kind: Kind }>)
-    : unexpectedReply(is)
+    : unexpectedReply(actual)
 }
 
-export function errorOfRefusal(refusal: Rejection): RingKvError {
-  const { code, message, conflicts } = refusal
+export function errorOfRejection(rejection: Rejection): RingKvError {
+  const { code, message, conflicts } = rejection
   const details = conflicts.length > 0 ? { conflicts } : undefined
   return rejectionError(code, clientMessageOf(message), details)
 }

@@ -38,7 +38,7 @@ export class RouteFeed {
 
   add(session: SessionRequester): void {
     this.sessions.add(session)
-    session.pushRoutes(this.everything())
+    session.pushRoutes(this.fullUpdate())
   }
 
   remove(session: SessionRequester): void {
@@ -72,13 +72,13 @@ export class RouteFeed {
   }
 
   private push(): void {
-    const routes = this.mapChanged ? this.everything() : this.changes()
+    const routes = this.mapChanged ? this.fullUpdate() : this.incrementalUpdate()
     this.mapChanged = false
     this.changedShards.clear()
     for (const session of this.sessions) session.pushRoutes(routes)
   }
 
-  private changes(): wire.Routes.$Properties {
+  private incrementalUpdate(): wire.Routes.$Properties {
     const { shards } = this.cluster.view
     const changed: wire.RouteShard.$Properties[] = []
     for (const shard of this.changedShards) {
@@ -88,7 +88,7 @@ export class RouteFeed {
     return { full: false, shards: changed }
   }
 
-  private everything(): wire.Routes.$Properties {
+  private fullUpdate(): wire.Routes.$Properties {
     const { view } = this.cluster
     const shards: wire.RouteShard.$Properties[] = []
     for (const slot of view.shards.overlapping({ start: 0, end: 2 ** 32 })) {

@@ -38,26 +38,26 @@ const PAGE_BYTES = 1 << 20
  * Initial and maximum number of shards read in parallel. In the worst case each returns a full
  * page.
  */
-const WINDOW_FIRST = 4
+const WINDOW_INITIAL = 4
 const WINDOW_MAX = 16
 const RING_END = 2 ** 32
 /**
  * Maximum number of segments in a response. The last one covers the whole remainder, and the client
  * cannot read past it until it arrives, so this exceeds the client's parallelism.
  */
-const PARTS = 16
+const SEGMENTS_MAX = 16
 /**
  * Size of a segment relative to the token span of the last page. It is below 1 so that a segment
  * rarely needs a second page for a few rows.
  */
-const PART_SHARE = 0.9
+const SEGMENT_SHARE = 0.9
 /** The first cluster version whose nodes understand segment cursors. */
-const PARTS_SINCE = 2
+const SEGMENTS_SINCE_VERSION = 2
 
 type Page = Extract<ReadReply, { kind: 'page' }>
 
 /** The read of one shard for a page. */
-interface Part {
+interface SubScan {
   /** The first token; the sub-scan extends to the end of the shard that owns it. */
   readonly token: number
   readonly after: ScanPosition | undefined
@@ -66,7 +66,7 @@ interface Part {
   result: RoutedResult | undefined
 }
 
-export class ScanRun {
+export class ScanCoordinator {
   private readonly context: GatewayContext
   private readonly from: Requester
   private readonly request: wire.Request
@@ -77,11 +77,11 @@ export class ScanRun {
   private bytes = 0
   private at: Timestamp
   /** Sub-scans that are in flight or not yet merged, in ring order. */
-  private parts: Part[] = []
+  private subScans: SubScan[] = []
   private window: number
   /** The first token that no sub-scan covers. */
   private nextToken: number
-  private taking = false
+  private isMerging = false
   private finished = false
 
   constructor(context: GatewayContext, from: Requester, request: wire.Request, page: ScanPage) {
@@ -92,8 +92,8 @@ export class ScanRun {
     this.deadlineMs = context.deadlineOf(request)
     this.until = page.until ?? RING_END
     // A scan that resumes inside a shard usually finds a full page there, and so does a segment.
-    const isBegun = page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
-    this.window = isBegun ? 1 : WINDOW_FIRST
+    const isResumed = page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
+    this.window = isResumed ? 1 : WINDOW_INITIAL
     this.nextToken = page.after?.token ?? page.token ?? 0
     // A partition belongs to one shard, whose leader can choose the timestamp. A multi-shard scan
     // needs a common one.
@@ -105,8 +105,8 @@ export class ScanRun {
     if (token === undefined) this.readAhead(after)
     else {
       this.nextToken = RING_END
-      this.parts.push({ token, after, end: RING_END, result: undefined })
-      this.ask(this.parts[0]!)
+      this.subScans.push({ token, after, end: RING_END, result: undefined })
+      this.send(this.subScans[0]!)
     }
   }
 
@@ -116,18 +116,18 @@ export class ScanRun {
    */
   private readAhead(after?: ScanPosition): void {
     let position = after
-    while (this.parts.length < this.window && this.nextToken < this.until && !this.finished) {
+    while (this.subScans.length < this.window && this.nextToken < this.until && !this.finished) {
       const token = this.nextToken
       this.nextToken = this.endOfShard(token)
-      const part: Part = { token, after: position, end: this.nextToken, result: undefined }
+      const subScan: SubScan = { token, after: position, end: this.nextToken, result: undefined }
       position = undefined
       // Enqueue before sending: a local leader may respond synchronously.
-      this.parts.push(part)
-      this.ask(part)
+      this.subScans.push(subScan)
+      this.send(subScan)
     }
   }
 
-  private ask(part: Part): void {
+  private send(subScan: SubScan): void {
     const { keyspace, token, start, end, keysOnly, limit, anyReplica } = this.page
     const read = {
       kind: 'scan' as const,
@@ -135,7 +135,7 @@ export class ScanRun {
       token,
       start,
       end,
-      after: part.after,
+      after: subScan.after,
       until: this.until,
       at: this.at,
       limit: limit - this.rows.length,
@@ -144,72 +144,72 @@ export class ScanRun {
       anyReplica,
     }
     this.context.router.send({
-      token: part.token,
+      token: subScan.token,
       command: undefined,
       read,
       deadlineMs: this.deadlineMs,
       resent: false,
-      step: false,
+      isCommitStep: false,
       done: (result) => {
-        part.result = result
-        this.takeInOrder()
+        subScan.result = result
+        this.mergeInOrder()
       },
     })
   }
 
   /** Merges completed sub-scans in ring order, up to the first one that is still in flight. */
-  private takeInOrder(): void {
-    if (this.finished || this.taking) return
-    this.taking = true
-    for (let part = this.parts[0]; part?.result !== undefined; part = this.parts[0]) {
-      this.parts.shift()
-      this.take(part, part.result)
-      if (this.isOver()) return
+  private mergeInOrder(): void {
+    if (this.finished || this.isMerging) return
+    this.isMerging = true
+    for (let subScan = this.subScans[0]; subScan?.result !== undefined; subScan = this.subScans[0]) {
+      this.subScans.shift()
+      this.merge(subScan, subScan.result)
+      if (this.isFinished()) return
       if (this.window < WINDOW_MAX) this.window++
     }
-    this.taking = false
+    this.isMerging = false
     this.readAhead()
   }
 
-  private take(part: Part, result: RoutedResult): void {
+  private merge(subScan: SubScan, result: RoutedResult): void {
     const reply = expectReply(result, 'page')
     if (reply instanceof RingKvError) this.fail(reply)
-    else this.takePage(part, reply)
+    else this.mergePage(subScan, reply)
   }
 
-  private takePage(part: Part, { rows, next, readAt }: Page): void {
+  private mergePage(subScan: SubScan, { rows, next, readAt }: Page): void {
     this.at = readAt
-    const read = this.page.token === undefined ? this.endOfShard(part.token) : part.end
+    const read = this.page.token === undefined ? this.endOfShard(subScan.token) : subScan.end
     const covered = Math.min(read, this.until)
-    const isCut = covered < part.end
+    const isCut = covered < subScan.end
     for (const row of isCut ? rows.slice(0, this.countBefore(covered, rows)) : rows) {
       if (!this.page.isOfPartition(row.key)) continue
       if (this.isFull) {
-        this.endAt(this.positionOf(this.rows[this.rows.length - 1]!))
+        this.respond(this.positionOf(this.rows[this.rows.length - 1]!))
         return
       }
       this.rows.push(row)
       this.bytes += rowBytes(row)
     }
     if (next !== undefined && next.token < covered) {
-      this.endAt(next)
+      this.respond(next)
       return
     }
     if (isCut && covered < this.until) {
-      const rest: Part = { token: covered, after: undefined, end: part.end, result: undefined }
-      this.parts.unshift(rest)
-      if (!this.isFull) this.ask(rest)
+      const remainder: SubScan = { token: covered, after: undefined, end: subScan.end, result: undefined }
+      this.subScans.unshift(remainder)
+      if (!this.isFull) this.send(remainder)
     }
-    const rest = covered < this.until ? (this.parts[0]?.token ?? this.nextToken) : this.until
-    if (rest >= this.until) this.endAt(undefined)
-    else if (this.isFull) this.endAt({ token: rest, key: '' as Key })
+    const remainder = covered < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
+    if (remainder >= this.until) this.respond(undefined)
+    else if (this.isFull) this.respond({ token: remainder, key: '' as Key })
   }
 
   /**
    * A method rather than a field access, because the compiler's narrowing ignores that other calls
    * change the field.
    */
-  private isOver(): boolean {
+  private isFinished(): boolean {
     return this.finished
   }
 
@@ -252,14 +252,14 @@ export class ScanRun {
   }
 
   /** Sends the page. The next page, if any, continues after `position`. */
-  private endAt(position: ScanPosition | undefined): void {
+  private respond(position: ScanPosition | undefined): void {
     this.finished = true
     const { keyspace, token, rule, until } = this.page
     this.from.respond(this.request.id, {
       scan: {
         rows: this.rows.map(encodeRow),
         cursor: position === undefined ? null : encodeCursor(keyspace, position, this.at, until),
-        parts: position === undefined ? [] : this.partsFrom(position),
+        parts: position === undefined ? [] : this.segmentsFrom(position),
         readAt: timestamp(this.at),
         keyspaceId: keyspace,
         partition: token === undefined ? null : encodePartition(rule),
@@ -270,20 +270,20 @@ export class ScanRun {
   /**
    * Cursors that divide the remainder of the scan into segments; empty if dividing would not help.
    */
-  private partsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
+  private segmentsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
     const { keyspace, token, after } = this.page
-    const knowsParts = this.context.cluster.view.clusterVersion.number >= PARTS_SINCE
+    const supportsSegments = this.context.cluster.view.clusterVersion.number >= SEGMENTS_SINCE_VERSION
     const pageTokens = position.token - (after?.token ?? 0)
-    const partTokens = Math.floor(pageTokens * PART_SHARE)
-    const divides = token === undefined && this.until === RING_END && partTokens > 0
-    if (!knowsParts || !divides || !this.isFull) return []
+    const segmentTokens = Math.floor(pageTokens * SEGMENT_SHARE)
+    const isDivisible = token === undefined && this.until === RING_END && segmentTokens > 0
+    if (!supportsSegments || !isDivisible || !this.isFull) return []
     const segments: wire.ScanPart.$Properties[] = []
     const add = (begin: ScanPosition, end: number): void => {
       const cursor = encodeCursor(keyspace, begin, this.at, end)
       segments.push({ cursor, token: begin.token })
     }
     let begin = position
-    for (let end = position.token + partTokens; segments.length < PARTS - 1; end += partTokens) {
+    for (let end = position.token + segmentTokens; segments.length < SEGMENTS_MAX - 1; end += segmentTokens) {
       if (end >= RING_END) break
       add(begin, end)
       begin = { token: end, key: '' as Key }

@@ -5,57 +5,57 @@
 import { RingKvError } from '../../base/errors.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import type { Participant } from '../../txn/types.ts'
-import { areTogether, type Part } from './parts.ts'
-import { errorOfOutcome, gather, resultsOf } from './transaction-answers.ts'
+import { isSingleShard, type ShardFragment } from './parts.ts'
+import { errorOfOutcome, gatherWriteResults, resultsOf } from './transaction-answers.ts'
 import type { TransactionCall } from './transaction-call.ts'
-import type { SeveralPlan } from './transaction-plan.ts'
+import type { MultiShardPlan } from './transaction-plan.ts'
 import type {
   PlannedTransaction,
-  TransactionPart,
+  ParticipantPrepare,
   TransactionResult,
 } from './transaction-runner.ts'
 
-export class SeveralRun {
+export class TwoPhaseCommit {
   private readonly call: TransactionCall
-  private readonly plan: SeveralPlan
+  private readonly plan: MultiShardPlan
 
-  constructor(call: TransactionCall, plan: SeveralPlan) {
+  constructor(call: TransactionCall, plan: MultiShardPlan) {
     this.call = call
     this.plan = plan
   }
 
   /** @throws RingKvError TXN_TOO_LARGE */
   start(): void {
-    const { context, identified, request, caller } = this.call
-    const { parts, digest, witness } = this.plan
+    const { context, writeIdentity, request, caller } = this.call
+    const { fragments, digest, anchor } = this.plan
     const { transactionParticipants: max } = context.cluster.limits
-    if (parts.length > max) {
+    if (fragments.length > max) {
       throw new RingKvError(
         'TXN_TOO_LARGE',
-        `${parts.length} shards in one transaction, more than the limit of ${max}`,
+        `${fragments.length} shards in one transaction, more than the limit of ${max}`,
       )
     }
     const age = request.age > 0 ? request.age : context.options.clock.peek()
-    const participants = parts.map(({ participant }) => participant)
+    const participants = fragments.map(({ participant }) => participant)
     const planned: PlannedTransaction = {
-      id: identified.id,
+      id: writeIdentity.id,
       participants,
       plan: digest,
-      witness,
-      parts: parts.map((part) => this.partOf(part, participants, age)),
+      anchor,
+      prepares: fragments.map((fragment) => this.prepareOf(fragment, participants, age)),
     }
-    context.options.transactions.commit(planned, caller.deadlineMs, (result) => this.ended(result))
+    context.options.transactions.commit(planned, caller.deadlineMs, (result) => this.onResult(result))
   }
 
-  private partOf(
-    part: Part,
+  private prepareOf(
+    fragment: ShardFragment,
     participants: readonly Participant[],
     age: Timestamp,
-  ): TransactionPart {
-    const { context, identified } = this.call
-    const { id, lowWater, author } = identified
+  ): ParticipantPrepare {
+    const { context, writeIdentity } = this.call
+    const { id, lowWater, author } = writeIdentity
     const { succeeded, digest: plan } = this.plan
-    const { participant, tokens, reads, ranges, writes } = part
+    const { participant, tokens, reads, ranges, writes } = fragment
     return {
       participant,
       prepare: {
@@ -71,25 +71,25 @@ export class SeveralRun {
         ranges,
         writes,
       },
-      whole: () => areTogether(context.shards, tokens),
+      isSingleShard: () => isSingleShard(context.shards, tokens),
     }
   }
 
-  private ended({ outcome, results, conflicts }: TransactionResult): void {
+  private onResult({ outcome, results, conflicts }: TransactionResult): void {
     const { call } = this
     if (outcome.kind !== 'committed') {
-      call.refused(errorOfOutcome(outcome, conflicts))
+      call.respondRejected(errorOfOutcome(outcome, conflicts))
       return
     }
-    const { parts, succeeded, operations, rows } = this.plan
+    const { fragments, succeeded, operations, rows } = this.plan
     const { at } = outcome
-    const written = gather(parts, results)
+    const written = gatherWriteResults(fragments, results)
     // Some votes were not seen, or belong to another attempt. This attempt's reads may not be the
     // ones that committed, so the results are rebuilt from the record.
-    if (written === undefined) call.repeat(outcome)
+    if (written === undefined) call.respondFromRecord(outcome)
     else {
-      const answered = resultsOf(operations, written, rows, at)
-      call.happened({ succeeded, results: answered, timestamp: at })
+      const operationResults = resultsOf(operations, written, rows, at)
+      call.respondCommitted({ succeeded, results: operationResults, timestamp: at })
     }
   }
 }

@@ -10,8 +10,8 @@ import type { ReadRow } from '../../shard/messages/request.ts'
 import type { Outcome } from '../../txn/recovery.ts'
 import type { RejectedWrite, WriteResult } from '../../txn/types.ts'
 import type { Value } from '../../versions/value.ts'
-import { locatedKey, type Part } from './parts.ts'
-import { errorOfRefusal } from './replies.ts'
+import { qualifiedKey, type ShardFragment } from './parts.ts'
+import { errorOfRejection } from './replies.ts'
 
 /** Rows by `qualifiedKey`. */
 export type Rows = ReadonlyMap<string, ReadRow>
@@ -23,14 +23,14 @@ const NO_CONTEXT = Buffer.alloc(0)
  * not seen.
  * @param votes the results in each participant's vote, in the order of `fragments`
  */
-export function gather(
-  parts: readonly Part[],
+export function gatherWriteResults(
+  fragments: readonly ShardFragment[],
   votes: readonly (readonly WriteResult[] | undefined)[],
 ): WriteResult[] | undefined {
   let count = 0
-  for (const { writes } of parts) count += writes.length
+  for (const { writes } of fragments) count += writes.length
   const byPosition = new Array<WriteResult>(count)
-  for (const [participant, { positions }] of parts.entries()) {
+  for (const [participant, { positions }] of fragments.entries()) {
     const results = votes[participant]
     if (results?.length !== positions.length) return undefined
     positions.forEach((position, i) => (byPosition[position] = results[i]!))
@@ -48,17 +48,17 @@ export function resultsOf(
   rows: Rows,
   at: Timestamp,
 ): (WriteResult | ReadRow)[] {
-  const own = operations.some(({ op }) => op === 'get') ? new Map<string, ReadRow>() : undefined
+  const ownWrites = operations.some(({ op }) => op === 'get') ? new Map<string, ReadRow>() : undefined
   let writes = 0
   return operations.map((operation) => {
     if (operation.op === 'get') {
-      const name = locatedKey(operation.keyspace, operation.key)
-      return own?.get(name) ?? rows.get(name)!
+      const name = qualifiedKey(operation.keyspace, operation.key)
+      return ownWrites?.get(name) ?? rows.get(name)!
     }
     const result = written[writes++]!
-    if (own !== undefined) {
-      const name = locatedKey(operation.keyspace, operation.key)
-      own.set(name, rowAfter(operation, result.value, own.get(name) ?? rows.get(name), at))
+    if (ownWrites !== undefined) {
+      const name = qualifiedKey(operation.keyspace, operation.key)
+      ownWrites.set(name, rowAfter(operation, result.value, ownWrites.get(name) ?? rows.get(name), at))
     }
     return { outcome: result.outcome, timestamp: at, value: result.value }
   })
@@ -82,8 +82,8 @@ function rowAfter(
   const { key, op } = operation
   const value = computed ?? (op === 'put' ? operation.value : undefined)
   // Increments and list edits preserve the existing expiry.
-  const kept = before?.value === undefined ? timestamp(0) : before.expiry
-  const expiry = op === 'put' ? operation.expiry : op === 'delete' ? timestamp(0) : kept
+  const previousExpiry = before?.value === undefined ? timestamp(0) : before.expiry
+  const expiry = op === 'put' ? operation.expiry : op === 'delete' ? timestamp(0) : previousExpiry
   return { key, timestamp: at, value, expiry, author: '', context: NO_CONTEXT }
 }
 
@@ -97,7 +97,7 @@ export function errorOfOutcome(
 ): RingKvError {
   switch (outcome.kind) {
     case 'aborted':
-      return errorOfRefusal(
+      return errorOfRejection(
         outcome.rejection.code === 'CONFLICT' && conflicts.length > 0
           ? conflictRejection(conflicts)
           : outcome.rejection,

@@ -13,10 +13,10 @@ import type { TransactOutcome } from '../../net/wire/transaction-codec.ts'
 import type { Participant } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
-import type { GatewayContext, Identified } from './context.ts'
+import type { GatewayContext, WriteIdentity } from './context.ts'
 import { participantsOf } from './parts.ts'
 import { explainConflicts } from './repeated-conflicts.ts'
-import { RepeatedResults } from './repeated-results.ts'
+import { ResultRebuilder } from './repeated-results.ts'
 import { errorOfOutcome, isWrite } from './transaction-answers.ts'
 import type { TransactionCaller } from './transaction-caller.ts'
 import type { ResolvePlan, Transaction, TransactionPlan } from './transaction-plan.ts'
@@ -31,7 +31,7 @@ export interface TransactionRequest {
 }
 
 /** The record of a committed transaction. */
-interface Committed {
+interface CommitRecord {
   readonly at: Timestamp
   readonly succeeded: boolean
   /** Empty for a one-phase commit. */
@@ -39,7 +39,7 @@ interface Committed {
 }
 
 /** Lets one execution strategy hand the transaction over to another. */
-export interface TransactionWays {
+export interface TransactionExecutor {
   /** Plans the whole transaction with the current shard map, and executes the plan. */
   start(call: TransactionCall): void
   run(call: TransactionCall, plan: TransactionPlan): void
@@ -48,23 +48,23 @@ export interface TransactionWays {
 export class TransactionCall {
   readonly context: GatewayContext
   readonly caller: TransactionCaller
-  readonly identified: Identified
+  readonly writeIdentity: WriteIdentity
   readonly request: TransactionRequest
 
   constructor(
     context: GatewayContext,
     caller: TransactionCaller,
-    identified: Identified,
+    writeIdentity: WriteIdentity,
     request: TransactionRequest,
   ) {
     this.context = context
     this.caller = caller
-    this.identified = identified
+    this.writeIdentity = writeIdentity
     this.request = request
   }
 
   /** Responds with success. Results that exceed the response size limit are omitted. */
-  happened(outcome: TransactOutcome): void {
+  respondCommitted(outcome: TransactOutcome): void {
     const isTooLarge =
       outcome.resultsTooLarge === true || resultsBytes(outcome.results) > RESPONSE_BYTES_MAX
     if (!isTooLarge) {
@@ -77,11 +77,11 @@ export class TransactionCall {
     } else this.caller.fail(responseTooLarge())
   }
 
-  refused(error: RingKvError): void {
+  respondRejected(error: RingKvError): void {
     const { then, otherwise } = this.request.transaction
     const writes = [...then, ...otherwise].filter(isWrite)
     const { deadlineMs } = this.caller
-    const request = { id: this.identified.id, writes, deadlineMs }
+    const request = { id: this.writeIdentity.id, writes, deadlineMs }
     explainConflicts(this.context, request, error, (explained) => this.caller.fail(explained))
   }
 
@@ -90,15 +90,15 @@ export class TransactionCall {
    * its operation id. The recorded outcome, which includes the branch that ran, becomes the
    * response. The client may start over only if no attempt has committed.
    */
-  resolve({ otherwise }: Omit<ResolvePlan, 'kind'> = {}): void {
-    const { id } = this.identified
+  resolve({ fallbackError }: Omit<ResolvePlan, 'kind'> = {}): void {
+    const { id } = this.writeIdentity
     const participants = participantsOf(this.context.shards, this.request.tokens)
     const { transactions } = this.context.options
     transactions.recover(id, participants, 'keys', this.caller.deadlineMs, (outcome) => {
-      if (outcome.kind === 'committed') this.repeat(outcome)
+      if (outcome.kind === 'committed') this.respondFromRecord(outcome)
       else {
         const error = errorOfOutcome(outcome, [])
-        this.refused(error.code === 'RETRY' ? (otherwise ?? error) : error)
+        this.respondRejected(error.code === 'RETRY' ? (fallbackError ?? error) : error)
       }
     })
   }
@@ -107,15 +107,15 @@ export class TransactionCall {
    * Responds for a transaction that has already committed, rebuilding its results.
    * @param outcomes the outcome of each write, in order; undefined = query the participants
    */
-  repeat(committed: Committed, outcomes?: readonly WriteOutcome[]): void {
+  respondFromRecord(committed: CommitRecord, outcomes?: readonly WriteOutcome[]): void {
     const { at, succeeded, participants } = committed
     const operations = this.operationsOf(committed)
     const { deadlineMs } = this.caller
-    const happened = { id: this.identified.id, at, participants, operations, deadlineMs }
+    const respondCommitted = { id: this.writeIdentity.id, at, participants, operations, deadlineMs }
     try {
-      new RepeatedResults(this.context, happened).rebuild(outcomes, (results) => {
+      new ResultRebuilder(this.context, respondCommitted).rebuild(outcomes, (results) => {
         const isKnown = typeof results !== 'string'
-        this.happened({
+        this.respondCommitted({
           ...{ succeeded, timestamp: at, results: isKnown ? results : [] },
           resultsForgotten: results === 'forgotten',
           resultsTooLarge: results === 'too-large',

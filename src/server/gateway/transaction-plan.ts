@@ -21,13 +21,13 @@ import type { ReadRow } from '../../shard/messages/request.ts'
 import type { AnchorParticipant } from '../../txn/recovery.ts'
 import { NO_PLAN, type Plan, type RangeCheck, type ReadCheck } from '../../txn/types.ts'
 import {
-  areTogether,
-  locatedKey,
-  partsOf,
+  isSingleShard,
+  qualifiedKey,
+  groupByShard,
   tokensOf,
-  type Located,
-  type Part,
-  type Places,
+  type KeyRef,
+  type ShardFragment,
+  type KeyLocator,
 } from './parts.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-answers.ts'
 
@@ -44,14 +44,14 @@ export interface OneShardPlan {
   readonly tokens: readonly Token[]
 }
 
-export interface SeveralPlan {
+export interface MultiShardPlan {
   readonly kind: 'multi-shard'
-  readonly parts: readonly Part[]
+  readonly fragments: readonly ShardFragment[]
   /** Whether the `then` branch was chosen; always true without compares. */
   readonly succeeded: boolean
   /** Digest of the reads from which the branch was chosen. */
   readonly digest: Plan
-  readonly witness: AnchorParticipant
+  readonly anchor: AnchorParticipant
   /** The operations of the chosen branch. */
   readonly operations: readonly TransactOperation[]
   /** The rows read for the branch's gets. */
@@ -60,22 +60,22 @@ export interface SeveralPlan {
 
 export interface ConfirmPlan {
   readonly kind: 'confirm'
-  readonly parts: readonly Part[]
+  readonly fragments: readonly ShardFragment[]
   /** The client's result if validation succeeds. Its timestamp is that of the newest read. */
-  readonly answer: TransactOutcome
+  readonly outcome: TransactOutcome
 }
 
 export interface ResolvePlan {
   readonly kind: 'resolve'
   /** The error to return if no earlier attempt took effect. */
-  readonly otherwise?: RingKvError
+  readonly fallbackError?: RingKvError
 }
 
 export type TransactionPlan =
-  OneShardPlan | SeveralPlan | ConfirmPlan | ResolvePlan | { readonly kind: 'read-first' }
+  OneShardPlan | MultiShardPlan | ConfirmPlan | ResolvePlan | { readonly kind: 'read-first' }
 
 /** The result of the read phase: the latest rows needed to choose the branch. */
-export interface FoundRows {
+export interface ReadPhaseResult {
   readonly rows: Rows
   /** The greatest read timestamp of these rows. */
   readonly readAt: Timestamp
@@ -98,22 +98,22 @@ export function isReadOnly({ then, otherwise }: Pick<Transaction, 'then' | 'othe
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planTransaction(
-  places: Places,
+  locator: KeyLocator,
   transaction: Transaction,
   tokens: readonly Token[],
   resent: boolean,
 ): TransactionPlan {
-  if (areTogether(places.shards, tokens)) return { kind: 'one-shard', transaction, tokens }
+  if (isSingleShard(locator.shards, tokens)) return { kind: 'one-shard', transaction, tokens }
   if (resent && !isReadOnly(transaction)) return { kind: 'resolve' }
   const { reads, ranges, compares, then } = transaction
   const writes = then.filter(isWrite)
   if (compares.length > 0 || writes.length < then.length) return { kind: 'read-first' }
   return {
     kind: 'multi-shard',
-    parts: partsOf(places, reads, ranges, writes),
+    fragments: groupByShard(locator, reads, ranges, writes),
     succeeded: true,
     digest: NO_PLAN,
-    witness: 'any',
+    anchor: 'any',
     operations: writes,
     rows: NO_ROWS,
   }
@@ -124,24 +124,24 @@ export function planTransaction(
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planBranch(
-  places: Places,
+  locator: KeyLocator,
   { compares, then, otherwise }: Transaction,
-  found: FoundRows,
-): OneShardPlan | SeveralPlan | ConfirmPlan {
+  found: ReadPhaseResult,
+): OneShardPlan | MultiShardPlan | ConfirmPlan {
   const { rows } = found
   const succeeded = compares.every((compare) =>
-    evaluateCompare(compare, rows.get(locatedKey(compare.keyspace, compare.key))),
+    evaluateCompare(compare, rows.get(qualifiedKey(compare.keyspace, compare.key))),
   )
   const operations = succeeded ? then : otherwise
   const checks = checksOf(compares, operations, found)
   // If either branch writes, the outcome must be recorded, even when the chosen branch only reads.
   if (isReadOnly({ then, otherwise })) {
     const results = resultsOf(operations, [], rows, found.readAt)
-    const answer = { succeeded, results, timestamp: found.readAt }
-    return { kind: 'confirm', parts: partsOf(places, checks, [], []), answer }
+    const outcome = { succeeded, results, timestamp: found.readAt }
+    return { kind: 'confirm', fragments: groupByShard(locator, checks, [], []), outcome }
   }
-  const tokens = tokensOf(places, [...compares, ...operations])
-  if (areTogether(places.shards, tokens)) {
+  const tokens = tokensOf(locator, [...compares, ...operations])
+  if (isSingleShard(locator.shards, tokens)) {
     // The chosen branch fits in one shard although the whole transaction does not, so one entry
     // decides the operation id. The shard validates all compared keys, and therefore takes the same
     // branch and records it.
@@ -151,13 +151,13 @@ export function planBranch(
   }
   return {
     kind: 'multi-shard',
-    parts: partsOf(places, checks, [], operations.filter(isWrite)),
+    fragments: groupByShard(locator, checks, [], operations.filter(isWrite)),
     succeeded,
     digest: digestOf(checks, rows, succeeded),
     // The first check is for a compared key, so the first participant is that key's shard, which
     // every branch includes. It is identified by the key's token, which stays correct after a
     // split.
-    witness: compares.length > 0 ? 0 : 'any',
+    anchor: compares.length > 0 ? 0 : 'any',
     operations,
     rows,
   }
@@ -168,23 +168,23 @@ export function planBranch(
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planConfirmation(
-  places: Places,
+  locator: KeyLocator,
   reads: readonly ReadCheck[],
   ranges: readonly RangeCheck[],
 ): ConfirmPlan {
-  const answer = { succeeded: true, results: [], timestamp: latestOf(reads, ranges) }
-  return { kind: 'confirm', parts: partsOf(places, reads, ranges, []), answer }
+  const outcome = { succeeded: true, results: [], timestamp: latestOf(reads, ranges) }
+  return { kind: 'confirm', fragments: groupByShard(locator, reads, ranges, []), outcome }
 }
 
 /** The read set to validate at commit: every key that was compared or returned by a get. */
 function checksOf(
   compares: readonly Compare[],
   operations: readonly TransactOperation[],
-  { rows, since }: FoundRows,
+  { rows, since }: ReadPhaseResult,
 ): ReadCheck[] {
   const checks = new Map<string, ReadCheck>()
-  const check = ({ keyspace, key }: Located): void => {
-    const name = locatedKey(keyspace, key)
+  const check = ({ keyspace, key }: KeyRef): void => {
+    const name = qualifiedKey(keyspace, key)
     const row = rows.get(name)!
     checks.set(name, { keyspace, key, timestamp: row.timestamp, readAt: since })
   }
@@ -211,7 +211,7 @@ function digestOf(checks: readonly ReadCheck[], rows: Rows, succeeded: boolean):
   for (const { keyspace, key, timestamp: version } of checks) {
     mix(version % 2 ** 32)
     mix(Math.floor(version / 2 ** 32))
-    mix(rows.get(locatedKey(keyspace, key))?.value === undefined ? 1 : 0)
+    mix(rows.get(qualifiedKey(keyspace, key))?.value === undefined ? 1 : 0)
   }
   return (high >>> 12) * 2 ** 32 + (low >>> 0) + 1
 }

@@ -51,7 +51,7 @@ const RECOVERIES_MAX = 64
  * Maximum number of concurrent commit redeliveries. A crashed node can leave thousands of commits
  * that the shards still have to forget.
  */
-const DELIVERIES_MAX = 256
+const REDELIVERIES_MAX = 256
 
 /** The result of a two-phase commit. */
 export interface TransactionResult {
@@ -72,16 +72,16 @@ export interface PlannedTransaction {
   readonly participants: readonly Participant[]
   /** The read digest that every prepare carries. */
   readonly plan: Plan
-  readonly witness: AnchorParticipant
-  readonly parts: readonly TransactionPart[]
+  readonly anchor: AnchorParticipant
+  readonly prepares: readonly ParticipantPrepare[]
 }
 
 /** The prepare command for one participant. */
-export interface TransactionPart {
+export interface ParticipantPrepare {
   readonly participant: Participant
   readonly prepare: Extract<Command, { kind: 'prepare' }>
   /** Whether one shard still owns all keys of the prepare. */
-  readonly whole: () => boolean
+  readonly isSingleShard: () => boolean
 }
 
 export interface TransactionRunnerOptions {
@@ -90,7 +90,7 @@ export interface TransactionRunnerOptions {
   readonly random: Random
   readonly router: ShardRouter
   /** Reports a violated protocol invariant. */
-  readonly contradiction: (message: string) => void
+  readonly onViolation: (message: string) => void
 }
 
 type Machine = Coordinator | Recovery
@@ -99,16 +99,16 @@ export class TransactionRunner {
   readonly options: TransactionRunnerOptions
   /** Number of client transactions that have not finished at every participant. */
   committing = 0
-  private readonly running = new HighChurnMap<Run, true>()
+  private readonly running = new HighChurnMap<ProtocolExecution, true>()
   /** Executions with a client deadline. The periodic tick is too coarse to enforce it. */
-  private readonly deadlines: Deadlines<Run>
+  private readonly deadlines: Deadlines<ProtocolExecution>
   /** Ids under recovery on this node, so that repeated sweeps start only one recovery. */
   private readonly recovering = new Set<string>()
   /**
    * Ids whose commit is being redelivered. They have a separate limit, so that recoveries, which
    * release locks, do not wait behind them.
    */
-  private readonly delivering = new Set<string>()
+  private readonly redelivering = new Set<string>()
   /** Ids that have committed at every participant and that the shards may now forget. */
   private forgets: { readonly id: OperationId; readonly token: Token }[] = []
   /** Set while `forgets` is not empty. */
@@ -125,28 +125,28 @@ export class TransactionRunner {
 
   /** Runs two-phase commit. `done` is called exactly once, at the deadline at the latest. */
   commit(
-    { id, participants, plan, witness, parts }: PlannedTransaction,
+    { id, participants, plan, anchor, prepares }: PlannedTransaction,
     deadlineMs: number,
     done: (result: TransactionResult) => void,
   ): void {
     const { clock, random } = this.options
     const now = clock.monotonicMs()
-    const run = new Run(this, id, parts)
+    const execution = new ProtocolExecution(this, id, prepares)
     this.committing++
-    run.ended = () => this.committing--
+    execution.onFinished = () => this.committing--
     const coordinator = new Coordinator(
-      { id, participants, plan, anchor: witness, deadlineMs, timing: TRANSACTION_TIMING, random },
-      run,
+      { id, participants, plan, anchor, deadlineMs, timing: TRANSACTION_TIMING, random },
+      execution,
       now,
     )
-    run.decide = (outcome) => {
-      this.deadlines.remove(run)
+    execution.onDecided = (outcome) => {
+      this.deadlines.remove(execution)
       const { results, conflicts } = coordinator
       done({ outcome, results, conflicts })
     }
-    run.deadlineMs = deadlineMs
-    this.deadlines.add(run)
-    this.begin(run, coordinator, () => coordinator.start(now))
+    execution.deadlineMs = deadlineMs
+    this.deadlines.add(execution)
+    this.begin(execution, coordinator, () => coordinator.start(now))
   }
 
   /**
@@ -159,15 +159,15 @@ export class TransactionRunner {
     deadlineMs: number,
     done: (outcome: Outcome) => void,
   ): void {
-    const run = new Run(this, id, [])
-    run.decide = (outcome) => {
-      this.deadlines.remove(run)
+    const execution = new ProtocolExecution(this, id, [])
+    execution.onDecided = (outcome) => {
+      this.deadlines.remove(execution)
       done(outcome)
     }
-    run.deadlineMs = deadlineMs
-    this.deadlines.add(run)
-    const recovery = this.recoveryOf(run, participants, askedBy, deadlineMs)
-    this.begin(run, recovery, () => recovery.start(this.options.clock.monotonicMs()))
+    execution.deadlineMs = deadlineMs
+    this.deadlines.add(execution)
+    const recovery = this.recoveryOf(execution, participants, askedBy, deadlineMs)
+    this.begin(execution, recovery, () => recovery.start(this.options.clock.monotonicMs()))
   }
 
   /**
@@ -175,7 +175,7 @@ export class TransactionRunner {
    * so.
    */
   recoverOverdue(id: OperationId, participants: readonly Participant[]): void {
-    this.background(this.recovering, RECOVERIES_MAX, id, participants, (recovery, now) =>
+    this.startInBackground(this.recovering, RECOVERIES_MAX, id, participants, (recovery, now) =>
       recovery.start(now),
     )
   }
@@ -184,37 +184,37 @@ export class TransactionRunner {
    * Handles a commit whose `forget` was lost. Redelivers the commit, so that the shards can forget
    * it once every participant is known to have applied it.
    */
-  deliverAgain({ id, outcome }: UnforgottenCommit): void {
-    this.background(this.delivering, DELIVERIES_MAX, id, outcome.participants, (recovery, now) =>
+  redeliver({ id, outcome }: UnforgottenCommit): void {
+    this.startInBackground(this.redelivering, REDELIVERIES_MAX, id, outcome.participants, (recovery, now) =>
       recovery.deliver(now, outcome),
     )
   }
 
-  private background(
-    underWay: Set<string>,
-    most: number,
+  private startInBackground(
+    inFlight: Set<string>,
+    limit: number,
     id: OperationId,
     participants: readonly Participant[],
     start: (recovery: Recovery, nowMs: number) => void,
   ): void {
     const key = operationKey(id)
-    if (underWay.has(key) || underWay.size >= most) return
-    underWay.add(key)
+    if (inFlight.has(key) || inFlight.size >= limit) return
+    inFlight.add(key)
     const now = this.options.clock.monotonicMs()
-    const run = new Run(this, id, [])
-    run.ended = () => underWay.delete(key)
-    const recovery = this.recoveryOf(run, participants, 'list', now + RECOVERY_TIMEOUT_MS)
-    this.begin(run, recovery, () => start(recovery, now))
+    const execution = new ProtocolExecution(this, id, [])
+    execution.onFinished = () => inFlight.delete(key)
+    const recovery = this.recoveryOf(execution, participants, 'list', now + RECOVERY_TIMEOUT_MS)
+    this.begin(execution, recovery, () => start(recovery, now))
   }
 
   private recoveryOf(
-    run: Run,
+    execution: ProtocolExecution,
     participants: readonly Participant[],
     askedBy: 'list' | 'keys',
     deadlineMs: number,
   ): Recovery {
     const { clock, random } = this.options
-    const { id } = run
+    const { id } = execution
     return new Recovery(
       {
         ...{ id, participants, lookupBy: askedBy, deadlineMs },
@@ -222,7 +222,7 @@ export class TransactionRunner {
         timing: TRANSACTION_TIMING,
         random,
       },
-      run,
+      execution,
       clock.monotonicMs(),
     )
   }
@@ -236,8 +236,8 @@ export class TransactionRunner {
   }
 
   /** Called only by `ProtocolExecution`. */
-  ended(run: Run): void {
-    this.running.delete(run)
+  remove(execution: ProtocolExecution): void {
+    this.running.delete(execution)
   }
 
   /** Called only by `ProtocolExecution`. */
@@ -247,26 +247,26 @@ export class TransactionRunner {
     this.forgetTimer ??= this.options.scheduler.after(FORGET_AFTER_MS, () => this.sendForgets())
   }
 
-  private begin(run: Run, machine: Machine, start: () => void): void {
-    run.machine = machine
-    this.running.set(run, true)
-    this.planTick()
-    run.event(start)
+  private begin(execution: ProtocolExecution, machine: Machine, start: () => void): void {
+    execution.machine = machine
+    this.running.set(execution, true)
+    this.scheduleTick()
+    execution.event(start)
   }
 
-  private planTick(): void {
+  private scheduleTick(): void {
     this.tickTimer ??= this.options.scheduler.after(TICK_MS, () => {
       this.tickTimer = undefined
       this.tick()
-      if (this.running.size > 0) this.planTick()
+      if (this.running.size > 0) this.scheduleTick()
     })
   }
 
   private tick(): void {
     const now = this.options.clock.monotonicMs()
-    for (const run of [...this.running.keys()]) {
-      if (run.machine.wakeAtMs <= now && this.running.has(run))
-        run.event(() => run.machine.tick(now))
+    for (const execution of [...this.running.keys()]) {
+      if (execution.machine.wakeAtMs <= now && this.running.has(execution))
+        execution.event(() => execution.machine.tick(now))
     }
   }
 
@@ -290,7 +290,7 @@ export class TransactionRunner {
         read: undefined,
         deadlineMs: clock.monotonicMs() + STEP_TIMEOUT_MS,
         resent: false,
-        step: true,
+        isCommitStep: true,
         done: () => undefined,
       })
     }
@@ -298,39 +298,39 @@ export class TransactionRunner {
 }
 
 /** One coordinator or recovery state machine, and its in-flight messages. */
-class Run implements RecoveryActions, Expiring {
+class ProtocolExecution implements RecoveryActions, Expiring {
   machine!: Machine
   /** Monotonic time at which the client receives whatever is known by then, in milliseconds. */
   deadlineMs = Infinity
-  decide: (outcome: Outcome) => void = () => undefined
-  ended: () => void = () => undefined
+  onDecided: (outcome: Outcome) => void = () => undefined
+  onFinished: () => void = () => undefined
   private readonly runner: TransactionRunner
   readonly id: OperationId
-  private readonly parts: readonly TransactionPart[]
+  private readonly prepares: readonly ParticipantPrepare[]
   private readonly scope = currentScope()
   private isAbandoned = false
   private inEvent = false
   private readonly queued: (() => void)[] = []
 
-  constructor(runner: TransactionRunner, id: OperationId, parts: readonly TransactionPart[]) {
+  constructor(runner: TransactionRunner, id: OperationId, prepares: readonly ParticipantPrepare[]) {
     this.runner = runner
     this.id = id
-    this.parts = parts
+    this.prepares = prepares
   }
 
   /** Runs one event of the state machine, followed by any events that were queued during it. */
-  event(run: () => void): void {
-    if (!this.isAbandoned) runInScope(this.scope, () => this.runEvents(run))
+  event(handler: () => void): void {
+    if (!this.isAbandoned) runInScope(this.scope, () => this.runEvents(handler))
   }
 
-  private runEvents(run: () => void): void {
+  private runEvents(handler: () => void): void {
     if (this.inEvent) {
-      this.queued.push(run)
+      this.queued.push(handler)
       return
     }
     this.inEvent = true
     try {
-      run()
+      handler()
       for (let next = this.queued.shift(); next !== undefined; next = this.queued.shift()) next()
     } catch (error) {
       // Recovery by the participants completes the transaction, as it would after a crash of this
@@ -353,7 +353,7 @@ class Run implements RecoveryActions, Expiring {
   // ---- actions of the state machine
 
   prepare(ticket: number, index: number): void {
-    const { participant, prepare } = this.parts[index]!
+    const { participant, prepare } = this.prepares[index]!
     this.send(ticket, participant, prepare)
   }
 
@@ -362,8 +362,8 @@ class Run implements RecoveryActions, Expiring {
     this.runner.options.scheduler.after(REROUTE_PAUSE_MS, () => {
       const { machine } = this
       if (machine.isDone || !(machine instanceof Coordinator)) return
-      const whole = this.parts[index]!.whole()
-      this.event(() => machine.rerouted(this.now, ticket, whole))
+      const isSingleShard = this.prepares[index]!.isSingleShard()
+      this.event(() => machine.rerouted(this.now, ticket, isSingleShard))
     })
   }
 
@@ -380,13 +380,13 @@ class Run implements RecoveryActions, Expiring {
     ticket: number,
     participant: Participant,
     list: readonly Participant[],
-    refusal: AbortRecord,
+    rejection: AbortRecord,
   ): void {
-    this.send(ticket, participant, { kind: 'abort', id: this.id, participants: list, abortRecord: refusal })
+    this.send(ticket, participant, { kind: 'abort', id: this.id, participants: list, abortRecord: rejection })
   }
 
   decided(outcome: Outcome): void {
-    this.decide(outcome)
+    this.onDecided(outcome)
   }
 
   applied(list: readonly Participant[]): void {
@@ -394,13 +394,13 @@ class Run implements RecoveryActions, Expiring {
   }
 
   contradiction(message: string): void {
-    this.runner.options.contradiction(`transaction ${operationKey(this.id)}: ${message}`)
+    this.runner.options.onViolation(`transaction ${operationKey(this.id)}: ${message}`)
   }
 
   done(): void {
-    this.runner.ended(this)
-    this.ended()
-    this.ended = () => undefined
+    this.runner.remove(this)
+    this.onFinished()
+    this.onFinished = () => undefined
   }
 
   // ---- messaging
@@ -416,21 +416,21 @@ class Run implements RecoveryActions, Expiring {
       read: undefined,
       deadlineMs: this.now + STEP_TIMEOUT_MS,
       resent: false,
-      step: true,
-      done: (result) => this.event(() => this.answered(ticket, result)),
+      isCommitStep: true,
+      done: (result) => this.event(() => this.onResult(ticket, result)),
     })
   }
 
-  private answered(ticket: number, result: RoutedResult): void {
+  private onResult(ticket: number, result: RoutedResult): void {
     const { machine, now } = this
-    if (result.kind === 'reply') this.replied(ticket, result.reply)
-    else if (result.kind === 'failed' && isRefusal(result) && machine instanceof Coordinator) {
-      const refusal: Rejection = { code: result.code, message: result.message, conflicts: [] }
-      machine.rejectedUnlogged(now, ticket, refusal)
+    if (result.kind === 'reply') this.onReply(ticket, result.reply)
+    else if (result.kind === 'failed' && isRejection(result) && machine instanceof Coordinator) {
+      const rejection: Rejection = { code: result.code, message: result.message, conflicts: [] }
+      machine.rejectedUnlogged(now, ticket, rejection)
     } else machine.failed(now, ticket)
   }
 
-  private replied(ticket: number, reply: CommandReply): void {
+  private onReply(ticket: number, reply: CommandReply): void {
     const { machine, now } = this
     switch (reply.kind) {
       case 'participant':
@@ -459,6 +459,6 @@ class Run implements RecoveryActions, Expiring {
 }
 
 /** Whether a leader rejected the request, as opposed to no leader responding. */
-function isRefusal(result: Extract<RoutedResult, { kind: 'failed' }>): boolean {
+function isRejection(result: Extract<RoutedResult, { kind: 'failed' }>): boolean {
   return !['NO_QUORUM', 'DEADLINE', 'OUTCOME_UNKNOWN', 'INTERNAL'].includes(result.code)
 }

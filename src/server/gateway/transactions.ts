@@ -13,18 +13,18 @@ import {
   decodeTransact,
 } from '../../net/wire/transaction-codec.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
-import { ConfirmRun } from './confirm-run.ts'
+import { ReadOnlyValidation } from './confirm-run.ts'
 import type { GatewayContext } from './context.ts'
-import { OneShardRun } from './one-shard-run.ts'
+import { OnePhaseCommit } from './one-shard-run.ts'
 import { participantsOf, tokensOf } from './parts.ts'
-import { ReadFirstRun } from './read-first-run.ts'
-import { SeveralRun } from './several-run.ts'
+import { TransactionReadPhase } from './read-first-run.ts'
+import { TwoPhaseCommit } from './several-run.ts'
 import { unknownOutcome } from './transaction-answers.ts'
-import { TransactionCall, type TransactionWays } from './transaction-call.ts'
+import { TransactionCall, type TransactionExecutor } from './transaction-call.ts'
 import { TransactionCaller } from './transaction-caller.ts'
 import { planConfirmation, planTransaction, type TransactionPlan } from './transaction-plan.ts'
 
-export class GatewayTransactions implements TransactionWays {
+export class GatewayTransactions implements TransactionExecutor {
   private readonly context: GatewayContext
 
   constructor(context: GatewayContext) {
@@ -33,22 +33,22 @@ export class GatewayTransactions implements TransactionWays {
 
   start(call: TransactionCall): void {
     const { transaction, tokens } = call.request
-    this.run(call, planTransaction(this.context, transaction, tokens, call.identified.resent))
+    this.run(call, planTransaction(this.context, transaction, tokens, call.writeIdentity.resent))
   }
 
   run(call: TransactionCall, plan: TransactionPlan): void {
     switch (plan.kind) {
       case 'one-shard':
-        new OneShardRun(this, call, plan).start()
+        new OnePhaseCommit(this, call, plan).start()
         break
       case 'read-first':
-        new ReadFirstRun(this, call).start()
+        new TransactionReadPhase(this, call).start()
         break
       case 'multi-shard':
-        new SeveralRun(call, plan).start()
+        new TwoPhaseCommit(call, plan).start()
         break
       case 'confirm':
-        new ConfirmRun(this.context, call.caller, plan).start()
+        new ReadOnlyValidation(this.context, call.caller, plan).start()
         break
       case 'resolve':
         call.resolve(plan)
@@ -61,39 +61,39 @@ export class GatewayTransactions implements TransactionWays {
    * a latency probe; with `behindCommits` it waits behind the commit backlog.
    */
   begin(from: Requester, request: wire.Request, body: wire.BeginRequest.$Properties): void {
-    const { clock, commits, monotonic, router } = this.context.options
-    const floor = timestamp(body.floor ?? 0)
-    this.context.checkReadTime(floor)
-    clock.mergeNear(floor, this.context.cluster.limits.clockMaxAheadMicros)
-    const answer = (): void => from.respond(request.id, { begin: { timestamp: clock.now() } })
-    if (body.behindCommits !== true || !commits.isLong) {
-      answer()
+    const { clock, commitBacklog, monotonic, router } = this.context.options
+    const minTimestamp = timestamp(body.floor ?? 0)
+    this.context.checkReadTime(minTimestamp)
+    clock.mergeNear(minTimestamp, this.context.cluster.limits.clockMaxAheadMicros)
+    const respond = (): void => from.respond(request.id, { begin: { timestamp: clock.now() } })
+    if (body.behindCommits !== true || !commitBacklog.isQueueing) {
+      respond()
       return
     }
-    const leftMs = this.context.deadlineOf(request) - monotonic.monotonicMs()
-    const stepOut = commits.wait(() => {
+    const remainingMs = this.context.deadlineOf(request) - monotonic.monotonicMs()
+    const cancelWait = commitBacklog.wait(() => {
       timer.cancel()
-      answer()
+      respond()
     })
-    const timer = router.options.scheduler.after(leftMs, () => {
-      stepOut()
-      answer()
+    const timer = router.options.scheduler.after(remainingMs, () => {
+      cancelWait()
+      respond()
     })
   }
 
   transact(from: Requester, request: wire.Request, body: wire.TransactRequest.$Properties): void {
     const { context } = this
-    const asked = decodeTransact(context.cluster, body)
-    const { compares, then, age } = asked
+    const decoded = decodeTransact(context.cluster, body)
+    const { compares, then, age } = decoded
     // Without compares the `otherwise` branch can never run, so its keys are ignored.
-    const otherwise = compares.length > 0 ? asked.otherwise : []
-    const named = [...compares, ...then, ...otherwise]
-    if (named.length === 0) throw invalid('a transaction needs at least one operation')
-    const identified = context.identify(from, body.header, body.actor)
-    const caller = new TransactionCaller(context, from, request, identified)
+    const otherwise = compares.length > 0 ? decoded.otherwise : []
+    const refs = [...compares, ...then, ...otherwise]
+    if (refs.length === 0) throw invalid('a transaction needs at least one operation')
+    const writeIdentity = context.identify(from, body.header, body.actor)
+    const caller = new TransactionCaller(context, from, request, writeIdentity)
     const transaction = { reads: [], ranges: [], compares, then, otherwise }
-    const tokens = tokensOf(context, named)
-    this.start(new TransactionCall(context, caller, identified, { transaction, tokens, age }))
+    const tokens = tokensOf(context, refs)
+    this.start(new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age }))
   }
 
   commit(from: Requester, request: wire.Request, body: wire.CommitRequest.$Properties): void {
@@ -105,18 +105,18 @@ export class GatewayTransactions implements TransactionWays {
     if (writes.length === 0) {
       if (outdated !== undefined) throw outdated
       const plan = planConfirmation(context, reads, ranges)
-      context.checkReadTime(plan.answer.timestamp)
-      new ConfirmRun(context, new TransactionCaller(context, from, request), plan).start()
+      context.checkReadTime(plan.outcome.timestamp)
+      new ReadOnlyValidation(context, new TransactionCaller(context, from, request), plan).start()
       return
     }
-    const identified = context.identify(from, body.header, body.actor)
-    const caller = new TransactionCaller(context, from, request, identified)
+    const writeIdentity = context.identify(from, body.header, body.actor)
+    const caller = new TransactionCaller(context, from, request, writeIdentity)
     const transaction = { reads, ranges, compares: [], then: writes, otherwise: [] }
     const tokens = tokensOf(context, [...reads, ...writes])
     for (const { token } of ranges) tokens.push(token)
-    const call = new TransactionCall(context, caller, identified, { transaction, tokens, age })
+    const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
     if (outdated === undefined) this.start(call)
-    else this.run(call, { kind: 'resolve', otherwise: outdated })
+    else this.run(call, { kind: 'resolve', fallbackError: outdated })
   }
 
   /** Reports the outcome of a transaction by its operation id. */

@@ -15,7 +15,7 @@ import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import { insideRange } from '../../txn/locks.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
-import { WatchLanes, type LanePool } from './watch-lanes.ts'
+import { ShardPollerSet, type PollerPool } from './watch-lanes.ts'
 import {
   isAtOrAfter,
   laterOf,
@@ -25,7 +25,7 @@ import {
 } from './watch-source.ts'
 
 /** Bytes of events that each poller of a feed requests at a time. */
-const LANE_BYTES = 2 ** 18
+const POLL_BYTES = 2 ** 18
 /** Estimated memory overhead of a log entry in bytes, in addition to its encoded row. */
 const ENTRY_BYTES = 640
 const ALL_KEYS = { start: '' as Key, end: '' as Key }
@@ -58,20 +58,20 @@ export class WatchFeed implements SourceListener {
   first = 0
   next = 0
   private readonly options: FeedOptions
-  private readonly lanes: WatchLanes
+  private readonly pollers: ShardPollerSet
   private readonly log = new Map<number, Entry>()
-  private readonly floor: { start: number; end: number; resolved: Timestamp }[]
+  private readonly evictedUpTo: { start: number; end: number; resolved: Timestamp }[]
   private readonly subscribers = new RangeIndex<FeedCursor>()
   /** Results of `firstAfter`. Thousands of watches may start at the same position. */
   private readonly starts = new WeakMap<readonly ResolvedRange[], number>()
   private logBytes = 0
 
-  constructor(pool: LanePool, options: FeedOptions) {
+  constructor(pool: PollerPool, options: FeedOptions) {
     const { keyspace, from } = options
     this.options = options
     this.position = from
-    this.floor = from.map((range) => ({ ...range }))
-    this.lanes = new WatchLanes(pool, { keyspace, ...ALL_KEYS, from }, this, LANE_BYTES)
+    this.evictedUpTo = from.map((range) => ({ ...range }))
+    this.pollers = new ShardPollerSet(pool, { keyspace, ...ALL_KEYS, from }, this, POLL_BYTES)
   }
 
   /** The position at which the feed started. */
@@ -80,12 +80,12 @@ export class WatchFeed implements SourceListener {
   }
 
   start(): void {
-    this.lanes.start()
+    this.pollers.start()
   }
 
   /** Returns undefined if events after `watch.from` may be missing from the log. */
   subscribe(watch: Watch, listener: SourceListener): FeedCursor | undefined {
-    if (!isAtOrAfter(watch.from, this.floor)) return undefined
+    if (!isAtOrAfter(watch.from, this.evictedUpTo)) return undefined
     const cursor = new FeedCursor(this, watch, listener)
     this.subscribers.add(cursor, cursor)
     for (let sequence = this.firstAfter(watch.from); sequence < this.next; sequence++) {
@@ -103,17 +103,17 @@ export class WatchFeed implements SourceListener {
   }
 
   tick(nowMs: number): void {
-    if (this.lanes.hasProgress) this.changed()
-    const { position } = this.lanes
+    if (this.pollers.hasProgress) this.changed()
+    const { position } = this.pollers
     if (!isAtOrAfter(this.position, position)) this.position = position
-    this.uncovered = this.lanes.uncovered(nowMs)
+    this.uncovered = this.pollers.uncovered(nowMs)
     this.evict()
   }
 
   changed(): void {
     const { keyspace, partition } = this.options
     const notified = new Set<FeedCursor>()
-    for (const row of this.lanes.take(Infinity)) {
+    for (const row of this.pollers.take(Infinity)) {
       const sequence = this.next++
       const entry = { row, token: tokenOf(keyspace, row.key, partition), bytes: rowBytes(row) }
       this.log.set(sequence, entry)
@@ -131,7 +131,7 @@ export class WatchFeed implements SourceListener {
   }
 
   close(): void {
-    this.lanes.close()
+    this.pollers.close()
   }
 
   /** Sequence number of the first entry after this position. */
@@ -148,15 +148,15 @@ export class WatchFeed implements SourceListener {
       const { row, token, bytes } = this.entryAt(this.first)
       this.log.delete(this.first++)
       this.logBytes -= ENTRY_BYTES + bytes
-      const floor = rangeAt(this.floor, token)
-      if (row.timestamp > floor.resolved) floor.resolved = row.timestamp
+      const evictedUpTo = rangeAt(this.evictedUpTo, token)
+      if (row.timestamp > evictedUpTo.resolved) evictedUpTo.resolved = row.timestamp
     }
   }
 }
 
 /** One watch's position in a feed. It holds no events itself. */
 export class FeedCursor implements WatchSource {
-  readonly hasBegun = true
+  readonly hasStarted = true
   readonly start: Key
   readonly end: Key
   readonly listener: SourceListener

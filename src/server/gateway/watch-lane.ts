@@ -18,39 +18,39 @@ import type { GatewayContext } from './context.ts'
 import { expectReply } from './replies.ts'
 
 /** Timeout of a request, in milliseconds. */
-const REQUEST_MS = LONG_POLL_MS + 5_000
+const POLL_TIMEOUT_MS = LONG_POLL_MS + 5_000
 /**
  * Timeout of the request that determines the start timestamp, in milliseconds. The client's first
  * response waits for it.
  */
-const START_MS = 300
-const CANCEL_MS = 2_000
+const START_TIMEOUT_MS = 300
+const CANCEL_TIMEOUT_MS = 2_000
 /** A live leader responds within this many milliseconds, even if nothing changes. */
-const LEADER_SILENT_MS = LONG_POLL_MS + 1_000
+const LEADER_UNRESPONSIVE_MS = LONG_POLL_MS + 1_000
 /** Delay before retrying a failed request, in milliseconds. */
-const PAUSE_MS = 200
+const RETRY_DELAY_MS = 200
 const NO_ROWS: readonly ReadRow[] = []
 
 type Changes = Extract<ReadReply, { kind: 'changes' }>
 
 /** The set that a poller belongs to. */
-export interface LaneOwner {
+export interface PollerOwner {
   readonly context: GatewayContext
   readonly watch: Watch
   /** Bytes of events to request at a time. */
-  readonly laneBytes: number
+  readonly pollBytes: number
   /** A timestamp below every one that any leader will assign from now on. */
-  readonly beginning: Timestamp
+  readonly fallbackStart: Timestamp
   /** A watcher name that no gateway has used. */
   newName(): string
   /** Reports that the shard now ends at `end`, before the end of the poller's range. */
-  split(lane: WatchLane, end: number): void
+  split(poller: ShardPoller, end: number): void
   /** Reports that the poller has started or has received events. */
-  changed(lane: WatchLane): void
+  changed(poller: ShardPoller): void
   failed(error: RingKvError): void
 }
 
-export class WatchLane {
+export class ShardPoller {
   readonly start: number
   end: number
   /** Every event at or below this timestamp has been received. */
@@ -59,53 +59,53 @@ export class WatchLane {
    * Every event at or below this timestamp has been taken; 0 = the start timestamp is not known
    * yet.
    */
-  told: Timestamp
+  takenUpTo: Timestamp
   /** The greatest timestamp of any event received. It can be above `receivedUpTo`. */
   newest = 0
   /** Events that have not been taken, and their estimated bytes. */
   rows = NO_ROWS
   bytes = 0
-  private readonly owner: LaneOwner
+  private readonly owner: PollerOwner
   private name: string
   /** Number of the last response. */
   private received = 0
   /** Some request under this name may have been executed twice. */
   private mayBeDuplicated = false
-  private isAnswered = false
+  private hasResponded = false
   /** When the request in flight was sent, in monotonic milliseconds; undefined = there is none. */
-  private askedMs: number | undefined
+  private sentMs: number | undefined
   private isDropped = false
   private isClosed = false
 
-  constructor(owner: LaneOwner, { start, end, resolved }: ResolvedRange) {
+  constructor(owner: PollerOwner, { start, end, resolved }: ResolvedRange) {
     this.owner = owner
     this.start = start
     this.end = end
-    this.at = this.told = resolved
+    this.at = this.takenUpTo = resolved
     this.name = owner.newName()
   }
 
   /** Whether the shard currently has no leader that is known to respond. */
   isUncovered(nowMs: number): boolean {
-    const { askedMs } = this
-    return !this.isAnswered || (askedMs !== undefined && nowMs - askedMs >= LEADER_SILENT_MS)
+    const { sentMs } = this
+    return !this.hasResponded || (sentMs !== undefined && nowMs - sentMs >= LEADER_UNRESPONSIVE_MS)
   }
 
-  ask(): void {
+  poll(): void {
     if (this.isClosed) return
-    const { context, laneBytes } = this.owner
+    const { context, pollBytes } = this.owner
     let copies = 0
-    this.askedMs = context.options.monotonic.monotonicMs()
+    this.sentMs = context.options.monotonic.monotonicMs()
     context.router.send({
       token: this.start,
       command: undefined,
-      read: this.readOf(this.at, laneBytes),
-      deadlineMs: this.askedMs + (this.told === 0 ? START_MS : REQUEST_MS),
+      read: this.readOf(this.at, pollBytes),
+      deadlineMs: this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS),
       resent: false,
-      step: false,
+      isCommitStep: false,
       // Stops the search for a leader when the watch has ended.
-      whole: () => !this.isClosed,
-      forwarding: () => {
+      isSingleShard: () => !this.isClosed,
+      onForward: () => {
         if (++copies > 1) this.mayBeDuplicated = true
       },
       done: (result) => this.done(result),
@@ -118,7 +118,7 @@ export class WatchLane {
    */
   take(): readonly ReadRow[] {
     const { rows } = this
-    this.told = this.at
+    this.takenUpTo = this.at
     this.rows = NO_ROWS
     this.bytes = 0
     return rows
@@ -126,7 +126,7 @@ export class WatchLane {
 
   /** Frees the events that have not been taken; `refill` fetches them again. */
   drop(): void {
-    this.at = this.told
+    this.at = this.takenUpTo
     this.take()
     this.rename()
     this.isDropped = true
@@ -135,7 +135,7 @@ export class WatchLane {
   refill(): void {
     if (!this.isDropped) return
     this.isDropped = false
-    this.ask()
+    this.poll()
   }
 
   close(): void {
@@ -145,7 +145,7 @@ export class WatchLane {
   }
 
   private done(result: RoutedResult): void {
-    this.askedMs = undefined
+    this.sentMs = undefined
     if (result.kind === 'spans-shards') return
     const reply = expectReply(result, 'changes')
     if (!(reply instanceof RingKvError)) this.receive(reply)
@@ -155,14 +155,14 @@ export class WatchLane {
   }
 
   private retry(retryAfterMs: number): void {
-    const { context, beginning } = this.owner
-    const begins = this.told === 0
-    this.isAnswered = false
+    const { context, fallbackStart } = this.owner
+    const isStarting = this.takenUpTo === 0
+    this.hasResponded = false
     // The failed request may still reach the leader.
     this.mayBeDuplicated = true
-    if (begins) this.at = this.told = beginning
-    context.router.options.scheduler.after(Math.max(PAUSE_MS, retryAfterMs), () => this.ask())
-    if (begins) this.owner.changed(this)
+    if (isStarting) this.at = this.takenUpTo = fallbackStart
+    context.router.options.scheduler.after(Math.max(RETRY_DELAY_MS, retryAfterMs), () => this.poll())
+    if (isStarting) this.owner.changed(this)
   }
 
   private receive({ rows, readAt, sent, end }: Changes): void {
@@ -172,18 +172,18 @@ export class WatchLane {
       return
     }
     if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.rename()
-    this.isAnswered = true
+    this.hasResponded = true
     if (end < this.end) this.owner.split(this, end)
-    const begins = this.told === 0
-    if (begins) this.told = readAt
+    const isStarting = this.takenUpTo === 0
+    if (isStarting) this.takenUpTo = readAt
     this.at = readAt
     this.rows = rows
     for (const row of rows) {
       this.bytes += rowBytes(row)
       this.newest = Math.max(this.newest, row.timestamp)
     }
-    if (begins || rows.length > 0) this.owner.changed(this)
-    if (rows.length === 0) this.ask()
+    if (isStarting || rows.length > 0) this.owner.changed(this)
+    if (rows.length === 0) this.poll()
   }
 
   private rename(): void {
@@ -202,9 +202,9 @@ export class WatchLane {
       command: undefined,
       // Timestamp 0, so that a new leader of an earlier release responds without searching history.
       read: this.readOf(timestamp(0), CANCEL_BYTES),
-      deadlineMs: options.monotonic.monotonicMs() + CANCEL_MS,
+      deadlineMs: options.monotonic.monotonicMs() + CANCEL_TIMEOUT_MS,
       resent: false,
-      step: false,
+      isCommitStep: false,
       done: () => undefined,
     })
   }

@@ -11,7 +11,7 @@ import { timestamp, type Timestamp } from '../../base/ids.ts'
 import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { GatewayContext } from './context.ts'
-import { WatchLane, type LaneOwner } from './watch-lane.ts'
+import { ShardPoller, type PollerOwner } from './watch-lane.ts'
 import type { SourceListener, WatchSource } from './watch-source.ts'
 
 /**
@@ -19,10 +19,10 @@ import type { SourceListener, WatchSource } from './watch-source.ts'
  * bounds below.
  */
 const WATCH_BYTES = 2 ** 18
-const LANE_BYTES_MIN = 2 ** 12
-const LANE_BYTES_MAX = 2 ** 16
+const POLL_BYTES_MIN = 2 ** 12
+const POLL_BYTES_MAX = 2 ** 16
 /** Bytes of events that all pollers of a gateway may buffer. */
-const HELD_BYTES_MAX = 2 ** 25
+const BUFFERED_BYTES_MAX = 2 ** 25
 /** The resolved timestamp of a shard that has never been written to. */
 export const NOTHING_WRITTEN = 1
 
@@ -30,11 +30,11 @@ export const NOTHING_WRITTEN = 1
  * Resources shared by all pollers of a gateway: unique watcher names and the memory budget for
  * events.
  */
-export class LanePool {
+export class PollerPool {
   readonly context: GatewayContext
   /** Pollers with buffered events and their sizes in bytes, oldest first. */
-  private readonly holders = new Map<WatchLane, number>()
-  private heldBytes = 0
+  private readonly buffering = new Map<ShardPoller, number>()
+  private bufferedBytes = 0
   private names = 0
 
   constructor(context: GatewayContext) {
@@ -49,126 +49,126 @@ export class LanePool {
    * Charges a poller's buffered events to the budget. Over the limit, the oldest buffers are
    * dropped.
    */
-  hold(lane: WatchLane): void {
-    if (lane.bytes === 0 || this.holders.has(lane)) return
-    this.holders.set(lane, lane.bytes)
-    this.heldBytes += lane.bytes
-    for (const oldest of this.holders.keys()) {
-      if (this.heldBytes <= HELD_BYTES_MAX || oldest === lane) return
+  charge(poller: ShardPoller): void {
+    if (poller.bytes === 0 || this.buffering.has(poller)) return
+    this.buffering.set(poller, poller.bytes)
+    this.bufferedBytes += poller.bytes
+    for (const oldest of this.buffering.keys()) {
+      if (this.bufferedBytes <= BUFFERED_BYTES_MAX || oldest === poller) return
       this.release(oldest)
       oldest.drop()
     }
   }
 
-  release(lane: WatchLane): void {
-    this.heldBytes -= this.holders.get(lane) ?? 0
-    this.holders.delete(lane)
+  release(poller: ShardPoller): void {
+    this.bufferedBytes -= this.buffering.get(poller) ?? 0
+    this.buffering.delete(poller)
   }
 }
 
-export class WatchLanes implements WatchSource, LaneOwner {
+export class ShardPollerSet implements WatchSource, PollerOwner {
   readonly watch: Watch
-  readonly beginning: Timestamp
-  readonly laneBytes: number
-  private readonly pool: LanePool
+  readonly fallbackStart: Timestamp
+  readonly pollBytes: number
+  private readonly pool: PollerPool
   private readonly listener: SourceListener
-  private readonly lanes: WatchLane[]
+  private readonly pollers: ShardPoller[]
   /** The poller at which the next `take` starts, so that busy pollers do not starve later ones. */
-  private turn = 0
+  private nextIndex = 0
 
   /**
    * @param pollBytes bytes of events that each poller requests at a time; by default derived from
    *   their number
    */
-  constructor(pool: LanePool, watch: Watch, listener: SourceListener, laneBytes?: number) {
+  constructor(pool: PollerPool, watch: Watch, listener: SourceListener, pollBytes?: number) {
     const { shards } = pool.context
     this.pool = pool
     this.watch = watch
     this.listener = listener
-    this.beginning = beginningOf(pool.context)
-    this.lanes = watch.from.flatMap(({ start, end, resolved }) =>
+    this.fallbackStart = fallbackStartOf(pool.context)
+    this.pollers = watch.from.flatMap(({ start, end, resolved }) =>
       shards.overlapping({ start, end }).map((slot) => {
         const { range } = shards.descriptorAt(slot)
-        const part = { start: Math.max(start, range.start), end: Math.min(end, range.end) }
-        return new WatchLane(this, { ...part, resolved })
+        const overlap = { start: Math.max(start, range.start), end: Math.min(end, range.end) }
+        return new ShardPoller(this, { ...overlap, resolved })
       }),
     )
-    const share = Math.floor(WATCH_BYTES / Math.max(1, this.lanes.length))
-    this.laneBytes = laneBytes ?? Math.min(LANE_BYTES_MAX, Math.max(LANE_BYTES_MIN, share))
+    const share = Math.floor(WATCH_BYTES / Math.max(1, this.pollers.length))
+    this.pollBytes = pollBytes ?? Math.min(POLL_BYTES_MAX, Math.max(POLL_BYTES_MIN, share))
   }
 
   get context(): GatewayContext {
     return this.pool.context
   }
 
-  get hasBegun(): boolean {
-    return this.lanes.every(({ told }) => told !== 0)
+  get hasStarted(): boolean {
+    return this.pollers.every(({ takenUpTo }) => takenUpTo !== 0)
   }
 
   get pendingBytes(): number {
-    return this.lanes.reduce((sum, { bytes }) => sum + bytes, 0)
+    return this.pollers.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
   get hasProgress(): boolean {
-    return this.lanes.some(({ at, told }) => at > told)
+    return this.pollers.some(({ at, takenUpTo }) => at > takenUpTo)
   }
 
   get position(): readonly ResolvedRange[] {
-    return this.lanes.map(rangeOf)
+    return this.pollers.map(rangeOf)
   }
 
   /** The position from which another source can take over without repeating an event, if any. */
   get handover(): readonly ResolvedRange[] | undefined {
-    const isExact = this.lanes.every(
+    const isExact = this.pollers.every(
       ({ at, newest, bytes }) => at > 0 && newest <= at && bytes === 0,
     )
     if (!isExact) return undefined
-    return this.lanes.map(({ start, end, at }) => ({ start, end, resolved: at }))
+    return this.pollers.map(({ start, end, at }) => ({ start, end, resolved: at }))
   }
 
   /** A local leader responds synchronously, so the listener may be called before this returns. */
   start(): void {
-    for (const lane of [...this.lanes]) lane.ask()
+    for (const poller of [...this.pollers]) poller.poll()
   }
 
   uncovered(nowMs: number): readonly ResolvedRange[] {
-    return this.lanes.filter((lane) => lane.isUncovered(nowMs)).map(rangeOf)
+    return this.pollers.filter((poller) => poller.isUncovered(nowMs)).map(rangeOf)
   }
 
   /** Takes each poller's events as a whole. */
   take(maxBytes: number): ReadRow[] {
-    const { lanes, turn } = this
+    const { pollers, nextIndex } = this
     const rows: ReadRow[] = []
-    const emptied: WatchLane[] = []
+    const emptied: ShardPoller[] = []
     let bytes = 0
-    for (let i = 0; i < lanes.length; i++) {
-      const lane = lanes[(turn + i) % lanes.length]!
-      if (lane.bytes > 0) {
+    for (let i = 0; i < pollers.length; i++) {
+      const poller = pollers[(nextIndex + i) % pollers.length]!
+      if (poller.bytes > 0) {
         if (bytes >= maxBytes) continue
-        bytes += lane.bytes
-        if (bytes >= maxBytes) this.turn = (turn + i + 1) % lanes.length
-        emptied.push(lane)
-        this.pool.release(lane)
+        bytes += poller.bytes
+        if (bytes >= maxBytes) this.nextIndex = (nextIndex + i + 1) % pollers.length
+        emptied.push(poller)
+        this.pool.release(poller)
       }
-      for (const row of lane.take()) rows.push(row)
+      for (const row of poller.take()) rows.push(row)
     }
     // Deferred: a local leader could respond before the caller has passed these events on.
     if (emptied.length > 0) {
       this.context.router.options.scheduler.endOfTurn(() => {
-        for (const lane of emptied) lane.ask()
+        for (const poller of emptied) poller.poll()
       })
     }
     return rows
   }
 
   refill(): void {
-    for (const lane of this.lanes) lane.refill()
+    for (const poller of this.pollers) poller.refill()
   }
 
   close(): void {
-    for (const lane of this.lanes) {
-      this.pool.release(lane)
-      lane.close()
+    for (const poller of this.pollers) {
+      this.pool.release(poller)
+      poller.close()
     }
   }
 
@@ -178,15 +178,15 @@ export class WatchLanes implements WatchSource, LaneOwner {
     return this.pool.newName()
   }
 
-  split(lane: WatchLane, end: number): void {
-    const rest = new WatchLane(this, { start: end, end: lane.end, resolved: lane.told })
-    lane.end = end
-    this.lanes.splice(this.lanes.indexOf(lane) + 1, 0, rest)
-    rest.ask()
+  split(poller: ShardPoller, end: number): void {
+    const rightHand = new ShardPoller(this, { start: end, end: poller.end, resolved: poller.takenUpTo })
+    poller.end = end
+    this.pollers.splice(this.pollers.indexOf(poller) + 1, 0, rightHand)
+    rightHand.poll()
   }
 
-  changed(lane: WatchLane): void {
-    this.pool.hold(lane)
+  changed(poller: ShardPoller): void {
+    this.pool.charge(poller)
     this.listener.changed()
   }
 
@@ -195,15 +195,15 @@ export class WatchLanes implements WatchSource, LaneOwner {
   }
 }
 
-function rangeOf({ start, end, told }: WatchLane): ResolvedRange {
-  return { start, end, resolved: told }
+function rangeOf({ start, end, takenUpTo }: ShardPoller): ResolvedRange {
+  return { start, end, resolved: takenUpTo }
 }
 
 /**
  * Every node's wall clock is within `clockMaxAheadMs` of cluster time, in either direction, and a
  * leader never assigns a timestamp below its wall clock.
  */
-function beginningOf({ options, cluster }: GatewayContext): Timestamp {
-  const apart = 2 * cluster.limits.clockMaxAheadMicros
-  return timestamp(Math.max(NOTHING_WRITTEN, options.monotonic.wallMicros() - apart))
+function fallbackStartOf({ options, cluster }: GatewayContext): Timestamp {
+  const maxSkew = 2 * cluster.limits.clockMaxAheadMicros
+  return timestamp(Math.max(NOTHING_WRITTEN, options.monotonic.wallMicros() - maxSkew))
 }

@@ -25,7 +25,7 @@ import { waitingSource, type SourceListener, type WatchSource } from './watch-so
 /**
  * A deadline further away than this many milliseconds exceeds the range of timers and is ignored.
  */
-const ENDLESS_MS = 2 ** 30
+const NO_DEADLINE_MS = 2 ** 30
 /** No more events are added to a response once it has reached this many bytes. */
 const RESPONSE_BYTES = 1 << 20
 /** Responses up to this size bypass the send window. */
@@ -35,7 +35,7 @@ const UNCOVERED_MAX = 100
 const NO_TOKEN = new Uint8Array(0)
 
 /** State shared by all watches of a gateway. */
-export interface RunHost {
+export interface WatchHost {
   readonly context: GatewayContext
   readonly window: SendWindow
   /** Minimum interval between responses without events, in milliseconds. */
@@ -45,55 +45,55 @@ export interface RunHost {
 }
 
 /** A long poll that is waiting for its response. */
-interface Parked {
+interface ParkedRequest {
   readonly from: Requester
   readonly id: number
   readonly sinceMs: number
 }
 
-export class WatchRun implements SourceListener {
+export class ClientWatch implements SourceListener {
   /** The resume token of the last response. */
   token: Uint8Array = NO_TOKEN
   /** Monotonic time of the client's last request or response, in milliseconds. */
-  heardMs: number
+  activeMs: number
   /** The watch has failed, and the client has been sent the error. */
   hasReportedFailure = false
   /** Monotonic time of the last response, in milliseconds; 0 = none yet. */
-  answeredMs = 0
+  respondedMs = 0
   /** Replaced by `WatchSources`, always by one that continues from its position. */
   source: WatchSource
   readonly keys: Omit<Watch, 'from'>
-  private readonly host: RunHost
+  private readonly host: WatchHost
   /**
    * Renewed with each response that has events. Such a response need not advance any timestamp, and
    * its token must still differ from the previous one: the token acknowledges the response.
    */
   private mark: TokenMark
-  private parked: Parked | undefined
+  private parked: ParkedRequest | undefined
   /** Set while the parked request has a deadline. */
   private deadlineTimer: Timer | undefined
-  private greeted: boolean
+  private tokenIssued: boolean
   /** The number of leaderless ranges in the last response. */
-  private toldUncovered = 0
+  private reportedUncovered = 0
   private error: RingKvError | undefined
 
   /** @param resumed whether the client already has a resume token for this watch */
-  constructor(host: RunHost, { from, ...keys }: Watch, resumed: boolean) {
+  constructor(host: WatchHost, { from, ...keys }: Watch, resumed: boolean) {
     this.host = host
     this.keys = keys
     this.source = waitingSource(from)
-    this.greeted = resumed
+    this.tokenIssued = resumed
     this.mark = host.newMark()
-    this.heardMs = this.nowMs()
+    this.activeMs = this.nowMs()
   }
 
   /** Whether the client has a resume token for this watch. */
-  get isGreeted(): boolean {
-    return this.greeted
+  get hasToken(): boolean {
+    return this.tokenIssued
   }
 
   /** Whether a client request is waiting for a response. */
-  get isAwaited(): boolean {
+  get hasParkedRequest(): boolean {
     return this.parked !== undefined
   }
 
@@ -103,17 +103,17 @@ export class WatchRun implements SourceListener {
    */
   request(from: Requester, id: number, deadlineMs = Infinity): void {
     const nowMs = this.nowMs()
-    this.heardMs = nowMs
+    this.activeMs = nowMs
     if (this.parked !== undefined) {
       this.reject(rejectionError('INVALID_ARGUMENT', 'the watch already has an open request'))
     }
     this.host.window.release(this)
-    const parked: Parked = { from, id, sinceMs: nowMs }
+    const parked: ParkedRequest = { from, id, sinceMs: nowMs }
     this.parked = parked
-    const leftMs = deadlineMs - nowMs
+    const remainingMs = deadlineMs - nowMs
     // Most requests need no timer, because `tick` responds long before their deadline.
-    const needsTimer = leftMs < (this.source.hasBegun ? 1.5 * LONG_POLL_MS : ENDLESS_MS)
-    if (needsTimer) this.endAt(parked, deadlineMs)
+    const needsTimer = remainingMs < (this.source.hasStarted ? 1.5 * LONG_POLL_MS : NO_DEADLINE_MS)
+    if (needsTimer) this.setDeadline(parked, deadlineMs)
     this.source.refill()
     this.changed()
   }
@@ -122,12 +122,12 @@ export class WatchRun implements SourceListener {
   tick(nowMs: number): boolean {
     const { parked, source } = this
     if (parked === undefined) return false
-    this.heardMs = nowMs
+    this.activeMs = nowMs
     source.refill()
-    if (!source.hasBegun) return false
+    if (!source.hasStarted) return false
     if (nowMs - parked.sinceMs >= LONG_POLL_MS) return true
-    if (nowMs - this.answeredMs < this.host.progressMs) return false
-    return source.hasProgress || source.uncovered(nowMs).length !== this.toldUncovered
+    if (nowMs - this.respondedMs < this.host.progressMs) return false
+    return source.hasProgress || source.uncovered(nowMs).length !== this.reportedUncovered
   }
 
   /** Responds to the parked request, if any, with the current resolved position. */
@@ -145,10 +145,10 @@ export class WatchRun implements SourceListener {
     }
     // Until every poller has its start timestamp, a token would make the remaining ones start
     // later.
-    if (!source.hasBegun) return
+    if (!source.hasStarted) return
     // The first response carries only the start position, so that the client has a token before any
     // event.
-    if (!this.greeted) this.respond(parked, [])
+    if (!this.tokenIssued) this.respond(parked, [])
     else if (source.pendingBytes > 0 && this.mayTake()) this.respondWithEvents(parked)
   }
 
@@ -171,11 +171,11 @@ export class WatchRun implements SourceListener {
   }
 
   /** At the deadline, responds to the parked request with whatever is available. */
-  private endAt(parked: Parked, deadlineMs: number): void {
+  private setDeadline(parked: ParkedRequest, deadlineMs: number): void {
     const { scheduler } = this.host.context.router.options
     this.deadlineTimer = scheduler.after(Math.max(0, deadlineMs - this.nowMs()), () => {
       if (this.parked !== parked) return
-      if (this.source.hasBegun) this.respondNow(parked)
+      if (this.source.hasStarted) this.respondNow(parked)
       else {
         const { position } = this.source
         const unknown = position.filter(({ resolved }) => resolved === 0).length
@@ -193,12 +193,12 @@ export class WatchRun implements SourceListener {
     return this.host.window.admits(this, () => this.changed())
   }
 
-  private respondNow(parked: Parked): void {
+  private respondNow(parked: ParkedRequest): void {
     if (this.mayTake()) this.respondWithEvents(parked)
     else this.respond(parked, [])
   }
 
-  private respondWithEvents(parked: Parked): void {
+  private respondWithEvents(parked: ParkedRequest): void {
     const { source, host } = this
     const before = source.pendingBytes
     const rows = source.take(RESPONSE_BYTES)
@@ -208,15 +208,15 @@ export class WatchRun implements SourceListener {
     this.respond(parked, rows)
   }
 
-  private respond(parked: Parked, rows: readonly ReadRow[]): void {
+  private respond(parked: ParkedRequest, rows: readonly ReadRow[]): void {
     const nowMs = this.nowMs()
     const { position } = this.source
     const uncovered = this.source.uncovered(nowMs)
     const { shards } = this.host.context
     this.unpark()
-    this.greeted = true
-    this.answeredMs = this.heardMs = nowMs
-    this.toldUncovered = uncovered.length
+    this.tokenIssued = true
+    this.respondedMs = this.activeMs = nowMs
+    this.reportedUncovered = uncovered.length
     // Copied out of the Node.js buffer pool; a slice would keep a whole slab alive.
     this.token = new Uint8Array(encodeResumeToken(this.keys.keyspace, position, this.mark))
     let resolved = Infinity

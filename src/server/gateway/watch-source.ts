@@ -8,7 +8,7 @@ import type { ReadRow } from '../../shard/messages/request.ts'
 
 export interface WatchSource {
   /** Whether every range has its start timestamp. Until then there is no position. */
-  readonly hasBegun: boolean
+  readonly hasStarted: boolean
   /** Estimated bytes of the events that `take` can return; 0 = there are none. */
   readonly pendingBytes: number
   /** Whether `take` would advance the position even without events. */
@@ -34,7 +34,7 @@ export interface SourceListener {
 /** A placeholder that is used while a watch waits for a real source. */
 export function waitingSource(position: readonly ResolvedRange[]): WatchSource {
   return {
-    hasBegun: position.every(({ resolved }) => resolved !== 0),
+    hasStarted: position.every(({ resolved }) => resolved !== 0),
     pendingBytes: 0,
     hasProgress: false,
     position,

@@ -17,25 +17,25 @@ import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
-import { NOTHING_WRITTEN, WatchLanes, type LanePool } from './watch-lanes.ts'
-import type { WatchRun } from './watch-run.ts'
+import { NOTHING_WRITTEN, ShardPollerSet, type PollerPool } from './watch-lanes.ts'
+import type { ClientWatch } from './watch-run.ts'
 import { isAtOrAfter, laterOf, rangeAt, waitingSource, type WatchSource } from './watch-source.ts'
 
 export interface SourceLimits {
   /** Range watches start to share feeds when they would have more pollers than this in total. */
-  readonly unsharedLanes: number
+  readonly unsharedPollers: number
   /** Maximum total number of dedicated pollers of range watches. */
-  readonly ownLanes: number
+  readonly dedicatedPollers: number
   /** Maximum total number of pollers of all feeds. */
-  readonly feedLanes: number
+  readonly feedPollers: number
   /** Maximum total size of the logs of all feeds, in bytes. */
   readonly logBytes: number
 }
 
 export const SOURCE_LIMITS: SourceLimits = {
-  unsharedLanes: 512,
-  ownLanes: 4096,
-  feedLanes: 16_384,
+  unsharedPollers: 512,
+  dedicatedPollers: 4096,
+  feedPollers: 16_384,
   logBytes: 2 ** 24,
 }
 
@@ -54,7 +54,7 @@ const NO_KEYS = { start: '\x00' as Key, end: '\x00' as Key }
 /** The range watches of one keyspace. */
 interface Group {
   readonly keyspace: KeyspaceId
-  readonly runs: Set<WatchRun>
+  readonly watches: Set<ClientWatch>
   feed: WatchFeed | undefined
   /**
    * The probe's result when the feed was created. The feed reads history until it reaches this
@@ -66,39 +66,39 @@ interface Group {
    * at the current time.
    */
   hasFailed: boolean
-  probe: WatchLanes | undefined
+  probe: ShardPollerSet | undefined
   /** Watches that wait for the next probe. */
-  readonly unprobed: Set<WatchRun>
+  readonly unprobed: Set<ClientWatch>
 }
 
 export class WatchSources {
-  private readonly pool: LanePool
+  private readonly pool: PollerPool
   private readonly limits: SourceLimits
   private readonly groups = new Map<KeyspaceId, Group>()
   /**
    * Range watches that have dedicated pollers, and those that are queued for them, oldest first.
    */
-  private readonly owners = new Set<WatchRun>()
-  private readonly queue = new Set<WatchRun>()
+  private readonly dedicated = new Set<ClientWatch>()
+  private readonly queue = new Set<ClientWatch>()
   /** Monotonic time at which a watch was last granted dedicated pollers, in milliseconds. */
   private grantedMs = 0
   private feeds = 0
 
-  constructor(pool: LanePool, limits: SourceLimits) {
+  constructor(pool: PollerPool, limits: SourceLimits) {
     this.pool = pool
     this.limits = limits
   }
 
-  add(run: WatchRun): void {
-    const { keyspace } = run.keys
-    const { position } = run.source
+  add(watch: ClientWatch): void {
+    const { keyspace } = watch.keys
+    const { position } = watch.source
     if (position.at(-1)!.end - position[0]!.start < TOKEN_END) {
-      this.startLanes(run)
+      this.startPollers(watch)
       return
     }
     let group = this.groups.get(keyspace)
     if (group === undefined) {
-      const empty = { runs: new Set<WatchRun>(), unprobed: new Set<WatchRun>() }
+      const empty = { watches: new Set<ClientWatch>(), unprobed: new Set<ClientWatch>() }
       group = {
         keyspace,
         ...empty,
@@ -109,18 +109,18 @@ export class WatchSources {
       }
       this.groups.set(keyspace, group)
     }
-    group.runs.add(run)
+    group.watches.add(watch)
     const isShared = group.feed !== undefined || group.probe !== undefined
-    if (!isShared && this.hasRoom(this.limits.unsharedLanes)) this.own(run)
-    else this.share(group, run)
+    if (!isShared && this.hasCapacity(this.limits.unsharedPollers)) this.grantPollers(watch)
+    else this.share(group, watch)
   }
 
-  remove(run: WatchRun): void {
-    this.replace(run, waitingSource(NOW))
-    const group = this.groups.get(run.keys.keyspace)
-    if (group?.runs.delete(run) !== true) return
-    group.unprobed.delete(run)
-    if (group.runs.size > 0) return
+  remove(watch: ClientWatch): void {
+    this.replace(watch, waitingSource(NOW))
+    const group = this.groups.get(watch.keys.keyspace)
+    if (group?.watches.delete(watch) !== true) return
+    group.unprobed.delete(watch)
+    if (group.watches.size > 0) return
     this.groups.delete(group.keyspace)
     group.probe?.close()
     this.closeFeed(group)
@@ -130,72 +130,72 @@ export class WatchSources {
     for (const group of this.groups.values()) {
       group.feed?.tick(nowMs)
       if (group.feed === undefined) continue
-      for (const run of group.runs) {
-        const { source } = run
+      for (const watch of group.watches) {
+        const { source } = watch
         // Only if the client is waiting, because it must consume the events that the pollers fetch.
-        if (source instanceof FeedCursor && source.isOverrun && run.isAwaited) this.enqueue(run)
+        if (source instanceof FeedCursor && source.isOverrun && watch.hasParkedRequest) this.enqueue(watch)
       }
     }
-    for (const run of this.owners) this.join(run)
+    for (const watch of this.dedicated) this.moveToFeed(watch)
     this.advanceQueue()
   }
 
-  private hasRoom(lanes: number): boolean {
-    return this.owners.size === 0 || (this.owners.size + 1) * this.pool.context.shards.size <= lanes
+  private hasCapacity(pollers: number): boolean {
+    return this.dedicated.size === 0 || (this.dedicated.size + 1) * this.pool.context.shards.size <= pollers
   }
 
-  private replace(run: WatchRun, source: WatchSource): void {
-    const before = run.source
-    run.source = source
-    this.owners.delete(run)
-    this.queue.delete(run)
+  private replace(watch: ClientWatch, source: WatchSource): void {
+    const before = watch.source
+    watch.source = source
+    this.dedicated.delete(watch)
+    this.queue.delete(watch)
     before.close()
   }
 
-  private startLanes(run: WatchRun): void {
-    const lanes = new WatchLanes(this.pool, watchOf(run, run.source.position), run)
-    this.replace(run, lanes)
-    lanes.start()
+  private startPollers(watch: ClientWatch): void {
+    const pollers = new ShardPollerSet(this.pool, specOf(watch, watch.source.position), watch)
+    this.replace(watch, pollers)
+    pollers.start()
   }
 
-  private own(run: WatchRun): void {
-    this.startLanes(run)
-    this.owners.add(run)
+  private grantPollers(watch: ClientWatch): void {
+    this.startPollers(watch)
+    this.dedicated.add(watch)
     this.grantedMs = this.nowMs()
   }
 
-  private share(group: Group, run: WatchRun): void {
-    if (group.feed !== undefined && run.source.hasBegun) {
-      this.place(group, run, run.source.position)
+  private share(group: Group, watch: ClientWatch): void {
+    if (group.feed !== undefined && watch.source.hasStarted) {
+      this.assignSource(group, watch, watch.source.position)
       return
     }
-    group.unprobed.add(run)
+    group.unprobed.add(watch)
     if (group.probe === undefined) this.startProbe(group)
   }
 
-  private place(group: Group, run: WatchRun, from: readonly ResolvedRange[]): void {
+  private assignSource(group: Group, watch: ClientWatch, from: readonly ResolvedRange[]): void {
     const avoidsFeed =
       isAtOrAfter(from, group.liveFrom) &&
       this.avoidsFeed(group) &&
-      this.hasRoom(this.limits.ownLanes)
-    const cursor = avoidsFeed ? undefined : group.feed?.subscribe(watchOf(run, from), run)
-    this.replace(run, cursor ?? waitingSource(from))
-    if (cursor === undefined) this.enqueue(run)
-    run.changed()
+      this.hasCapacity(this.limits.dedicatedPollers)
+    const cursor = avoidsFeed ? undefined : group.feed?.subscribe(specOf(watch, from), watch)
+    this.replace(watch, cursor ?? waitingSource(from))
+    if (cursor === undefined) this.enqueue(watch)
+    watch.changed()
   }
 
   /** Moves a watch that has caught up from its dedicated pollers to the feed. */
-  private join(run: WatchRun): void {
-    const group = this.groups.get(run.keys.keyspace)
+  private moveToFeed(watch: ClientWatch): void {
+    const group = this.groups.get(watch.keys.keyspace)
     if (group === undefined || this.avoidsFeed(group)) return
     const { feed } = group
-    const { source } = run
-    if (feed === undefined || !(source instanceof WatchLanes) || !run.isGreeted) return
+    const { source } = watch
+    if (feed === undefined || !(source instanceof ShardPollerSet) || !watch.hasToken) return
     const from = source.handover
-    const cursor = from && feed.subscribe(watchOf(run, from), run)
+    const cursor = from && feed.subscribe(specOf(watch, from), watch)
     if (cursor === undefined) return
-    this.replace(run, cursor)
-    run.changed()
+    this.replace(watch, cursor)
+    watch.changed()
   }
 
   /** Whether the feed would delay new events, and no watch is queued for pollers. */
@@ -205,19 +205,19 @@ export class WatchSources {
 
   // ---- the queue for dedicated pollers
 
-  private enqueue(run: WatchRun): void {
-    this.replace(run, waitingSource(run.source.position))
-    this.queue.add(run)
+  private enqueue(watch: ClientWatch): void {
+    this.replace(watch, waitingSource(watch.source.position))
+    this.queue.add(watch)
     this.advanceQueue()
   }
 
   private advanceQueue(): void {
-    for (const run of this.queue) {
-      if (this.hasRoom(this.limits.ownLanes)) this.own(run)
+    for (const watch of this.queue) {
+      if (this.hasCapacity(this.limits.dedicatedPollers)) this.grantPollers(watch)
       else if (this.nowMs() - this.grantedMs >= STALLED_MS) {
-        this.queue.delete(run)
+        this.queue.delete(watch)
         const message = 'this node has reached its limit of watches that are catching up on history'
-        run.failed(rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS }))
+        watch.failed(rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS }))
       } else return
     }
   }
@@ -229,40 +229,40 @@ export class WatchSources {
   // ---- probes and feeds
 
   private startProbe(group: Group): void {
-    let runs: readonly WatchRun[] = []
+    let watches: readonly ClientWatch[] = []
     const finish = (error?: RingKvError): void => {
-      if (error === undefined && !probe.hasBegun) return
+      if (error === undefined && !probe.hasStarted) return
       probe.close()
-      const waiting = runs.filter((run) => group.runs.has(run))
-      if (error === undefined) this.probed(group, waiting, probe.position)
-      else for (const run of waiting) run.failed(error)
+      const waiting = watches.filter((watch) => group.watches.has(watch))
+      if (error === undefined) this.onProbed(group, waiting, probe.position)
+      else for (const watch of waiting) watch.failed(error)
       group.probe = undefined
       if (group.unprobed.size > 0) this.startProbe(group)
     }
-    const watch = { keyspace: group.keyspace, ...NO_KEYS, from: NOW }
-    const probe = new WatchLanes(this.pool, watch, { changed: () => finish(), failed: finish })
+    const spec = { keyspace: group.keyspace, ...NO_KEYS, from: NOW }
+    const probe = new ShardPollerSet(this.pool, spec, { changed: () => finish(), failed: finish })
     group.probe = probe
     // At the end of the turn, so that watches that arrive together do not each get a probe.
     this.pool.context.router.options.scheduler.endOfTurn(() => {
-      runs = [...group.unprobed]
+      watches = [...group.unprobed]
       group.unprobed.clear()
       probe.start()
     })
   }
 
-  private probed(group: Group, runs: readonly WatchRun[], now: readonly ResolvedRange[]): void {
-    if (group.feed === undefined && group.runs.size > 0) {
-      const resumed = runs.filter(({ source }) => source.hasBegun)
-      const looksBack = !group.hasFailed && resumed.length > 0
+  private onProbed(group: Group, watches: readonly ClientWatch[], now: readonly ResolvedRange[]): void {
+    if (group.feed === undefined && group.watches.size > 0) {
+      const resumed = watches.filter(({ source }) => source.hasStarted)
+      const startsInPast = !group.hasFailed && resumed.length > 0
       group.liveFrom = now
-      this.startFeed(group, looksBack ? this.lookBack(now, resumed) : now)
+      this.startFeed(group, startsInPast ? this.lookbackPosition(now, resumed) : now)
     }
     // A feed that started while a shard had no leader may have its origin after that shard's
     // resolved timestamp.
     const start = laterOf(now, group.feed?.origin ?? now)
-    for (const run of runs) {
-      if (!group.runs.has(run)) continue
-      this.place(group, run, run.source.hasBegun ? run.source.position : start)
+    for (const watch of watches) {
+      if (!group.watches.has(watch)) continue
+      this.assignSource(group, watch, watch.source.hasStarted ? watch.source.position : start)
     }
   }
 
@@ -270,9 +270,9 @@ export class WatchSources {
    * The start position of a feed for resumed watches. It goes further back in ranges where all of
    * them are older, since an idle shard's resolved timestamp can be very old.
    */
-  private lookBack(
+  private lookbackPosition(
     now: readonly ResolvedRange[],
-    resumed: readonly WatchRun[],
+    resumed: readonly ClientWatch[],
   ): readonly ResolvedRange[] {
     const past = this.pool.context.options.monotonic.wallMicros() - LOOKBACK_MICROS
     const latest = resumed.map(({ source }) => source.position).reduce((a, b) => laterOf(a, b))
@@ -287,7 +287,7 @@ export class WatchSources {
     const { keyspace } = group
     const { cluster, router } = this.pool.context
     const partition = cluster.rules(keyspace)?.partition
-    if (partition === undefined || this.feeds * from.length >= this.limits.feedLanes) return
+    if (partition === undefined || this.feeds * from.length >= this.limits.feedPollers) return
     const feed = new WatchFeed(this.pool, {
       ...{ keyspace, partition, from },
       logBytesMax: () => this.limits.logBytes / this.feeds,
@@ -307,13 +307,13 @@ export class WatchSources {
     if (group.feed !== feed) return
     this.closeFeed(group)
     group.hasFailed = true
-    for (const run of group.runs) {
-      if (!(run.source instanceof FeedCursor)) continue
-      this.replace(run, waitingSource(run.source.position))
-      group.unprobed.add(run)
+    for (const watch of group.watches) {
+      if (!(watch.source instanceof FeedCursor)) continue
+      this.replace(watch, waitingSource(watch.source.position))
+      group.unprobed.add(watch)
     }
     this.pool.context.router.options.scheduler.after(RETRY_AFTER_MS, () => {
-      if (group.probe === undefined && group.runs.size > 0) this.startProbe(group)
+      if (group.probe === undefined && group.watches.size > 0) this.startProbe(group)
     })
   }
 
@@ -325,6 +325,6 @@ export class WatchSources {
   }
 }
 
-function watchOf({ keys }: WatchRun, from: readonly ResolvedRange[]): Watch {
+function specOf({ keys }: ClientWatch, from: readonly ResolvedRange[]): Watch {
   return { ...keys, from }
 }

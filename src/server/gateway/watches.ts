@@ -15,8 +15,8 @@ import { fingerprintOf, MARK_RANGES, type TokenMark } from '../../net/wire/watch
 import { SendWindow } from '../calls/send-window.ts'
 import { progressIntervalMs } from '../calls/watch-protocol.ts'
 import type { GatewayContext } from './context.ts'
-import { LanePool } from './watch-lanes.ts'
-import { WatchRun, type RunHost } from './watch-run.ts'
+import { PollerPool } from './watch-lanes.ts'
+import { ClientWatch, type WatchHost } from './watch-run.ts'
 import { SOURCE_LIMITS, WatchSources, type SourceLimits } from './watch-sources.ts'
 
 const TICK_MS = 250
@@ -27,7 +27,7 @@ const TICK_MS = 250
 const REPORTS_PER_TICK = 256
 const TICKS_FOR_ALL = 32
 /** A watch is removed when its client has not polled for this long, in milliseconds. */
-const SILENT_MS = 30_000
+const IDLE_TIMEOUT_MS = 30_000
 /**
  * Each watch keeps a request open. Watches may take this share of the node's memory for requests,
  * so that reads and writes are still admitted.
@@ -41,33 +41,33 @@ const RETRY_AFTER_MS = 1_000
 /** How far ahead of this node's clock a watch may start, in microseconds. */
 const FROM_AHEAD_MICROS = 60_000_000
 
-interface Remembered {
-  readonly run: WatchRun
+interface WatchEntry {
+  readonly clientWatch: ClientWatch
   readonly bytes: number
 }
 
-export class GatewayWatches implements RunHost {
+export class GatewayWatches implements WatchHost {
   readonly context: GatewayContext
   readonly window = new SendWindow(WINDOW_BYTES)
   private readonly budget: ByteBudget
   private readonly sources: WatchSources
-  private readonly runs = new Map<Requester, Map<number, Remembered>>()
-  private readonly cluster: number
+  private readonly clientWatches = new Map<Requester, Map<number, WatchEntry>>()
+  private readonly clusterFingerprint: number
   private timer: Timer | undefined
   private size = 0
   /** Starts at a random value, so that two gateways are unlikely to issue the same token. */
   private nonce: number
-  private leaving = false
+  private isDraining = false
 
   constructor(
     context: GatewayContext,
-    bytesMax = context.options.requestsMax * REQUESTS_SHARE,
+    bytesMax = context.options.requestBytesMax * REQUESTS_SHARE,
     limits: SourceLimits = SOURCE_LIMITS,
   ) {
     this.context = context
     this.budget = new ByteBudget(bytesMax)
-    this.sources = new WatchSources(new LanePool(context), limits)
-    this.cluster = fingerprintOf(context.options.clusterId)
+    this.sources = new WatchSources(new PollerPool(context), limits)
+    this.clusterFingerprint = fingerprintOf(context.options.clusterId)
     this.nonce = fingerprintOf(context.options.clientId)
   }
 
@@ -81,62 +81,62 @@ export class GatewayWatches implements RunHost {
   }
 
   newMark(): TokenMark {
-    return { cluster: this.cluster, nonce: ++this.nonce }
+    return { cluster: this.clusterFingerprint, nonce: ++this.nonce }
   }
 
   /**
    * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM,
    * OVERLOADED, SHUTTING_DOWN, WRONG_CLUSTER
    */
-  ask(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
-    if (this.leaving) throw stopping()
+  poll(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
+    if (this.isDraining) throw shuttingDownError()
     const number = body.watch ?? 0
     if (from.client !== '' && sameBytes(CANCEL_TOKEN, body.token)) {
       this.remove(from, number)
       from.respond(request.id, { watch: {} })
       return
     }
-    const known = this.runs.get(from)?.get(number)?.run
-    const goesOn = known?.hasReportedFailure === false && sameBytes(known.token, body.token)
-    const run = goesOn ? known : this.begin(from, number, body)
+    const existing = this.clientWatches.get(from)?.get(number)?.clientWatch
+    const continues = existing?.hasReportedFailure === false && sameBytes(existing.token, body.token)
+    const clientWatch = continues ? existing : this.create(from, number, body)
     const isBounded = request.timeoutMs > 0
-    run.request(from, request.id, isBounded ? this.context.deadlineOf(request) : Infinity)
-    if (run.hasReportedFailure) this.remove(from, number)
+    clientWatch.request(from, request.id, isBounded ? this.context.deadlineOf(request) : Infinity)
+    if (clientWatch.hasReportedFailure) this.remove(from, number)
   }
 
   /** Removes the watches of a client that has disconnected. */
   forget(from: Requester): void {
-    for (const number of [...(this.runs.get(from)?.keys() ?? [])]) this.remove(from, number)
+    for (const number of [...(this.clientWatches.get(from)?.keys() ?? [])]) this.remove(from, number)
   }
 
   /** Ends the watches of callers whose credentials are no longer valid. */
-  dismiss(stands: (from: Requester) => boolean): void {
+  disconnectUnless(isValid: (from: Requester) => boolean): void {
     const error = rejectionError(
       'UNAUTHENTICATED',
       'your credentials are no longer valid, or your permissions have changed',
     )
-    for (const [from, runs] of [...this.runs]) {
-      if (stands(from)) continue
-      for (const { run } of [...runs.values()]) run.failed(error)
+    for (const [from, clientWatches] of [...this.clientWatches]) {
+      if (isValid(from)) continue
+      for (const { clientWatch } of [...clientWatches.values()]) clientWatch.failed(error)
       this.forget(from)
     }
   }
 
   /** Ends all watches for a graceful shutdown. Clients resume on another node with their tokens. */
-  leave(): void {
-    this.leaving = true
-    const error = stopping()
-    for (const runs of this.runs.values()) for (const { run } of runs.values()) run.failed(error)
+  drain(): void {
+    this.isDraining = true
+    const error = shuttingDownError()
+    for (const clientWatches of this.clientWatches.values()) for (const { clientWatch } of clientWatches.values()) clientWatch.failed(error)
     this.close()
   }
 
   close(): void {
-    for (const from of [...this.runs.keys()]) this.forget(from)
+    for (const from of [...this.clientWatches.keys()]) this.forget(from)
   }
 
-  private begin(from: Requester, number: number, body: wire.WatchRequest.$Properties): WatchRun {
+  private create(from: Requester, number: number, body: wire.WatchRequest.$Properties): ClientWatch {
     const { context, budget } = this
-    const watch = decodeWatch(context.cluster, body, this.cluster)
+    const watch = decodeWatch(context.cluster, body, this.clusterFingerprint)
     this.checkFrom(body.from ?? 0)
     this.remove(from, number)
     const bytes = this.bytesOf(watch, body)
@@ -147,14 +147,14 @@ export class GatewayWatches implements RunHost {
         { retryAfterMs: RETRY_AFTER_MS },
       )
     }
-    const run = new WatchRun(this, watch, (body.token ?? NO_TOKEN).length > 0)
+    const clientWatch = new ClientWatch(this, watch, (body.token ?? NO_TOKEN).length > 0)
     this.size++
-    let runs = this.runs.get(from)
-    if (runs === undefined) this.runs.set(from, (runs = new Map<number, Remembered>()))
-    runs.set(number, { run, bytes })
+    let clientWatches = this.clientWatches.get(from)
+    if (clientWatches === undefined) this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
+    clientWatches.set(number, { clientWatch, bytes })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
-    this.sources.add(run)
-    return run
+    this.sources.add(clientWatch)
+    return clientWatch
   }
 
   /** The bytes that the watch's open request is charged against the node's request memory. */
@@ -170,7 +170,7 @@ export class GatewayWatches implements RunHost {
   private checkFrom(from: number): void {
     const ahead = from - this.context.options.clock.peek()
     if (ahead <= FROM_AHEAD_MICROS) return
-    throw this.context.aheadOfTime(
+    throw this.context.futureTimestampError(
       `a watch from ${from} would start ${Math.round(ahead / 1e6)} s in the future; timestamps are in microseconds since 1970`,
     )
   }
@@ -179,32 +179,32 @@ export class GatewayWatches implements RunHost {
     const nowMs = this.context.options.monotonic.monotonicMs()
     this.sources.tick(nowMs)
     this.window.tick(nowMs)
-    const due: WatchRun[] = []
-    for (const [from, runs] of this.runs) {
-      for (const [number, { run }] of runs) {
-        if (run.tick(nowMs)) due.push(run)
-        const isSilent = nowMs - run.heardMs >= SILENT_MS
-        if (!from.connected || run.hasReportedFailure || isSilent) this.remove(from, number)
+    const due: ClientWatch[] = []
+    for (const [from, clientWatches] of this.clientWatches) {
+      for (const [number, { clientWatch }] of clientWatches) {
+        if (clientWatch.tick(nowMs)) due.push(clientWatch)
+        const isIdle = nowMs - clientWatch.activeMs >= IDLE_TIMEOUT_MS
+        if (!from.connected || clientWatch.hasReportedFailure || isIdle) this.remove(from, number)
       }
     }
     // Watches that started together are due together, and responding to all at once would stall the
     // event loop.
     const count = Math.max(REPORTS_PER_TICK, Math.ceil(this.size / TICKS_FOR_ALL))
-    if (due.length > count) due.sort((a, b) => a.answeredMs - b.answeredMs)
-    for (const run of due.slice(0, count)) run.reportProgress()
+    if (due.length > count) due.sort((a, b) => a.respondedMs - b.respondedMs)
+    for (const clientWatch of due.slice(0, count)) clientWatch.reportProgress()
   }
 
   private remove(from: Requester, number: number): void {
-    const runs = this.runs.get(from)
-    const known = runs?.get(number)
-    if (runs === undefined || known === undefined) return
-    known.run.close()
-    this.sources.remove(known.run)
+    const clientWatches = this.clientWatches.get(from)
+    const existing = clientWatches?.get(number)
+    if (clientWatches === undefined || existing === undefined) return
+    existing.clientWatch.close()
+    this.sources.remove(existing.clientWatch)
     this.size--
-    this.budget.release(known.bytes)
-    runs.delete(number)
-    if (runs.size === 0) this.runs.delete(from)
-    if (this.runs.size > 0) return
+    this.budget.release(existing.bytes)
+    clientWatches.delete(number)
+    if (clientWatches.size === 0) this.clientWatches.delete(from)
+    if (this.clientWatches.size > 0) return
     this.timer?.cancel()
     this.timer = undefined
   }
@@ -212,7 +212,7 @@ export class GatewayWatches implements RunHost {
 
 const NO_TOKEN = new Uint8Array(0)
 
-export function stopping(): RingKvError {
+export function shuttingDownError(): RingKvError {
   return new RingKvError('SHUTTING_DOWN', 'this node is shutting down: retry on another node')
 }
 

@@ -12,9 +12,9 @@ import { RingKvError } from '../../base/errors.ts'
 import type { Command, WriteOperation } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { Rejection, WriteResult } from '../../txn/types.ts'
-import { DeleteRangeRun } from './delete-range.ts'
-import type { GatewayContext, Identified } from './context.ts'
-import { errorOfRefusal, expectReply } from './replies.ts'
+import { RangeDeletion } from './delete-range.ts'
+import type { GatewayContext, WriteIdentity } from './context.ts'
+import { errorOfRejection, expectReply } from './replies.ts'
 import { explainConflicts } from './repeated-conflicts.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 
@@ -36,15 +36,15 @@ export class GatewayWrites {
 
   write(from: Requester, request: wire.Request, body: WriteBody, operation: WriteOperation): void {
     const { context } = this
-    const identified = context.identify(from, body.header, body.actor)
+    const writeIdentity = context.identify(from, body.header, body.actor)
     const token = context.tokenOf(operation.keyspace, operation.key)
     const deadlineMs = context.deadlineOf(request)
     const { id } = request
     context.router.send(
-      new Write(context, token, operation, identified, deadlineMs, (result) => {
+      new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
         if (result instanceof RingKvError) {
-          context.respondError(from, id, result, identified.id)
-        } else from.respond(id, { written: encodeWriteResult(result, identified.minted) })
+          context.respondError(from, id, result, writeIdentity.id)
+        } else from.respond(id, { written: encodeWriteResult(result, writeIdentity.minted) })
       }),
     )
   }
@@ -57,8 +57,8 @@ export class GatewayWrites {
   ): void {
     const { context } = this
     const range = decodeDeleteRange(context.cluster, body)
-    const identified = context.identify(from, body.header, body.actor)
-    new DeleteRangeRun(context, from, request, range, identified).start()
+    const writeIdentity = context.identify(from, body.header, body.actor)
+    new RangeDeletion(context, from, request, range, writeIdentity).start()
   }
 
   /** Executes many puts, not atomically: each has its own operation id and outcome. */
@@ -70,37 +70,37 @@ export class GatewayWrites {
     }
     const deadlineMs = context.deadlineOf(request)
     const results = new Array<wire.BatchPutResult.$Properties>(puts.length)
-    let open = puts.length
+    let pending = puts.length
     const respond = (): void => from.respond(request.id, { batchPut: { results } })
-    if (open === 0) respond()
-    const lines = new KeyLines(context)
+    if (pending === 0) respond()
+    const queues = new PerKeyQueues(context)
     puts.forEach((put, position) => {
-      const settle = (result: WriteResult | RingKvError, by?: Identified): void => {
+      const finish = (result: WriteResult | RingKvError, writeIdentity?: WriteIdentity): void => {
         results[position] =
           result instanceof RingKvError
-            ? { error: context.encodeError(result, by?.id) }
-            : { written: encodeWriteResult(result, by?.minted) }
-        if (--open === 0) respond()
+            ? { error: context.encodeError(result, writeIdentity?.id) }
+            : { written: encodeWriteResult(result, writeIdentity?.minted) }
+        if (--pending === 0) respond()
       }
       try {
         const operation = decodePut(context.cluster, put)
-        const identified = context.identify(from, put.header, put.actor)
+        const writeIdentity = context.identify(from, put.header, put.actor)
         const token = context.tokenOf(operation.keyspace, operation.key)
-        lines.add(operation, (done) => {
+        queues.add(operation, (done) => {
           if (done instanceof RingKvError) {
-            settle(identified.resent ? notSentAgain() : done, identified)
+            finish(writeIdentity.resent ? notResentError() : done, writeIdentity)
             return
           }
           context.router.send(
-            new Write(context, token, operation, identified, deadlineMs, (result) => {
-              settle(result, identified)
+            new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
+              finish(result, writeIdentity)
               done(result)
             }),
           )
         })
       } catch (error) {
         if (!(error instanceof RingKvError)) throw error
-        settle(error)
+        finish(error)
       }
     })
   }
@@ -116,10 +116,10 @@ type Send = (done: ((result: WriteResult | RingKvError) => void) | RingKvError) 
  * Serializes the puts to the same key within a batch, so that the last one wins regardless of
  * retries.
  */
-class KeyLines {
+class PerKeyQueues {
   private readonly context: GatewayContext
   /** For each key with a put in flight, the puts that are queued behind it. */
-  private readonly lines = new Map<string, Send[]>()
+  private readonly queues = new Map<string, Send[]>()
 
   constructor(context: GatewayContext) {
     this.context = context
@@ -127,24 +127,24 @@ class KeyLines {
 
   add({ keyspace, key }: WriteOperation, send: Send): void {
     const id = `${keyspace}/${key}`
-    const line = this.lines.get(id)
-    if (line === undefined) this.start(id, send)
-    else line.push(send)
+    const queue = this.queues.get(id)
+    if (queue === undefined) this.start(id, send)
+    else queue.push(send)
   }
 
   private start(id: string, send: Send): void {
-    if (!this.lines.has(id)) this.lines.set(id, [])
-    send((result) => this.ended(id, result))
+    if (!this.queues.has(id)) this.queues.set(id, [])
+    send((result) => this.onFinished(id, result))
   }
 
-  private ended(id: string, result: WriteResult | RingKvError): void {
-    const line = this.lines.get(id)!
+  private onFinished(id: string, result: WriteResult | RingKvError): void {
+    const queue = this.queues.get(id)!
     if (result instanceof RingKvError && result.code === 'OUTCOME_UNKNOWN') {
-      const refusal = new RingKvError('DEADLINE', NOT_SENT)
-      for (const send of line.splice(0)) send(refusal)
+      const rejection = new RingKvError('DEADLINE', NOT_SENT)
+      for (const send of queue.splice(0)) send(rejection)
     }
-    const next = line.shift()
-    if (next === undefined) this.lines.delete(id)
+    const next = queue.shift()
+    if (next === undefined) this.queues.delete(id)
     // Deferred, because a long run of synchronous rejections would overflow the stack.
     else this.context.router.options.scheduler.after(0, () => this.start(id, next))
   }
@@ -156,7 +156,7 @@ const NOT_SENT =
 /**
  * The error for a resent put that is withheld now, but whose earlier copy may have been applied.
  */
-function notSentAgain(): RingKvError {
+function notResentError(): RingKvError {
   return new RingKvError(
     'OUTCOME_UNKNOWN',
     'this put was not resent, because an earlier put to the same key in the batch has an unknown outcome; its first copy may have been applied',
@@ -164,60 +164,60 @@ function notSentAgain(): RingKvError {
 }
 
 /** One single-key write in flight. */
-class Write implements RoutedRequest {
+class WriteRequest implements RoutedRequest {
   readonly read = undefined
-  readonly step = false
+  readonly isCommitStep = false
   readonly token: Token
   readonly command: Extract<Command, { kind: 'write' }>
   readonly resent: boolean
   readonly deadlineMs: number
   private readonly context: GatewayContext
   private readonly write: WriteOperation
-  private readonly settle: (result: WriteResult | RingKvError) => void
+  private readonly finish: (result: WriteResult | RingKvError) => void
 
   constructor(
     context: GatewayContext,
     token: Token,
     write: WriteOperation,
-    identified: Identified,
+    writeIdentity: WriteIdentity,
     deadlineMs: number,
-    settle: (result: WriteResult | RingKvError) => void,
+    finish: (result: WriteResult | RingKvError) => void,
   ) {
     this.context = context
     this.token = token
     this.write = write
-    const { id, lowWater, author } = identified
+    const { id, lowWater, author } = writeIdentity
     this.command = { kind: 'write', id, lowWater, author, write }
-    this.resent = identified.resent
+    this.resent = writeIdentity.resent
     this.deadlineMs = deadlineMs
-    this.settle = settle
+    this.finish = finish
   }
 
   done(result: RoutedResult): void {
     const reply = expectReply(result, 'written', 'recorded', 'refused')
-    if (reply instanceof RingKvError) this.settle(reply)
-    else if (reply.kind === 'written') this.settle(reply.result)
-    else if (reply.kind === 'recorded') this.recorded(reply)
-    else this.refused(reply.rejection)
+    if (reply instanceof RingKvError) this.finish(reply)
+    else if (reply.kind === 'written') this.finish(reply.result)
+    else if (reply.kind === 'recorded') this.onDuplicate(reply)
+    else this.onRejected(reply.rejection)
   }
 
-  private refused(refusal: Rejection): void {
+  private onRejected(rejection: Rejection): void {
     const { command, deadlineMs } = this
     const request = { id: command.id, writes: [this.write], deadlineMs }
-    explainConflicts(this.context, request, errorOfRefusal(refusal), this.settle)
+    explainConflicts(this.context, request, errorOfRejection(rejection), this.finish)
   }
 
   /**
    * Handles a deduplicated write. The outcome record has no value, so a computed value is read back
    * at the original write timestamp.
    */
-  private recorded(reply: Extract<CommandReply, { kind: 'recorded' }>): void {
+  private onDuplicate(reply: Extract<CommandReply, { kind: 'recorded' }>): void {
     const outcome = reply.outcomes[0] ?? 'APPLIED'
     const at = reply.at
-    const bare: WriteResult = { outcome, timestamp: at, value: undefined }
+    const withoutValue: WriteResult = { outcome, timestamp: at, value: undefined }
     const plain = this.write.op === 'put' || this.write.op === 'delete'
     if (plain && outcome !== 'MERGED') {
-      this.settle(bare)
+      this.finish(withoutValue)
       return
     }
     const { keyspace, key } = this.write
@@ -227,12 +227,12 @@ class Write implements RoutedRequest {
       read: { kind: 'get', keyspace, keys: [key], at },
       deadlineMs: this.deadlineMs,
       resent: false,
-      step: false,
+      isCommitStep: false,
       done: (result) => {
         const found = expectReply(result, 'rows')
         const row = found instanceof RingKvError ? undefined : found.rows[0]
         // If that version has been garbage collected, the response has no value.
-        this.settle(row?.timestamp === at ? { ...bare, value: row.value } : bare)
+        this.finish(row?.timestamp === at ? { ...withoutValue, value: row.value } : withoutValue)
       },
     })
   }

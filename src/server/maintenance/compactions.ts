@@ -16,9 +16,9 @@ import { segmentBounds } from '../../shard/rows/keys.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 
-const LOOK_MS = 20_000
+const CHECK_INTERVAL_MS = 20_000
 /** A shard is compacted once its collected bytes reach this fraction of its remaining bytes. */
-const LEFT_SHARE = 1 / 4
+const COLLECTED_RATIO_MIN = 1 / 4
 /** Minimum number of bytes that a round of compactions must reclaim, over all shards. */
 const BYTES_MIN = 8 << 20
 
@@ -47,7 +47,7 @@ interface CompactionsOptions {
 export class Compactions {
   private readonly options: CompactionsOptions
   private readonly collected = new WeakMap<Machine, Collected>()
-  private nextLookMs = 0
+  private nextCheckMs = 0
   private running = false
   private closed = false
 
@@ -58,13 +58,13 @@ export class Compactions {
   /** Call once a second. */
   tick(): void {
     const nowMs = this.options.clock.monotonicMs()
-    if (this.running || nowMs < this.nextLookMs) return
-    this.nextLookMs = nowMs + LOOK_MS
+    if (this.running || nowMs < this.nextCheckMs) return
+    this.nextCheckMs = nowMs + CHECK_INTERVAL_MS
     const due: Machine[] = []
     let bytes = 0
     for (const { machine } of this.options.replicas()) {
-      const deleted = this.look(machine)
-      if (deleted === 0 || deleted < leftIn(machine) * LEFT_SHARE) continue
+      const deleted = this.reclaimableBytes(machine)
+      if (deleted === 0 || deleted < remainingBytes(machine) * COLLECTED_RATIO_MIN) continue
       due.push(machine)
       bytes += deleted
     }
@@ -79,7 +79,7 @@ export class Compactions {
    * The bytes that a compaction would reclaim. Returns 0 while collection is still in progress, or
    * while its deletions have not been written.
    */
-  private look(machine: Machine): number {
+  private reclaimableBytes(machine: Machine): number {
     const { seen, compacted } = this.collected.get(machine) ?? NOTHING
     const { collectedBytes } = machine
     if (collectedBytes !== seen) this.collected.set(machine, { seen: collectedBytes, compacted })
@@ -99,15 +99,15 @@ export class Compactions {
       }
     } catch (error) {
       // The engine rejects calls during shutdown.
-      const stops = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      if (!stops) this.options.fatal(error)
+      const isShuttingDown = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
+      if (!isShuttingDown) this.options.fatal(error)
     } finally {
       this.running = false
     }
   }
 }
 
-function leftIn(machine: Machine): number {
+function remainingBytes(machine: Machine): number {
   let left = 0
   for (const { bytes, historyBytes } of machine.usage()) left += bytes + historyBytes
   return left

@@ -19,7 +19,7 @@ import { shardTableBounds, underShard } from '../../shard/rows/keys.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { ByteRate } from '../snapshot/byte-rate.ts'
-import { KEYS_AT_ONCE } from '../replica/engine-rows.ts'
+import { KEYS_PER_READ } from '../replica/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
@@ -34,17 +34,17 @@ const LISTS_MAX = 32
 const BYTES_PER_SECOND = 8 << 20
 const ROW_BYTES = 64
 
-export interface GarbageKeeperOptions extends GcPointsOptions {
+export interface GcWorkerOptions extends GcPointsOptions {
   readonly engine: Pick<Engine, 'iterate' | 'multiGet' | 'write'>
   readonly scheduler: Scheduler
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Called when the shard's state machine has rows for the next engine batch. */
-  readonly unsealed: (shard: ShardId) => void
+  readonly markDirty: (shard: ShardId) => void
   readonly fatal: (error: unknown) => void
 }
 
-export class GarbageKeeper {
-  private readonly options: GarbageKeeperOptions
+export class GcWorker {
+  private readonly options: GcWorkerOptions
   private readonly points: GcPoints
   private readonly rate: ByteRate
   /** The replicas that may have garbage. */
@@ -52,28 +52,28 @@ export class GarbageKeeper {
   private sweeping = false
   private closed = false
 
-  constructor(options: GarbageKeeperOptions) {
+  constructor(options: GcWorkerOptions) {
     this.options = options
     this.points = new GcPoints(options)
     this.rate = new ByteRate(options.monotonic, options.scheduler, BYTES_PER_SECOND)
   }
 
   /** Call when the replica has staged a batch, or is new on this node. */
-  note(replica: KvReplica): void {
+  track(replica: KvReplica): void {
     if (replica.machine.hasExpiringState) this.replicas.add(replica)
   }
 
   /**
    * Records that this node's list of protected timestamps was current `ageMs` ago; see `GcPoints`.
    */
-  holdsKnown(ageMs: number, wallMicros: number): void {
-    this.points.holdsKnown(ageMs, wallMicros)
+  protectedTimestampsReceived(ageMs: number, wallMicros: number): void {
+    this.points.protectedTimestampsReceived(ageMs, wallMicros)
   }
 
   /** Call once a second. */
   tick(): void {
     for (const replica of this.replicas) {
-      if (!this.isHere(replica) || !replica.machine.hasExpiringState) this.replicas.delete(replica)
+      if (!this.isCurrent(replica) || !replica.machine.hasExpiringState) this.replicas.delete(replica)
       else if (replica.serving) this.points.advance(replica)
     }
     if (!this.sweeping) void this.sweepAll()
@@ -83,7 +83,7 @@ export class GarbageKeeper {
     this.closed = true
   }
 
-  private isHere(replica: KvReplica): boolean {
+  private isCurrent(replica: KvReplica): boolean {
     return this.options.replicaOf(replica.shard) === replica
   }
 
@@ -92,37 +92,37 @@ export class GarbageKeeper {
     try {
       for (const replica of [...this.replicas]) {
         const { garbage, inherits } = replica.machine
-        if (inherits.length > 0 && this.isHere(replica)) await this.inherit(replica)
-        const sweep = this.isHere(replica) ? garbage.begin() : undefined
+        if (inherits.length > 0 && this.isCurrent(replica)) await this.copyParentLists(replica)
+        const sweep = this.isCurrent(replica) ? garbage.begin() : undefined
         if (sweep === undefined) continue
         await this.sweep(replica, sweep)
         if (this.closed) return
       }
     } catch (error) {
       // The engine rejects reads during shutdown.
-      const stops = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      if (!stops) this.options.fatal(error)
+      const isShuttingDown = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
+      if (!isShuttingDown) this.options.fatal(error)
     } finally {
       this.sweeping = false
     }
   }
 
   private async sweep(replica: KvReplica, sweep: Sweep): Promise<void> {
-    const { engine, unsealed } = this.options
+    const { engine, markDirty } = this.options
     const { garbage } = replica.machine
     const lists = await engine.iterate({ ...sweep.bounds, limit: LISTS_MAX })
     let taken = 0
     while (taken < lists.length && garbage.take(sweep, lists[taken]!)) {
       taken++
-      await this.nextTurn()
+      await this.yieldToEventLoop()
     }
     if (taken === lists.length && taken < LISTS_MAX) garbage.takenAll(sweep)
     await this.rate.take(sweep.bytes + ROW_BYTES * sweep.rows)
     const keys = garbage.requestHeads(sweep)
-    for (let from = 0; from < keys.length; from += KEYS_AT_ONCE) {
-      garbage.fill(sweep, await engine.multiGet(keys.slice(from, from + KEYS_AT_ONCE)))
+    for (let from = 0; from < keys.length; from += KEYS_PER_READ) {
+      garbage.fill(sweep, await engine.multiGet(keys.slice(from, from + KEYS_PER_READ)))
     }
-    if (garbage.finish(sweep) && this.isHere(replica)) unsealed(replica.shard)
+    if (garbage.finish(sweep) && this.isCurrent(replica)) markDirty(replica.shard)
   }
 
   /**
@@ -130,8 +130,8 @@ export class GarbageKeeper {
    * lists. This is idempotent, because the key of a copy is derived from that of its original. The
    * parents retain their lists until the copy is complete.
    */
-  private async inherit({ shard, machine }: KvReplica): Promise<void> {
-    const { engine, replicaOf, unsealed } = this.options
+  private async copyParentLists({ shard, machine }: KvReplica): Promise<void> {
+    const { engine, replicaOf, markDirty } = this.options
     const { segment, descriptor, inherits } = machine
     for (const parent of inherits) {
       const bounds = shardTableBounds('garbage', segment, parent)
@@ -154,11 +154,11 @@ export class GarbageKeeper {
     }
     if (replicaOf(shard)?.machine !== machine) return
     machine.markGarbageListsCopied()
-    unsealed(shard)
+    markDirty(shard)
   }
 
   /** Yields to the event loop, so that requests are served between two lists. */
-  private nextTurn(): Promise<void> {
+  private yieldToEventLoop(): Promise<void> {
     return new Promise((resolve) => this.options.scheduler.endOfTurn(resolve))
   }
 }

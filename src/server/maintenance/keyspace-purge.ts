@@ -11,7 +11,7 @@ import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
 import type { ClusterView } from '../../placement/view.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { KeyspaceRange } from '../../shard/state/dropped-keyspaces.ts'
-import { ownCall } from '../calls/calls.ts'
+import { internalCall } from '../calls/calls.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
 /** Maximum number of commands proposed per second. */
@@ -21,7 +21,7 @@ export class KeyspacePurge {
   private readonly view: ClusterView
   private readonly replicas: () => Iterable<KvReplica>
   /** Replicas with a command in flight. */
-  private readonly open = new Set<KvReplica>()
+  private readonly inFlight = new Set<KvReplica>()
 
   constructor(view: ClusterView, replicas: () => Iterable<KvReplica>) {
     this.view = view
@@ -31,13 +31,13 @@ export class KeyspacePurge {
   /** Call once a second. */
   tick(): void {
     if (!this.view.hasDropped) return
-    let told = 0
+    let proposed = 0
     for (const replica of this.replicas()) {
-      if (!replica.serving || this.open.has(replica)) continue
+      if (!replica.serving || this.inFlight.has(replica)) continue
       const dropped = this.droppedIn(replica)
       if (dropped === undefined) continue
       this.propose(replica, this.rangeAround(dropped))
-      if (++told === SHARDS_PER_TICK) return
+      if (++proposed === SHARDS_PER_TICK) return
     }
   }
 
@@ -59,10 +59,10 @@ export class KeyspacePurge {
 
   private propose(replica: KvReplica, range: KeyspaceRange): void {
     const command: Command = { kind: 'drop-keyspaces', ...range }
-    this.open.add(replica)
+    this.inFlight.add(replica)
     replica.submit(
-      ownCall(command, replica.descriptor.epoch.range, () => {
-        this.open.delete(replica)
+      internalCall(command, replica.descriptor.epoch.range, () => {
+        this.inFlight.delete(replica)
       }),
     )
   }

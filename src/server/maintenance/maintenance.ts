@@ -13,20 +13,20 @@ import type { KvReplica } from '../replica/kv-replica.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
 import { Compactions } from './compactions.ts'
-import { GarbageKeeper } from './garbage-keeper.ts'
+import { GcWorker } from './garbage-keeper.ts'
 import { KeyspacePurge } from './keyspace-purge.ts'
 import { ShardSizes } from './shard-sizes.ts'
 
 export interface MaintenanceDependencies {
   readonly peers: Pick<Peers, 'clock' | 'time'>
-  readonly driver: Pick<RaftDriver, 'unsealed'>
+  readonly driver: Pick<RaftDriver, 'markDirty'>
   readonly store: Pick<Store, 'replica' | 'replicas'>
   readonly router: Pick<ShardRouter, 'leaderOf'>
 }
 
 export class Maintenance {
   readonly sizes: ShardSizes
-  readonly gc: GarbageKeeper
+  readonly gc: GcWorker
   /** Computes digests of local data for the consistency checks of any leader. */
   readonly digests: RangeDigests
   readonly checks: ReplicaChecks
@@ -41,13 +41,13 @@ export class Maintenance {
     const replicas = (): IterableIterator<KvReplica> => store.replicas()
     this.store = store
     this.sizes = new ShardSizes(engine, replicaOf)
-    this.gc = new GarbageKeeper({
+    this.gc = new GcWorker({
       ...{ engine, scheduler, replicaOf, fatal },
       clock: peers.clock,
       monotonic: peers.time,
       settings: () => cluster.shardSettings,
-      holds: () => cluster.view.protectedTimestamps,
-      unsealed: (shard) => driver.unsealed(shard),
+      protectedTimestamps: () => cluster.view.protectedTimestamps,
+      markDirty: (shard) => driver.markDirty(shard),
     })
     this.compactions = new Compactions({ clock, engine, replicas, fatal })
     this.purge = new KeyspacePurge(cluster.view, replicas)
@@ -67,8 +67,8 @@ export class Maintenance {
   shardWritten(shard: ShardId): void {
     const replica = this.store.replica(shard)
     if (replica === undefined) return
-    this.gc.note(replica)
-    if (replica.serving) this.sizes.note(replica)
+    this.gc.track(replica)
+    if (replica.serving) this.sizes.enqueue(replica)
   }
 
   /** Call once a second. */

@@ -14,22 +14,22 @@ import { versionRanges } from '../../shard/digest.ts'
 import { versionRangesOf, type KeyBounds } from '../../shard/rows/keys.ts'
 import { usesNothing } from '../../shard/state/usage.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-import { hasLargeValues, partAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
+import { hasLargeValues, fractionAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
 
 /** Maximum number of shards measured per round; the others wait for later rounds. */
-const LOOKS_PER_ROUND = 16
+const SHARDS_PER_ROUND = 16
 /** Size in bytes from which a split token is computed. Smaller shards are never split by size. */
-const DIVIDED_FROM = 64 * 2 ** 20
+const SPLIT_BYTES_MIN = 64 * 2 ** 20
 /** Steps of the binary search for the split token. Each costs a size estimate from the engine. */
-const HALVINGS = 12
+const SEARCH_STEPS = 12
 /** Minimum fraction of the bytes below a split token. With less, nearly all data has one token. */
-const LEAST_SHARE = 0.1
+const SPLIT_FRACTION_MIN = 0.1
 /**
  * A size change is reported once it reaches both this many bytes and `CHANGE_RATIO_MIN` of the last
  * estimate.
  */
-const NEWS_BYTES = 1 << 16
-const NEWS_SHARE = 1 / 16
+const CHANGE_BYTES_MIN = 1 << 16
+const CHANGE_RATIO_MIN = 1 / 16
 
 export class ShardSizes {
   private readonly engine: SizeReader
@@ -38,8 +38,8 @@ export class ShardSizes {
   private readonly due = new Set<ShardId>()
   private readonly bytes = new Map<ShardId, number>()
   private readonly middles = new Map<ShardId, number>()
-  private news: KvReplica[] = []
-  private looking = false
+  private changed: KvReplica[] = []
+  private isMeasuring = false
 
   constructor(engine: SizeReader, replicaOf: (shard: ShardId) => KvReplica | undefined) {
     this.engine = engine
@@ -57,23 +57,23 @@ export class ShardSizes {
   }
 
   /** Queues the shard for measurement in a later round. */
-  note({ shard }: KvReplica): void {
+  enqueue({ shard }: KvReplica): void {
     this.due.add(shard)
   }
 
   /** Replicas whose size has changed since the last call. */
-  takeNews(): readonly KvReplica[] {
-    const { news } = this
-    this.news = []
-    return news
+  takeChanged(): readonly KvReplica[] {
+    const { changed } = this
+    this.changed = []
+    return changed
   }
 
   /** Runs one round of measurements. Does nothing while another round is in progress. */
-  async look(): Promise<void> {
-    if (this.looking) return
-    this.looking = true
+  async measureNext(): Promise<void> {
+    if (this.isMeasuring) return
+    this.isMeasuring = true
     try {
-      let looks = 0
+      let measured = 0
       for (const shard of this.due) {
         this.due.delete(shard)
         const replica = this.replicaOf(shard)
@@ -89,29 +89,29 @@ export class ShardSizes {
           continue
         }
         await this.measure(replica)
-        if (++looks >= LOOKS_PER_ROUND) break
+        if (++measured >= SHARDS_PER_ROUND) break
       }
     } catch {
       // The node is stopping, or the engine has failed, which other components report.
     } finally {
-      this.looking = false
+      this.isMeasuring = false
     }
   }
 
   private async measure(replica: KvReplica): Promise<void> {
     const { shard, machine } = replica
     const meta = machine.internals.meta()
-    const ofRows = await this.sizeOf(versionRanges(meta))
+    const engineBytes = await this.sizeOf(versionRanges(meta))
     const counted = [...machine.usage()].reduce((sum, use) => sum + use.bytes, 0)
-    const bytes = Math.max(ofRows, counted)
+    const bytes = Math.max(engineBytes, counted)
     const known = this.bytes.get(shard)
-    const threshold = Math.max(NEWS_BYTES, (known ?? 0) * NEWS_SHARE)
+    const threshold = Math.max(CHANGE_BYTES_MIN, (known ?? 0) * CHANGE_RATIO_MIN)
     const wasSplit = this.middleOf(shard) >= meta.descriptor.range.end
     if (known !== undefined && !wasSplit && Math.abs(bytes - known) < threshold) return
-    const middle = bytes < DIVIDED_FROM ? 0 : await this.findMiddle(replica)
+    const middle = bytes < SPLIT_BYTES_MIN ? 0 : await this.findMiddle(replica)
     this.middles.set(shard, middle)
     this.bytes.set(shard, bytes)
-    this.news.push(replica)
+    this.changed.push(replica)
   }
 
   private async findMiddle(replica: KvReplica): Promise<number> {
@@ -119,13 +119,13 @@ export class ShardSizes {
     const bytesBelow = await this.estimateOf(replica)
     const bytes = await bytesBelow(end)
     let [low, high, below] = [start, end, 0]
-    for (let halving = 0; halving < HALVINGS && high - low > 1; halving++) {
+    for (let step = 0; step < SEARCH_STEPS && high - low > 1; step++) {
       const middle = Math.floor((low + high) / 2)
       const size = await bytesBelow(middle)
       if (size > bytes / 2) high = middle
       else [low, below] = [middle, size]
     }
-    return below === 0 || below < bytes * LEAST_SHARE ? 0 : low
+    return below === 0 || below < bytes * SPLIT_FRACTION_MIN ? 0 : low
   }
 
   /** Returns a function that estimates how many of the shard's bytes are below a token. */
@@ -139,10 +139,10 @@ export class ShardSizes {
       large.push({ bytes: use.bytes, span: await spanOf(this.engine, { segment, range }, use) })
     }
     return async (end) => {
-      const ofSmall = await this.sizeOf(versionRangesOf(segment, small, { ...range, end }))
+      const smallBytes = await this.sizeOf(versionRangesOf(segment, small, { ...range, end }))
       return large.reduce(
-        (sum, { bytes, span }) => sum + bytes * (1 - partAbove(span, end)),
-        ofSmall,
+        (sum, { bytes, span }) => sum + bytes * (1 - fractionAbove(span, end)),
+        smallBytes,
       )
     }
   }

@@ -15,17 +15,17 @@ import type { Config, NodeConfig } from '../../config/config.ts'
 import { RejectedByPeer, type JoinResponse, type JoinRequest } from '../../net/peer/transport.ts'
 import type { DataDirectory, NodeMembership } from '../../storage/data-directory.ts'
 import type { NodeLog } from '../context/environment.ts'
-import { ADDRESS_UNREACHABLE, finalForNewcomer } from './refusals.ts'
+import { ADDRESS_UNREACHABLE, fatalForJoiningNode } from './refusals.ts'
 
-const ASK_AGAIN_MS = 500
+const RETRY_MS = 500
 /** A waiting node logs the reason once in this many rounds. */
-const ROUNDS_UNSAID = 20
+const ROUNDS_PER_LOG = 20
 /**
  * A joining node exits if members still cannot dial it this long after the first failed attempt.
  */
 const UNREACHABLE_MS_MAX = 10_000
 
-export interface AdmissionOptions {
+export interface JoinOptions {
   readonly config: Config
   readonly directory: DataDirectory
   readonly bootId: string
@@ -35,7 +35,7 @@ export interface AdmissionOptions {
   /** Generates 128 random bits, as 32 hexadecimal digits. */
   readonly newClusterId: () => string
   /** Sends a join request to an address; rejects if no node responds there. */
-  readonly ask: (address: string, request: JoinRequest) => Promise<JoinResponse>
+  readonly requestJoin: (address: string, request: JoinRequest) => Promise<JoinResponse>
   /**
    * Listens on the node's address during the join, and resolves to a function that stops listening.
    * If it is omitted, members do not verify the address.
@@ -56,7 +56,7 @@ type Member = Extract<JoinResponse, { kind: 'member' }>
 /** Starts when a member first fails to dial this node. */
 interface AddressDeadline {
   timer?: Timer
-  isOver: boolean
+  isExpired: boolean
 }
 
 /**
@@ -65,7 +65,7 @@ interface AddressDeadline {
  * @throws FatalError if the configuration contradicts the directory, or the cluster rejects the
  *   node
  */
-export async function admit(options: AdmissionOptions): Promise<NodeConfig> {
+export async function joinCluster(options: JoinOptions): Promise<NodeConfig> {
   const { config, directory } = options
   const { membership } = directory
   if (membership !== undefined) checkMembers(config, membership)
@@ -74,8 +74,8 @@ export async function admit(options: AdmissionOptions): Promise<NodeConfig> {
       'bad-configuration',
       'members bootstraps a new cluster and join enters an existing one: set only one of them',
     )
-  } else if (config.members.length > 0) await found(options)
-  else if (config.join.length > 0) await join(options)
+  } else if (config.members.length > 0) await bootstrap(options)
+  else if (config.join.length > 0) await joinExisting(options)
   else {
     throw new FatalError(
       'bad-configuration',
@@ -85,13 +85,13 @@ export async function admit(options: AdmissionOptions): Promise<NodeConfig> {
   return configOf(config, directory)
 }
 
-function checkMembers({ data, members }: Config, { nodeId: id, founding }: NodeMembership): void {
+function checkMembers({ data, members }: Config, { nodeId: id, founding: initial }: NodeMembership): void {
   if (members.length === 0) return
   const idsOf = (nodes: readonly { readonly node: number }[]): string =>
     nodes.map(({ node }) => node).join(', ')
-  const founded = founding && idsOf(founding.members)
-  if (founded === idsOf(members)) return
-  const history = founded === undefined ? 'joined later' : `was bootstrapped with nodes ${founded}`
+  const storedIds = initial && idsOf(initial.members)
+  if (storedIds === idsOf(members)) return
+  const history = storedIds === undefined ? 'joined later' : `was bootstrapped with nodes ${storedIds}`
   throw new FatalError(
     'data-directory-foreign',
     `${data} belongs to node ${id}, which ${history}: omit members, or correct it`,
@@ -99,43 +99,43 @@ function checkMembers({ data, members }: Config, { nodeId: id, founding }: NodeM
 }
 
 function configOf(config: Config, directory: DataDirectory): NodeConfig {
-  const { clusterId, nodeId: id, founding } = directory.membership!
-  if (founding === undefined) return { ...config, clusterId, nodeId: id }
-  const { replicas, initialShards } = founding
+  const { clusterId, nodeId: id, founding: initial } = directory.membership!
+  if (initial === undefined) return { ...config, clusterId, nodeId: id }
+  const { replicas, initialShards } = initial
   const addresses = new Map<number, string>()
-  const newest = [...founding.members, ...directory.contacts.nodes, ...config.members]
+  const newest = [...initial.members, ...directory.contacts.nodes, ...config.members]
   for (const { node, address } of newest) addresses.set(node, address)
-  const members = founding.members.map(({ node }) => ({ node, address: addresses.get(node)! }))
+  const members = initial.members.map(({ node }) => ({ node, address: addresses.get(node)! }))
   return { ...config, clusterId, nodeId: id, members, replicas, initialShards }
 }
 
-async function found(options: AdmissionOptions): Promise<void> {
+async function bootstrap(options: JoinOptions): Promise<void> {
   const { config, directory } = options
   const { members, replicas, initialShards } = config
   const id = nodeId(config.nodeId!)
-  const clusterId = config.clusterId ?? (await agreedClusterId(options))
-  const founding = { members, replicas, initialShards }
-  await directory.assign({ clusterId, nodeId: id, founding })
+  const clusterId = config.clusterId ?? (await resolveClusterId(options))
+  const initial = { members, replicas, initialShards }
+  await directory.assign({ clusterId, nodeId: id, founding: initial })
 }
 
 /**
  * The first initial member generates the cluster id, unless another member already has one. In that
  * case this node has lost its disk, which the bootstrap check then detects.
  */
-async function agreedClusterId(options: AdmissionOptions): Promise<string> {
+async function resolveClusterId(options: JoinOptions): Promise<string> {
   const { config, newClusterId } = options
   const others = config.members.filter(({ node }) => node !== config.nodeId)
   const addresses = others.map(({ address }) => address)
-  if (config.members[0]!.node !== config.nodeId) return (await askAll(options, addresses)).clusterId
-  const known = await Promise.all(addresses.map((address) => askOne(options, address)))
-  return known.find((answer) => typeof answer === 'object')?.clusterId ?? newClusterId()
+  if (config.members[0]!.node !== config.nodeId) return (await requestUntilAccepted(options, addresses)).clusterId
+  const known = await Promise.all(addresses.map((address) => requestOnce(options, address)))
+  return known.find((response) => typeof response === 'object')?.clusterId ?? newClusterId()
 }
 
-async function join(options: AdmissionOptions): Promise<void> {
+async function joinExisting(options: JoinOptions): Promise<void> {
   const { config, directory } = options
   const stopListening = await options.listen?.()
-  const deadline: AddressDeadline = { isOver: false }
-  const { clusterId, node, contacts } = await askAll(options, config.join, deadline).finally(() => {
+  const deadline: AddressDeadline = { isExpired: false }
+  const { clusterId, node, contacts } = await requestUntilAccepted(options, config.join, deadline).finally(() => {
     deadline.timer?.cancel()
     stopListening?.()
   })
@@ -151,8 +151,8 @@ async function join(options: AdmissionOptions): Promise<void> {
 }
 
 /** Tries the addresses in turn until a member accepts the request. */
-async function askAll(
-  options: AdmissionOptions,
+async function requestUntilAccepted(
+  options: JoinOptions,
   addresses: readonly string[],
   deadline?: AddressDeadline,
 ): Promise<Member> {
@@ -160,15 +160,15 @@ async function askAll(
   for (let round = 1; ; round++) {
     let reason = 'no response'
     for (const address of addresses) {
-      const answer = await askOne(options, address, deadline)
+      const response = await requestOnce(options, address, deadline)
       if (cancelled.aborted) throw new StartCancelled()
-      if (typeof answer === 'object') return answer
-      reason = answer ?? reason
+      if (typeof response === 'object') return response
+      reason = response ?? reason
     }
-    if (round % ROUNDS_UNSAID === 1) {
+    if (round % ROUNDS_PER_LOG === 1) {
       log('warn', `waiting to join the cluster: ${reason}`, { addresses })
     }
-    await new Promise<void>((resolve) => scheduler.after(ASK_AGAIN_MS, resolve))
+    await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
     if (cancelled.aborted) throw new StartCancelled()
   }
 }
@@ -176,28 +176,28 @@ async function askAll(
 /**
  * Returns the membership, the reason for a temporary rejection, or undefined if no node responds.
  */
-async function askOne(
-  options: AdmissionOptions,
+async function requestOnce(
+  options: JoinOptions,
   address: string,
   deadline?: AddressDeadline,
 ): Promise<Member | string | undefined> {
-  let answer: JoinResponse
+  let response: JoinResponse
   try {
-    answer = await options.ask(address, requestOf(options))
+    response = await options.requestJoin(address, requestOf(options))
   } catch (error) {
     // A TLS rejection is not fatal: the certificate can be replaced while this node retries.
     return error instanceof RejectedByPeer ? error.message : undefined
   }
-  if (answer.kind === 'member') return answer
-  if (answer.rejection.error === ADDRESS_UNREACHABLE && deadline !== undefined) {
-    deadline.timer ??= options.scheduler.after(UNREACHABLE_MS_MAX, () => (deadline.isOver = true))
+  if (response.kind === 'member') return response
+  if (response.rejection.error === ADDRESS_UNREACHABLE && deadline !== undefined) {
+    deadline.timer ??= options.scheduler.after(UNREACHABLE_MS_MAX, () => (deadline.isExpired = true))
   }
-  const failure = finalForNewcomer(answer.rejection, deadline?.isOver ?? false)
+  const failure = fatalForJoiningNode(response.rejection, deadline?.isExpired ?? false)
   if (failure !== undefined) throw failure
-  return answer.rejection.message
+  return response.rejection.message
 }
 
-function requestOf({ config, directory, bootId, release, listen }: AdmissionOptions): JoinRequest {
+function requestOf({ config, directory, bootId, release, listen }: JoinOptions): JoinRequest {
   const { clusterId = '', members, labels, capacity, advertise, http } = config
   return {
     clusterId,

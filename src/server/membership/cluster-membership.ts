@@ -14,18 +14,18 @@ import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
-import { foundingNodes } from '../store/placement-host.ts'
+import { initialPlacementNodes } from '../store/placement-host.ts'
 import type { Store } from '../store/store.ts'
-import { Founding } from './founding.ts'
-import { MapTrust } from './map-trust.ts'
-import { Newcomers } from './newcomers.ts'
-import { PlacementDoor } from './placement-door.ts'
-import { PlacementMember } from './placement-member.ts'
+import { Bootstrapper } from './founding.ts'
+import { MapFreshness } from './map-trust.ts'
+import { JoinService } from './newcomers.ts'
+import { PlacementClient } from './placement-door.ts'
+import { PlacementService } from './placement-member.ts'
 import { processAlarms } from './process-alarms.ts'
 import { Registration } from './registration.ts'
-import { Heartbeats } from './reports.ts'
+import { StatusReporter } from './reports.ts'
 import { ShardLoads } from './shard-loads.ts'
-import { SpokenVersion } from './spoken-version.ts'
+import { VersionGuard } from './spoken-version.ts'
 
 export interface MembershipDependencies {
   readonly peers: Peers
@@ -37,21 +37,21 @@ export interface MembershipDependencies {
 
 export class ClusterMembership {
   /** Sends commands and queries to the placement leader, wherever it is. */
-  readonly placement: PlacementDoor
+  readonly placement: PlacementClient
   /** Serves placement RPCs from the local placement replica. */
-  readonly placementService: PlacementMember
-  readonly joins: Newcomers
+  readonly placementService: PlacementService
+  readonly joins: JoinService
   readonly registration: Registration
-  readonly statusReporter: Heartbeats
-  readonly mapFreshness: MapTrust
+  readonly statusReporter: StatusReporter
+  readonly mapFreshness: MapFreshness
   private readonly context: NodeContext
   private readonly dependencies: MembershipDependencies
   /** The initial members of the placement group; empty on a node that joined later. */
   private readonly initialMembers: readonly NodeId[]
   private readonly publisher: MapPublisher
   private readonly feed: MapFeed
-  private readonly versionGuard: SpokenVersion
-  private readonly bootstrapper: Founding
+  private readonly versionGuard: VersionGuard
+  private readonly bootstrapper: Bootstrapper
 
   constructor(context: NodeContext, dependencies: MembershipDependencies) {
     const { self, config, environment, cluster, transport } = context
@@ -59,26 +59,26 @@ export class ClusterMembership {
     const { peers, store, router } = dependencies
     this.context = context
     this.dependencies = dependencies
-    this.initialMembers = foundingNodes(config)
+    this.initialMembers = initialPlacementNodes(config)
     this.publisher = new MapPublisher(cluster, () => this.placementService.leaderHints())
-    this.placementService = new PlacementMember({
+    this.placementService = new PlacementService({
       ...{ self, config, store, router, transport, cluster, peers, release, secrets, log },
       publisher: this.publisher,
       hinted: (hints) => this.applyLeaderHints(hints),
       lastLeader: () => this.statusReporter.confirmedLeader,
     })
-    this.placement = new PlacementDoor({
+    this.placement = new PlacementClient({
       ...{ self, store, cluster, transport, clock, scheduler, peers },
       members: () => this.placementNodes,
-      member: this.placementService,
+      service: this.placementService,
       lastLeader: () => this.statusReporter.placementLeader,
     })
-    this.versionGuard = new SpokenVersion({
+    this.versionGuard = new VersionGuard({
       ...{ release, scheduler, fatal },
-      present: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
-      keep: environment.keepVersion,
+      currentVersion: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
+      save: environment.saveVersion,
     })
-    this.joins = new Newcomers({
+    this.joins = new JoinService({
       ...{ self, cluster, transport, scheduler, peers },
       clusterId: config.clusterId,
       placement: this.placement,
@@ -101,10 +101,10 @@ export class ClusterMembership {
   async start(): Promise<void> {
     const { peers, store } = this.dependencies
     if (!this.mustBootstrap) this.feed.tick()
-    else if (this.context.config.members.length === 1) await store.foundPlacement()
+    else if (this.context.config.members.length === 1) await store.bootstrapPlacement()
     else this.bootstrapper.start()
     // A node without peers is a majority by itself, and knows cluster time at once.
-    peers.time.judge()
+    peers.time.update()
     this.statusReporter.start()
   }
 
@@ -153,20 +153,20 @@ export class ClusterMembership {
   }
 
   private placementResponded(response: StatusReportResponse, ageMs: number): void {
-    this.feed.leaderHas(response.mapVersion)
+    this.feed.observeLeaderVersion(response.mapVersion)
     const isCurrent = this.context.cluster.view.version >= response.mapVersion
-    if (isCurrent) this.dependencies.maintenance.gc.holdsKnown(ageMs, response.wallMicros)
-    if (response.rejection === undefined) this.mapFreshness.heard(isCurrent, ageMs)
+    if (isCurrent) this.dependencies.maintenance.gc.protectedTimestampsReceived(ageMs, response.wallMicros)
+    if (response.rejection === undefined) this.mapFreshness.recordResponse(isCurrent, ageMs)
   }
 
-  private createMapFreshness(): MapTrust {
+  private createMapFreshness(): MapFreshness {
     const { config, environment } = this.context
     const { peers, driver } = this.dependencies
-    return new MapTrust({
+    return new MapFreshness({
       clock: environment.clock,
       downAfterMs: config.nodeDownAfter,
-      keptMs: environment.contacts.currentAtMs,
-      keep: (atMs) => peers.addressBook.mapWasCurrent(atMs),
+      savedMs: environment.contacts.currentAtMs,
+      save: (atMs) => peers.addressBook.setMapCurrentAt(atMs),
       changed: (isCurrent) => {
         driver.setPassive(!isCurrent)
         const message = isCurrent
@@ -212,7 +212,7 @@ export class ClusterMembership {
     })
   }
 
-  private createStatusReporter(): Heartbeats {
+  private createStatusReporter(): StatusReporter {
     const { self, cluster, transport } = this.context
     const { clock, scheduler } = this.context.environment
     const { peers, store, maintenance } = this.dependencies
@@ -220,25 +220,25 @@ export class ClusterMembership {
       () => this.placementNodes,
       () => [...peers.nodes],
     )
-    return new Heartbeats({
+    return new StatusReporter({
       ...{ self, clock, scheduler, transport },
       nextCandidate: () => candidates.next(),
       knownLeader: () => store.placement?.leaderNode,
-      ownAnswer: (report) => this.placementService.heartbeat(report),
+      handleLocally: (report) => this.placementService.handleStatusReport(report),
       replicas: () => store.replicas(),
       changedReplicas: () => store.takeChanged(),
       now: () => peers.clock.peek(),
       replicaOf: (shard) => store.replica(shard),
-      isFounded: () => cluster.view.shards.size > 0,
+      isBootstrapped: () => cluster.view.shards.size > 0,
       sizes: maintenance.sizes,
       loads: new ShardLoads(clock),
       describe: () => this.registration.describe(),
-      heard: (response, roundTripMs) => this.placementResponded(response, roundTripMs),
-      refused: (rejection) => this.registration.answered(rejection),
+      onResponse: (response, roundTripMs) => this.placementResponded(response, roundTripMs),
+      onVerdict: (rejection) => this.registration.recordResponse(rejection),
     })
   }
 
-  private createBootstrapper(): Founding {
+  private createBootstrapper(): Bootstrapper {
     const { self, config, transport } = this.context
     const { identity, scheduler, log, fatal } = this.context.environment
     const { initialMembers, registration } = this
@@ -246,15 +246,15 @@ export class ClusterMembership {
     // lost its disk.
     const consulted =
       initialMembers.length > 1 ? initialMembers : config.members.map(({ node }) => nodeId(node))
-    return new Founding({
+    return new Bootstrapper({
       others: consulted.filter((node) => node !== self),
       identity,
       scheduler,
-      ask: (node) =>
+      query: (node) =>
         transport.reportStatus(node, { ...registration.describe(), shards: [], full: false }),
-      free: () => void this.dependencies.store.foundPlacement().catch(fatal),
-      foreign: () => fatal(registration.foreignDirectory()),
-      waitingFor: (missing) => {
+      onConfirmed: () => void this.dependencies.store.bootstrapPlacement().catch(fatal),
+      onForeignDirectory: () => fatal(registration.foreignDirectory()),
+      onWaiting: (missing) => {
         log('warn', 'waiting for all initial members to start before bootstrapping', { missing })
       },
     })

@@ -16,11 +16,11 @@ import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { StatusReportResponse } from '../../net/peer/transport.ts'
 
-const ASK_AGAIN_MS = 100
+const RETRY_MS = 100
 /** Interval between log messages that list the members still missing. */
-const REMIND_MS = 10_000
+const LOG_INTERVAL_MS = 10_000
 
-export interface FoundingOptions {
+export interface BootstrapperOptions {
   /**
    * The other initial members of the placement group; if there are none, the other configured
    * members.
@@ -30,73 +30,73 @@ export interface FoundingOptions {
   readonly identity: string
   readonly scheduler: Scheduler
   /** Sends a status report to another member. */
-  readonly ask: (founder: NodeId) => Promise<StatusReportResponse>
+  readonly query: (member: NodeId) => Promise<StatusReportResponse>
   /** Called once, when no member knows this node id with another data directory. */
-  readonly free: () => void
+  readonly onConfirmed: () => void
   /** Called once, if the cluster knows this node id with another data directory. */
-  readonly foreign: () => void
-  readonly waitingFor: (founders: readonly NodeId[]) => void
+  readonly onForeignDirectory: () => void
+  readonly onWaiting: (members: readonly NodeId[]) => void
 }
 
-export class Founding {
-  private readonly options: FoundingOptions
-  private readonly unheard: Set<NodeId>
+export class Bootstrapper {
+  private readonly options: BootstrapperOptions
+  private readonly pending: Set<NodeId>
   private readonly timers = new Set<Timer>()
-  private over = false
+  private finished = false
 
-  constructor(options: FoundingOptions) {
+  constructor(options: BootstrapperOptions) {
     this.options = options
-    this.unheard = new Set(options.others)
+    this.pending = new Set(options.others)
   }
 
   start(): void {
-    const { scheduler, waitingFor } = this.options
-    this.timers.add(scheduler.every(REMIND_MS, () => waitingFor([...this.unheard])))
-    for (const founder of this.unheard) void this.ask(founder)
-    this.finishIfFree()
+    const { scheduler, onWaiting } = this.options
+    this.timers.add(scheduler.every(LOG_INTERVAL_MS, () => onWaiting([...this.pending])))
+    for (const member of this.pending) void this.query(member)
+    this.finishIfConfirmed()
   }
 
   close(): void {
-    this.over = true
+    this.finished = true
     for (const timer of this.timers) timer.cancel()
     this.timers.clear()
   }
 
-  private async ask(founder: NodeId): Promise<void> {
+  private async query(member: NodeId): Promise<void> {
     const { identity } = this.options
     try {
-      const answer = await this.options.ask(founder)
-      if (this.isOver()) return
-      if (answer.identity !== '' && answer.identity !== identity) {
+      const response = await this.options.query(member)
+      if (this.isFinished()) return
+      if (response.identity !== '' && response.identity !== identity) {
         this.close()
-        this.options.foreign()
+        this.options.onForeignDirectory()
         return
       }
-      if (answer.certain) this.unheard.delete(founder)
+      if (response.certain) this.pending.delete(member)
     } catch {
       // That member is not up yet.
     }
-    if (this.isOver()) return
-    if (this.unheard.has(founder)) this.askAgain(founder)
-    else this.finishIfFree()
+    if (this.isFinished()) return
+    if (this.pending.has(member)) this.retry(member)
+    else this.finishIfConfirmed()
   }
 
-  private askAgain(founder: NodeId): void {
-    const timer = this.options.scheduler.after(ASK_AGAIN_MS, () => {
+  private retry(member: NodeId): void {
+    const timer = this.options.scheduler.after(RETRY_MS, () => {
       this.timers.delete(timer)
-      void this.ask(founder)
+      void this.query(member)
     })
     this.timers.add(timer)
   }
 
-  private finishIfFree(): void {
-    if (this.over || this.unheard.size > 0) return
+  private finishIfConfirmed(): void {
+    if (this.finished || this.pending.size > 0) return
     this.close()
-    this.options.free()
+    this.options.onConfirmed()
   }
 
   /** A method, so that the compiler does not narrow `finished` across an await. */
-  private isOver(): boolean {
-    return this.over
+  private isFinished(): boolean {
+    return this.finished
   }
 }

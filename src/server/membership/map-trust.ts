@@ -19,104 +19,104 @@ import { SuspendDetector } from '../../base/suspend-detector.ts'
  * Interval at which the time of the last confirmation is persisted. After a restart, the node
  * overestimates its time offline by up to this much.
  */
-const KEEP_EVERY_MS = 30_000
+const SAVE_INTERVAL_MS = 30_000
 /** If placement has not confirmed a map in doubt within this time, the node counts as offline. */
 const DOUBT_MS_MAX = 5_000
 
-export interface MapTrustOptions {
+export interface MapFreshnessOptions {
   /** The machine's own clock, not cluster time. */
   readonly clock: Clock
   readonly downAfterMs: number
   /** The persisted time at which the map was last known to be current, in Unix milliseconds. */
-  readonly keptMs: number | undefined
-  readonly keep: (atMs: number) => void
+  readonly savedMs: number | undefined
+  readonly save: (atMs: number) => void
   /** Called when local replicas must leave elections (false), or may rejoin them (true). */
-  readonly changed: (trusted: boolean) => void
+  readonly changed: (isFresh: boolean) => void
 }
 
-export class MapTrust {
-  private readonly options: MapTrustOptions
+export class MapFreshness {
+  private readonly options: MapFreshnessOptions
   /** Monotonic milliseconds at which the map was last known to be current. */
   private currentMs: number
-  private lastKeptMs = -Infinity
+  private lastSavedMs = -Infinity
   private lastTickMs: number
-  private trusted = true
+  private isFresh = true
   private readonly suspends: SuspendDetector
   /** The part of the detector's `missedMs` that `currentMs` accounts for. */
   private missedMs = 0
   /** Monotonic time since which the map is in doubt; undefined if it is not. */
   private doubtSinceMs: number | undefined
 
-  constructor(options: MapTrustOptions) {
+  constructor(options: MapFreshnessOptions) {
     this.options = options
-    const { clock, keptMs } = options
+    const { clock, savedMs } = options
     this.suspends = new SuspendDetector(clock)
     const nowMs = clock.wallMicros() / 1000
-    const awayMs = nowMs - (keptMs ?? nowMs)
+    const offlineMs = nowMs - (savedMs ?? nowMs)
     this.lastTickMs = clock.monotonicMs()
     // If the clock was set back, the time offline is unknown.
-    this.currentMs = awayMs < 0 ? -Infinity : this.lastTickMs - awayMs
+    this.currentMs = offlineMs < 0 ? -Infinity : this.lastTickMs - offlineMs
   }
 
   /** Call at startup if the node has replicas from an earlier run. */
-  begin(): void {
+  checkAtStartup(): void {
     // Without a persisted time, the time offline is unknown.
-    if (this.options.keptMs === undefined) this.currentMs = -Infinity
-    if (this.isAway(this.options.clock.monotonicMs())) this.set(false)
+    if (this.options.savedMs === undefined) this.currentMs = -Infinity
+    if (this.mayBeDeclaredDown(this.options.clock.monotonicMs())) this.setFresh(false)
   }
 
   /** Reads the clocks, so the result is correct from the first request after a resume. */
   isInDoubt(): boolean {
-    this.noteSuspend()
+    this.detectSuspend()
     return this.doubtSinceMs !== undefined
   }
 
   /** Call at every tick, before leaders act: the process may have been paused for a long time. */
   tick(): void {
-    this.noteSuspend()
+    this.detectSuspend()
     const nowMs = this.options.clock.monotonicMs()
-    if (nowMs - (this.doubtSinceMs ?? nowMs) >= DOUBT_MS_MAX) this.set(false)
+    if (nowMs - (this.doubtSinceMs ?? nowMs) >= DOUBT_MS_MAX) this.setFresh(false)
     const hasPaused = nowMs - this.lastTickMs >= this.options.downAfterMs / 2
-    if (hasPaused && this.isAway(nowMs)) this.set(false)
+    if (hasPaused && this.mayBeDeclaredDown(nowMs)) this.setFresh(false)
     this.lastTickMs = nowMs
   }
 
   /** Records the placement leader's response to a status report that was sent `ageMs` ago. */
-  heard(isCurrent: boolean, ageMs: number): void {
-    const { clock, keep } = this.options
+  recordResponse(isCurrent: boolean, ageMs: number): void {
+    const { clock, save } = this.options
     const isInDoubt = this.isInDoubt()
     const nowMs = clock.monotonicMs()
     if (!isCurrent) {
-      if (!isInDoubt && this.isAway(nowMs)) this.set(false)
+      if (!isInDoubt && this.mayBeDeclaredDown(nowMs)) this.setFresh(false)
       return
     }
     // The process may have been paused while the response sat in a buffer.
     if (ageMs >= this.options.downAfterMs) return
     this.currentMs = nowMs - ageMs
-    this.set(true)
-    if (nowMs - this.lastKeptMs < KEEP_EVERY_MS) return
-    this.lastKeptMs = nowMs
-    keep(Math.floor(clock.wallMicros() / 1000 - ageMs))
+    this.setFresh(true)
+    if (nowMs - this.lastSavedMs < SAVE_INTERVAL_MS) return
+    this.lastSavedMs = nowMs
+    save(Math.floor(clock.wallMicros() / 1000 - ageMs))
   }
 
-  private noteSuspend(): void {
+  private detectSuspend(): void {
     const stepMs = this.suspends.missedMs - this.missedMs
     if (stepMs <= 0) return
     const { clock, downAfterMs } = this.options
     const nowMs = clock.monotonicMs()
     this.missedMs += stepMs
     this.currentMs -= stepMs
-    if (this.trusted && stepMs >= downAfterMs / 2 && this.isAway(nowMs)) this.doubtSinceMs ??= nowMs
+    if (this.isFresh && stepMs >= downAfterMs / 2 && this.mayBeDeclaredDown(nowMs)) this.doubtSinceMs ??= nowMs
   }
 
-  private isAway(nowMs: number): boolean {
+  private mayBeDeclaredDown(nowMs: number): boolean {
     return nowMs - this.currentMs >= this.options.downAfterMs
   }
 
-  private set(trusted: boolean): void {
+  private setFresh(isFresh: boolean): void {
     this.doubtSinceMs = undefined
-    if (trusted === this.trusted) return
-    this.trusted = trusted
-    this.options.changed(trusted)
+    if (isFresh === this.isFresh) return
+    this.isFresh = isFresh
+    this.options.changed(isFresh)
   }
 }

@@ -12,40 +12,40 @@ import { PROTOCOL, protocolProblem } from '../../base/version.ts'
 import type { JoinResponse, JoinRequest, Transport } from '../../net/peer/transport.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Peers } from '../peers/peers.ts'
-import type { PlacementDoor } from './placement-door.ts'
+import type { PlacementClient } from './placement-door.ts'
 import { ADDRESS_UNREACHABLE } from './refusals.ts'
 
 /** Well below the timeout of the join request, so that the joining node learns the reason. */
 const PROBE_TIMEOUT_MS = 2_000
 
-export interface NewcomersOptions {
+export interface JoinServiceOptions {
   readonly self: NodeId
   readonly clusterId: string
   readonly cluster: ClusterState
-  readonly placement: Pick<PlacementDoor, 'propose'>
+  readonly placement: Pick<PlacementClient, 'propose'>
   readonly transport: Pick<Transport, 'exchangeContacts'>
   readonly scheduler: Scheduler
   readonly peers: Pick<Peers, 'clock' | 'addressBook' | 'isReachable'>
 }
 
-export class Newcomers {
-  private readonly options: NewcomersOptions
+export class JoinService {
+  private readonly options: JoinServiceOptions
 
-  constructor(options: NewcomersOptions) {
+  constructor(options: JoinServiceOptions) {
     this.options = options
   }
 
   /** Never rejects. Idempotent: a repeated request gets the same node id. */
-  async answer(request: JoinRequest): Promise<JoinResponse> {
+  async handle(request: JoinRequest): Promise<JoinResponse> {
     const { clusterId, peers } = this.options
-    const problem = this.problemOf(request)
+    const problem = this.validate(request)
     if (problem !== undefined) return problem
     if (request.listening) {
       const { rpc } = request.addresses
       const failure = await this.probe(rpc)
       if (failure !== undefined) {
         const message = `node ${this.options.self} cannot reach it at its advertised address ${rpc} (${failure}): correct --advertise, or open the firewall for that address`
-        return refused(ADDRESS_UNREACHABLE, message)
+        return rejected(ADDRESS_UNREACHABLE, message)
       }
     }
     try {
@@ -58,19 +58,19 @@ export class Newcomers {
       // registration.
       const { code, message } =
         error instanceof RingKvError ? error : new RingKvError('INTERNAL', String(error))
-      return refused(code, message)
+      return rejected(code, message)
     }
   }
 
-  private problemOf({ clusterId, protocol, speaks, identity, addresses }: JoinRequest) {
+  private validate({ clusterId, protocol, speaks, identity, addresses }: JoinRequest) {
     const own = this.options.clusterId
     if (clusterId !== '' && clusterId !== own) {
-      return refused('UNAUTHENTICATED', `this is cluster ${own}, not ${clusterId}`)
+      return rejected('UNAUTHENTICATED', `this is cluster ${own}, not ${clusterId}`)
     }
-    if (protocol !== PROTOCOL) return refused('UNIMPLEMENTED', protocolProblem(protocol))
+    if (protocol !== PROTOCOL) return rejected('UNIMPLEMENTED', protocolProblem(protocol))
     const { self, cluster, peers } = this.options
-    const unspoken = rangeProblem(speaks, cluster.view.clusterVersion)
-    if (unspoken !== undefined) return refused('UNIMPLEMENTED', unspoken)
+    const unsupported = rangeProblem(speaks, cluster.view.clusterVersion)
+    if (unsupported !== undefined) return rejected('UNIMPLEMENTED', unsupported)
     const holder = cluster.view.nodes().find((node) => {
       const isOther = node.identity !== identity && node.intent !== 'removed'
       return (
@@ -83,7 +83,7 @@ export class Newcomers {
     // The error is temporary if that node has just failed, as when its machine rejoins with a new
     // disk.
     const where = `node ${holder.id} already uses the address ${addresses.rpc}`
-    return refused('NO_QUORUM', `${where}: give this node a different address`)
+    return rejected('NO_QUORUM', `${where}: give this node a different address`)
   }
 
   /** Dials the joining node. Resolves to the reason for a failure, or to undefined on success. */
@@ -119,11 +119,11 @@ export class Newcomers {
     })
     if (reply.kind === 'node') return reply.node.id
     return reply.kind === 'error'
-      ? refused(reply.error, reply.message)
-      : refused('INTERNAL', `unexpected reply from placement: ${reply.kind}`)
+      ? rejected(reply.error, reply.message)
+      : rejected('INTERNAL', `unexpected reply from placement: ${reply.kind}`)
   }
 }
 
-function refused(error: ErrorCode, message: string): JoinResponse {
+function rejected(error: ErrorCode, message: string): JoinResponse {
   return { kind: 'refused', rejection: { error, message } }
 }

@@ -15,22 +15,22 @@ import {
 } from '../../placement/command.ts'
 import { decodeWork, type PlacementWork } from '../../placement/work.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
-import type { PlacementMember } from './placement-member.ts'
+import type { PlacementService } from './placement-member.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 
 /** How long a request waits for the placement group to elect a leader. */
-const ELECTION_MS = 2_000
-const PAUSE_MS = 50
+const LEADER_WAIT_MS = 2_000
+const RETRY_MS = 50
 /** Timeout for fetching the node and shard reports from the placement leader. */
-const REPORTS_WITHIN_MS = 1_000
+const REPORTS_TIMEOUT_MS = 1_000
 
-export interface PlacementDoorOptions {
+export interface PlacementClientOptions {
   readonly self: NodeId
   /** The nodes that hold the placement group; empty if none is known. */
   readonly members: () => readonly NodeId[]
   readonly store: Store
-  readonly member: PlacementMember
+  readonly service: PlacementService
   readonly cluster: ClusterState
   readonly transport: Transport
   readonly clock: Clock
@@ -40,11 +40,11 @@ export interface PlacementDoorOptions {
   readonly peers: Pick<Peers, 'isReachable'>
 }
 
-export class PlacementDoor {
-  private readonly options: PlacementDoorOptions
+export class PlacementClient {
+  private readonly options: PlacementClientOptions
   private closed = false
 
-  constructor(options: PlacementDoorOptions) {
+  constructor(options: PlacementClientOptions) {
     this.options = options
   }
 
@@ -65,7 +65,7 @@ export class PlacementDoor {
    *   and no response arrived
    */
   propose(command: PlacementCommand): Promise<PlacementReply> {
-    return this.fromLeader(() => this.tryOnce(command))
+    return this.retryUntilLeader(() => this.tryOnce(command))
   }
 
   /**
@@ -73,26 +73,26 @@ export class PlacementDoor {
    * @throws RingKvError NO_QUORUM
    */
   async work(): Promise<PlacementWork> {
-    const { self, member, transport } = this.options
-    return this.fromLeader(async () => {
-      const own = member.work()
+    const { self, service, transport } = this.options
+    return this.retryUntilLeader(async () => {
+      const local = service.work()
       const { leader } = this
-      if (!own.notLeader) return decodeWork(own.reply)
+      if (!local.notLeader) return decodeWork(local.reply)
       if (leader === undefined || leader === self) return undefined
-      const answer = await transport.work(leader).catch(() => own)
-      return answer.notLeader ? undefined : decodeWork(answer.reply)
+      const response = await transport.work(leader).catch(() => local)
+      return response.notLeader ? undefined : decodeWork(response.reply)
     })
   }
 
   /** Retries until `attempt` returns a result, for as long as an election may take. */
-  private async fromLeader<Answer>(ask: () => Promise<Answer | undefined>): Promise<Answer> {
+  private async retryUntilLeader<Result>(attempt: () => Promise<Result | undefined>): Promise<Result> {
     const { clock, scheduler } = this.options
-    const untilMs = clock.monotonicMs() + ELECTION_MS
+    const untilMs = clock.monotonicMs() + LEADER_WAIT_MS
     for (;;) {
-      const answer = await ask()
-      if (answer !== undefined) return answer
+      const response = await attempt()
+      if (response !== undefined) return response
       if (this.closed || clock.monotonicMs() >= untilMs) throw noLeader()
-      await new Promise<void>((resolve) => scheduler.after(PAUSE_MS, resolve))
+      await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
     }
   }
 
@@ -107,16 +107,16 @@ export class PlacementDoor {
     const leader = this.leader ?? members()[0]
     // Sending to an unreachable leader would leave the outcome unknown, so wait for the next one.
     if (leader === self || leader === undefined || !peers.isReachable(leader)) return undefined
-    const answer = await transport
+    const response = await transport
       .proposePlacement(leader, encodeCommand(command))
       .catch((error: unknown) => {
         throw error instanceof RejectedByPeer ? noLeader() : noResponse(leader)
       })
-    return answer.notLeader ? undefined : decodeReply(answer.reply)
+    return response.notLeader ? undefined : decodeReply(response.reply)
   }
 
   /** Resolves when a change of the cluster map makes `condition` true, or after `withinMs`. */
-  heard(condition: () => boolean, withinMs: number): Promise<void> {
+  waitForMap(condition: () => boolean, withinMs: number): Promise<void> {
     if (condition()) return Promise.resolve()
     const { cluster, scheduler } = this.options
     return new Promise((resolve) => {
@@ -137,14 +137,14 @@ export class PlacementDoor {
    * result is empty and has `notLeader` set.
    */
   async reports(): Promise<ClusterReports> {
-    const { self, member, transport, scheduler } = this.options
-    const own = member.reports()
+    const { self, service, transport, scheduler } = this.options
+    const local = service.reports()
     const { leader } = this
-    if (!own.notLeader || leader === undefined || leader === self) return own
-    const late = new Promise<ClusterReports>((resolve) => {
-      scheduler.after(REPORTS_WITHIN_MS, () => resolve(own))
+    if (!local.notLeader || leader === undefined || leader === self) return local
+    const timeout = new Promise<ClusterReports>((resolve) => {
+      scheduler.after(REPORTS_TIMEOUT_MS, () => resolve(local))
     })
-    return Promise.race([transport.reports(leader).catch(() => own), late])
+    return Promise.race([transport.reports(leader).catch(() => local), timeout])
   }
 }
 

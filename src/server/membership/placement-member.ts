@@ -37,7 +37,7 @@ import type { Store } from '../store/store.ts'
 /** Longer than a shard leader waits for locks before it abandons a split. */
 const SPLIT_TIMEOUT_MS = 4_000
 
-export interface PlacementMemberOptions {
+export interface PlacementServiceOptions {
   readonly self: NodeId
   readonly config: NodeConfig
   readonly peers: Pick<Peers, 'clock' | 'time' | 'suspends' | 'isLive'>
@@ -56,11 +56,11 @@ export interface PlacementMemberOptions {
   readonly log: NodeLog
 }
 
-export class PlacementMember {
-  private readonly options: PlacementMemberOptions
-  private present: PlacementController | undefined
+export class PlacementService {
+  private readonly options: PlacementServiceOptions
+  private currentController: PlacementController | undefined
 
-  constructor(options: PlacementMemberOptions) {
+  constructor(options: PlacementServiceOptions) {
     this.options = options
   }
 
@@ -68,9 +68,9 @@ export class PlacementMember {
   private get controller(): PlacementController | undefined {
     const { store } = this.options
     const { placement } = store
-    if (placement === undefined || !store.isRestored) this.present = undefined
-    else this.present ??= this.newController(placement)
-    return this.present
+    if (placement === undefined || !store.isRestored) this.currentController = undefined
+    else this.currentController ??= this.newController(placement)
+    return this.currentController
   }
 
   private newController(first: PlacementReplica): PlacementController {
@@ -92,7 +92,7 @@ export class PlacementMember {
       version: VERSION,
       release,
       secrets: this.options.secrets,
-      askSplit: splitsThrough(router, time),
+      askSplit: splitRequester(router, time),
       askLeader: (node, request) =>
         node === self
           ? Promise.resolve(store.changeMembers(request))
@@ -139,7 +139,7 @@ export class PlacementMember {
     return { reply: encodeWork(work), notLeader: false, leader: self }
   }
 
-  heartbeat(report: StatusReport): StatusReportResponse {
+  handleStatusReport(report: StatusReport): StatusReportResponse {
     const { store, cluster, peers, lastLeader } = this.options
     const { placement } = store
     const verdict = this.controller?.heartbeat(report) ?? {
@@ -169,7 +169,7 @@ export class PlacementMember {
     return isNewest ? machine.deltaSince(version) : cluster.view.toDelta()
   }
 
-  private answer(placement: PlacementReplica, bytes: Uint8Array): Promise<ProposalOutcome> {
+  private decodeAndPropose(placement: PlacementReplica, bytes: Uint8Array): Promise<ProposalOutcome> {
     try {
       return placement.propose(decodeCommand(bytes, this.options.release.supported.newest))
     } catch (error) {
@@ -183,7 +183,7 @@ export class PlacementMember {
   async propose(command: Uint8Array): Promise<PlacementResponse> {
     const { store, self } = this.options
     const { placement } = store
-    const reply = placement?.serving === true ? await this.answer(placement, command) : undefined
+    const reply = placement?.serving === true ? await this.decodeAndPropose(placement, command) : undefined
     if (reply !== undefined) return { reply: encodeReply(reply), notLeader: false, leader: self }
     return notLeader(placement)
   }
@@ -197,7 +197,7 @@ function notLeader(placement: PlacementReplica | undefined): PlacementResponse {
  * Returns a function that sends a split to the shard's leader. It resolves to the reason for a
  * failure, or to '' on success.
  */
-function splitsThrough(router: ShardRouter, clock: Clock): AskSplit {
+function splitRequester(router: ShardRouter, clock: Clock): AskSplit {
   return (command, token) =>
     new Promise((resolve) => {
       router.send({
@@ -206,7 +206,7 @@ function splitsThrough(router: ShardRouter, clock: Clock): AskSplit {
         read: undefined,
         deadlineMs: clock.monotonicMs() + SPLIT_TIMEOUT_MS,
         resent: false,
-        step: true,
+        isCommitStep: true,
         done: (result) => {
           if (result.kind === 'failed') resolve(result.message)
           else if (result.kind === 'reply' && result.reply.kind === 'refused') {

@@ -10,7 +10,7 @@ import type { NodeRejection } from '../../net/peer/transport.ts'
  */
 export const ADDRESS_UNREACHABLE: ErrorCode = 'NOT_FOUND'
 
-const FINAL: Partial<Record<ErrorCode, FatalKind>> = {
+const FATAL_FOR_MEMBER: Partial<Record<ErrorCode, FatalKind>> = {
   PERMISSION_DENIED: 'node-removed',
   ALREADY_EXISTS: 'data-directory-foreign',
   CONFLICT: 'data-directory-copied',
@@ -20,29 +20,29 @@ const FINAL: Partial<Record<ErrorCode, FatalKind>> = {
  * The additional codes are permanent only for a joining node. A member can get them temporarily
  * while nodes change addresses.
  */
-const FINAL_TO_NEWCOMERS: typeof FINAL = {
-  ...FINAL,
+const FATAL_FOR_JOINING_NODE: typeof FATAL_FOR_MEMBER = {
+  ...FATAL_FOR_MEMBER,
   UNAUTHENTICATED: 'cluster-foreign',
   INVALID_ARGUMENT: 'bad-configuration',
 }
 
 /** The fatal error for a member, or undefined if the rejection may be temporary. */
-export function finalForMember(refusal: NodeRejection): FatalError | undefined {
-  return failure(FINAL[refusal.error], refusal)
+export function fatalForMember(rejection: NodeRejection): FatalError | undefined {
+  return failure(FATAL_FOR_MEMBER[rejection.error], rejection)
 }
 
 /**
  * The fatal error for a joining node, or undefined if it may retry.
  * @param isAddressOverdue whether its address has had enough time to become reachable
  */
-export function finalForNewcomer(
-  refusal: NodeRejection,
+export function fatalForJoiningNode(
+  rejection: NodeRejection,
   isAddressOverdue: boolean,
 ): FatalError | undefined {
-  if (refusal.error === ADDRESS_UNREACHABLE && isAddressOverdue) {
-    return failure('bad-configuration', refusal)
+  if (rejection.error === ADDRESS_UNREACHABLE && isAddressOverdue) {
+    return failure('bad-configuration', rejection)
   }
-  return failure(FINAL_TO_NEWCOMERS[refusal.error], refusal)
+  return failure(FATAL_FOR_JOINING_NODE[rejection.error], rejection)
 }
 
 function failure(kind: FatalKind | undefined, { message }: NodeRejection): FatalError | undefined {

@@ -11,7 +11,7 @@ import type { Config } from '../../config/config.ts'
 import type { StatusReport, NodeRejection } from '../../net/peer/transport.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
 import type { NodeLog, Resources } from '../context/environment.ts'
-import { finalForMember } from './refusals.ts'
+import { fatalForMember } from './refusals.ts'
 
 const REPEAT_LOG_MS = 600_000
 
@@ -35,7 +35,7 @@ export interface RegistrationOptions {
 export class Registration {
   private readonly options: RegistrationOptions
   private readonly startedMs: number
-  private known: { readonly reason: string; readonly loggedMs: number } | undefined
+  private lastRejection: { readonly reason: string; readonly loggedMs: number } | undefined
 
   constructor(options: RegistrationOptions) {
     this.options = options
@@ -71,31 +71,31 @@ export class Registration {
   /**
    * Why the cluster rejects this node; undefined if it accepts the node or has not responded yet.
    */
-  get refusal(): string | undefined {
-    return this.known?.reason
+  get rejection(): string | undefined {
+    return this.lastRejection?.reason
   }
 
   /**
    * Records the cluster's response. A temporary rejection is logged when its reason changes, and
    * then every ten minutes. A permanent one ends the process.
    */
-  answered(refusal: NodeRejection | undefined): void {
+  recordResponse(rejection: NodeRejection | undefined): void {
     const { log, clock, fatal } = this.options
     const nowMs = clock.monotonicMs()
-    const before = this.known
-    if (refusal === undefined) {
-      this.known = undefined
+    const before = this.lastRejection
+    if (rejection === undefined) {
+      this.lastRejection = undefined
       if (before !== undefined) log('info', 'the cluster now accepts this node', {})
       return
     }
-    const { message: reason } = refusal
-    const failure = finalForMember(refusal)
+    const { message: reason } = rejection
+    const failure = fatalForMember(rejection)
     if (failure !== undefined) {
       fatal(failure)
       return
     }
     const isDue = before?.reason !== reason || nowMs - before.loggedMs >= REPEAT_LOG_MS
-    this.known = { reason, loggedMs: isDue ? nowMs : before.loggedMs }
+    this.lastRejection = { reason, loggedMs: isDue ? nowMs : before.loggedMs }
     if (isDue) log('error', `the cluster rejects this node: ${reason}`, {})
   }
 

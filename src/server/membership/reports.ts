@@ -23,7 +23,7 @@ import type { ShardSizes } from '../maintenance/shard-sizes.ts'
 
 const INTERVAL_MS = 1000
 /** The shorter interval, used while no placement leader is known or an urgent update is pending. */
-const SOON_MS = 200
+const SHORT_INTERVAL_MS = 200
 /**
  * A node with more replicas than this reports no shards until it has found the placement leader.
  * Building a full report for every guess would take CPU time that elections need just then.
@@ -32,7 +32,7 @@ const GUESSING_REPORTS_MAX = 256
 
 const NO_USAGE = { usage: [], changesAt: Infinity }
 
-export interface HeartbeatsOptions {
+export interface StatusReporterOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -42,7 +42,7 @@ export interface HeartbeatsOptions {
   /** The placement leader according to the local placement replica. */
   readonly knownLeader: () => NodeId | undefined
   /** Handles a report whose target is this node itself. */
-  readonly ownAnswer: (heartbeat: StatusReport) => StatusReportResponse
+  readonly handleLocally: (report: StatusReport) => StatusReportResponse
   readonly replicas: () => Iterable<KvReplica>
   /** The replicas that may have changed since the last call. */
   readonly changedReplicas: () => Iterable<KvReplica>
@@ -52,17 +52,17 @@ export interface HeartbeatsOptions {
   /**
    * Whether the cluster has its first shards. Until then, placement is waiting for status reports.
    */
-  readonly isFounded: () => boolean
-  readonly sizes: Pick<ShardSizes, 'note' | 'look' | 'takeNews' | 'bytesOf' | 'middleOf'>
+  readonly isBootstrapped: () => boolean
+  readonly sizes: Pick<ShardSizes, 'enqueue' | 'measureNext' | 'takeChanged' | 'bytesOf' | 'middleOf'>
   readonly loads: Pick<ShardLoads, 'busy' | 'measure'>
   /** The node-level part of a status report. */
   readonly describe: () => Omit<StatusReport, 'shards' | 'full'>
   /** Called with the placement leader's response. */
-  readonly heard: (answer: StatusReportResponse, roundTripMs: number) => void
+  readonly onResponse: (response: StatusReportResponse, roundTripMs: number) => void
   /**
    * Called with the reason why the cluster rejects this node, or with undefined if it accepts it.
    */
-  readonly refused: (refusal: NodeRejection | undefined) => void
+  readonly onVerdict: (rejection: NodeRejection | undefined) => void
 }
 
 /** The destination of one report. */
@@ -71,16 +71,16 @@ interface Target {
   /** Equals `target` if the local placement replica named it as the leader. */
   readonly trusted: NodeId | undefined
   /** The presumed leader does not respond, so this report only asks another node for the leader. */
-  readonly isDetour: boolean
+  readonly isProbe: boolean
 }
 
-export class Heartbeats {
-  private readonly options: HeartbeatsOptions
+export class StatusReporter {
+  private readonly options: StatusReporterOptions
   private timer: Timer | undefined
   /** Monotonic time at which the next report is due. */
   private dueMs = 0
   /** Whether the next report must be sent after the short interval. */
-  private hasNews = false
+  private isUrgent = false
   private closed = false
   private leader: NodeId | 0 = 0
   private confirmed: NodeId | 0 = 0
@@ -89,7 +89,7 @@ export class Heartbeats {
    * A replica that was removed from the group during a partition never learns of later leaders.
    */
   private disproved: NodeId | undefined
-  private full = true
+  private needsFullReport = true
   /**
    * Sequence numbers of the latest report that was sent, that completed, and that a leader
    * accepted.
@@ -105,13 +105,13 @@ export class Heartbeats {
   /** For each shard, when TTL expiry next changes its usage. This happens on idle shards too. */
   private readonly expiries = new Map<ShardId, number>()
 
-  constructor(options: HeartbeatsOptions) {
+  constructor(options: StatusReporterOptions) {
     this.options = options
     this.suspends = new SuspendDetector(options.clock)
   }
 
   start(): void {
-    void this.beat()
+    void this.sendReport()
   }
 
   /** The placement leader according to the last response. */
@@ -135,70 +135,70 @@ export class Heartbeats {
   /**
    * Sends the next report early, because placement and its clients are waiting for a local change.
    */
-  hurry(): void {
-    if (this.hasNews || this.closed) return
-    this.hasNews = true
-    const isFar = this.dueMs > this.options.clock.monotonicMs() + SOON_MS
-    if (this.timer !== undefined && isFar && this.completed === this.sent) this.wait(SOON_MS)
+  expedite(): void {
+    if (this.isUrgent || this.closed) return
+    this.isUrgent = true
+    const isDueLater = this.dueMs > this.options.clock.monotonicMs() + SHORT_INTERVAL_MS
+    if (this.timer !== undefined && isDueLater && this.completed === this.sent) this.schedule(SHORT_INTERVAL_MS)
   }
 
-  private wait(delayMs: number): void {
+  private schedule(delayMs: number): void {
     const { clock, scheduler } = this.options
     this.timer?.cancel()
     this.dueMs = clock.monotonicMs() + delayMs
-    this.timer = scheduler.after(delayMs, () => void this.beat())
+    this.timer = scheduler.after(delayMs, () => void this.sendReport())
   }
 
-  private async beat(): Promise<void> {
+  private async sendReport(): Promise<void> {
     const { options } = this
-    const number = ++this.sent
-    const { target, trusted, isDetour } = this.nextTarget()
+    const sequence = ++this.sent
+    const { target, trusted, isProbe } = this.nextTarget()
     const isGuess = trusted === undefined && this.confirmed === 0
-    const holdsBack = isGuess && this.reported.size > GUESSING_REPORTS_MAX
+    const omitsShards = isGuess && this.reported.size > GUESSING_REPORTS_MAX
     // Changes must arrive in order, so a report that could overtake another one carries none.
-    const hasShards = !holdsBack && !isDetour && !this.inFlight.has(target)
-    const heartbeat: StatusReport = {
+    const hasShards = !omitsShards && !isProbe && !this.inFlight.has(target)
+    const report: StatusReport = {
       ...options.describe(),
-      shards: hasShards ? this.changes() : [],
-      full: this.full && hasShards,
+      shards: hasShards ? this.shardReports() : [],
+      full: this.needsFullReport && hasShards,
     }
-    void options.sizes.look()
+    void options.sizes.measureNext()
     if (hasShards) {
-      this.full = this.hasNews = false
+      this.needsFullReport = this.isUrgent = false
       this.inFlight.add(target)
     }
-    this.wait(INTERVAL_MS)
+    this.schedule(INTERVAL_MS)
     const sentAtMs = this.elapsedMs()
-    let answer: StatusReportResponse | undefined
+    let response: StatusReportResponse | undefined
     try {
-      answer =
+      response =
         target === options.self
-          ? options.ownAnswer(heartbeat)
-          : await options.transport.reportStatus(target, heartbeat)
+          ? options.handleLocally(report)
+          : await options.transport.reportStatus(target, report)
     } catch (error) {
       // The reason omits the node id, because all nodes of a foreign cluster give the same one.
       if (error instanceof RejectedByPeer) {
         const { message: reason, isRevoked } = error
         const message = isRevoked ? reason : `a peer rejected the connection: ${reason}`
-        options.refused({ error: 'UNAUTHENTICATED', message })
+        options.onVerdict({ error: 'UNAUTHENTICATED', message })
       }
     }
     if (this.closed) return
     if (hasShards) this.inFlight.delete(target)
-    if (answer?.notLeader !== false) this.full ||= hasShards
-    else if (!this.inFlight.has(target)) this.full ||= answer.wantFull
+    if (response?.notLeader !== false) this.needsFullReport ||= hasShards
+    else if (!this.inFlight.has(target)) this.needsFullReport ||= response.wantFull
     // Only the latest completed report updates the leader.
-    if (number > this.completed) {
-      this.completed = number
-      this.noteLeader({ target, trusted, isDetour }, answer)
+    if (sequence > this.completed) {
+      this.completed = sequence
+      this.updateLeader({ target, trusted, isProbe }, response)
     }
-    if (answer?.notLeader === false && number > this.accepted) {
-      this.accepted = number
-      options.refused(answer.rejection)
-      options.heard(answer, this.elapsedMs() - sentAtMs)
+    if (response?.notLeader === false && sequence > this.accepted) {
+      this.accepted = sequence
+      options.onVerdict(response.rejection)
+      options.onResponse(response, this.elapsedMs() - sentAtMs)
     }
-    const isAwaited = this.confirmed === 0 || this.full || this.hasNews || !options.isFounded()
-    if (number === this.sent) this.wait(isAwaited ? SOON_MS : INTERVAL_MS)
+    const needsShortInterval = this.confirmed === 0 || this.needsFullReport || this.isUrgent || !options.isBootstrapped()
+    if (sequence === this.sent) this.schedule(needsShortInterval ? SHORT_INTERVAL_MS : INTERVAL_MS)
   }
 
   /**
@@ -214,22 +214,22 @@ export class Heartbeats {
     const overdue = this.sent - 1 - this.completed
     const other = overdue > 0 && overdue % 2 === 0 && this.inFlight.has(target) && nextCandidate()
     return other === false || other === undefined || other === target
-      ? { target, trusted, isDetour: false }
-      : { target: other, trusted: undefined, isDetour: true }
+      ? { target, trusted, isProbe: false }
+      : { target: other, trusted: undefined, isProbe: true }
   }
 
   /** @param response undefined if the call failed */
-  private noteLeader(
-    { target, trusted, isDetour }: Target,
-    answer: StatusReportResponse | undefined,
+  private updateLeader(
+    { target, trusted, isProbe }: Target,
+    response: StatusReportResponse | undefined,
   ): void {
-    if (answer?.notLeader === false) {
+    if (response?.notLeader === false) {
       this.leader = this.confirmed = target
       return
     }
-    if (isDetour && answer === undefined) return
+    if (isProbe && response === undefined) return
     this.disproved ??= trusted
-    this.leader = answer?.leader ?? 0
+    this.leader = response?.leader ?? 0
     this.confirmed = 0
   }
 
@@ -241,22 +241,22 @@ export class Heartbeats {
   /**
    * Builds the reports on the shards that have changed, or on all shards if a full report is due.
    */
-  private changes(): ShardReport[] {
+  private shardReports(): ShardReport[] {
     const { replicas, replicaOf, changedReplicas, sizes, loads } = this.options
     const changed = changedReplicas()
-    if (this.full) this.reported.clear()
-    const grown = sizes.takeNews()
+    if (this.needsFullReport) this.reported.clear()
+    const resized = sizes.takeChanged()
     const shards: ShardReport[] = []
-    const active = new Set(this.full ? replicas() : changed)
+    const active = new Set(this.needsFullReport ? replicas() : changed)
     // A shard that had load is measured again, because its load may have stopped.
     for (const shard of loads.busy) {
       const replica = replicaOf(shard)
       if (replica !== undefined) active.add(replica)
     }
-    for (const replica of active) if (replica.serving) sizes.note(replica)
+    for (const replica of active) if (replica.serving) sizes.enqueue(replica)
     const now = this.options.now()
-    for (const replica of new Set([...active, ...grown, ...this.takeExpired(now)])) {
-      const { shard, descriptor, node } = replica
+    for (const replica of new Set([...active, ...resized, ...this.takeExpired(now)])) {
+      const { shard, descriptor, raft } = replica
       const leading = replica.serving
       const { config, range } = descriptor.epoch
       const approximateBytes = leading ? sizes.bytesOf(shard) : 0
@@ -268,13 +268,13 @@ export class Heartbeats {
         [keyspace, keys, bytes, historyBytes].join('/'),
       )
       const size = `${approximateBytes} ${byteMiddle} ${load} ${loadMiddle}`
-      const summary = `${leading} ${node.term} ${config}.${range} ${size} ${counts.join(' ')}`
+      const summary = `${leading} ${raft.term} ${config}.${range} ${size} ${counts.join(' ')}`
       if (this.reported.get(shard) === summary) continue
       this.reported.set(shard, summary)
       shards.push({
         shard,
         leading,
-        term: node.term,
+        term: raft.term,
         appliedIndex: replica.appliedIndex,
         approximateBytes,
         configEpoch: config,

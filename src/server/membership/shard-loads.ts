@@ -14,7 +14,7 @@ const STEP = 1.25
  * Requests per second from which a split token is computed. Below it, a shard is never split by
  * load.
  */
-const DIVIDED_FROM = 1000
+const SPLIT_LOAD_MIN = 1000
 
 export interface ShardLoad {
   /** Requests per second, rounded. */
@@ -59,7 +59,7 @@ export class ShardLoads {
     const rate = before === undefined || seconds <= 0 ? 0 : (meter.count - before.count) / seconds
     const load =
       rate < LOAD_MIN ? 0 : Math.round(STEP ** Math.round(Math.log(rate) / Math.log(STEP)))
-    const middle = load < DIVIDED_FROM ? undefined : loadMiddle(meter.samples)
+    const middle = load < SPLIT_LOAD_MIN ? undefined : loadMiddle(meter.samples)
     const result = { load, loadMiddle: middle ?? 0 }
     this.measured.set(shard, { ...result, count: meter.count, atMs })
     if (load > 0) this.loaded.add(shard)

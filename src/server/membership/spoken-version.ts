@@ -9,38 +9,38 @@ import { FatalError } from '../../base/errors.ts'
 import { rangeProblem, type ClusterVersion, type Release } from '../../base/release.ts'
 import { FULL_DISK_RETRY_MS, isDiskFull } from '../../storage/file-system.ts'
 
-export interface SpokenVersionOptions {
+export interface VersionGuardOptions {
   readonly release: Release
   readonly scheduler: Scheduler
   /** The cluster version in the latest map; undefined while this node has no map. */
-  readonly present: () => ClusterVersion | undefined
+  readonly currentVersion: () => ClusterVersion | undefined
   /** Persists the version, unless a newer one is stored. */
-  readonly keep: (version: ClusterVersion) => Promise<void>
+  readonly save: (version: ClusterVersion) => Promise<void>
   readonly fatal: (error: unknown) => void
 }
 
-export class SpokenVersion {
-  private readonly options: SpokenVersionOptions
-  private heard = 0
+export class VersionGuard {
+  private readonly options: VersionGuardOptions
+  private lastSeen = 0
 
-  constructor(options: SpokenVersionOptions) {
+  constructor(options: VersionGuardOptions) {
     this.options = options
   }
 
   mapChanged(): void {
-    const { release, present, fatal } = this.options
-    const version = present()
-    if (version === undefined || version.number === this.heard) return
-    this.heard = version.number
+    const { release, currentVersion, fatal } = this.options
+    const version = currentVersion()
+    if (version === undefined || version.number === this.lastSeen) return
+    this.lastSeen = version.number
     const problem = rangeProblem(release.supported, version)
-    if (problem === undefined) this.keep(version)
+    if (problem === undefined) this.save(version)
     else fatal(new FatalError('version-refused', problem))
   }
 
-  private keep(version: ClusterVersion): void {
-    const { keep, scheduler, fatal } = this.options
-    keep(version).catch((error: unknown) => {
-      if (isDiskFull(error)) scheduler.after(FULL_DISK_RETRY_MS, () => this.keep(version))
+  private save(version: ClusterVersion): void {
+    const { save, scheduler, fatal } = this.options
+    save(version).catch((error: unknown) => {
+      if (isDiskFull(error)) scheduler.after(FULL_DISK_RETRY_MS, () => this.save(version))
       else fatal(error)
     })
   }

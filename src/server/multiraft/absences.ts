@@ -12,7 +12,7 @@
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { NONE, quorumVote } from '../../raft/index.ts'
-import type { PeerLiveness } from '../peers/peer-liveness.ts'
+import type { FailureDetector } from '../peers/peer-liveness.ts'
 import type { Replica } from './raft-group.ts'
 
 /**
@@ -21,102 +21,102 @@ import type { Replica } from './raft-group.ts'
  */
 export const MANY_REPLICAS = 1000
 
-interface SleepingGroup {
+interface WakeableGroup {
   readonly replica: Replica
   readonly hibernation: { readonly isHibernating: boolean }
 }
 
-interface AbsencesOptions<Group> {
+interface PeerFailureHandlerOptions<Group> {
   readonly self: NodeId
   readonly groups: ReadonlyMap<ShardId, Group>
-  readonly liveness: PeerLiveness
+  readonly failureDetector: FailureDetector
   readonly wake: (group: Group) => void
   /** Called for a local leader when the nodes of a quorum are no longer live. */
-  readonly unheard: (group: Group) => void
+  readonly quorumLost: (group: Group) => void
 }
 
-export class Absences<Group extends SleepingGroup> {
-  private readonly options: AbsencesOptions<Group>
+export class PeerFailureHandler<Group extends WakeableGroup> {
+  private readonly options: PeerFailureHandlerOptions<Group>
   /** For each failed node, the shards that hibernated without it. */
-  private readonly leftBehind = new Map<NodeId, Set<ShardId>>()
+  private readonly hibernatedWithout = new Map<NodeId, Set<ShardId>>()
   /** Failed nodes for which it is not yet decided whether local leaders have lost their quorum. */
-  private readonly silent = new Set<NodeId>()
+  private readonly suspects = new Set<NodeId>()
 
-  constructor(options: AbsencesOptions<Group>) {
+  constructor(options: PeerFailureHandlerOptions<Group>) {
     this.options = options
   }
 
   /** @param failed the peers that the failure detector reported in this tick */
-  tick(died: readonly NodeId[]): void {
-    for (const peer of died) {
+  tick(failed: readonly NodeId[]): void {
+    for (const peer of failed) {
       this.wakeLedBy(peer)
-      this.silent.add(peer)
+      this.suspects.add(peer)
     }
-    if (this.silent.size > 0) this.judgeSilent()
+    if (this.suspects.size > 0) this.checkSuspects()
   }
 
   /** Call for every peer heartbeat that arrives. */
-  heard(peer: NodeId, hasRestarted: boolean): void {
+  heartbeatReceived(peer: NodeId, hasRestarted: boolean): void {
     const { groups, wake } = this.options
     if (hasRestarted) {
       this.wakeLedBy(peer)
       this.wakeFollowedBy(peer)
     }
-    for (const shard of this.leftBehind.get(peer) ?? []) {
+    for (const shard of this.hibernatedWithout.get(peer) ?? []) {
       const group = groups.get(shard)
       if (group !== undefined) wake(group)
     }
-    this.leftBehind.delete(peer)
+    this.hibernatedWithout.delete(peer)
   }
 
   /** Whether a majority of the group's voters is on live nodes. */
-  hearsQuorum({ replica }: Group): boolean {
-    return quorumVote(replica.node.confState, (id) => this.hears(replica, id)) === 'won'
+  hasLiveQuorum({ replica }: Group): boolean {
+    return quorumVote(replica.raft.confState, (id) => this.isLive(replica, id)) === 'won'
   }
 
   /** The members of the replica's group whose nodes are not live. */
-  awayOf(replica: Replica): readonly ReplicaId[] {
-    const away: ReplicaId[] = []
-    for (const id of replica.node.progress.keys()) {
-      if (!this.hears(replica, id) && replica.nodeOf(id) !== undefined) away.push(id)
+  absentMembers(replica: Replica): readonly ReplicaId[] {
+    const absent: ReplicaId[] = []
+    for (const id of replica.raft.progress.keys()) {
+      if (!this.isLive(replica, id) && replica.nodeOf(id) !== undefined) absent.push(id)
     }
-    return away
+    return absent
   }
 
   /** Records that the leader hibernates without these members. */
-  sleepsWithout(leader: Replica, away: readonly ReplicaId[]): void {
-    for (const id of away) {
+  hibernatesWithout(leader: Replica, absent: readonly ReplicaId[]): void {
+    for (const id of absent) {
       const node = leader.nodeOf(id)!
-      this.leftBehind.set(node, (this.leftBehind.get(node) ?? new Set<ShardId>()).add(leader.shard))
+      this.hibernatedWithout.set(node, (this.hibernatedWithout.get(node) ?? new Set<ShardId>()).add(leader.shard))
     }
   }
 
-  private get hasMany(): boolean {
+  private get hasManyReplicas(): boolean {
     return this.options.groups.size > MANY_REPLICAS
   }
 
-  private wakeLedBy(dead: NodeId): void {
+  private wakeLedBy(failed: NodeId): void {
     for (const group of this.options.groups.values()) {
-      const { node } = group.replica
+      const { raft } = group.replica
       // An awake follower has its own election timeout, but with many replicas that may be
       // stretched.
       if (
-        !(group.hibernation.isHibernating || this.hasMany) ||
-        node.isLeader ||
-        node.leader === NONE
+        !(group.hibernation.isHibernating || this.hasManyReplicas) ||
+        raft.isLeader ||
+        raft.leader === NONE
       )
         continue
-      if (group.replica.nodeOf(node.leader) !== dead) continue
-      const isHeir = node.id === this.heirOf(group)
+      if (group.replica.nodeOf(raft.leader) !== failed) continue
+      const isSuccessor = raft.id === this.successorOf(group)
       this.options.wake(group)
-      node.wakeForFailover(isHeir)
+      raft.wakeForFailover(isSuccessor)
     }
   }
 
   /** The voter that should succeed the leader. The shard id spreads the choice over the nodes. */
-  private heirOf({ replica }: Group): ReplicaId | undefined {
-    const { leader, confState } = replica.node
-    const others = confState.voters.filter((id) => id !== leader && this.hears(replica, id))
+  private successorOf({ replica }: Group): ReplicaId | undefined {
+    const { leader, confState } = replica.raft
+    const others = confState.voters.filter((id) => id !== leader && this.isLive(replica, id))
     return others[replica.shard % others.length]
   }
 
@@ -124,13 +124,13 @@ export class Absences<Group extends SleepingGroup> {
    * A node with many replicas waits until the peer is unresponsive, so that one pause of a peer
    * does not cost it all its leaderships.
    */
-  private judgeSilent(): void {
-    const { silent, hasMany } = this
-    const { liveness } = this.options
-    for (const peer of silent) if (liveness.isAlive(peer)) silent.delete(peer)
-    const dead = [...silent].filter((peer) => !hasMany || liveness.misses(peer))
-    for (const peer of dead) silent.delete(peer)
-    if (dead.length > 0) this.giveUpUnheard(dead)
+  private checkSuspects(): void {
+    const { suspects, hasManyReplicas } = this
+    const { failureDetector } = this.options
+    for (const peer of suspects) if (failureDetector.isLive(peer)) suspects.delete(peer)
+    const failed = [...suspects].filter((peer) => !hasManyReplicas || failureDetector.isUnresponsive(peer))
+    for (const peer of failed) suspects.delete(peer)
+    if (failed.length > 0) this.reportLostQuorums(failed)
   }
 
   /**
@@ -138,29 +138,29 @@ export class Absences<Group extends SleepingGroup> {
    * the nodes still receive the leader's heartbeats, and would never start an election. The leader
    * can no longer commit, so it must ask for a successor.
    */
-  private giveUpUnheard(dead: readonly NodeId[]): void {
+  private reportLostQuorums(failed: readonly NodeId[]): void {
     for (const group of this.options.groups.values()) {
-      const { node } = group.replica
-      if (!node.isLeader) continue
-      const { voters } = node.confState
-      const isNews = voters.some((id) => dead.includes(group.replica.nodeOf(id)!))
-      if (isNews && !this.hearsQuorum(group)) this.options.unheard(group)
+      const { raft } = group.replica
+      if (!raft.isLeader) continue
+      const { voters } = raft.confState
+      const isAffected = voters.some((id) => failed.includes(group.replica.nodeOf(id)!))
+      if (isAffected && !this.hasLiveQuorum(group)) this.options.quorumLost(group)
     }
   }
 
   private wakeFollowedBy(peer: NodeId): void {
     for (const group of this.options.groups.values()) {
-      const { node } = group.replica
-      if (!group.hibernation.isHibernating || !node.isLeader) continue
-      for (const id of node.progress.keys()) {
+      const { raft } = group.replica
+      if (!group.hibernation.isHibernating || !raft.isLeader) continue
+      for (const id of raft.progress.keys()) {
         if (group.replica.nodeOf(id) === peer) this.options.wake(group)
       }
     }
   }
 
-  private hears(replica: Replica, id: ReplicaId): boolean {
-    const { self, liveness } = this.options
+  private isLive(replica: Replica, id: ReplicaId): boolean {
+    const { self, failureDetector } = this.options
     const node = replica.nodeOf(id)
-    return node !== undefined && (node === self || liveness.isAlive(node))
+    return node !== undefined && (node === self || failureDetector.isLive(node))
   }
 }

@@ -26,29 +26,29 @@ export interface ApplyTarget extends BatchTarget {
   applyConfChange(entry: Entry): void
   entryApplied(entry: Entry): void
   /** Called when all entries of a committed batch are applied, with the responses to deliver. */
-  handOutApplied(responses: readonly Message[]): void
+  batchApplied(responses: readonly Message[]): void
 }
 
-interface HandOut {
+interface CommittedBatch {
   readonly entries: readonly Entry[]
   readonly responses: readonly Message[]
 }
 
 /** The apply state of one shard, in addition to its engine write state. */
 class Lane extends BatchLane<ApplyTarget> {
-  readonly handOuts: HandOut[] = []
+  readonly committed: CommittedBatch[] = []
   /** Position of the next entry in the first committed batch. */
   position = 0
   /** True while the next entry waits for rows from the engine. */
   waiting = false
   /** Number of prefetches in flight. */
-  early = 0
+  prefetches = 0
   /** Index of the last deferred entry that was checked for rows to prefetch. */
-  foreseenIndex = 0
+  prefetchedIndex = 0
   /** True while the lane is in `deferred`. */
-  lags = false
+  isDeferred = false
   /** Bytes of the deferred entries. */
-  gatheredBytes = 0
+  deferredBytes = 0
 }
 
 export interface ApplyPumpOptions extends BatchOptions {
@@ -57,12 +57,12 @@ export interface ApplyPumpOptions extends BatchOptions {
 }
 
 /** How long apply is deferred when no caller waits for the entries. */
-const STRIDE_MS = 50
+const APPLY_DELAY_MS = 50
 /**
  * Maximum deferred bytes per shard. Without it, a follower that is catching up would apply only one
  * committed batch per delay.
  */
-const GATHERED_BYTES_MAX = 128 * 1024
+const DEFERRED_BYTES_MAX = 128 * 1024
 
 /** Bytes after which `run` takes no more deferred lanes: about a millisecond of work. */
 const RUN_BYTES = 64 * 1024
@@ -78,13 +78,13 @@ export class ApplyPump {
   private readonly batches: EngineBatches
   private runnable: Lane[] = []
   /** Lanes with entries that no caller waits for. */
-  private laggards: Lane[] = []
+  private deferred: Lane[] = []
   /** Number of lanes at the head of `deferred` whose delay has ended. */
-  private dueLaggards = 0
+  private dueCount = 0
   /** Runs while some deferred lane is not due yet. */
-  private strideTimer: Timer | undefined
+  private delayTimer: Timer | undefined
   /** Whether the next `run` must apply all deferred entries. */
-  private inHaste = false
+  private isExpedited = false
 
   constructor(engine: Engine, options: ApplyPumpOptions) {
     this.options = options
@@ -115,20 +115,20 @@ export class ApplyPump {
    * are dropped, but their responses are delivered, since the Raft core counts them. Its effects
    * are no longer written either; `caughtUp` waits for a batch that is already in flight.
    */
-  hold(target: ApplyTarget): void {
+  pause(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
-    lane.held = true
-    const dropped = lane.handOuts.splice(0)
+    lane.paused = true
+    const dropped = lane.committed.splice(0)
     lane.position = 0
-    for (const { responses } of dropped) target.handOutApplied(responses)
+    for (const { responses } of dropped) target.batchApplied(responses)
   }
 
   /** Call when the target's state has been replaced, and the engine holds all of the new state. */
   resume(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
-    lane.held = false
+    lane.paused = false
     this.batches.replaced(lane)
     this.runnable.push(lane)
   }
@@ -137,38 +137,38 @@ export class ApplyPump {
   enqueue(target: ApplyTarget, entries: readonly Entry[], responses: readonly Message[]): void {
     const lane = this.lanes.get(target)
     assert(lane !== undefined, 'committed entries for a shard that is not in the apply pump')
-    lane.handOuts.push({ entries, responses })
-    if (target.state.mayLag && this.mayGather(lane, entries)) this.lag(lane)
+    lane.committed.push({ entries, responses })
+    if (target.state.mayDeferApply && this.mayDefer(lane, entries)) this.defer(lane)
     else this.runnable.push(lane)
   }
 
   /** Prefetches the rows that newly appended entries will need once they are committed. */
-  foresee(target: ApplyTarget, entries: readonly Entry[]): void {
+  prefetch(target: ApplyTarget, entries: readonly Entry[]): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
-    for (const entry of entries) if (isNormal(entry)) this.foreseeOne(lane, entry)
+    for (const entry of entries) if (isNormal(entry)) this.prefetchOne(lane, entry)
   }
 
   /** Makes the next `run` apply all deferred entries, including those that arrive in this turn. */
-  hurry(): void {
-    this.inHaste = true
-    if (this.laggards.length > 0) this.options.wake()
+  expedite(): void {
+    this.isExpedited = true
+    if (this.deferred.length > 0) this.options.wake()
   }
 
   /** Schedules an engine write for a target that has changes that no applied entry caused. */
-  unsealed(target: ApplyTarget): void {
+  markDirty(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
-    if (lane !== undefined && !lane.held) this.batches.markDirty(lane)
+    if (lane !== undefined && !lane.paused) this.batches.markDirty(lane)
   }
 
   /** Applies all entries that are ready. Call at the end of a turn, and after `wake`. */
   run(): void {
-    this.takeLaggards()
+    this.takeDeferred()
     const lanes = this.runnable
     this.runnable = []
     for (const lane of lanes) this.runLane(lane)
     this.reader.start()
-    this.batches.writeIfPressed()
+    this.batches.writeIfNeeded()
   }
 
   /**
@@ -176,8 +176,8 @@ export class ApplyPump {
    * is after any checkpoint in progress.
    */
   close(): Promise<void> {
-    this.strideTimer?.cancel()
-    this.strideTimer = undefined
+    this.delayTimer?.cancel()
+    this.delayTimer = undefined
     return this.batches.close()
   }
 
@@ -191,46 +191,46 @@ export class ApplyPump {
     return this.batches.checkpoint()
   }
 
-  private endStride(): void {
-    this.strideTimer?.cancel()
-    this.strideTimer = undefined
-    this.dueLaggards = this.laggards.length
+  private endDelay(): void {
+    this.delayTimer?.cancel()
+    this.delayTimer = undefined
+    this.dueCount = this.deferred.length
   }
 
   /**
    * Makes deferred lanes runnable: all of them if expedited, otherwise those that are due, up to
    * `RUN_BYTES`.
    */
-  private takeLaggards(): void {
-    if (this.inHaste) this.endStride()
-    const bytesMax = this.inHaste ? Infinity : RUN_BYTES
-    this.inHaste = false
+  private takeDeferred(): void {
+    if (this.isExpedited) this.endDelay()
+    const bytesMax = this.isExpedited ? Infinity : RUN_BYTES
+    this.isExpedited = false
     let taken = 0
-    for (let bytes = 0; taken < this.dueLaggards && bytes < bytesMax; taken++) {
-      const lane = this.laggards[taken]!
-      bytes += lane.gatheredBytes
-      lane.lags = false
+    for (let bytes = 0; taken < this.dueCount && bytes < bytesMax; taken++) {
+      const lane = this.deferred[taken]!
+      bytes += lane.deferredBytes
+      lane.isDeferred = false
       this.runnable.push(lane)
     }
     if (taken === 0) return
-    this.laggards.splice(0, taken)
-    this.dueLaggards -= taken
-    if (this.dueLaggards > 0) this.options.scheduler.endOfTurn(this.options.wake)
+    this.deferred.splice(0, taken)
+    this.dueCount -= taken
+    if (this.dueCount > 0) this.options.scheduler.endOfTurn(this.options.wake)
   }
 
   private runLane(lane: Lane): void {
-    lane.gatheredBytes = 0
-    while (lane.handOuts.length > 0 && !lane.waiting && !lane.removed && !lane.held) {
+    lane.deferredBytes = 0
+    while (lane.committed.length > 0 && !lane.waiting && !lane.removed && !lane.paused) {
       if (this.batches.isBehind) {
         this.runnable.push(lane)
         return
       }
-      const handOut = lane.handOuts[0]!
-      const entry = handOut.entries[lane.position]
+      const batch = lane.committed[0]!
+      const entry = batch.entries[lane.position]
       if (entry === undefined) {
-        lane.handOuts.shift()
+        lane.committed.shift()
         lane.position = 0
-        lane.target.handOutApplied(handOut.responses)
+        lane.target.batchApplied(batch.responses)
         continue
       }
       const rows = this.applyOne(lane, entry)
@@ -256,48 +256,48 @@ export class ApplyPump {
    */
   private awaitRows(lane: Lane, rows: PendingRows): void {
     lane.waiting = true
-    if (lane.early === 0) this.reader.want(rows, () => this.goOn(lane))
-    this.foreseeGathered(lane)
+    if (lane.prefetches === 0) this.reader.request(rows, () => this.unblock(lane))
+    this.prefetchDeferred(lane)
   }
 
   /** Deferred entries are not prefetched on arrival, because they rarely need any rows. */
-  private foreseeGathered(lane: Lane): void {
-    lane.foreseenIndex = Math.max(lane.foreseenIndex, lane.target.state.appliedIndex + 1)
-    for (const { entries } of lane.handOuts) {
+  private prefetchDeferred(lane: Lane): void {
+    lane.prefetchedIndex = Math.max(lane.prefetchedIndex, lane.target.state.appliedIndex + 1)
+    for (const { entries } of lane.committed) {
       for (const entry of entries) {
-        if (entry.index <= lane.foreseenIndex) continue
-        lane.foreseenIndex = entry.index
-        if (isNormal(entry)) this.foreseeOne(lane, entry)
+        if (entry.index <= lane.prefetchedIndex) continue
+        lane.prefetchedIndex = entry.index
+        if (isNormal(entry)) this.prefetchOne(lane, entry)
       }
     }
   }
 
-  private foreseeOne(lane: Lane, entry: Entry): void {
-    const rows = lane.target.state.foresee(entry)
+  private prefetchOne(lane: Lane, entry: Entry): void {
+    const rows = lane.target.state.prefetch(entry)
     if (rows === undefined) return
-    lane.early++
-    this.reader.want(rows, () => {
-      lane.early--
-      if (lane.waiting) this.goOn(lane)
+    lane.prefetches++
+    this.reader.request(rows, () => {
+      lane.prefetches--
+      if (lane.waiting) this.unblock(lane)
     })
   }
 
-  private mayGather(lane: Lane, entries: readonly Entry[]): boolean {
-    for (const { data } of entries) lane.gatheredBytes += data.length
-    return lane.gatheredBytes < GATHERED_BYTES_MAX && entries.every(isNormal)
+  private mayDefer(lane: Lane, entries: readonly Entry[]): boolean {
+    for (const { data } of entries) lane.deferredBytes += data.length
+    return lane.deferredBytes < DEFERRED_BYTES_MAX && entries.every(isNormal)
   }
 
-  private lag(lane: Lane): void {
-    if (lane.lags) return
-    lane.lags = true
-    this.laggards.push(lane)
-    this.strideTimer ??= this.options.scheduler.after(STRIDE_MS, () => {
-      this.endStride()
+  private defer(lane: Lane): void {
+    if (lane.isDeferred) return
+    lane.isDeferred = true
+    this.deferred.push(lane)
+    this.delayTimer ??= this.options.scheduler.after(APPLY_DELAY_MS, () => {
+      this.endDelay()
       this.options.wake()
     })
   }
 
-  private goOn(lane: Lane): void {
+  private unblock(lane: Lane): void {
     lane.waiting = false
     if (lane.removed) return
     this.runnable.push(lane)

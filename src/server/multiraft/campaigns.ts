@@ -22,15 +22,15 @@ interface Campaigner {
   readonly replica: { readonly node: Pick<RawNode, 'isCampaigning' | 'isTimedOut'> }
 }
 
-export class Campaigns<Group extends Campaigner> {
+export class ElectionThrottle<Group extends Campaigner> {
   private readonly running = new Set<Group>()
   /** The two queues, oldest first. */
-  private readonly hopeful = new Set<Group>()
-  private readonly hopeless = new Set<Group>()
-  private readonly hearsQuorum: (group: Group) => boolean
+  private readonly withQuorum = new Set<Group>()
+  private readonly withoutQuorum = new Set<Group>()
+  private readonly hasLiveQuorum: (group: Group) => boolean
 
-  constructor(hearsQuorum: (group: Group) => boolean) {
-    this.hearsQuorum = hearsQuorum
+  constructor(hasLiveQuorum: (group: Group) => boolean) {
+    this.hasLiveQuorum = hasLiveQuorum
   }
 
   /**
@@ -38,16 +38,16 @@ export class Campaigns<Group extends Campaigner> {
    * position.
    */
   timedOut(group: Group): void {
-    if (this.hopeful.has(group)) return
+    if (this.withQuorum.has(group)) return
     this.running.delete(group)
-    if (this.hearsQuorum(group)) {
-      this.hopeless.delete(group)
-      this.hopeful.add(group)
-    } else this.hopeless.add(group)
+    if (this.hasLiveQuorum(group)) {
+      this.withoutQuorum.delete(group)
+      this.withQuorum.add(group)
+    } else this.withoutQuorum.add(group)
   }
 
   remove(group: Group): void {
-    for (const groups of [this.running, this.hopeful, this.hopeless]) groups.delete(group)
+    for (const groups of [this.running, this.withQuorum, this.withoutQuorum]) groups.delete(group)
   }
 
   /** Returns the groups that get a slot. The caller must start their campaigns now. */
@@ -55,15 +55,15 @@ export class Campaigns<Group extends Campaigner> {
     const { running } = this
     for (const group of running) if (!group.replica.node.isCampaigning) running.delete(group)
     return [
-      ...this.take(this.hopeful, CAMPAIGNS_MAX),
-      ...this.take(this.hopeless, CAMPAIGNS_MAX / 2),
+      ...this.take(this.withQuorum, CAMPAIGNS_MAX),
+      ...this.take(this.withoutQuorum, CAMPAIGNS_MAX / 2),
     ]
   }
 
-  private *take(line: Set<Group>, places: number): Generator<Group> {
-    for (const group of line) {
-      if (this.running.size >= places) return
-      line.delete(group)
+  private *take(queue: Set<Group>, slots: number): Generator<Group> {
+    for (const group of queue) {
+      if (this.running.size >= slots) return
+      queue.delete(group)
       // While it was queued, it may have voted or learned of a leader.
       if (!group.replica.node.isTimedOut) continue
       this.running.add(group)

@@ -5,9 +5,9 @@
  *
  * Time is counted in ticks, so that a pause of the process is not mistaken for a disk stall.
  */
-export class DiskWatch {
+export class DiskStallDetector {
   private readonly stalledAfterTicks: number
-  private begun = 0
+  private started = 0
   private done = 0
   private doneBefore = 0
   private ticks = 0
@@ -16,8 +16,8 @@ export class DiskWatch {
     this.stalledAfterTicks = stalledAfterTicks
   }
 
-  writeBegun(): void {
-    this.begun++
+  writeStarted(): void {
+    this.started++
   }
 
   writeDone(): void {
@@ -26,8 +26,8 @@ export class DiskWatch {
 
   /** Call once per tick. */
   tick(): void {
-    const stands = this.begun > this.done && this.done === this.doneBefore
-    this.ticks = stands ? this.ticks + 1 : 0
+    const hasNoProgress = this.started > this.done && this.done === this.doneBefore
+    this.ticks = hasNoProgress ? this.ticks + 1 : 0
     this.doneBefore = this.done
   }
 

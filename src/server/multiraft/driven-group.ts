@@ -33,7 +33,7 @@ export class DrivenGroup implements ApplyTarget, HibernatingGroup {
   constructor(replica: Replica, delivery: Delivery, stored: HardState) {
     this.replica = replica
     this.delivery = delivery
-    this.logWrites = new LogWrites(stored, replica.node.commit)
+    this.logWrites = new LogWrites(stored, replica.raft.commit)
   }
 
   get state() {
@@ -53,7 +53,7 @@ export class DrivenGroup implements ApplyTarget, HibernatingGroup {
     this.replica.applied(entry)
   }
 
-  handOutApplied(responses: readonly Message[]): void {
+  batchApplied(responses: readonly Message[]): void {
     this.deliver(responses)
   }
 

@@ -34,7 +34,7 @@ export class BatchLane<Target extends BatchTarget = BatchTarget> {
   readonly target: Target
   removed = false
   /** True while a snapshot is replacing the state. */
-  held = false
+  paused = false
   /** True while the shard has effects that are not staged in a batch. */
   dirty = false
   /** The step in which it became dirty. */
@@ -42,7 +42,7 @@ export class BatchLane<Target extends BatchTarget = BatchTarget> {
   /** Sequence number that orders the lanes by when they became dirty. */
   dirtyOrder = 0
   /** Size of the effects that are not staged yet, or of their log entries if those are larger. */
-  unsealedBytes = 0
+  pendingBytes = 0
   /** Applied index as of the last batch that the engine holds. */
   writtenIndex: number
   /** Applied index as of the batch being written. */
@@ -66,7 +66,7 @@ export interface BatchOptions {
    * Backpressure: apply pauses while a write is in flight and more than this many bytes are
    * pending.
    */
-  readonly maxUnsealedBytes: number
+  readonly maxPendingBytes: number
   /** Bytes written to the engine after which a durable checkpoint is made. */
   readonly checkpointBytes: number
   /** Called last for each batch, to add node-level rows. */
@@ -93,15 +93,15 @@ const SHARD_ROWS = 4000
 /** The same two limits in bytes. While a batch is written, it is in memory three times. */
 const BATCH_BYTES = 2 * 2 ** 20
 
-function isFull({ target, unsealedBytes }: BatchLane): boolean {
-  return target.state.unsealedRows >= SHARD_ROWS || unsealedBytes >= BATCH_BYTES
+function isFull({ target, pendingBytes }: BatchLane): boolean {
+  return target.state.pendingRows >= SHARD_ROWS || pendingBytes >= BATCH_BYTES
 }
 
 /** Waits for the lanes that had become dirty up to `dirtyOrder`, and for the write in flight. */
 interface Waiter {
   readonly dirtyOrder: number
   /** Whether batches are written back to back until this waiter is done. */
-  readonly inHaste: boolean
+  readonly isExpedited: boolean
   readonly done: () => void
 }
 
@@ -110,14 +110,14 @@ export class EngineBatches {
   private readonly options: EngineBatchesOptions
   /** In the order in which they became dirty. */
   private dirtyLanes: BatchLane[] = []
-  private unsealedBytes = 0
+  private pendingBytes = 0
   private writing = false
   private step = 0
   private lastDirtyOrder = 0
   /** Whether some lane has reached a size limit, and so is due early. */
-  private someFull = false
+  private hasFullLane = false
   /** Pacing credit: the number of lanes that should have been written by now. May be fractional. */
-  private owed = 0
+  private credit = 0
   /** Runs while some lane is dirty. */
   private stepTimer: Timer | undefined
   private closed = false
@@ -133,16 +133,16 @@ export class EngineBatches {
 
   /** Whether apply must pause until the write in flight completes. */
   get isBehind(): boolean {
-    return this.writing && this.unsealedBytes > this.options.maxUnsealedBytes
+    return this.writing && this.pendingBytes > this.options.maxPendingBytes
   }
 
   /** Records that an entry of `bytes` bytes was applied. */
   applied(lane: BatchLane, bytes: number): void {
     this.markDirty(lane)
-    const more = Math.max(bytes, lane.target.state.unsealedBytes - lane.unsealedBytes)
-    lane.unsealedBytes += more
-    this.unsealedBytes += more
-    if (isFull(lane)) this.someFull = true
+    const more = Math.max(bytes, lane.target.state.pendingBytes - lane.pendingBytes)
+    lane.pendingBytes += more
+    this.pendingBytes += more
+    if (isFull(lane)) this.hasFullLane = true
   }
 
   /** Records that the lane's state machine has effects to write. */
@@ -159,13 +159,13 @@ export class EngineBatches {
   replaced(lane: BatchLane): void {
     this.markClean(lane)
     this.dirtyLanes = this.dirtyLanes.filter((other) => other !== lane)
-    lane.writtenIndex = lane.writingIndex = lane.target.state.sealedIndex
+    lane.writtenIndex = lane.writingIndex = lane.target.state.stagedIndex
     lane.durableIndex = -1
   }
 
   /** Writes the next batch now if it should not wait for its step. */
-  writeIfPressed(): void {
-    if (this.isUrgent || this.someFull || this.owed >= 1) this.write()
+  writeIfNeeded(): void {
+    if (this.isUrgent || this.hasFullLane || this.credit >= 1) this.write()
   }
 
   /**
@@ -193,18 +193,18 @@ export class EngineBatches {
     return this.checkpointing
   }
 
-  private writtenUpToNow(inHaste: boolean): Promise<void> {
+  private writtenUpToNow(isExpedited: boolean): Promise<void> {
     if (this.dirtyLanes.length === 0 && !this.writing) return Promise.resolve()
     const dirtyOrder = this.lastDirtyOrder
-    const written = new Promise<void>((done) => this.waiters.push({ dirtyOrder, inHaste, done }))
+    const written = new Promise<void>((done) => this.waiters.push({ dirtyOrder, isExpedited, done }))
     if (this.isUrgent) this.write()
     return written
   }
 
   private markClean(lane: BatchLane): void {
     lane.dirty = false
-    this.unsealedBytes -= lane.unsealedBytes
-    lane.unsealedBytes = 0
+    this.pendingBytes -= lane.pendingBytes
+    lane.pendingBytes = 0
   }
 
   private startStep(): void {
@@ -212,7 +212,7 @@ export class EngineBatches {
     this.stepTimer = this.options.scheduler.after(this.options.writeDelayMs / STEPS, () => {
       this.stepTimer = undefined
       this.step++
-      this.owe()
+      this.addCredit()
       this.write()
       if (this.dirtyLanes.length > 0) this.startStep()
     })
@@ -221,18 +221,18 @@ export class EngineBatches {
   /**
    * When more than one batch is pending, each step earns credit for an equal share of the lanes.
    */
-  private owe(): void {
+  private addCredit(): void {
     // No credit accrues during a write, so that a slow write is not followed by a burst.
     if (this.writing) return
     let rows = 0
-    for (const { target } of this.dirtyLanes) rows += target.state.unsealedRows
-    this.owed = rows > BATCH_ROWS ? this.owed + this.dirtyLanes.length / STEPS : 0
+    for (const { target } of this.dirtyLanes) rows += target.state.pendingRows
+    this.credit = rows > BATCH_ROWS ? this.credit + this.dirtyLanes.length / STEPS : 0
   }
 
   /** Whether a caller is waiting, the timer is stopped, or too many bytes are pending. */
   private get isUrgent(): boolean {
-    const isAwaited = this.waiters.some(({ inHaste }) => inHaste)
-    return isAwaited || this.closed || this.unsealedBytes >= this.options.writeBytes
+    const isAwaited = this.waiters.some(({ isExpedited }) => isExpedited)
+    return isAwaited || this.closed || this.pendingBytes >= this.options.writeBytes
   }
 
   /** Takes lanes that are due until the batch is full. */
@@ -243,22 +243,22 @@ export class EngineBatches {
     const left: BatchLane[] = []
     let rows = 0
     let bytes = 0
-    this.someFull = false
+    this.hasFullLane = false
     for (const lane of this.dirtyLanes) {
       const isLaneFull = isFull(lane)
-      const isOwed = taken.length + 1 <= this.owed
-      const isDue = isUrgent || isOwed || isLaneFull || lane.dirtySince <= dueSince
+      const hasCredit = taken.length + 1 <= this.credit
+      const isDue = isUrgent || hasCredit || isLaneFull || lane.dirtySince <= dueSince
       if (isDue && rows < BATCH_ROWS && bytes < BATCH_BYTES) {
         taken.push(lane)
-        rows += lane.target.state.unsealedRows
-        bytes += lane.unsealedBytes
+        rows += lane.target.state.pendingRows
+        bytes += lane.pendingBytes
       } else {
         left.push(lane)
-        if (isLaneFull) this.someFull = true
+        if (isLaneFull) this.hasFullLane = true
       }
     }
     this.dirtyLanes = left
-    this.owed = left.length === 0 ? 0 : Math.max(0, this.owed - taken.length)
+    this.credit = left.length === 0 ? 0 : Math.max(0, this.credit - taken.length)
     return taken
   }
 
@@ -276,9 +276,9 @@ export class EngineBatches {
       // A state that a snapshot is replacing must not be written: its rows, including `meta`, would
       // overwrite the new ones. The exception is a state with rows for the right-hand shard of a
       // split; the snapshot waits for that write (`caughtUp`).
-      if (lane.removed || (lane.held && lane.target.state.owesRows !== true)) continue
-      lane.target.state.seal(sequence, batch)
-      lane.writingIndex = lane.target.state.sealedIndex
+      if (lane.removed || (lane.paused && lane.target.state.hasChildRows !== true)) continue
+      lane.target.state.stage(sequence, batch)
+      lane.writingIndex = lane.target.state.stagedIndex
     }
     this.options.completeBatch?.(batch)
     this.writing = true
@@ -300,7 +300,7 @@ export class EngineBatches {
     if (this.bytesSinceCheckpoint >= this.options.checkpointBytes) {
       this.checkpoint().catch(this.options.fatal)
     }
-    this.writeIfPressed()
+    this.writeIfNeeded()
     this.options.written()
   }
 

@@ -8,7 +8,7 @@
  */
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import { MANY_REPLICAS } from './absences.ts'
-import { Campaigns } from './campaigns.ts'
+import { ElectionThrottle } from './campaigns.ts'
 import type { HibernatingGroup, Hibernation } from './hibernation.ts'
 
 /** Largest factor by which Raft timeouts are stretched. */
@@ -17,7 +17,7 @@ const STRETCH_MAX = 5
 export class GroupTicker<Group extends HibernatingGroup> {
   private readonly hibernation: Hibernation<Group>
   private readonly ready: (group: Group) => void
-  private readonly campaigns: Campaigns<Group>
+  private readonly elections: ElectionThrottle<Group>
   /** Node ticks since the Raft cores were last ticked. */
   private ticksSkipped = 0
 
@@ -25,11 +25,11 @@ export class GroupTicker<Group extends HibernatingGroup> {
   constructor(hibernation: Hibernation<Group>, ready: (group: Group) => void) {
     this.hibernation = hibernation
     this.ready = ready
-    this.campaigns = new Campaigns((group) => hibernation.failures.hearsQuorum(group))
+    this.elections = new ElectionThrottle((group) => hibernation.failures.hasLiveQuorum(group))
   }
 
   remove(group: Group): void {
-    this.campaigns.remove(group)
+    this.elections.remove(group)
   }
 
   /** @param failed the peers that the failure detector reported in this tick */
@@ -38,8 +38,8 @@ export class GroupTicker<Group extends HibernatingGroup> {
     // The successors of failed leaders campaign at the next tick of their cores: do not skip it.
     if (failed.length > 0) this.ticksSkipped = STRETCH_MAX
     this.tickAwake(nowMs)
-    for (const group of this.campaigns.admit()) {
-      group.replica.node.campaignIfTimedOut()
+    for (const group of this.elections.admit()) {
+      group.replica.raft.campaignIfTimedOut()
       this.ready(group)
     }
   }
@@ -56,15 +56,15 @@ export class GroupTicker<Group extends HibernatingGroup> {
       const { replica } = group
       if (isForCores) this.tickCore(group, nowMs)
       replica.tick(nowMs)
-      if (replica.node.hasReady()) this.ready(group)
+      if (replica.raft.hasReady()) this.ready(group)
     }
   }
 
   private tickCore(group: Group, nowMs: number): void {
-    const { node, shard } = group.replica
-    node.countTick(nowMs)
+    const { raft, shard } = group.replica
+    raft.countTick(nowMs)
     // All shards depend on the placement group, so its election is never throttled.
-    if (shard === PLACEMENT_SHARD) node.campaignIfTimedOut()
-    else if (node.isTimedOut) this.campaigns.timedOut(group)
+    if (shard === PLACEMENT_SHARD) raft.campaignIfTimedOut()
+    else if (raft.isTimedOut) this.elections.timedOut(group)
   }
 }

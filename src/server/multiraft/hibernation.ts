@@ -22,7 +22,7 @@ import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { NONE } from '../../raft/index.ts'
 import type { Ticker } from '../context/ticker.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
-import { Absences } from './absences.ts'
+import { PeerFailureHandler } from './absences.ts'
 import type { Replica } from './raft-group.ts'
 
 /** The hibernation state of one group. */
@@ -54,7 +54,7 @@ export interface HibernationOptions<Group> {
   readonly self: NodeId
   readonly groups: ReadonlyMap<ShardId, Group>
   readonly peerHeartbeats: Pick<PeerHeartbeats, 'failureDetector' | 'outbox'>
-  readonly ticker: Pick<Ticker, 'hurry'>
+  readonly ticker: Pick<Ticker, 'expedite'>
   /** Idle heartbeat intervals after which a shard hibernates; 0 = never. */
   readonly hibernateAfterIntervals: number
   /** Called for a local leader when the nodes of a quorum are no longer live. */
@@ -63,19 +63,19 @@ export interface HibernationOptions<Group> {
 
 export class Hibernation<Group extends HibernatingGroup> {
   /** Wakes groups when nodes fail and return. */
-  readonly failures: Absences<Group>
+  readonly failures: PeerFailureHandler<Group>
   private readonly options: HibernationOptions<Group>
   private readonly awakeGroups = new Set<Group>()
 
   constructor(options: HibernationOptions<Group>) {
     const { self, groups, peerHeartbeats, quorumLost } = options
     this.options = options
-    this.failures = new Absences({
+    this.failures = new PeerFailureHandler({
       self,
       groups,
-      liveness: peerHeartbeats.failureDetector,
+      failureDetector: peerHeartbeats.failureDetector,
       wake: (group) => this.wake(group, NONE),
-      unheard: quorumLost,
+      quorumLost,
     })
   }
 
@@ -85,7 +85,7 @@ export class Hibernation<Group extends HibernatingGroup> {
 
   add(group: Group): void {
     this.awakeGroups.add(group)
-    this.options.ticker.hurry()
+    this.options.ticker.expedite()
   }
 
   remove(group: Group): void {
@@ -96,9 +96,9 @@ export class Hibernation<Group extends HibernatingGroup> {
    * Records a request or message for the group. Call this before its Raft core sees it.
    * @param by the replica that caused it; `NONE` for this node
    */
-  noteActivity(group: Group, by: ReplicaId = NONE): void {
+  recordActivity(group: Group, by: ReplicaId = NONE): void {
     this.wake(group, by)
-    this.options.ticker.hurry()
+    this.options.ticker.expedite()
   }
 
   /** Restarts the group's idle period, and wakes the group if it hibernates. */
@@ -108,14 +108,14 @@ export class Hibernation<Group extends HibernatingGroup> {
     if (!hibernation.isHibernating) return
     hibernation.isHibernating = false
     this.add(group)
-    const { node } = replica
-    node.wakeUp()
-    if (node.isLeader || node.leader === NONE || node.leader === by) return
-    const peer = replica.nodeOf(node.leader)
+    const { raft } = replica
+    raft.wakeUp()
+    if (raft.isLeader || raft.leader === NONE || raft.leader === by) return
+    const peer = replica.nodeOf(raft.leader)
     if (peer === undefined) return
     // A heartbeat response of round 0 tells the leader that this follower is awake.
     const { heartbeatResponses } = this.options.peerHeartbeats.outbox.to(peer)
-    heartbeatResponses.add(replica.shard, replica.replica, node.leader, node.term, 0, 0, false)
+    heartbeatResponses.add(replica.shard, replica.id, raft.leader, raft.term, 0, 0, false)
   }
 
   hibernate(group: Group): void {
@@ -130,19 +130,19 @@ export class Hibernation<Group extends HibernatingGroup> {
    */
   tryHibernateLeader(group: Group): boolean {
     const { replica, hibernation } = group
-    const absent = replica.mayRest() && group.isDrained ? this.failures.awayOf(replica) : undefined
-    if (absent === undefined || !replica.node.canLeaderHibernate(absent)) {
+    const absent = replica.canHibernate() && group.isDrained ? this.failures.absentMembers(replica) : undefined
+    if (absent === undefined || !replica.raft.canLeaderHibernate(absent)) {
       hibernation.reset()
       return false
     }
     hibernation.idleIntervals++
     if (hibernation.requestedRound === 0) return false
     const { confirmed } = hibernation
-    for (const id of replica.node.progress.keys()) {
-      if (id !== replica.replica && !confirmed.includes(id) && !absent.includes(id)) return false
+    for (const id of replica.raft.progress.keys()) {
+      if (id !== replica.id && !confirmed.includes(id) && !absent.includes(id)) return false
     }
-    this.failures.sleepsWithout(replica, absent)
-    replica.node.hibernate()
+    this.failures.hibernatesWithout(replica, absent)
+    replica.raft.hibernate()
     this.hibernate(group)
     return true
   }
@@ -152,7 +152,7 @@ export class Hibernation<Group extends HibernatingGroup> {
     const { hibernateAfterIntervals } = this.options
     const isDue = hibernateAfterIntervals > 0 && hibernation.idleIntervals > hibernateAfterIntervals
     if (isDue && hibernation.requestedRound === 0) {
-      hibernation.requestedRound = replica.node.queuedRound
+      hibernation.requestedRound = replica.raft.queuedRound
     }
   }
 

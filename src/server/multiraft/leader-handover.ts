@@ -12,85 +12,85 @@ import type { RaftDriver } from './raft-driver.ts'
 import type { Replica } from './raft-group.ts'
 
 /** Maximum number of transfers in flight. Transfers that start together share their log writes. */
-const UNDER_WAY_MAX = 256
+const IN_FLIGHT_MAX = 256
 
-export interface LeaderHandoverOptions {
+export interface LeaderEvictionOptions {
   readonly driver: Pick<RaftDriver, 'replicas' | 'touch'>
   readonly self: NodeId
   /** Whether the node is live and healthy enough to lead. */
   readonly mayLead: (node: NodeId) => boolean
 }
 
-export class LeaderHandover {
-  private readonly options: LeaderHandoverOptions
+export class LeaderEviction {
+  private readonly options: LeaderEvictionOptions
 
-  constructor(options: LeaderHandoverOptions) {
+  constructor(options: LeaderEvictionOptions) {
     this.options = options
   }
 
   /** Starts transfers. Returns how many local leaders have a possible transferee. */
-  giveAway(): number {
-    let left = 0
-    let underWay = 0
-    const given = new Map<NodeId, number>()
+  evictLeaders(): number {
+    let remaining = 0
+    let inFlight = 0
+    const assigned = new Map<NodeId, number>()
     for (const replica of this.options.driver.replicas()) {
-      const { node } = replica
-      if (!node.isLeader) continue
-      if (node.leadTransferee !== NONE && this.isFit(replica, node.leadTransferee)) {
-        left++
-        underWay++
+      const { raft } = replica
+      if (!raft.isLeader) continue
+      if (raft.leadTransferee !== NONE && this.isEligible(replica, raft.leadTransferee)) {
+        remaining++
+        inFlight++
         continue
       }
-      const heir = this.heirOf(replica, given)
-      if (heir === undefined) {
-        if (node.leadTransferee !== NONE) this.abort(replica)
+      const transferee = this.chooseTransferee(replica, assigned)
+      if (transferee === undefined) {
+        if (raft.leadTransferee !== NONE) this.abort(replica)
         continue
       }
-      left++
-      if (underWay >= UNDER_WAY_MAX) continue
-      underWay++
-      const place = replica.nodeOf(heir.id)!
-      given.set(place, (given.get(place) ?? 0) + 1)
-      node.transferLeader(heir.id)
+      remaining++
+      if (inFlight >= IN_FLIGHT_MAX) continue
+      inFlight++
+      const targetNode = replica.nodeOf(transferee.id)!
+      assigned.set(targetNode, (assigned.get(targetNode) ?? 0) + 1)
+      raft.transferLeader(transferee.id)
       this.options.driver.touch(replica.shard)
     }
-    return left
+    return remaining
   }
 
   /** Aborts the transfers to nodes that may no longer lead. */
-  takeBack(): void {
+  abortIneligibleTransfers(): void {
     for (const replica of this.options.driver.replicas()) {
-      const { leadTransferee } = replica.node
-      if (leadTransferee !== NONE && !this.isFit(replica, leadTransferee)) this.abort(replica)
+      const { leadTransferee } = replica.raft
+      if (leadTransferee !== NONE && !this.isEligible(replica, leadTransferee)) this.abort(replica)
     }
   }
 
   private abort(replica: Replica): void {
-    replica.node.abortTransfer()
+    replica.raft.abortTransfer()
     this.options.driver.touch(replica.shard)
   }
 
-  private heirOf(replica: Replica, given: ReadonlyMap<NodeId, number>): ProgressView | undefined {
-    const { node } = replica
+  private chooseTransferee(replica: Replica, assigned: ReadonlyMap<NodeId, number>): ProgressView | undefined {
+    const { raft } = replica
     let best: ProgressView | undefined
-    let bestGiven = 0
-    for (const id of node.confState.voters) {
-      const peer = node.progress.get(id)
-      if (peer?.state !== 'replicate' || !this.isFit(replica, id)) continue
-      const count = given.get(replica.nodeOf(id)!) ?? 0
+    let bestAssigned = 0
+    for (const id of raft.confState.voters) {
+      const peer = raft.progress.get(id)
+      if (peer?.state !== 'replicate' || !this.isEligible(replica, id)) continue
+      const count = assigned.get(replica.nodeOf(id)!) ?? 0
       const isBetter =
         best === undefined ||
         peer.match > best.match ||
-        (peer.match === best.match && count < bestGiven)
+        (peer.match === best.match && count < bestAssigned)
       if (!isBetter) continue
       best = peer
-      bestGiven = count
+      bestAssigned = count
     }
     return best
   }
 
-  private isFit(replica: Replica, id: Replica['replica']): boolean {
-    const place = replica.nodeOf(id)
-    return place !== undefined && place !== this.options.self && this.options.mayLead(place)
+  private isEligible(replica: Replica, id: Replica['id']): boolean {
+    const targetNode = replica.nodeOf(id)
+    return targetNode !== undefined && targetNode !== this.options.self && this.options.mayLead(targetNode)
   }
 }

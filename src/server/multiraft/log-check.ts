@@ -28,10 +28,10 @@ export function putLogMark(batch: WriteBatch, raftLog: Pick<RaftLog, 'durableFra
 export async function checkLogEnd(engine: Engine, raftLog: RaftLog): Promise<void> {
   const row = await engine.get(LOG_MARK_KEY)
   if (row === undefined) return
-  const noted = readFrames(row)
+  const recorded = readFrames(row)
   const { durableFrames } = raftLog
-  if (durableFrames >= noted) return
-  throw raftLog.corruptionError(`it ends at frame ${durableFrames}, but frame ${noted} had been durable`)
+  if (durableFrames >= recorded) return
+  throw raftLog.corruptionError(`it ends at frame ${durableFrames}, but frame ${recorded} had been durable`)
 }
 
 /**
@@ -61,11 +61,11 @@ export function checkShardLog(raftLog: RaftLog, shard: ShardId, applied: LogPosi
       `entry ${index} of shard ${shard} has term ${term}, but the applied entry had term ${applied.term}`,
     )
   }
-  const own = log.hardState().term
+  const hardStateTerm = log.hardState().term
   const lastTerm = log.term(last)
-  if (typeof lastTerm === 'number' && own < lastTerm) {
+  if (typeof lastTerm === 'number' && hardStateTerm < lastTerm) {
     throw raftLog.corruptionError(
-      `the hard state of shard ${shard} has term ${own}, but its last entry has term ${lastTerm}`,
+      `the hard state of shard ${shard} has term ${hardStateTerm}, but its last entry has term ${lastTerm}`,
     )
   }
 }

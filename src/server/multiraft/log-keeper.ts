@@ -11,34 +11,34 @@ import type { RaftLog } from '../../storage/raft-log.ts'
 import type { ShardLog } from '../../storage/shard-log.ts'
 
 /** Number of entries that a follower retains below its durably applied index. */
-const FOLLOWER_KEEPS = 4096
+const FOLLOWER_RETAINED_ENTRIES = 4096
 /** Maximum number of shards truncated per call of `enforceBudget`. */
-const GIVEN_UP_PER_LOOK = 8
+const SHARDS_PER_CHECK = 8
 
-interface Kept {
+interface TruncatedReplica {
   readonly shard: ShardId
-  readonly node: RawNode
+  readonly raft: RawNode
 }
 
-interface Sparing {
+interface Retention {
   readonly log: ShardLog | undefined
   /** Durably applied index. */
   readonly index: number
 }
 
-export class LogKeeper {
+export class LogTruncator {
   private readonly raftLog: RaftLog
   /** Shards that retain entries for other replicas. */
-  private readonly sparing = new Map<ShardId, Sparing>()
+  private readonly retaining = new Map<ShardId, Retention>()
 
   constructor(raftLog: RaftLog) {
     this.raftLog = raftLog
   }
 
-  durablyApplied({ shard, node }: Kept, index: number): void {
-    const upTo = Math.min(index, this.spared(node, index))
-    if (upTo < index) this.sparing.set(shard, { log: this.raftLog.findShard(shard), index })
-    else this.sparing.delete(shard)
+  durablyApplied({ shard, raft }: TruncatedReplica, index: number): void {
+    const upTo = Math.min(index, this.truncationLimit(raft, index))
+    if (upTo < index) this.retaining.set(shard, { log: this.raftLog.findShard(shard), index })
+    else this.retaining.delete(shard)
     if (upTo > 0) this.raftLog.compact(shard, upTo)
   }
 
@@ -47,24 +47,24 @@ export class LogKeeper {
    * in order.
    */
   enforceBudget(): void {
-    const { raftLog, sparing } = this
-    if (raftLog.bytesOverBudget === 0 || sparing.size === 0) return
-    const laggards = raftLog
+    const { raftLog, retaining } = this
+    if (raftLog.bytesOverBudget === 0 || retaining.size === 0) return
+    const candidates = raftLog
       .largestLogs(Infinity)
-      .filter(({ shard }) => sparing.has(shard))
+      .filter(({ shard }) => retaining.has(shard))
       .sort((a, b) => Number(b.pinsOldest) - Number(a.pinsOldest))
-    for (const { shard } of laggards.slice(0, GIVEN_UP_PER_LOOK)) {
-      const { log, index } = sparing.get(shard)!
-      sparing.delete(shard)
+    for (const { shard } of candidates.slice(0, SHARDS_PER_CHECK)) {
+      const { log, index } = retaining.get(shard)!
+      retaining.delete(shard)
       // Skip the shard if its replica has been replaced since.
       if (raftLog.findShard(shard) === log) raftLog.compact(shard, index)
     }
   }
 
-  private spared(node: RawNode, index: number): number {
-    if (!node.isLeader) return index - FOLLOWER_KEEPS
+  private truncationLimit(raft: RawNode, index: number): number {
+    if (!raft.isLeader) return index - FOLLOWER_RETAINED_ENTRIES
     let least = index
-    for (const { match } of node.progress.values()) least = Math.min(least, match)
+    for (const { match } of raft.progress.values()) least = Math.min(least, match)
     return least
   }
 }

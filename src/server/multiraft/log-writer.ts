@@ -13,10 +13,10 @@ import type { Segment, ShardId } from '../../base/ids.ts'
 import type { Message, Snapshot } from '../../raft/messages.ts'
 import type { LogItem, RaftLog } from '../../storage/raft-log.ts'
 import type { ApplyPump } from './apply-pump.ts'
-import type { DiskWatch } from './disk-watch.ts'
+import type { DiskStallDetector } from './disk-watch.ts'
 import type { DrivenGroup } from './driven-group.ts'
-import type { SnapshotInstalls } from './snapshot-installs.ts'
-import { WriteTimes } from './write-times.ts'
+import type { SnapshotInstaller } from './snapshot-installs.ts'
+import { WriteLatency } from './write-times.ts'
 
 export interface LogWriterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -27,7 +27,7 @@ export interface LogWriterOptions {
 }
 
 /** Responses that must not be sent, or stepped locally, before a log write is durable. */
-interface Promised {
+interface PendingResponses {
   readonly group: DrivenGroup
   readonly responses: readonly Message[]
   /** Whether they belong to a write of their own, or only wait for the group's earlier writes. */
@@ -37,20 +37,20 @@ interface Promised {
 }
 
 export class LogWriter {
-  readonly times = new WriteTimes()
+  readonly times = new WriteLatency()
   private readonly options: LogWriterOptions
   private readonly pump: ApplyPump
-  private readonly installs: SnapshotInstalls
-  private readonly disk: DiskWatch
+  private readonly installs: SnapshotInstaller
+  private readonly disk: DiskStallDetector
   private items: LogItem[] = []
-  private promised: Promised[] = []
+  private pending: PendingResponses[] = []
   private lastWrite: Promise<void> = Promise.resolve()
 
   constructor(
     options: LogWriterOptions,
     pump: ApplyPump,
-    installs: SnapshotInstalls,
-    disk: DiskWatch,
+    installs: SnapshotInstaller,
+    disk: DiskStallDetector,
   ) {
     this.options = options
     this.pump = pump
@@ -78,27 +78,27 @@ export class LogWriter {
       index: snapshot.index,
       term: snapshot.term,
     }
-    if (snapshot !== undefined) this.pump.hold(group)
+    if (snapshot !== undefined) this.pump.pause(group)
     this.items.push({ shard, hardState, entries, snapshotMark })
     group.writesInFlight++
-    this.promised.push({ group, responses, write: true, snapshot })
-    if (!state.mayLag) this.pump.foresee(group, entries)
+    this.pending.push({ group, responses, write: true, snapshot })
+    if (!state.mayDeferApply) this.pump.prefetch(group, entries)
   }
 
   /** Writes everything appended in this turn. Call at the end of the turn. */
   flush(): void {
     if (this.items.length === 0) return
-    const { items, promised } = this
+    const { items, pending } = this
     this.items = []
-    this.promised = []
+    this.pending = []
     const { clock, raftLog } = this.options
-    const beganMs = clock.monotonicMs()
+    const startedMs = clock.monotonicMs()
     this.lastWrite = raftLog.append(items)
-    this.disk.writeBegun()
+    this.disk.writeStarted()
     this.lastWrite.then(() => {
       this.disk.writeDone()
-      this.times.took(clock.monotonicMs() - beganMs)
-      for (const { group, responses, write, snapshot } of promised) {
+      this.times.record(clock.monotonicMs() - startedMs)
+      for (const { group, responses, write, snapshot } of pending) {
         if (write) group.writesInFlight--
         if (snapshot === undefined) this.installs.deliverInOrder(group, responses)
         else this.installs.install(group, snapshot, responses)
@@ -111,7 +111,7 @@ export class LogWriter {
     if (responses.length === 0) return
     if (group.writesInFlight === 0) this.installs.deliverInOrder(group, responses)
     else if (this.items.length > 0) {
-      this.promised.push({ group, responses, write: false, snapshot: undefined })
+      this.pending.push({ group, responses, write: false, snapshot: undefined })
     } else {
       this.lastWrite.then(() => this.installs.deliverInOrder(group, responses), this.options.fatal)
     }

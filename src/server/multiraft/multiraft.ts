@@ -8,7 +8,7 @@ import type { Message, Snapshot } from '../../raft/index.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { raftTicks } from '../context/raft-ticks.ts'
 import type { Peers } from '../peers/peers.ts'
-import { outOfStep } from './out-of-step.ts'
+import { jitterByNode } from './out-of-step.ts'
 import { RaftDriver } from './raft-driver.ts'
 import type { Replica } from './raft-group.ts'
 
@@ -46,9 +46,9 @@ export function createRaftDriver(
     peerHeartbeats: peers.heartbeats,
     electionTicks: raftTicks(config).electionTicks,
     hibernateAfterIntervals: Math.ceil(config.raftHibernateAfter / config.raftHeartbeat),
-    maxUnsealedBytes: PENDING_BYTES_MAX,
+    maxPendingBytes: PENDING_BYTES_MAX,
     engineWriteDelayMs: ENGINE_WRITE_DELAY_MS,
-    checkpointBytes: outOfStep(config.checkpointBytes, config.nodeId),
+    checkpointBytes: jitterByNode(config.checkpointBytes, config.nodeId),
     unknownReplica: (_from, envelope) => owner().unknownReplica(envelope),
     snapshotOffered: (from, replica, message) => owner().snapshotOffered(from, replica, message),
     snapshotSegment: (shard, snapshot) => owner().snapshotSegment(shard, snapshot),

@@ -9,6 +9,6 @@ const GOLDEN = (Math.sqrt(5) - 1) / 2
 const SPREAD = 0.4
 
 /** Returns a value within 20% of `interval`, always the same for a given node. */
-export function outOfStep(interval: number, node: number): number {
+export function jitterByNode(interval: number, node: number): number {
   return Math.round(interval * (1 + SPREAD * (((node * GOLDEN) % 1) - 0.5)))
 }

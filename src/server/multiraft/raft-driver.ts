@@ -19,9 +19,9 @@ import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../raft/messages.t
 import type { Engine } from '../../storage/engine.ts'
 import type { Ticker } from '../context/ticker.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
-import { isSameStanding, isWell } from '../peers/peer-standings.ts'
+import { areSameFlags, isHealthy } from '../peers/peer-standings.ts'
 import { ApplyPump } from './apply-pump.ts'
-import { DiskWatch } from './disk-watch.ts'
+import { DiskStallDetector } from './disk-watch.ts'
 import { DrivenGroup, type Delivery } from './driven-group.ts'
 import { GroupTicker } from './group-ticker.ts'
 import { Hibernation } from './hibernation.ts'
@@ -29,21 +29,21 @@ import { putLogMark } from './log-check.ts'
 import { LogWriter, type LogWriterOptions } from './log-writer.ts'
 import type { Replica } from './raft-group.ts'
 import { RaftHeartbeats } from './raft-heartbeats.ts'
-import { SnapshotInstalls, type SnapshotInstallsOptions } from './snapshot-installs.ts'
+import { SnapshotInstaller, type SnapshotInstallerOptions } from './snapshot-installs.ts'
 
-export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallsOptions {
+export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallerOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly transport: Pick<Transport, 'sendRaft'>
   readonly engine: Engine
   readonly self: NodeId
   readonly peerHeartbeats: PeerHeartbeats
-  readonly ticker: Pick<Ticker, 'catchUp' | 'hurry'>
+  readonly ticker: Pick<Ticker, 'catchUp' | 'expedite'>
   /** The election timeout, in ticks. */
   readonly electionTicks: number
   /** Idle heartbeat intervals after which a shard hibernates; 0 = never. */
   readonly hibernateAfterIntervals: number
-  readonly maxUnsealedBytes: number
+  readonly maxPendingBytes: number
   readonly engineWriteDelayMs: number
   readonly checkpointBytes: number
   /** Called with a message for a replica that this node does not have, or not yet. */
@@ -67,8 +67,8 @@ export class RaftDriver implements Delivery {
   private readonly hibernation: Hibernation<DrivenGroup>
   private readonly groupTicker: GroupTicker<DrivenGroup>
   private readonly heartbeats: RaftHeartbeats<DrivenGroup>
-  private readonly disk: DiskWatch
-  private readonly installs: SnapshotInstalls
+  private readonly disk: DiskStallDetector
+  private readonly installs: SnapshotInstaller
   private readonly log: LogWriter
   /** Whether the local replicas of key-value shards stay out of elections. */
   private isPassive = false
@@ -79,23 +79,23 @@ export class RaftDriver implements Delivery {
   private turnScheduled = false
   private inTurn = false
   /** Whether more work has arrived since the current round started. */
-  private again = false
+  private hasMoreWork = false
   private stopped = false
 
   constructor(options: RaftDriverOptions) {
     this.options = options
-    this.disk = new DiskWatch(STALLED_ELECTIONS * options.electionTicks)
+    this.disk = new DiskStallDetector(STALLED_ELECTIONS * options.electionTicks)
     this.pump = new ApplyPump(options.engine, {
       scheduler: options.scheduler,
       writeDelayMs: options.engineWriteDelayMs,
-      writeBytes: options.maxUnsealedBytes / 2,
-      maxUnsealedBytes: options.maxUnsealedBytes,
+      writeBytes: options.maxPendingBytes / 2,
+      maxPendingBytes: options.maxPendingBytes,
       checkpointBytes: options.checkpointBytes,
       completeBatch: (batch) => putLogMark(batch, options.raftLog),
       fatal: options.fatal,
       wake: () => this.scheduleTurn(),
     })
-    this.installs = new SnapshotInstalls(options, this.pump)
+    this.installs = new SnapshotInstaller(options, this.pump)
     this.log = new LogWriter(options, this.pump, this.installs, this.disk)
     const { self, clock, ticker, peerHeartbeats, hibernateAfterIntervals } = options
     const { groups } = this
@@ -103,7 +103,7 @@ export class RaftDriver implements Delivery {
     this.hibernation = new Hibernation({
       ...{ self, groups, peerHeartbeats, ticker, hibernateAfterIntervals },
       quorumLost: (group) => {
-        group.replica.node.forceTransfer()
+        group.replica.raft.forceTransfer()
         this.touchGroup(group)
       },
     })
@@ -112,7 +112,7 @@ export class RaftDriver implements Delivery {
       ...{ self, clock, groups, peerHeartbeats, ready },
       hibernation: this.hibernation,
       unknownReplica: (from, envelope) => this.unknownReplica(from, envelope),
-      outdated: ({ replica }) => options.fatal(outdated(replica)),
+      outdated: ({ replica }) => options.fatal(staleDirectoryError(replica)),
     })
     peerHeartbeats.attach(this.heartbeats)
   }
@@ -131,8 +131,8 @@ export class RaftDriver implements Delivery {
     this.options.ticker.catchUp()
     const { hardState } = this.options.raftLog.shard(replica.shard).initialState()
     const group = new DrivenGroup(replica, this, hardState)
-    replica.node.setLowPriority(!isWell(this.options.peerHeartbeats.localHealth))
-    if (this.isPassive) this.withdraw(replica, true)
+    replica.raft.setLowPriority(!isHealthy(this.options.peerHeartbeats.localHealth))
+    if (this.isPassive) this.setReplicaPassive(replica, true)
     this.groups.set(replica.shard, group)
     this.pump.add(group)
     this.hibernation.add(group)
@@ -149,12 +149,12 @@ export class RaftDriver implements Delivery {
     this.options.ticker.catchUp()
     const { replica } = group
     // A leader never sends a commit index beyond what this replica has acknowledged.
-    if (message.type === 'MsgHeartbeat' && message.commit > replica.node.lastIndex) {
-      this.options.fatal(outdated(replica))
+    if (message.type === 'MsgHeartbeat' && message.commit > replica.raft.lastIndex) {
+      this.options.fatal(staleDirectoryError(replica))
       return
     }
-    this.hibernation.noteActivity(group, message.from)
-    replica.node.step(message, this.options.clock.monotonicMs())
+    this.hibernation.recordActivity(group, message.from)
+    replica.raft.step(message, this.options.clock.monotonicMs())
     this.touchGroup(group)
   }
 
@@ -178,9 +178,9 @@ export class RaftDriver implements Delivery {
   }
 
   /** Schedules an engine write for the shard's state machine, without waking its replica. */
-  unsealed(shard: ShardId): void {
+  markDirty(shard: ShardId): void {
     const group = this.groups.get(shard)
-    if (group !== undefined) this.pump.unsealed(group)
+    if (group !== undefined) this.pump.markDirty(group)
   }
 
   /**
@@ -191,7 +191,7 @@ export class RaftDriver implements Delivery {
     const group = this.groups.get(shard)
     if (group === undefined) return
     this.options.ticker.catchUp()
-    this.hibernation.noteActivity(group)
+    this.hibernation.recordActivity(group)
     this.touchGroup(group)
   }
 
@@ -218,9 +218,9 @@ export class RaftDriver implements Delivery {
   setHealth(reasons: Omit<HealthFlags, 'diskStalled'>): void {
     const { peerHeartbeats } = this.options
     const flags = { ...reasons, diskStalled: this.disk.isStalled }
-    if (isSameStanding(flags, peerHeartbeats.localHealth)) return
-    const reluctant = !isWell(flags)
-    for (const { replica } of this.groups.values()) replica.node.setLowPriority(reluctant)
+    if (areSameFlags(flags, peerHeartbeats.localHealth)) return
+    const isUnhealthy = !isHealthy(flags)
+    for (const { replica } of this.groups.values()) replica.raft.setLowPriority(isUnhealthy)
     peerHeartbeats.setLocalHealth(flags)
   }
 
@@ -228,15 +228,15 @@ export class RaftDriver implements Delivery {
   setPassive(isPassive: boolean): void {
     this.isPassive = isPassive
     for (const { replica } of this.groups.values()) {
-      this.withdraw(replica, isPassive)
+      this.setReplicaPassive(replica, isPassive)
       // A hibernating replica may have lost its leader meanwhile.
       this.touch(replica.shard)
     }
   }
 
-  private withdraw({ shard, node }: Replica, isPassive: boolean): void {
+  private setReplicaPassive({ shard, raft }: Replica, isPassive: boolean): void {
     // The placement group is the source of the current map, so it must always be able to elect.
-    if (shard !== PLACEMENT_SHARD) node.setPassive(isPassive)
+    if (shard !== PLACEMENT_SHARD) raft.setPassive(isPassive)
   }
 
   receive(from: NodeId, envelopes: readonly RaftEnvelope[]): void {
@@ -244,11 +244,11 @@ export class RaftDriver implements Delivery {
     this.options.ticker.catchUp()
     const now = this.options.clock.monotonicMs()
     const { failureDetector, localHealth } = this.options.peerHeartbeats
-    failureDetector.heard(from)
+    failureDetector.recordMessage(from)
     for (const envelope of envelopes) {
       const group = this.groups.get(envelope.shard)
       const { message } = envelope
-      if (group === undefined || message.to !== group.replica.replica) {
+      if (group === undefined || message.to !== group.replica.id) {
         this.unknownReplica(from, envelope)
       } else if (
         message.type === 'MsgTimeoutNow' &&
@@ -259,10 +259,10 @@ export class RaftDriver implements Delivery {
       } else if (message.type === 'MsgSnap') {
         this.options.snapshotOffered(from, group.replica, message)
       } else {
-        group.replica.heardFrom(message.from, from)
-        this.hibernation.noteActivity(group, message.from)
+        group.replica.recordSender(message.from, from)
+        this.hibernation.recordActivity(group, message.from)
         // Errors are ignored: they mean stray messages, such as a response from an unknown peer.
-        group.replica.node.step(message, now)
+        group.replica.raft.step(message, now)
         this.stepped(group)
       }
     }
@@ -291,7 +291,7 @@ export class RaftDriver implements Delivery {
     if (group.removed || this.stopped) return
     const now = this.options.clock.monotonicMs()
     for (const response of responses) {
-      if (response.to === group.replica.replica) group.replica.node.step(response, now)
+      if (response.to === group.replica.id) group.replica.raft.step(response, now)
       else this.send(group, response)
     }
     this.stepped(group)
@@ -300,7 +300,7 @@ export class RaftDriver implements Delivery {
   private unknownReplica(from: NodeId, envelope: RaftEnvelope): void {
     this.options.unknownReplica(from, envelope)
     // The split that creates this replica may be among the deferred entries.
-    this.pump.hurry()
+    this.pump.expedite()
   }
 
   /**
@@ -308,7 +308,7 @@ export class RaftDriver implements Delivery {
    * Ready.
    */
   private stepped(group: DrivenGroup): void {
-    if (group.replica.node.hasReady()) this.touchGroup(group)
+    if (group.replica.raft.hasReady()) this.touchGroup(group)
     else this.markChanged(group)
   }
 
@@ -328,7 +328,7 @@ export class RaftDriver implements Delivery {
   }
 
   private scheduleTurn(): void {
-    this.again = true
+    this.hasMoreWork = true
     if (this.turnScheduled || this.inTurn || this.stopped) return
     this.turnScheduled = true
     this.options.scheduler.endOfTurn(() => {
@@ -341,8 +341,8 @@ export class RaftDriver implements Delivery {
     this.inTurn = true
     // Apply can touch groups again, by its acknowledgments or by unblocking commands. The number of
     // rounds is limited so that other events are not starved.
-    for (let round = 0; round < ROUNDS_MAX && (round === 0 || this.again); round++) {
-      this.again = false
+    for (let round = 0; round < ROUNDS_MAX && (round === 0 || this.hasMoreWork); round++) {
+      this.hasMoreWork = false
       const groups = this.touched
       this.touched = []
       for (const group of groups) this.drain(group)
@@ -351,7 +351,7 @@ export class RaftDriver implements Delivery {
     this.log.flush()
     this.options.peerHeartbeats.outbox.flush()
     this.inTurn = false
-    if (this.again) this.scheduleTurn()
+    if (this.hasMoreWork) this.scheduleTurn()
   }
 
   private drain(group: DrivenGroup): void {
@@ -359,11 +359,11 @@ export class RaftDriver implements Delivery {
     if (group.removed) return
     const { replica } = group
     replica.closeBatch()
-    while (replica.node.hasReady()) {
-      const ready = replica.node.ready()
+    while (replica.raft.hasReady()) {
+      const ready = replica.raft.ready()
       if (ready.softState !== undefined || ready.hardState !== undefined) replica.roleChanged()
       // A new leader must apply its deferred entries before it can serve.
-      if (ready.softState !== undefined) this.pump.hurry()
+      if (ready.softState !== undefined) this.pump.expedite()
       for (const message of ready.messages) {
         if (message.to === APPEND_THREAD) this.log.append(group, message)
         else if (message.to === APPLY_THREAD) {
@@ -387,9 +387,9 @@ export class RaftDriver implements Delivery {
   }
 }
 
-function outdated({ shard, node }: Replica): FatalError {
+function staleDirectoryError({ shard, raft }: Replica): FatalError {
   return new FatalError(
     'data-directory-copied',
-    `this data directory is an older copy, or its disk has lost writes: the log of shard ${shard} ends at entry ${node.lastIndex}, but this node has acknowledged later entries`,
+    `this data directory is an older copy, or its disk has lost writes: the log of shard ${shard} ends at entry ${raft.lastIndex}, but this node has acknowledged later entries`,
   )
 }

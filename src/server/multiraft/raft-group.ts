@@ -10,8 +10,8 @@ import type { ReplicatedState } from './replicated-state.ts'
 /** Implemented by the replicas of key-value shards and of the placement group. */
 export interface Replica {
   readonly shard: ShardId
-  readonly replica: ReplicaId
-  readonly node: RawNode
+  readonly id: ReplicaId
+  readonly raft: RawNode
   readonly state: ReplicatedState
   /** The node that hosts a member of the group; undefined if it is not known. */
   nodeOf(member: ReplicaId): NodeId | undefined
@@ -19,7 +19,7 @@ export interface Replica {
    * Records the node from which a replica's message arrived. The sender may be a new or a removed
    * member that is not in the descriptor, and responses must still reach it.
    */
-  heardFrom(member: ReplicaId, from: NodeId): void
+  recordSender(member: ReplicaId, from: NodeId): void
   /** Proposes the commands batched in this turn. Called at the end of the turn. */
   closeBatch(): void
   /** Called when the role, the term or the known leader has changed. */
@@ -36,16 +36,16 @@ export interface Replica {
    * On a leader: whether the group may hibernate. It may if no timer is pending and no request has
    * arrived since the last call.
    */
-  mayRest(): boolean
+  canHibernate(): boolean
   /**
    * On a leader: closes a timestamp and returns it; 0 = none. No write after the current last log
    * entry will get a timestamp at or below it.
    */
-  closesUpTo(): number
+  closeTimestamp(): number
   /**
    * On a follower: the leader has closed timestamp `at`, which holds once entry `index` is applied.
    */
-  leaderClosed(at: number, index: number): void
+  receiveClosedTimestamp(at: number, index: number): void
   /**
    * Called when everything up to this index is durable in the engine, so the log may be truncated.
    */

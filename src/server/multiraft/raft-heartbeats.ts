@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'
 import type { HeartbeatColumns, PeerHeartbeat, RaftEnvelope } from '../../net/peer/transport.ts'
 import { message, type HeartbeatSink, type Message, type MessageType } from '../../raft/index.ts'
-import type { BeatOutbox } from '../peers/beat-outbox.ts'
+import type { HeartbeatOutbox } from '../peers/beat-outbox.ts'
 import type { PeerHeartbeats, RaftPayload } from '../peers/peer-heartbeats.ts'
 import type { HibernatingGroup, Hibernation } from './hibernation.ts'
 
@@ -33,7 +33,7 @@ export interface RaftHeartbeatsOptions<Group extends HibernatingGroup> {
 export class RaftHeartbeats<Group extends HibernatingGroup> implements HeartbeatSink, RaftPayload {
   private readonly options: RaftHeartbeatsOptions<Group>
   private readonly hibernation: Hibernation<Group>
-  private readonly outbox: BeatOutbox
+  private readonly outbox: HeartbeatOutbox
   /** The local placement replica, its last log index, and the intervals since that changed. */
   private placement: { group: Group; lastIndex: number; idleIntervals: number } | undefined
   /** The group whose heartbeats are being collected, with its round and closed timestamp. */
@@ -53,7 +53,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   }
 
   get leadsPlacement(): boolean {
-    return this.options.groups.get(PLACEMENT_SHARD)?.replica.node.isLeader === true
+    return this.options.groups.get(PLACEMENT_SHARD)?.replica.raft.isLeader === true
   }
 
   activeNodes(peerCount: number): ReadonlySet<NodeId> {
@@ -62,7 +62,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
       if (nodes.size > peerCount) break
       if (this.isIdlePlacement(group)) continue
       const { replica } = group
-      const { voters, votersOutgoing, learners } = replica.node.confState
+      const { voters, votersOutgoing, learners } = replica.raft.confState
       for (const ids of [voters, votersOutgoing, learners]) {
         for (const id of ids) {
           const node = replica.nodeOf(id)
@@ -78,7 +78,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     if (group === undefined) return
     if (this.placement?.group !== group) this.placement = { group, lastIndex: 0, idleIntervals: 0 }
     const { placement } = this
-    const { lastIndex } = group.replica.node
+    const { lastIndex } = group.replica.raft
     placement.idleIntervals = lastIndex === placement.lastIndex ? placement.idleIntervals + 1 : 0
     placement.lastIndex = lastIndex
   }
@@ -87,17 +87,17 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     const { clock, peerHeartbeats } = this.options
     const nowMs = clock.monotonicMs()
     for (const group of this.hibernation.awake) {
-      const { node } = group.replica
-      if (!node.isLeader || this.hibernation.tryHibernateLeader(group)) continue
+      const { raft } = group.replica
+      if (!raft.isLeader || this.hibernation.tryHibernateLeader(group)) continue
       if (this.isIdlePlacement(group) && !peerHeartbeats.isIdleInterval) continue
-      node.beginRound(nowMs)
+      raft.beginRound(nowMs)
       this.hibernation.roundStarted(group)
       this.collect(group)
     }
   }
 
   receive(from: NodeId, { heartbeats, heartbeatResponses }: PeerHeartbeat, hasRestarted: boolean): void {
-    this.hibernation.failures.heard(from, hasRestarted)
+    this.hibernation.failures.heartbeatReceived(from, hasRestarted)
     const nowMs = this.options.clock.monotonicMs()
     for (let at = 0; at < heartbeats.shards.length; at++) {
       this.receiveHeartbeat(from, heartbeats, at, nowMs)
@@ -111,12 +111,12 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   addResponse({ replica }: Group, { to, term, context }: Message): void {
     const peer = replica.nodeOf(to)
     if (peer === undefined) return
-    this.outbox.to(peer).heartbeatResponses.add(replica.shard, replica.replica, to, term, 0, context, false)
+    this.outbox.to(peer).heartbeatResponses.add(replica.shard, replica.id, to, term, 0, context, false)
   }
 
   /** Queues the heartbeats of a ReadIndex round that reads of this group have started, if any. */
   addReadRound(group: Group): void {
-    if (group.replica.node.queuedRound !== 0) this.collect(group)
+    if (group.replica.raft.queuedRound !== 0) this.collect(group)
   }
 
   /** `HeartbeatSink`: queues one heartbeat of the group that is being collected. */
@@ -124,13 +124,13 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     const { replica, hibernation } = this.collecting!
     const peer = replica.nodeOf(to)
     if (peer === undefined || peer === this.options.self) return
-    const { node, shard } = replica
+    const { raft, shard } = replica
     const { heartbeats } = this.outbox.to(peer)
     const { collectingRound: round, collectingClosed: closed } = this
     // A follower that seems to be down may still receive this. It must not hibernate while it lags.
-    const shouldHibernate = hibernation.requestedRound !== 0 && commit === node.lastIndex
-    heartbeats.add(shard, node.id, to, node.term, commit, round, shouldHibernate)
-    heartbeats.addClosed(closed, closed === 0 ? 0 : node.lastIndex)
+    const shouldHibernate = hibernation.requestedRound !== 0 && commit === raft.lastIndex
+    heartbeats.add(shard, raft.id, to, raft.term, commit, round, shouldHibernate)
+    heartbeats.addClosed(closed, closed === 0 ? 0 : raft.lastIndex)
   }
 
   private isIdlePlacement(group: Group): boolean {
@@ -139,11 +139,11 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   }
 
   private collect(group: Group): void {
-    const { node } = group.replica
+    const { raft } = group.replica
     this.collecting = group
-    this.collectingRound = node.queuedRound
-    this.collectingClosed = group.replica.closesUpTo()
-    node.takeHeartbeats(this)
+    this.collectingRound = raft.queuedRound
+    this.collectingClosed = group.replica.closeTimestamp()
+    raft.takeHeartbeats(this)
     this.collecting = undefined
   }
 
@@ -155,26 +155,26 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   ): void {
     const group = this.groupOf(from, 'MsgHeartbeat', columns, at)
     if (group === undefined) return
-    const { node } = group.replica
+    const { raft } = group.replica
     const leader = columns.from[at]!
     const commit = columns.commits[at]!
     // A leader never sends a commit index beyond what this replica has acknowledged.
-    if (commit > node.lastIndex) {
+    if (commit > raft.lastIndex) {
       this.options.outdated(group)
       return
     }
-    const isAccepted = node.receiveHeartbeat(leader, columns.terms[at]!, commit, nowMs)
+    const isAccepted = raft.receiveHeartbeat(leader, columns.terms[at]!, commit, nowMs)
     const closed = columns.closed[at] ?? 0
-    if (isAccepted && closed !== 0) group.replica.leaderClosed(closed, columns.closedIndexes[at]!)
-    const hibernates = isAccepted && columns.asleep[at]! && node.canFollowerHibernate(leader, commit)
+    if (isAccepted && closed !== 0) group.replica.receiveClosedTimestamp(closed, columns.closedIndexes[at]!)
+    const hibernates = isAccepted && columns.asleep[at]! && raft.canFollowerHibernate(leader, commit)
     if (hibernates) this.hibernation.hibernate(group)
     else this.hibernation.wake(group, leader)
     if (isAccepted) {
-      const { shard, replica } = group.replica
+      const { shard, id } = group.replica
       const round = columns.rounds[at]!
-      this.outbox.to(from).heartbeatResponses.add(shard, replica, leader, node.term, 0, round, hibernates)
-    } else node.step(messageOf('MsgHeartbeat', columns, at), nowMs)
-    if (node.hasReady()) this.options.ready(group)
+      this.outbox.to(from).heartbeatResponses.add(shard, id, leader, raft.term, 0, round, hibernates)
+    } else raft.step(messageOf('MsgHeartbeat', columns, at), nowMs)
+    if (raft.hasReady()) this.options.ready(group)
   }
 
   private receiveResponse(
@@ -186,18 +186,18 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     const group = this.groupOf(from, 'MsgHeartbeatResp', columns, at)
     if (group === undefined) return
     const { isHibernating } = group.hibernation
-    const { node } = group.replica
+    const { raft } = group.replica
     const follower = columns.from[at]!
     const term = columns.terms[at]!
     const round = columns.rounds[at]!
     const hibernates = columns.asleep[at]!
     // A confirmation of hibernation may be duplicated or late, and must not wake the leader.
-    if (isHibernating && hibernates && term <= node.term) return
+    if (isHibernating && hibernates && term <= raft.term) return
     if (isHibernating) this.hibernation.wake(group, follower)
-    if (!node.receiveHeartbeatResponse(follower, term, round, nowMs)) {
-      node.step(messageOf('MsgHeartbeatResp', columns, at), nowMs)
+    if (!raft.receiveHeartbeatResponse(follower, term, round, nowMs)) {
+      raft.step(messageOf('MsgHeartbeatResp', columns, at), nowMs)
     } else this.hibernation.followerResponded(group, follower, round, hibernates)
-    if (node.hasReady()) this.options.ready(group)
+    if (raft.hasReady()) this.options.ready(group)
   }
 
   /** The local group that row `at` addresses. A row without one goes to `unknownReplica`. */
@@ -209,7 +209,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   ): Group | undefined {
     const shard = columns.shards[at]!
     const group = this.options.groups.get(shard)
-    if (group?.replica.replica === columns.to[at]) return group
+    if (group?.replica.id === columns.to[at]) return group
     this.options.unknownReplica(from, { shard, message: messageOf(type, columns, at) })
     return undefined
   }

@@ -20,22 +20,22 @@ export interface ReplicatedState {
    * Whether the next `stage` includes rows for the right-hand shard of a split. Those must be
    * written even if a snapshot replaces this state.
    */
-  readonly owesRows?: boolean
+  readonly hasChildRows?: boolean
   /** Index of the last entry that was applied. */
   readonly appliedIndex: number
   /** Index of the last entry whose effects `stage` has added to a batch. */
-  readonly sealedIndex: number
+  readonly stagedIndex: number
   /** Approximate number of rows that the next `stage` will write. */
-  readonly unsealedRows: number
+  readonly pendingRows: number
   /** Approximate size of those rows. A small entry may move a large value to the history table. */
-  readonly unsealedBytes: number
+  readonly pendingBytes: number
   /** Whether apply may be deferred briefly, because no caller waits for it. */
-  readonly mayLag: boolean
+  readonly mayDeferApply: boolean
   /**
    * Returns the rows to prefetch for an entry that is in the local log and will probably be
    * applied.
    */
-  foresee(entry: Entry): PendingRows | undefined
+  prefetch(entry: Entry): PendingRows | undefined
   /**
    * Applies one committed entry and replies to its callers. This is atomic: if rows are missing, it
    * returns them and changes nothing. The effects stay in memory until `stage`.
@@ -45,7 +45,7 @@ export interface ReplicatedState {
    * Adds the rows changed since the last call, and the applied index, to `batch`. `sequence`
    * increases with each batch.
    */
-  seal(sequence: number, batch: WriteBatch): void
+  stage(sequence: number, batch: WriteBatch): void
   /** Called when the engine has written all batches up to `sequence`. */
   written(sequence: number): void
   /**

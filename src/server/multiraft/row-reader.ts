@@ -12,7 +12,7 @@ import type { PendingRows } from './replicated-state.ts'
  */
 const KEYS_MAX = 2048
 
-interface Wanted {
+interface ReadRequest {
   readonly rows: PendingRows
   readonly done: () => void
 }
@@ -20,7 +20,7 @@ interface Wanted {
 export class RowReader {
   private readonly engine: Engine
   private readonly fatal: (error: unknown) => void
-  private queue: Wanted[] = []
+  private queue: ReadRequest[] = []
   private reading = false
 
   constructor(engine: Engine, fatal: (error: unknown) => void) {
@@ -29,7 +29,7 @@ export class RowReader {
   }
 
   /** Queues a request; `start` begins the read. Calls `done` after `rows.fill`. */
-  want(rows: PendingRows, done: () => void): void {
+  request(rows: PendingRows, done: () => void): void {
     this.queue.push({ rows, done })
   }
 
@@ -37,15 +37,15 @@ export class RowReader {
   start(): void {
     if (this.reading || this.queue.length === 0) return
     this.reading = true
-    const wanted = this.take()
-    this.read(wanted).then(() => {
+    const requests = this.take()
+    this.read(requests).then(() => {
       this.reading = false
       this.start()
-      for (const { done } of wanted) done()
+      for (const { done } of requests) done()
     }, this.fatal)
   }
 
-  private take(): Wanted[] {
+  private take(): ReadRequest[] {
     let keys = 0
     let count = 0
     while (count < this.queue.length && keys < KEYS_MAX)
@@ -53,10 +53,10 @@ export class RowReader {
     return this.queue.splice(0, count)
   }
 
-  private async read(wanted: readonly Wanted[]): Promise<void> {
+  private async read(requests: readonly ReadRequest[]): Promise<void> {
     const keys: Buffer[] = []
     const ranges: Promise<Row[]>[] = []
-    for (const { rows } of wanted) {
+    for (const { rows } of requests) {
       for (const key of rows.keys) keys.push(key)
       for (const range of rows.ranges) ranges.push(this.engine.iterate(range))
     }
@@ -65,7 +65,7 @@ export class RowReader {
     const [values, ...found] = await Promise.all([read, ...ranges])
     let key = 0
     let range = 0
-    for (const { rows } of wanted) {
+    for (const { rows } of requests) {
       const nextKey = key + rows.keys.length
       const nextRange = range + rows.ranges.length
       rows.fill(values.slice(key, nextKey), found.slice(range, nextRange))

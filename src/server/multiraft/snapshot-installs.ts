@@ -12,7 +12,7 @@ import type { ApplyPump } from './apply-pump.ts'
 import type { DrivenGroup } from './driven-group.ts'
 import type { Replica } from './raft-group.ts'
 
-export interface SnapshotInstallsOptions {
+export interface SnapshotInstallerOptions {
   /**
    * Replaces the replica's state with the snapshot, whose mark is durable. Apply is paused
    * meanwhile.
@@ -21,12 +21,12 @@ export interface SnapshotInstallsOptions {
   readonly fatal: (error: unknown) => void
 }
 
-export class SnapshotInstalls {
-  private readonly options: SnapshotInstallsOptions
+export class SnapshotInstaller {
+  private readonly options: SnapshotInstallerOptions
   private readonly pump: ApplyPump
-  private readonly underWay = new Set<Promise<void>>()
+  private readonly inProgress = new Set<Promise<void>>()
 
-  constructor(options: SnapshotInstallsOptions, pump: ApplyPump) {
+  constructor(options: SnapshotInstallerOptions, pump: ApplyPump) {
     this.options = options
     this.pump = pump
   }
@@ -43,24 +43,24 @@ export class SnapshotInstalls {
       group.behindSnapshot === undefined,
       'a snapshot is already being installed for this group',
     )
-    const behind: Message[] = []
-    group.behindSnapshot = behind
+    const deferred: Message[] = []
+    group.behindSnapshot = deferred
     const install = async (): Promise<void> => {
       // Concurrent engine writes are unordered, so the old state's last write must complete first.
       await this.pump.caughtUp()
       group.replica = await this.options.installSnapshot(group.replica, snapshot)
       this.pump.resume(group)
       group.behindSnapshot = undefined
-      group.deliver([...responses, ...behind])
+      group.deliver([...responses, ...deferred])
     }
     const installation = install()
       .catch(this.options.fatal)
-      .finally(() => this.underWay.delete(installation))
-    this.underWay.add(installation)
+      .finally(() => this.inProgress.delete(installation))
+    this.inProgress.add(installation)
   }
 
   /** Resolves when the installations in progress have finished. */
   finished(): Promise<unknown> {
-    return Promise.all(this.underWay)
+    return Promise.all(this.inProgress)
   }
 }

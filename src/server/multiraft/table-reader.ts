@@ -22,7 +22,7 @@ export class TableReader {
   async rowsOf({ gte, lt }: KeyBounds): Promise<readonly Row[]> {
     const rows: Row[] = []
     for (;;) {
-      if (this.position === this.page.length && !(await this.turnPage())) return rows
+      if (this.position === this.page.length && !(await this.nextPage())) return rows
       const row = this.page[this.position]!
       if (row.key.compare(lt) >= 0) return rows
       if (row.key.compare(gte) >= 0) rows.push(row)
@@ -30,7 +30,7 @@ export class TableReader {
     }
   }
 
-  private async turnPage(): Promise<boolean> {
+  private async nextPage(): Promise<boolean> {
     if (this.atEnd) return false
     const next = await this.pages.next()
     this.position = 0

@@ -6,7 +6,7 @@
 const SECONDS_KEPT = 60
 const MINUTES_KEPT = 60
 
-export class WriteTimes {
+export class WriteLatency {
   private sumMs = 0
   private count = 0
   /** Mean latency of each second of the current minute, in milliseconds. */
@@ -14,7 +14,7 @@ export class WriteTimes {
   /** Mean latency of each earlier minute, newest last. */
   private readonly minutes: number[] = []
 
-  took(ms: number): void {
+  record(ms: number): void {
     this.sumMs += ms
     this.count++
   }
@@ -34,8 +34,8 @@ export class WriteTimes {
       this.seconds = []
       if (minutes.length > MINUTES_KEPT) minutes.shift()
     }
-    const usual = medianOf(minutes)
-    return usual === undefined || usual === 0 ? 1 : mean / usual
+    const baseline = medianOf(minutes)
+    return baseline === undefined || baseline === 0 ? 1 : mean / baseline
   }
 }
 

@@ -14,7 +14,7 @@ import type { NodeHandlers, Transport } from '../../net/peer/transport.ts'
 import { ClusterState } from '../cluster/cluster-state.ts'
 import type { NodeEnvironment } from '../context/environment.ts'
 import { joinedEngine } from '../context/joined-engine.ts'
-import { Lateness } from '../context/lateness.ts'
+import { EventLoopLag } from '../context/lateness.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { Ticker } from '../context/ticker.ts'
 import { Maintenance } from '../maintenance/maintenance.ts'
@@ -22,12 +22,12 @@ import { ClusterMembership } from '../membership/cluster-membership.ts'
 import { createRaftDriver } from '../multiraft/multiraft.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { Peers } from '../peers/peers.ts'
-import type { ReplicaNews } from '../replica/news.ts'
+import type { ReplicaEvent } from '../replica/news.ts'
 import { Store } from '../store/store.ts'
-import { NodeConditions } from './conditions.ts'
+import { SubsystemConditions } from './conditions.ts'
 import { nodeHandlers, type Subsystems } from './handlers.ts'
 import { LeaderFitness } from './leader-fitness.ts'
-import { Measures } from './measures.ts'
+import { NodeStats } from './measures.ts'
 import { RequestPath } from './request-path.ts'
 
 export class ComposedNode implements Subsystems {
@@ -37,7 +37,7 @@ export class ComposedNode implements Subsystems {
   readonly cluster: ClusterState
   readonly handlers: NodeHandlers = nodeHandlers(this)
   readonly transport: Transport
-  readonly lateness = new Lateness()
+  readonly eventLoopLag = new EventLoopLag()
   readonly peers: Peers
   readonly driver: RaftDriver
   readonly fitness: LeaderFitness
@@ -45,7 +45,7 @@ export class ComposedNode implements Subsystems {
   readonly requests: RequestPath
   readonly maintenance: Maintenance
   readonly membership: ClusterMembership
-  readonly measures: Measures
+  readonly stats: NodeStats
   protected readonly ticker: Ticker
 
   constructor(config: NodeConfig, environment: NodeEnvironment) {
@@ -58,12 +58,12 @@ export class ComposedNode implements Subsystems {
       clock: environment.clock,
       scheduler: environment.scheduler,
       tickMs: config.raftTick,
-      atOnce: () => this.ticksAtOnce,
-      late: (lateMs) => this.lateness.note(lateMs),
+      ticksPerWakeup: () => this.ticksPerWakeup,
+      onLag: (lateMs) => this.eventLoopLag.record(lateMs),
     })
-    const { self, cluster, transport, ticker, lateness } = this
+    const { self, cluster, transport, ticker, eventLoopLag } = this
     const context: NodeContext = {
-      ...{ self, config, environment, cluster, transport, ticker, lateness },
+      ...{ self, config, environment, cluster, transport, ticker, eventLoopLag },
       engine: joinedEngine(environment.engine),
     }
 
@@ -77,7 +77,7 @@ export class ComposedNode implements Subsystems {
     })
     const driver = createRaftDriver(context, peers, () => this.store)
     const fitness = new LeaderFitness(context, peers, driver)
-    const conditions = new NodeConditions(context, {
+    const conditions = new SubsystemConditions(context, {
       peers,
       fitness,
       isMapInDoubt: () => this.membership.mapFreshness.isInDoubt(),
@@ -99,7 +99,7 @@ export class ComposedNode implements Subsystems {
     this.requests = requests
     this.maintenance = maintenance
     this.membership = new ClusterMembership(context, { peers, driver, store, router, maintenance })
-    this.measures = new Measures(context, { peers, store, router })
+    this.stats = new NodeStats(context, { peers, store, router })
   }
 
   /** The node's hybrid logical clock. */
@@ -108,12 +108,12 @@ export class ComposedNode implements Subsystems {
   }
 
   /** Ticks are coalesced only once the time is known, and while no watch needs them. */
-  private get ticksAtOnce(): number {
+  private get ticksPerWakeup(): number {
     const { peers, store } = this
-    return peers.time.known && !store.hasWatchers ? peers.heartbeats.ticksAtOnce : 1
+    return peers.time.known && !store.hasWatchers ? peers.heartbeats.ticksPerWakeup : 1
   }
 
-  private replicaEvent(event: ReplicaNews): void {
+  private replicaEvent(event: ReplicaEvent): void {
     const { transactions } = this.requests
     const { descriptorReports } = this.store.reconciler
     switch (event.kind) {
@@ -124,13 +124,13 @@ export class ComposedNode implements Subsystems {
         transactions.recoverOverdue(event.record.id, event.record.participants)
         break
       case 'unforgotten':
-        transactions.deliverAgain(event.commit)
+        transactions.redeliver(event.commit)
         break
       case 'split':
-        descriptorReports.split([event.parent, event.child], event.isLed)
+        descriptorReports.split([event.parent, event.child], event.isLeader)
         break
       case 'members-changed':
-        descriptorReports.membersChanged(event.descriptor, event.isLed)
+        descriptorReports.membersChanged(event.descriptor, event.isLeader)
         break
       case 'staged':
         this.maintenance.shardWritten(event.shard)
@@ -146,7 +146,7 @@ export class ComposedNode implements Subsystems {
     if (leader !== undefined) router.leaderFound(shard, leader.node, leader.term)
     else routes.leaderChanged(shard)
     const isServing = leader !== undefined && this.store.leads(shard)
-    this.peers.announcements.serves(shard, isServing ? leader.term : 0)
-    if (isServing) this.membership.statusReporter.hurry()
+    this.peers.announcements.setLeading(shard, isServing ? leader.term : 0)
+    if (isServing) this.membership.statusReporter.expedite()
   }
 }

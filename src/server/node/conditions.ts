@@ -5,7 +5,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { Peers } from '../peers/peers.ts'
-import type { Conditions } from '../replica/conditions.ts'
+import type { NodeConditions } from '../replica/conditions.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 
 /**
@@ -14,21 +14,21 @@ import type { LeaderFitness } from './leader-fitness.ts'
  */
 const TIME_WAIT_MS = 2_000
 
-export interface NodeConditionsSources {
+export interface ConditionSources {
   readonly peers: Pick<Peers, 'time' | 'suspends' | 'heartbeats' | 'isLive'>
-  readonly fitness: Pick<LeaderFitness, 'room' | 'mayLead'>
+  readonly fitness: Pick<LeaderFitness, 'diskSpace' | 'mayLead'>
   /** Whether the cached cluster map may be stale after a suspend of the machine. */
   readonly isMapInDoubt: () => boolean
   readonly replicaCount: () => number
 }
 
-export class NodeConditions implements Conditions {
+export class SubsystemConditions implements NodeConditions {
   private readonly context: NodeContext
-  private readonly sources: NodeConditionsSources
+  private readonly sources: ConditionSources
   /** Monotonic time of the last wall clock step after which leaders were allowed to continue. */
   private checkedStepMs = -Infinity
 
-  constructor(context: NodeContext, sources: NodeConditionsSources) {
+  constructor(context: NodeContext, sources: ConditionSources) {
     this.context = context
     this.sources = sources
   }
@@ -51,11 +51,11 @@ export class NodeConditions implements Conditions {
 
   get isAnyDiskShort(): boolean {
     const { fitness, peers } = this.sources
-    return fitness.room.isShort || !peers.heartbeats.health.areAllWell
+    return fitness.diskSpace.isShort || !peers.heartbeats.health.areAllHealthy
   }
 
   get isDiskNearlyOut(): boolean {
-    return this.sources.fitness.room.isNearlyOut
+    return this.sources.fitness.diskSpace.isNearlyOut
   }
 
   clockStepMs(): number {
@@ -75,11 +75,11 @@ export class NodeConditions implements Conditions {
 
   isDiskShort(node: NodeId): boolean {
     const { fitness, peers } = this.sources
-    if (node === this.context.self) return fitness.room.isShort
+    if (node === this.context.self) return fitness.diskSpace.isShort
     return peers.heartbeats.health.of(node).diskFull
   }
 
-  lives(node: NodeId): boolean {
+  isLive(node: NodeId): boolean {
     return this.sources.peers.isLive(node)
   }
 

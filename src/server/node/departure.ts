@@ -8,81 +8,81 @@
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 
-const LOOK_MS = 10
+const POLL_MS = 10
 /** How long to wait for clients with an open session to learn of the shutdown. */
 const LINGER_MS = 300
 /** Time after the leadership transfers at which the node starts to reject new requests. */
-const REFUSE_AFTER_MS = 1_000
+const REJECT_AFTER_MS = 1_000
 /** How long to wait for requests in flight when no other node stays up. */
-const ALONE_MS = 500
+const LAST_NODE_WAIT_MS = 500
 
-export interface DepartureOptions {
+export interface GracefulShutdownOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   /**
    * Starts leadership transfers. Returns how many local leaders another node could still replace.
    */
-  readonly giveAway: () => number
+  readonly evictLeaders: () => number
   /** Number of requests and transactions in flight. */
-  readonly underWay: () => number
+  readonly inFlight: () => number
   /** Number of open client sessions. */
   readonly sessions: () => number
   /** Whether some other node is live and not stopping. Also true in a single-node cluster. */
-  readonly isAccompanied: () => boolean
+  readonly clusterStaysUp: () => boolean
   /** Called once every leadership that can be transferred has been. */
-  readonly moved: () => void
+  readonly onEvicted: () => void
   /** Makes the node reject new requests. */
-  readonly refuse: () => void
+  readonly rejectRequests: () => void
 }
 
-export class Departure {
-  private readonly options: DepartureOptions
-  private readonly beganMs: number
+export class GracefulShutdown {
+  private readonly options: GracefulShutdownOptions
+  private readonly startedMs: number
   private readonly withinMs: number
-  private movedMs: number | undefined
-  private refusing = false
+  private evictedMs: number | undefined
+  private isRejecting = false
   private timer: Timer | undefined
   private finish: () => void = () => undefined
 
-  constructor(options: DepartureOptions, withinMs: number) {
+  constructor(options: GracefulShutdownOptions, withinMs: number) {
     this.options = options
     this.withinMs = withinMs
-    this.beganMs = options.clock.monotonicMs()
+    this.startedMs = options.clock.monotonicMs()
   }
 
   /** Resolves when the node can be stopped. */
-  async over(): Promise<void> {
-    if (this.isOver()) return
+  async drain(): Promise<void> {
+    if (this.isDrained()) return
     await new Promise<void>((resolve) => {
       this.finish = resolve
-      this.timer = this.options.scheduler.every(LOOK_MS, () => {
-        if (this.isOver()) this.hurry()
+      this.timer = this.options.scheduler.every(POLL_MS, () => {
+        if (this.isDrained()) this.finishNow()
       })
     })
   }
 
   /** Ends the drain now. */
-  hurry(): void {
+  finishNow(): void {
     this.timer?.cancel()
     this.finish()
   }
 
-  private isOver(): boolean {
-    const { giveAway, underWay, sessions, isAccompanied, clock } = this.options
+  private isDrained(): boolean {
+    const { evictLeaders, inFlight, sessions, clusterStaysUp, clock } = this.options
     const nowMs = clock.monotonicMs()
-    const ageMs = nowMs - this.beganMs
+    const ageMs = nowMs - this.startedMs
     if (ageMs >= this.withinMs) return true
-    if (giveAway() > 0) return false
-    if (this.movedMs === undefined) {
-      this.movedMs = nowMs
-      this.options.moved()
+    if (evictLeaders() > 0) return false
+    if (this.evictedMs === undefined) {
+      this.evictedMs = nowMs
+      this.options.onEvicted()
     }
-    const sinceMovedMs = nowMs - this.movedMs
-    if (!this.refusing && sinceMovedMs >= REFUSE_AFTER_MS) {
-      this.refusing = true
-      this.options.refuse()
+    const sinceEvictedMs = nowMs - this.evictedMs
+    if (!this.isRejecting && sinceEvictedMs >= REJECT_AFTER_MS) {
+      this.isRejecting = true
+      this.options.rejectRequests()
     }
-    if (underWay() > 0) return sinceMovedMs >= ALONE_MS && !isAccompanied()
-    return sessions() === 0 || sinceMovedMs >= LINGER_MS || !isAccompanied()
+    if (inFlight() > 0) return sinceEvictedMs >= LAST_NODE_WAIT_MS && !clusterStaysUp()
+    return sessions() === 0 || sinceEvictedMs >= LINGER_MS || !clusterStaysUp()
   }
 }

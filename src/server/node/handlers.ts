@@ -29,13 +29,13 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     raft: (from, envelopes) => node.driver.receive(from, envelopes),
     peerHeartbeat: (from, heartbeat) => {
       node.peers.heartbeats.receive(from, heartbeat)
-      node.store.eraHeard(heartbeat.recoveryEpoch)
-      node.fitness.standingHeard()
+      node.store.observeRecoveryEpoch(heartbeat.recoveryEpoch)
+      node.fitness.healthFlagsReceived()
     },
     peerLost: (peer) => node.requests.router.peerLost(peer),
-    forward: (_from, request, respond) => node.requests.forwarded.answer(request, respond),
+    forward: (_from, request, respond) => node.requests.forwarded.handle(request, respond),
     snapshot: (request) => node.store.snapshots.send(request),
-    statusReport: (report) => node.membership.placementService.heartbeat(report),
+    statusReport: (report) => node.membership.placementService.handleStatusReport(report),
     watchMap: (since, push, cancelled) => {
       return node.membership.placementService.watchMap(since, push, cancelled)
     },
@@ -43,13 +43,13 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     reports: () => node.membership.placementService.reports(),
     work: () => node.membership.placementService.work(),
     changeMembers: (request) => node.store.changeMembers(request),
-    join: (request) => node.membership.joins.answer(request),
+    join: (request) => node.membership.joins.handle(request),
     exchangeContacts: (contacts) => {
       node.peers.addressBook.learn(contacts)
       return node.peers.addressBook.contacts
     },
-    digest: (request) => node.maintenance.digests.answer(request),
-    checkReplicas: (request) => node.maintenance.checks.answer(request),
+    digest: (request) => node.maintenance.digests.poll(request),
+    checkReplicas: (request) => node.maintenance.checks.startOrPoll(request),
     survivor: (shard) => node.store.survivor(shard),
   }
 }

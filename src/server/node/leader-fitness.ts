@@ -7,19 +7,19 @@
 import type { NodeId } from '../../base/ids.ts'
 import { isEvictingLeaders } from '../../placement/nodes.ts'
 import type { NodeContext } from '../context/node-context.ts'
-import { LeaderHandover } from '../multiraft/leader-handover.ts'
+import { LeaderEviction } from '../multiraft/leader-handover.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
-import { isWell } from '../peers/peer-standings.ts'
+import { isHealthy } from '../peers/peer-standings.ts'
 import type { Peers } from '../peers/peers.ts'
-import { DiskRoom } from '../replica/disk-room.ts'
+import { DiskSpace } from '../replica/disk-room.ts'
 
 export class LeaderFitness {
   /** Free space on this node's data disk. */
-  readonly room: DiskRoom
+  readonly diskSpace: DiskSpace
   private readonly context: NodeContext
   private readonly peers: Peers
   private readonly driver: RaftDriver
-  private readonly handover: LeaderHandover
+  private readonly eviction: LeaderEviction
   private stopping = false
 
   constructor(context: NodeContext, peers: Peers, driver: RaftDriver) {
@@ -27,45 +27,45 @@ export class LeaderFitness {
     this.context = context
     this.peers = peers
     this.driver = driver
-    this.room = new DiskRoom(config.diskReserve)
-    this.handover = new LeaderHandover({ driver, self, mayLead: (node) => this.mayLead(node) })
+    this.diskSpace = new DiskSpace(config.diskReserve)
+    this.eviction = new LeaderEviction({ driver, self, mayLead: (node) => this.mayLead(node) })
   }
 
   /** Whether another node is live and healthy enough to lead. */
   mayLead(node: NodeId): boolean {
     const { peers } = this
-    const isHealthy = isWell(peers.heartbeats.health.of(node))
-    return peers.isLive(node) && !peers.time.isWrong(node) && isHealthy
+    const hasNoFlags = isHealthy(peers.heartbeats.health.of(node))
+    return peers.isLive(node) && !peers.time.isNodeSkewed(node) && hasNoFlags
   }
 
   /**
    * Updates this node's health flags, and evicts its leaders if needed. Call a few times a second.
    */
-  look(): void {
+  update(): void {
     const { self, cluster, environment } = this.context
     const { heartbeats, time, clock } = this.peers
-    this.room.look(environment.resources().diskFreeBytes)
-    const { isShort } = this.room
+    this.diskSpace.update(environment.resources().diskFreeBytes)
+    const { isShort } = this.diskSpace
     if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
     const resting = isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
     this.driver.setHealth({ stopping: this.stopping, diskFull: isShort, resting })
-    if (!isWell(heartbeats.localHealth) || time.wrong) this.giveAway()
+    if (!isHealthy(heartbeats.localHealth) || time.isSkewed) this.evictLeaders()
   }
 
   /** This node is about to shut down. */
   stop(): void {
     this.stopping = true
-    this.look()
+    this.update()
   }
 
   /** Starts leadership transfers. Returns how many local leaders another node could replace. */
-  giveAway(): number {
-    return this.handover.giveAway()
+  evictLeaders(): number {
+    return this.eviction.evictLeaders()
   }
 
   /** A peer has sent its health flags. Aborts transfers to peers that have become unhealthy. */
-  standingHeard(): void {
-    if (this.peers.heartbeats.health.takeWorse()) this.handover.takeBack()
+  healthFlagsReceived(): void {
+    if (this.peers.heartbeats.health.takeDegraded()) this.eviction.abortIneligibleTransfers()
   }
 
   private logDiskSpace(isShort: boolean): void {

@@ -11,17 +11,17 @@ import { leadershipOf, type Leadership } from '../routing/leadership.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
 
-export interface MeasuresSources {
+export interface NodeStatsSources {
   readonly peers: Pick<Peers, 'time' | 'isLive'>
   readonly store: Store
   readonly router: ShardRouter
 }
 
-export class Measures {
+export class NodeStats {
   private readonly context: NodeContext
-  private readonly sources: MeasuresSources
+  private readonly sources: NodeStatsSources
 
-  constructor(context: NodeContext, sources: MeasuresSources) {
+  constructor(context: NodeContext, sources: NodeStatsSources) {
     this.context = context
     this.sources = sources
   }
@@ -89,20 +89,20 @@ export class Measures {
     const { time } = this.sources.peers
     if (!time.known) return undefined
     const now = time.wallMicros()
-    let most: { shard: ShardId; aheadMicros: number } | undefined
+    let furthest: { shard: ShardId; aheadMicros: number } | undefined
     for (const { shard, machine } of store.replicas()) {
       const aheadMicros = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound) - now
-      if (aheadMicros > (most?.aheadMicros ?? 0)) most = { shard, aheadMicros }
+      if (aheadMicros > (furthest?.aheadMicros ?? 0)) furthest = { shard, aheadMicros }
     }
-    return most
+    return furthest
   }
 
   /** Which node leads the shard, as far as this node knows. */
   leadership(descriptor: Descriptor): Leadership {
     const { self } = this.context
     const { peers, store, router } = this.sources
-    const holds = (shard: ShardId) => store.replica(shard) !== undefined
-    const hears = (node: NodeId) => peers.isLive(node)
-    return leadershipOf({ self, router, local: store, holds, hears }, descriptor)
+    const hasReplica = (shard: ShardId) => store.replica(shard) !== undefined
+    const isLive = (node: NodeId) => peers.isLive(node)
+    return leadershipOf({ self, router, local: store, hasReplica, isLive }, descriptor)
   }
 }

@@ -7,7 +7,7 @@ import type { Timer } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { MapDelta } from '../../placement/view.ts'
 import { ComposedNode } from './compose.ts'
-import { Departure } from './departure.ts'
+import { GracefulShutdown } from './departure.ts'
 
 const SECOND_MS = 1_000
 /** Interval between checks of the clock, the free disk space and the cache sizes. */
@@ -15,7 +15,7 @@ const POLL_MS = 200
 
 export class Node extends ComposedNode {
   private timers: Timer[] = []
-  private shutdown: Departure | undefined
+  private shutdown: GracefulShutdown | undefined
   private isStopped = false
   private ticksToPoll = 0
 
@@ -25,7 +25,7 @@ export class Node extends ComposedNode {
     this.cluster.onChange((delta) => this.mapChanged(delta))
     // Peers request votes as soon as the first replica is restored, so this check must come first.
     const hasReplicas = [...raftLog.shardLogs()].some(({ shard }) => shard !== PLACEMENT_SHARD)
-    if (hasReplicas) this.membership.mapFreshness.begin()
+    if (hasReplicas) this.membership.mapFreshness.checkAtStartup()
     await this.store.start()
     this.peers.start()
     await this.membership.start()
@@ -46,32 +46,32 @@ export class Node extends ComposedNode {
   async leave(
     withinMs: number,
     requests: () => number = () => 0,
-    moved: () => void = () => undefined,
+    onEvicted: () => void = () => undefined,
   ): Promise<void> {
     if (this.shutdown !== undefined) {
-      this.shutdown.hurry()
+      this.shutdown.finishNow()
       return
     }
     const { fitness } = this
     const { gateway, transactions } = this.requests
     const { nodes } = this.peers
     const { clock, scheduler } = this.environment
-    this.shutdown = new Departure(
+    this.shutdown = new GracefulShutdown(
       {
         clock,
         scheduler,
-        giveAway: () => fitness.giveAway(),
-        underWay: () => requests() + transactions.committing,
+        evictLeaders: () => fitness.evictLeaders(),
+        inFlight: () => requests() + transactions.committing,
         sessions: () => gateway.sessionCount,
-        isAccompanied: () => nodes.size === 0 || [...nodes].some((peer) => this.keepsRunning(peer)),
-        moved,
-        refuse: () => gateway.refuse(),
+        clusterStaysUp: () => nodes.size === 0 || [...nodes].some((peer) => this.keepsRunning(peer)),
+        onEvicted,
+        rejectRequests: () => gateway.rejectAll(),
       },
       withinMs,
     )
     fitness.stop()
-    gateway.leave()
-    await this.shutdown.over()
+    gateway.drain()
+    await this.shutdown.drain()
   }
 
   /**
@@ -99,10 +99,10 @@ export class Node extends ComposedNode {
 
   /** Why this node should not receive client traffic; undefined when it is ready. */
   get notReadyBecause(): string | undefined {
-    const { refusal } = this.membership.registration
+    const { rejection } = this.membership.registration
     const { leaderlessCount } = this.store
     if (this.shutdown !== undefined) return 'the node is stopping'
-    if (refusal !== undefined) return `the cluster rejects this node: ${refusal}`
+    if (rejection !== undefined) return `the cluster rejects this node: ${rejection}`
     if (this.cluster.view.shards.size === 0) return 'the node has not received the cluster map yet'
     if (!this.peers.time.known) return 'the node has not synchronized its clock with its peers yet'
     if (leaderlessCount > 0) return `${leaderlessCount} shards here have no leader yet`
@@ -140,8 +140,8 @@ export class Node extends ComposedNode {
 
   private poll(): void {
     this.ticksToPoll = Math.round(POLL_MS / this.config.raftTick)
-    this.peers.time.judge()
-    this.fitness.look()
+    this.peers.time.update()
+    this.fitness.update()
     this.store.trimCaches()
   }
 

@@ -9,14 +9,14 @@ import { Gateway } from '../gateway/gateway.ts'
 import { RouteFeed } from '../gateway/route-feed.ts'
 import { TransactionRunner } from '../gateway/transaction-runner.ts'
 import type { Peers } from '../peers/peers.ts'
-import { ForwardAnswers } from '../routing/forward-answers.ts'
+import { ForwardHandler } from '../routing/forward-answers.ts'
 import { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
 
 export class RequestPath {
   readonly router: ShardRouter
   /** Serves the requests that peers forward to this node. */
-  readonly forwarded: ForwardAnswers
+  readonly forwarded: ForwardHandler
   readonly transactions: TransactionRunner
   readonly access: AccessControl
   /** Pushes routing updates to SDK clients. */
@@ -31,18 +31,18 @@ export class RequestPath {
       ...{ self, clock, scheduler, random, transport, cluster },
       local: store,
       leaderChanged: (shard) => this.routes.leaderChanged(shard),
-      reaches: (node) => peers.monitor(node),
+      isReachable: (node) => peers.monitor(node),
     })
     this.router = router
-    this.forwarded = new ForwardAnswers({
+    this.forwarded = new ForwardHandler({
       ...{ self, clock, scheduler, transport },
       shards: store,
       leaderOf: (shard) => router.leaderOf(shard),
-      reaches: (node) => peers.isReachable(node),
+      isReachable: (node) => peers.isReachable(node),
     })
     this.transactions = new TransactionRunner({
       ...{ clock, scheduler, random, router },
-      contradiction: (message) => log('error', message),
+      onViolation: (message) => log('error', message),
     })
     this.access = new AccessControl({
       cluster,
@@ -50,7 +50,7 @@ export class RequestPath {
       nowMs: () => clock.wallMicros() / 1000,
       secrets: environment.secrets,
       certificates: environment.certificates,
-      changed: (users) => this.gateway.rightsChanged(users),
+      changed: (users) => this.gateway.permissionsChanged(users),
     })
     this.routes = new RouteFeed(cluster, router, scheduler)
     this.gateway = new Gateway(
@@ -59,14 +59,14 @@ export class RequestPath {
         router,
         access: this.access,
         transactions: this.transactions,
-        commits: store.commits,
+        commitBacklog: store.commits,
         clock: peers.clock,
         possibleLagMicros: () => time.possibleLagMicros(),
         timeKnown: () => time.known,
         timeGuessed: () => time.guessed,
         monotonic: time,
         requestTimeoutMs: config.requestTimeout,
-        requestsMax: config.requestsMax,
+        requestBytesMax: config.requestsMax,
         clusterId: config.clusterId,
         clientId: environment.gatewayId,
         onBug: (error) => log('error', 'a request failed with an internal error', { error }),

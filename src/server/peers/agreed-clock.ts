@@ -24,13 +24,13 @@ import type { Clock } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { ClockSample } from '../../net/peer/transport.ts'
 
-export interface AgreedClockOptions {
+export interface ClusterClockOptions {
   readonly clock: Clock
   readonly self: NodeId
   /** All other nodes of the cluster, including those that are down. */
   readonly others: () => Iterable<NodeId>
   /** The maximum offset between two correct clocks: the `clockMaxAheadMs` setting. */
-  readonly boundMicros: () => number
+  readonly maxOffsetMicros: () => number
   /** How far an administrator has moved cluster time ahead of real time. */
   readonly shiftMicros: () => number
   /**
@@ -48,7 +48,7 @@ export interface AgreedClockOptions {
  * The source of this node's cluster time: a guess, a peer that has seen a majority (`adopted`), or
  * a majority (`agreed`). Peers adopt only an `agreed` time.
  */
-type Standing = 'unknown' | 'guessed' | 'adopted' | 'agreed'
+type SyncState = 'unknown' | 'guessed' | 'adopted' | 'agreed'
 
 /**
  * A wall clock, as its value in microseconds when the local monotonic clock is 0, with an error
@@ -59,21 +59,21 @@ interface Reading {
   readonly errorMicros: number
 }
 
-interface Sample extends Reading {
+interface Measurement extends Reading {
   readonly atMs: number
 }
 
 interface Peer {
-  sample: Sample | undefined
+  measurement: Measurement | undefined
   /** The peer's cluster time minus its wall clock; undefined if it does not know cluster time. */
   correction: number | undefined
   /** Whether the peer has seen a majority. */
   confirmed: boolean
   /** The `sentMicros` of the peer's last sample, to be echoed. */
   sentMicros: number
-  heardMs: number
+  receivedMs: number
   /** The `sentMicros` of the recent samples sent to the peer. A valid echo matches one of them. */
-  readonly asked: number[]
+  readonly recentSentMicros: number[]
 }
 
 /** Age at which a measurement expires. */
@@ -81,35 +81,35 @@ const FRESH_MS = 10_000
 /** Measurements with a larger error are discarded. The error is half of the round trip. */
 const ERROR_MICROS_MAX = 250_000
 /** How long a starting node waits for a majority before it guesses. */
-const PATIENCE_MS = 3_000
+const MAJORITY_WAIT_MS = 3_000
 /** The wall clock has millisecond resolution, so smaller differences are ignored. */
 const JITTER_MICROS = 2_000
 /** A larger change of cluster time counts as a jump, not as gradual slewing. */
-const LEAP_MICROS = 1_000_000
+const JUMP_MICROS = 1_000_000
 /**
  * Smaller steps of the local wall clock are within the measurement error, and do not suggest a
  * suspend.
  */
 const SUSPEND_MICROS_MIN = ERROR_MICROS_MAX
 /** Number of recent samples per peer whose echo is accepted. */
-const ASKED_MAX = 16
+const RECENT_SAMPLES_MAX = 16
 
-export class AgreedClock implements Clock {
-  private readonly options: AgreedClockOptions
+export class ClusterClock implements Clock {
+  private readonly options: ClusterClockOptions
   private readonly peers = new Map<NodeId, Peer>()
   private readonly startedMs: number
   /** Cluster time, without the shift, when the monotonic clock was 0. */
   private base: number | undefined
-  private standing: Standing = 'unknown'
-  private ownIsWrong = false
+  private syncState: SyncState = 'unknown'
+  private isLocalSkewed = false
   /** The value of `localBase` at the last check for a clock step. */
-  private lastOwnBase = Infinity
+  private lastLocalBase = Infinity
   /**
    * Total forward steps of the local wall clock not yet compared with a majority, in microseconds.
    */
   private uncheckedMicros = 0
 
-  constructor(options: AgreedClockOptions) {
+  constructor(options: ClusterClockOptions) {
     this.options = options
     this.startedMs = options.clock.monotonicMs()
   }
@@ -120,17 +120,17 @@ export class AgreedClock implements Clock {
 
   /** Whether a majority has agreed, now or earlier. */
   get confirmed(): boolean {
-    return this.standing === 'agreed'
+    return this.syncState === 'agreed'
   }
 
   /** Whether the time is a guess, because this node reaches no peer that has seen a majority. */
   get guessed(): boolean {
-    return this.standing === 'guessed'
+    return this.syncState === 'guessed'
   }
 
   /** Whether the local wall clock is off by more than the maximum offset. */
-  get wrong(): boolean {
-    return this.ownIsWrong
+  get isSkewed(): boolean {
+    return this.isLocalSkewed
   }
 
   /**
@@ -138,7 +138,7 @@ export class AgreedClock implements Clock {
    * microseconds; 0 once the clocks of a majority have been measured again.
    */
   possibleLagMicros(): number {
-    if (this.noteStep()) this.judge()
+    if (this.detectStep()) this.update()
     return this.uncheckedMicros
   }
 
@@ -158,155 +158,155 @@ export class AgreedClock implements Clock {
    * recent measurement.
    */
   aheadOf(node: NodeId): number | undefined {
-    const base = node === this.options.self ? this.ownBase() : this.freshSample(node)?.base
+    const base = node === this.options.self ? this.localBase() : this.freshMeasurement(node)?.base
     return base === undefined || this.base === undefined ? undefined : Math.round(base - this.base)
   }
 
   /** Whether a node's wall clock is known to be off by more than the maximum offset. */
-  isWrong(node: NodeId): boolean {
-    if (node === this.options.self) return this.wrong
-    const sample = this.freshSample(node)
-    if (sample === undefined || this.base === undefined) return false
-    return Math.abs(sample.base - this.base) - sample.errorMicros > this.options.boundMicros()
+  isNodeSkewed(node: NodeId): boolean {
+    if (node === this.options.self) return this.isSkewed
+    const measurement = this.freshMeasurement(node)
+    if (measurement === undefined || this.base === undefined) return false
+    return Math.abs(measurement.base - this.base) - measurement.errorMicros > this.options.maxOffsetMicros()
   }
 
   /** The nodes with a skewed wall clock, which may include this one. */
-  wrongNodes(): ReadonlySet<NodeId> {
+  skewedNodes(): ReadonlySet<NodeId> {
     const { self, others } = this.options
-    return new Set([self, ...others()].filter((node) => this.isWrong(node)))
+    return new Set([self, ...others()].filter((node) => this.isNodeSkewed(node)))
   }
 
   /** The clock sample to attach to the next heartbeat to `node`. */
-  stampFor(node: NodeId): ClockSample {
+  sampleFor(node: NodeId): ClockSample {
     const { clock } = this.options
     const nowMs = clock.monotonicMs()
     const wallMicros = clock.wallMicros()
     const sentMicros = Math.floor(nowMs * 1000) + 1
     const peer = this.peer(node)
-    if (peer.asked.push(sentMicros) > ASKED_MAX) peer.asked.shift()
+    if (peer.recentSentMicros.push(sentMicros) > RECENT_SAMPLES_MAX) peer.recentSentMicros.shift()
     return {
       wallMicros,
       agreedMicros: this.base === undefined ? 0 : Math.floor(nowMs * 1000 + this.base),
       confirmed: this.confirmed,
       sentMicros,
       echoMicros: peer.sentMicros,
-      heldMicros: Math.floor((nowMs - peer.heardMs) * 1000),
+      heldMicros: Math.floor((nowMs - peer.receivedMs) * 1000),
     }
   }
 
   /** Records the clock sample of a peer heartbeat. */
-  heard(node: NodeId, stamp: ClockSample): void {
-    this.noteStep()
+  receiveSample(node: NodeId, sample: ClockSample): void {
+    this.detectStep()
     const nowMs = this.monotonicMs()
     const nowMicros = nowMs * 1000
     const peer = this.peer(node)
-    peer.sentMicros = stamp.sentMicros
-    peer.heardMs = nowMs
-    peer.correction = stamp.agreedMicros === 0 ? undefined : stamp.agreedMicros - stamp.wallMicros
-    peer.confirmed = stamp.confirmed
+    peer.sentMicros = sample.sentMicros
+    peer.receivedMs = nowMs
+    peer.correction = sample.agreedMicros === 0 ? undefined : sample.agreedMicros - sample.wallMicros
+    peer.confirmed = sample.confirmed
     // An echo of an old sample, or of one from an earlier process run, gives no round trip.
-    if (!peer.asked.includes(stamp.echoMicros)) return
-    const roundTrip = Math.max(0, nowMicros - stamp.echoMicros - stamp.heldMicros)
+    if (!peer.recentSentMicros.includes(sample.echoMicros)) return
+    const roundTrip = Math.max(0, nowMicros - sample.echoMicros - sample.heldMicros)
     const errorMicros = roundTrip / 2
     if (errorMicros > ERROR_MICROS_MAX) return
-    peer.sample = { base: stamp.wallMicros + errorMicros - nowMicros, errorMicros, atMs: nowMs }
-    if (this.uncheckedMicros > 0) this.judge()
+    peer.measurement = { base: sample.wallMicros + errorMicros - nowMicros, errorMicros, atMs: nowMs }
+    if (this.uncheckedMicros > 0) this.update()
   }
 
   /** Compares the clocks and updates cluster time. Call a few times a second. */
-  judge(): void {
-    this.noteStep()
-    const { known, wrong, base: before } = this
-    const own = this.ownBase()
-    this.decide(own)
+  update(): void {
+    this.detectStep()
+    const { known, isSkewed, base: before } = this
+    const local = this.localBase()
+    this.decide(local)
     const { base } = this
     if (base !== undefined) {
-      const bound = this.options.boundMicros()
+      const maxOffset = this.options.maxOffsetMicros()
       // Hysteresis: a skewed clock counts as correct again only within half of the maximum offset.
-      this.ownIsWrong = Math.abs(own - base) > (wrong ? bound / 2 : bound)
+      this.isLocalSkewed = Math.abs(local - base) > (isSkewed ? maxOffset / 2 : maxOffset)
     }
-    const isLeap = Math.abs((base ?? 0) - (before ?? 0)) > LEAP_MICROS
-    if (this.known !== known || this.wrong !== wrong || isLeap) this.options.changed()
+    const isJump = Math.abs((base ?? 0) - (before ?? 0)) > JUMP_MICROS
+    if (this.known !== known || this.isSkewed !== isSkewed || isJump) this.options.changed()
   }
 
   /**
    * Returns whether the local wall clock has stepped forward. After a suspend, all measurements and
    * the echoes of earlier samples would be off by that step, so they are discarded.
    */
-  private noteStep(): boolean {
-    const own = this.ownBase()
-    const stepMicros = own - this.lastOwnBase
-    this.lastOwnBase = own
+  private detectStep(): boolean {
+    const local = this.localBase()
+    const stepMicros = local - this.lastLocalBase
+    this.lastLocalBase = local
     if (stepMicros <= SUSPEND_MICROS_MIN) return false
     this.uncheckedMicros += stepMicros
     for (const peer of this.peers.values()) {
-      peer.sample = undefined
-      peer.asked.length = 0
+      peer.measurement = undefined
+      peer.recentSentMicros.length = 0
     }
     return true
   }
 
-  private decide(own: number): void {
-    const samples: Reading[] = [{ base: own, errorMicros: 0 }]
-    const told: Reading[] = []
+  private decide(local: number): void {
+    const samples: Reading[] = [{ base: local, errorMicros: 0 }]
+    const peerTimes: Reading[] = []
     let nodes = 1
     for (const node of this.options.others()) {
       nodes++
-      const sample = this.freshSample(node)
-      if (sample === undefined) continue
-      samples.push(sample)
+      const measurement = this.freshMeasurement(node)
+      if (measurement === undefined) continue
+      samples.push(measurement)
       const { correction, confirmed } = this.peers.get(node)!
       if (confirmed && correction !== undefined) {
-        told.push({ ...sample, base: sample.base + correction })
+        peerTimes.push({ ...measurement, base: measurement.base + correction })
       }
     }
     if (samples.length * 2 > nodes) this.uncheckedMicros = 0
-    const agreeing = majorityOf(samples, nodes, this.options.boundMicros())
+    const agreeing = majorityOf(samples, nodes, this.options.maxOffsetMicros())
     if (agreeing !== undefined) {
-      const middle = middleOf(agreeing)
-      this.follow(this.isRight(own, middle) ? own : middle.base, 'agreed')
-    } else if (!this.confirmed) this.guess(samples, told)
+      const median = medianOf(agreeing)
+      this.adopt(this.agreesWith(local, median) ? local : median.base, 'agreed')
+    } else if (!this.confirmed) this.guess(samples, peerTimes)
   }
 
   /** Whether the local clock agrees with the median, with the same hysteresis as in `update`. */
-  private isRight(own: number, { base, errorMicros }: Reading): boolean {
-    const bound = this.options.boundMicros()
-    return Math.abs(own - base) - errorMicros <= (this.wrong ? bound / 2 : bound)
+  private agreesWith(local: number, { base, errorMicros }: Reading): boolean {
+    const maxOffset = this.options.maxOffsetMicros()
+    return Math.abs(local - base) - errorMicros <= (this.isSkewed ? maxOffset / 2 : maxOffset)
   }
 
   /** Chooses a time for a node that has never seen a majority. */
-  private guess(samples: readonly Reading[], told: readonly Reading[]): void {
-    const patienceMs = Math.max(PATIENCE_MS, samples.length > 1 ? 0 : this.options.aloneAfterMs())
-    if (told.length > 0) this.follow(middleOf(told).base, 'adopted')
-    else if (this.standing === 'adopted') return
-    else if (this.monotonicMs() - this.startedMs >= patienceMs) {
+  private guess(samples: readonly Reading[], peerTimes: readonly Reading[]): void {
+    const waitMs = Math.max(MAJORITY_WAIT_MS, samples.length > 1 ? 0 : this.options.aloneAfterMs())
+    if (peerTimes.length > 0) this.adopt(medianOf(peerTimes).base, 'adopted')
+    else if (this.syncState === 'adopted') return
+    else if (this.monotonicMs() - this.startedMs >= waitMs) {
       // The guess does not move forward when the node with the earliest clock goes down.
       const least = Math.min(...samples.map(({ base }) => base))
-      this.follow(Math.min(least, this.base ?? Infinity), 'guessed')
+      this.adopt(Math.min(least, this.base ?? Infinity), 'guessed')
     }
   }
 
-  private follow(base: number, standing: Standing): void {
-    this.standing = standing
+  private adopt(base: number, syncState: SyncState): void {
+    this.syncState = syncState
     if (this.base === undefined || Math.abs(this.base - base) > JITTER_MICROS) this.base = base
   }
 
-  private ownBase(): number {
+  private localBase(): number {
     const { clock } = this.options
     return clock.wallMicros() - clock.monotonicMs() * 1000
   }
 
-  private freshSample(node: NodeId): Sample | undefined {
-    const sample = this.peers.get(node)?.sample
-    if (sample === undefined || this.monotonicMs() - sample.atMs > FRESH_MS) return undefined
-    return sample
+  private freshMeasurement(node: NodeId): Measurement | undefined {
+    const measurement = this.peers.get(node)?.measurement
+    if (measurement === undefined || this.monotonicMs() - measurement.atMs > FRESH_MS) return undefined
+    return measurement
   }
 
   private peer(node: NodeId): Peer {
     let peer = this.peers.get(node)
     if (peer === undefined) {
-      const unheard = { sample: undefined, correction: undefined, confirmed: false }
-      this.peers.set(node, (peer = { ...unheard, sentMicros: 0, heardMs: 0, asked: [] }))
+      const initial = { measurement: undefined, correction: undefined, confirmed: false }
+      this.peers.set(node, (peer = { ...initial, sentMicros: 0, receivedMs: 0, recentSentMicros: [] }))
     }
     return peer
   }
@@ -316,17 +316,17 @@ export class AgreedClock implements Clock {
 function majorityOf(
   readings: readonly Reading[],
   nodes: number,
-  boundMicros: number,
+  maxOffsetMicros: number,
 ): Reading[] | undefined {
   // If a majority agrees, the median of all readings belongs to it.
-  const middle = middleOf(readings).base
+  const median = medianOf(readings).base
   const agreeing = readings.filter(
-    ({ base, errorMicros }) => Math.abs(base - middle) - errorMicros <= boundMicros,
+    ({ base, errorMicros }) => Math.abs(base - median) - errorMicros <= maxOffsetMicros,
   )
   return agreeing.length * 2 > nodes ? agreeing : undefined
 }
 
 /** The median reading; the lower one if the count is even. */
-function middleOf(readings: readonly Reading[]): Reading {
+function medianOf(readings: readonly Reading[]): Reading {
   return [...readings].sort((a, b) => a.base - b.base)[(readings.length - 1) >> 1]!
 }

@@ -10,7 +10,7 @@ import type {
   HealthFlags,
   Transport,
 } from '../../net/peer/transport.ts'
-import { WELL } from './peer-standings.ts'
+import { HEALTHY } from './peer-standings.ts'
 
 class Columns implements HeartbeatColumns {
   readonly shards: ShardId[] = []
@@ -30,7 +30,7 @@ class Columns implements HeartbeatColumns {
     term: number,
     commit: number,
     round: number,
-    asleep: boolean,
+    hibernates: boolean,
   ): void {
     this.shards.push(shard)
     this.from.push(from)
@@ -38,7 +38,7 @@ class Columns implements HeartbeatColumns {
     this.terms.push(term)
     this.commits.push(commit)
     this.rounds.push(round)
-    this.asleep.push(asleep)
+    this.asleep.push(hibernates)
   }
 
   /** Sets the closed timestamp of the row that was added last. */
@@ -48,7 +48,7 @@ class Columns implements HeartbeatColumns {
   }
 }
 
-interface OpenBeat {
+interface PendingHeartbeat {
   readonly bootId: string
   readonly healthFlags: HealthFlags
   readonly heartbeats: Columns
@@ -60,45 +60,45 @@ interface OpenBeat {
   close: boolean
 }
 
-export class BeatOutbox {
+export class HeartbeatOutbox {
   /** This node's health flags, sent with every heartbeat. */
-  standing: HealthFlags = WELL
+  healthFlags: HealthFlags = HEALTHY
   private readonly transport: Pick<Transport, 'sendPeerHeartbeat'>
   private readonly bootId: string
-  private readonly era: () => number
-  private readonly open = new Map<NodeId, OpenBeat>()
+  private readonly recoveryEpoch: () => number
+  private readonly pending = new Map<NodeId, PendingHeartbeat>()
 
   /** @param recoveryEpoch returns the recovery epoch of the placement group */
-  constructor(transport: Pick<Transport, 'sendPeerHeartbeat'>, bootId: string, era: () => number) {
+  constructor(transport: Pick<Transport, 'sendPeerHeartbeat'>, bootId: string, recoveryEpoch: () => number) {
     this.transport = transport
     this.bootId = bootId
-    this.era = era
+    this.recoveryEpoch = recoveryEpoch
   }
 
   /** The pending heartbeat for this peer. The next `flush` sends it, even if nothing is added. */
-  to(peer: NodeId): OpenBeat {
-    let beat = this.open.get(peer)
-    if (beat === undefined) {
-      const { bootId, standing } = this
-      beat = {
+  to(peer: NodeId): PendingHeartbeat {
+    let heartbeat = this.pending.get(peer)
+    if (heartbeat === undefined) {
+      const { bootId, healthFlags } = this
+      heartbeat = {
         bootId,
-        healthFlags: standing,
+        healthFlags,
         heartbeats: new Columns(),
         heartbeatResponses: new Columns(),
         announcements: undefined,
         clock: undefined,
-        recoveryEpoch: this.era(),
+        recoveryEpoch: this.recoveryEpoch(),
         pause: 0,
         close: false,
       }
-      this.open.set(peer, beat)
+      this.pending.set(peer, heartbeat)
     }
-    return beat
+    return heartbeat
   }
 
   flush(): void {
-    if (this.open.size === 0) return
-    for (const [peer, beat] of this.open) this.transport.sendPeerHeartbeat(peer, beat)
-    this.open.clear()
+    if (this.pending.size === 0) return
+    for (const [peer, heartbeat] of this.pending) this.transport.sendPeerHeartbeat(peer, heartbeat)
+    this.pending.clear()
   }
 }

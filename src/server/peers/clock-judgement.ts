@@ -5,24 +5,24 @@
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
-import type { AgreedClock } from './agreed-clock.ts'
+import type { ClusterClock } from './agreed-clock.ts'
 import type { NodeLog } from '../context/environment.ts'
 
-export interface ClockJudgementOptions {
+export interface ClockMonitorOptions {
   readonly self: NodeId
-  readonly time: AgreedClock
+  readonly time: ClusterClock
   readonly clock: HybridClock
   readonly listener: { timeKnown(): void; timeChanged(): void }
   readonly log: NodeLog
 }
 
-export class ClockJudgement {
-  private readonly options: ClockJudgementOptions
+export class ClockMonitor {
+  private readonly options: ClockMonitorOptions
   /** The state of `time` at the last change. */
   private wasKnown = false
-  private wasWrong = false
+  private wasSkewed = false
 
-  constructor(options: ClockJudgementOptions) {
+  constructor(options: ClockMonitorOptions) {
     this.options = options
   }
 
@@ -40,12 +40,12 @@ export class ClockJudgement {
    */
   changed(): void {
     const { time, listener, log } = this.options
-    const { wasKnown, wasWrong } = this
+    const { wasKnown, wasSkewed } = this
     this.wasKnown = time.known
-    this.wasWrong = time.wrong
+    this.wasSkewed = time.isSkewed
     if (!wasKnown) listener.timeKnown()
-    if (time.wrong && !wasWrong) this.warn()
-    else if (wasWrong && !time.wrong) log('info', "this node's wall clock is in sync again", {})
+    if (time.isSkewed && !wasSkewed) this.warn()
+    else if (wasSkewed && !time.isSkewed) log('info', "this node's wall clock is in sync again", {})
     listener.timeChanged()
   }
 

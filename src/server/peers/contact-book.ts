@@ -7,28 +7,28 @@
 import { type Contacts, type NodeAddress } from '../../base/contacts.ts'
 import type { NodeId } from '../../base/ids.ts'
 
-export interface ContactBookOptions {
+export interface AddressBookOptions {
   /** This node's current address. */
   readonly self: NodeAddress
   /** The address book that an earlier process run persisted. */
   readonly stored: Contacts
   /** Persists the address book; rejects on a disk error. */
-  readonly keep: (contacts: Contacts) => Promise<void>
+  readonly persist: (contacts: Contacts) => Promise<void>
   /** Called when a node is new or has a new address. */
-  readonly found: (node: NodeId, address: string) => void
+  readonly onAddress: (node: NodeId, address: string) => void
   /** Whether the node is known to have been removed. Peers may still list it. */
   readonly isRemoved: (node: NodeId) => boolean
 }
 
-export class ContactBook {
-  private readonly options: ContactBookOptions
+export class AddressBook {
+  private readonly options: AddressBookOptions
   private readonly nodes = new Map<NodeId, NodeAddress>()
   private placement: readonly NodeId[]
   private currentAtMs: number | undefined
   private isWriting = false
   private isChanged = false
 
-  constructor(options: ContactBookOptions) {
+  constructor(options: AddressBookOptions) {
     this.options = options
     this.placement = options.stored.placement
     this.currentAtMs = options.stored.currentAtMs
@@ -46,12 +46,12 @@ export class ContactBook {
   learn({ placement, nodes }: Contacts): void {
     for (const each of nodes) this.learnNode(each)
     // The cluster map is the authority on placement's nodes. A peer's list only fills an empty one.
-    if (this.placement.length === 0 && placement.length > 0) this.placementIs(placement)
+    if (this.placement.length === 0 && placement.length > 0) this.setPlacementNodes(placement)
     this.save()
   }
 
   /** Sets the nodes of the placement group, from the cluster map. */
-  placementIs(nodes: readonly NodeId[]): void {
+  setPlacementNodes(nodes: readonly NodeId[]): void {
     if (nodes.join() === this.placement.join()) return
     this.placement = nodes
     this.isChanged = true
@@ -66,20 +66,20 @@ export class ContactBook {
   }
 
   /** Records when the cluster map was last known to be current, in Unix milliseconds. */
-  mapWasCurrent(atMs: number): void {
+  setMapCurrentAt(atMs: number): void {
     this.currentAtMs = atMs
     this.isChanged = true
     this.save()
   }
 
-  private learnNode(news: NodeAddress): void {
-    const { self, found, isRemoved } = this.options
-    if (isRemoved(news.node)) return
-    const known = this.nodes.get(news.node)
-    if (news.node === self.node || (known && known.bootCounter >= news.bootCounter)) return
-    this.nodes.set(news.node, news)
+  private learnNode(entry: NodeAddress): void {
+    const { self, onAddress, isRemoved } = this.options
+    if (isRemoved(entry.node)) return
+    const known = this.nodes.get(entry.node)
+    if (entry.node === self.node || (known && known.bootCounter >= entry.bootCounter)) return
+    this.nodes.set(entry.node, entry)
     this.isChanged = true
-    if (known?.address !== news.address) found(news.node, news.address)
+    if (known?.address !== entry.address) onAddress(entry.node, entry.address)
   }
 
   private save(): void {
@@ -92,6 +92,6 @@ export class ContactBook {
     }
     // A failed write is not fatal: the addresses are only hints, and the next change writes them
     // again.
-    this.options.keep(this.contacts).then(written, written)
+    this.options.persist(this.contacts).then(written, written)
   }
 }

@@ -14,39 +14,39 @@ import type { LeaderAnnouncements, PeerHeartbeat } from '../../net/peer/transpor
 /** Maximum number of shards per heartbeat. The rest follows once these are acknowledged. */
 const SHARDS_MAX = 4_096
 
-interface Led {
+interface Announcement {
   readonly term: number
-  readonly number: number
+  readonly sequence: number
 }
 
 /** The state for one process run of a peer. */
 interface Peer {
   readonly bootId: string
   /** Sequence number of the last local announcement that the peer has acknowledged. */
-  heard: number
+  acknowledged: number
   /** Sequence number of the peer's announcement that this node has yet to acknowledge; 0 = none. */
-  owed: number
+  pendingAck: number
 }
 
-interface LeaderNewsOptions {
+interface LeaderAnnouncerOptions {
   /** The boot id of this process. */
   readonly bootId: string
   /**
    * Called when `node` announces that it serves `shards` as leader, in the corresponding `terms`.
    */
-  readonly told: (node: NodeId, shards: readonly ShardId[], terms: readonly number[]) => void
+  readonly onAnnouncement: (node: NodeId, shards: readonly ShardId[], terms: readonly number[]) => void
 }
 
-export class LeaderNews {
-  private readonly options: LeaderNewsOptions
+export class LeaderAnnouncer {
+  private readonly options: LeaderAnnouncerOptions
   /** The shards that this node leads, ordered by sequence number. */
-  private readonly led = new Map<ShardId, Led>()
+  private readonly led = new Map<ShardId, Announcement>()
   private readonly peers = new Map<NodeId, Peer>()
-  private last = 0
+  private lastSequence = 0
   /** The value of `lastSequence` at the last call of `takeFresh`. */
-  private begun = 0
+  private lastBroadcast = 0
 
-  constructor(options: LeaderNewsOptions) {
+  constructor(options: LeaderAnnouncerOptions) {
     this.options = options
   }
 
@@ -54,10 +54,10 @@ export class LeaderNews {
    * Records that the local replica serves as leader in `term`. 0 means that it no longer does,
    * which is not announced: its successor announces itself.
    */
-  serves(shard: ShardId, term: number): void {
+  setLeading(shard: ShardId, term: number): void {
     if ((this.led.get(shard)?.term ?? 0) === term) return
     this.led.delete(shard)
-    if (term !== 0) this.led.set(shard, { term, number: ++this.last })
+    if (term !== 0) this.led.set(shard, { term, sequence: ++this.lastSequence })
   }
 
   /**
@@ -65,37 +65,37 @@ export class LeaderNews {
    * peers.
    */
   takeFresh(): boolean {
-    const isFresh = this.last > this.begun
-    this.begun = this.last
+    const isFresh = this.lastSequence > this.lastBroadcast
+    this.lastBroadcast = this.lastSequence
     return isFresh
   }
 
   /** The announcements and the acknowledgment for the next heartbeat to `node`. */
-  to(node: NodeId): LeaderAnnouncements | undefined {
+  pendingFor(node: NodeId): LeaderAnnouncements | undefined {
     const peer = this.peers.get(node)
     if (peer === undefined) return undefined
-    const { bootId, owed } = peer
+    const { bootId, pendingAck } = peer
     const shards: ShardId[] = []
     const terms: number[] = []
-    const upTo = this.gather(peer, shards, terms)
-    if (upTo === 0 && owed === 0) return undefined
-    peer.owed = 0
-    return { shards, terms, upTo, heard: owed, heardOf: owed === 0 ? '' : bootId }
+    const upTo = this.collect(peer, shards, terms)
+    if (upTo === 0 && pendingAck === 0) return undefined
+    peer.pendingAck = 0
+    return { shards, terms, upTo, heard: pendingAck, heardOf: pendingAck === 0 ? '' : bootId }
   }
 
   /** Handles a peer heartbeat. Returns whether it needs an acknowledgment. */
-  received(from: NodeId, { bootId, announcements }: Pick<PeerHeartbeat, 'bootId' | 'announcements'>): boolean {
+  receive(from: NodeId, { bootId, announcements }: Pick<PeerHeartbeat, 'bootId' | 'announcements'>): boolean {
     let peer = this.peers.get(from)
     if (peer?.bootId !== bootId) {
-      peer = { bootId, heard: 0, owed: 0 }
+      peer = { bootId, acknowledged: 0, pendingAck: 0 }
       this.peers.set(from, peer)
     }
     if (announcements === undefined) return false
     const { shards, terms, upTo, heard, heardOf } = announcements
-    if (heardOf === this.options.bootId) peer.heard = Math.max(peer.heard, heard)
+    if (heardOf === this.options.bootId) peer.acknowledged = Math.max(peer.acknowledged, heard)
     if (upTo === 0) return false
-    peer.owed = Math.max(peer.owed, upTo)
-    this.options.told(from, shards, terms)
+    peer.pendingAck = Math.max(peer.pendingAck, upTo)
+    this.options.onAnnouncement(from, shards, terms)
     return true
   }
 
@@ -103,16 +103,16 @@ export class LeaderNews {
    * Fills `shards` and `terms`. Returns the last sequence number covered, or 0 if there is nothing
    * to send.
    */
-  private gather(peer: Peer, shards: ShardId[], terms: number[]): number {
-    if (peer.heard >= this.last) return 0
-    for (const [shard, { term, number }] of this.led) {
-      if (number <= peer.heard) continue
+  private collect(peer: Peer, shards: ShardId[], terms: number[]): number {
+    if (peer.acknowledged >= this.lastSequence) return 0
+    for (const [shard, { term, sequence }] of this.led) {
+      if (sequence <= peer.acknowledged) continue
       shards.push(shard)
       terms.push(term)
-      if (shards.length === SHARDS_MAX) return number
+      if (shards.length === SHARDS_MAX) return sequence
     }
     // This node no longer leads any of the shards that the peer has not acknowledged.
-    if (shards.length === 0) peer.heard = this.last
-    return shards.length === 0 ? 0 : this.last
+    if (shards.length === 0) peer.acknowledged = this.lastSequence
+    return shards.length === 0 ? 0 : this.lastSequence
   }
 }

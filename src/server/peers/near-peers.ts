@@ -12,83 +12,83 @@
 import type { NodeId } from '../../base/ids.ts'
 
 /** Maximum number of heartbeats to idle peers per interval. */
-export const FAR_BEATS = 32
+export const IDLE_HEARTBEATS_MAX = 32
 /** Minimum number of intervals between heartbeats to an idle peer. */
-export const FAR_PAUSE = 3
+export const IDLE_PERIOD_MIN = 3
 /** Number of intervals for which a peer is monitored after a request has waited for it. */
-const ATTENDED = 50
+const MONITOR_INTERVALS = 50
 /**
  * Number of intervals for which a peer's monitoring flag stays valid, in case a heartbeat is lost.
  */
-const WATCHED = 3
+const MONITORED_BY_INTERVALS = 3
 
-export class NearPeers {
+export class HeartbeatSchedule {
   private interval = 0
-  private pauseOfFar = FAR_PAUSE
+  private idlePeriod = IDLE_PERIOD_MIN
   private awake: ReadonlySet<NodeId> = new Set()
   /** Peers whose last heartbeat from this node promised the next one within one interval. */
-  private readonly expectant = new Set<NodeId>()
-  private nobodyIsNear = false
+  private readonly promisedNext = new Set<NodeId>()
+  private areAllIdle = false
   /** For each peer that a request has waited for, the last interval in which it is monitored. */
-  private readonly attended = new Map<NodeId, number>()
+  private readonly monitoredUntil = new Map<NodeId, number>()
   /** For each peer that monitors this node, the last interval in which that applies. */
-  private readonly watching = new Map<NodeId, number>()
+  private readonly monitoredByUntil = new Map<NodeId, number>()
 
   /** @param awake the nodes with a replica of a shard that is awake on this node */
   beginInterval(peers: number, awake: ReadonlySet<NodeId>): void {
     this.interval++
-    this.pauseOfFar = Math.max(FAR_PAUSE, Math.ceil(peers / FAR_BEATS))
+    this.idlePeriod = Math.max(IDLE_PERIOD_MIN, Math.ceil(peers / IDLE_HEARTBEATS_MAX))
     this.awake = awake
-    for (const untils of [this.attended, this.watching]) {
-      for (const [peer, until] of untils) if (until < this.interval) untils.delete(peer)
+    for (const deadlines of [this.monitoredUntil, this.monitoredByUntil]) {
+      for (const [peer, until] of deadlines) if (until < this.interval) deadlines.delete(peer)
     }
-    this.nobodyIsNear = awake.size + this.attended.size + this.watching.size === 0
+    this.areAllIdle = awake.size + this.monitoredUntil.size + this.monitoredByUntil.size === 0
   }
 
   /** Monitors the peer for a while, because a request is waiting for it. */
-  attend(peer: NodeId): void {
-    this.attended.set(peer, this.interval + ATTENDED)
-    this.nobodyIsNear = false
+  monitor(peer: NodeId): void {
+    this.monitoredUntil.set(peer, this.interval + MONITOR_INTERVALS)
+    this.areAllIdle = false
   }
 
   /** Records whether the peer monitors this node. */
-  heard(peer: NodeId, isClosely: boolean): void {
-    if (isClosely) {
-      this.watching.set(peer, this.interval + WATCHED)
-      this.nobodyIsNear = false
-    } else this.watching.delete(peer)
+  setMonitoredBy(peer: NodeId, isMonitoring: boolean): void {
+    if (isMonitoring) {
+      this.monitoredByUntil.set(peer, this.interval + MONITORED_BY_INTERVALS)
+      this.areAllIdle = false
+    } else this.monitoredByUntil.delete(peer)
   }
 
   /**
    * Whether idle peers get their heartbeat in this interval, if the period is `IDLE_PERIOD_MIN`.
    */
-  get isFarInterval(): boolean {
-    return this.interval % FAR_PAUSE === 0
+  get isIdleInterval(): boolean {
+    return this.interval % IDLE_PERIOD_MIN === 0
   }
 
   /** Number of intervals until the next idle interval; at least 1. */
-  get intervalsToFar(): number {
-    return FAR_PAUSE - (this.interval % FAR_PAUSE)
+  get intervalsToIdle(): number {
+    return IDLE_PERIOD_MIN - (this.interval % IDLE_PERIOD_MIN)
   }
 
   /** Makes the next interval an idle interval. */
-  skipToFar(): void {
-    this.interval += this.intervalsToFar - 1
+  skipToIdleInterval(): void {
+    this.interval += this.intervalsToIdle - 1
   }
 
   /** Whether all peers are idle and get their heartbeats in the same interval. */
-  get isCalm(): boolean {
-    return this.nobodyIsNear && this.pauseOfFar === FAR_PAUSE
+  get isIdle(): boolean {
+    return this.areAllIdle && this.idlePeriod === IDLE_PERIOD_MIN
   }
 
   /** Whether this node monitors the peer. */
-  isClose(peer: NodeId): boolean {
-    return this.awake.has(peer) || this.attended.has(peer)
+  isMonitored(peer: NodeId): boolean {
+    return this.awake.has(peer) || this.monitoredUntil.has(peer)
   }
 
   /** Number of intervals between heartbeats to the peer. */
-  pauseOf(peer: NodeId): number {
-    return this.isClose(peer) || this.watching.has(peer) ? 1 : this.pauseOfFar
+  periodOf(peer: NodeId): number {
+    return this.isMonitored(peer) || this.monitoredByUntil.has(peer) ? 1 : this.idlePeriod
   }
 
   /**
@@ -96,11 +96,11 @@ export class NearPeers {
    * period that the last heartbeat stated, so one that has just become idle gets one more.
    */
   takeDue(peer: NodeId): boolean {
-    const pause = this.pauseOf(peer)
-    const isExpected = this.expectant.delete(peer)
-    if (pause === 1) this.expectant.add(peer)
+    const period = this.periodOf(peer)
+    const isExpected = this.promisedNext.delete(peer)
+    if (period === 1) this.promisedNext.add(peer)
     // With many peers, the heartbeats are staggered by node id.
-    const isTurn = pause === FAR_PAUSE ? this.isFarInterval : (peer + this.interval) % pause === 0
+    const isTurn = period === IDLE_PERIOD_MIN ? this.isIdleInterval : (peer + this.interval) % period === 0
     return isExpected || isTurn
   }
 }

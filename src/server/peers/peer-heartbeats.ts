@@ -13,12 +13,12 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { PeerHeartbeat, HealthFlags, Transport } from '../../net/peer/transport.ts'
 import type { Ticker } from '../context/ticker.ts'
-import type { AgreedClock } from './agreed-clock.ts'
-import { BeatOutbox } from './beat-outbox.ts'
-import type { LeaderNews } from './leader-news.ts'
-import { NearPeers } from './near-peers.ts'
-import { PeerLiveness } from './peer-liveness.ts'
-import { PeerStandings } from './peer-standings.ts'
+import type { ClusterClock } from './agreed-clock.ts'
+import { HeartbeatOutbox } from './beat-outbox.ts'
+import type { LeaderAnnouncer } from './leader-news.ts'
+import { HeartbeatSchedule } from './near-peers.ts'
+import { FailureDetector } from './peer-liveness.ts'
+import { PeerHealth } from './peer-standings.ts'
 
 /** The Raft layer, whose coalesced heartbeats travel inside peer heartbeats. */
 export interface RaftPayload {
@@ -41,26 +41,26 @@ export interface RaftPayload {
 
 export interface PeerHeartbeatsOptions {
   readonly transport: Pick<Transport, 'sendPeerHeartbeat'>
-  readonly ticker: Pick<Ticker, 'catchUp' | 'hurry' | 'relax'>
+  readonly ticker: Pick<Ticker, 'catchUp' | 'expedite' | 'extendWait'>
   readonly bootId: string
   readonly peers: ReadonlySet<NodeId>
   /** Ticks per heartbeat interval. */
   readonly heartbeatTicks: number
   /** Ticks of silence after which a peer counts as failed. */
   readonly electionTicks: number
-  readonly clockSync: Pick<AgreedClock, 'stampFor' | 'heard'>
-  readonly announcements: LeaderNews
+  readonly clockSync: Pick<ClusterClock, 'sampleFor' | 'receiveSample'>
+  readonly announcements: LeaderAnnouncer
   /** The recovery epoch of the placement group, as this node knows it. */
   readonly recoveryEpoch: () => number
 }
 
 export class PeerHeartbeats {
-  readonly failureDetector: PeerLiveness
+  readonly failureDetector: FailureDetector
   /** The health flags that peers have reported. */
-  readonly health = new PeerStandings()
-  readonly outbox: BeatOutbox
+  readonly health = new PeerHealth()
+  readonly outbox: HeartbeatOutbox
   private readonly options: PeerHeartbeatsOptions
-  private readonly schedule = new NearPeers()
+  private readonly schedule = new HeartbeatSchedule()
   private raft!: RaftPayload
   private ticksToInterval: number
   private isStopped = false
@@ -68,8 +68,8 @@ export class PeerHeartbeats {
   constructor(options: PeerHeartbeatsOptions) {
     this.options = options
     this.ticksToInterval = options.heartbeatTicks
-    this.failureDetector = new PeerLiveness(options.electionTicks)
-    this.outbox = new BeatOutbox(options.transport, options.bootId, options.recoveryEpoch)
+    this.failureDetector = new FailureDetector(options.electionTicks)
+    this.outbox = new HeartbeatOutbox(options.transport, options.bootId, options.recoveryEpoch)
   }
 
   /** Registers the Raft layer. Must be called before the first tick or message. */
@@ -81,33 +81,33 @@ export class PeerHeartbeats {
    * How many ticks the ticker may coalesce: while the node is idle, those up to the next heartbeat.
    * Later ticks would count as silence of peers that have had no time to respond.
    */
-  get ticksAtOnce(): number {
+  get ticksPerWakeup(): number {
     if (!this.isIdle) return 1
-    return (this.schedule.intervalsToFar - 1) * this.options.heartbeatTicks + this.ticksToInterval
+    return (this.schedule.intervalsToIdle - 1) * this.options.heartbeatTicks + this.ticksToInterval
   }
 
   /** Whether this is one of the intervals in which idle peers get their heartbeat. */
   get isIdleInterval(): boolean {
-    return this.schedule.isFarInterval
+    return this.schedule.isIdleInterval
   }
 
   /** The health flags that this node reports. */
   get localHealth(): HealthFlags {
-    return this.outbox.standing
+    return this.outbox.healthFlags
   }
 
   /** Changes this node's health flags, and sends them to all peers at once. */
   setLocalHealth(flags: HealthFlags): void {
     this.outbox.flush()
-    this.outbox.standing = flags
+    this.outbox.healthFlags = flags
     for (const peer of this.options.peers) this.outbox.to(peer)
     this.outbox.flush()
   }
 
   /** Exchanges heartbeats with the peer at the full rate for a while, to detect a failure early. */
   monitor(peer: NodeId): void {
-    this.schedule.attend(peer)
-    this.options.ticker.hurry()
+    this.schedule.monitor(peer)
+    this.options.ticker.expedite()
   }
 
   /** Sends what is due. Call once per tick, after the Raft groups have ticked. */
@@ -130,18 +130,18 @@ export class PeerHeartbeats {
     const { failureDetector, raft } = this
     const { clock, pause, close } = heartbeat
     ticker.catchUp()
-    if (clock !== undefined) clockSync.heard(from, clock)
-    this.health.heard(from, heartbeat.healthFlags)
-    const hasRestarted = failureDetector.beat(from, heartbeat.bootId)
-    if (clock !== undefined) failureDetector.echoed(from, clock.echoMicros)
+    if (clock !== undefined) clockSync.receiveSample(from, clock)
+    this.health.record(from, heartbeat.healthFlags)
+    const hasRestarted = failureDetector.recordHeartbeat(from, heartbeat.bootId)
+    if (clock !== undefined) failureDetector.recordEcho(from, clock.echoMicros)
     if (pause > 0) {
-      failureDetector.pauses(from, this.extraTicks(pause))
-      this.schedule.heard(from, close)
+      failureDetector.allowSilence(from, this.extraTicks(pause))
+      this.schedule.setMonitoredBy(from, close)
       // From now on the peer counts each interval without a heartbeat as silence.
-      if (close) ticker.hurry()
+      if (close) ticker.expedite()
     }
     raft.receive(from, heartbeat, hasRestarted)
-    if (announcements.received(from, heartbeat)) this.outbox.to(from).announcements = announcements.to(from)
+    if (announcements.receive(from, heartbeat)) this.outbox.to(from).announcements = announcements.pendingFor(from)
     const hasRaftHeartbeats = heartbeat.heartbeats.shards.length > 0
     if (hasRaftHeartbeats && this.isIdle && !raft.leadsPlacement) this.alignWithPlacement()
     this.outbox.flush()
@@ -152,7 +152,7 @@ export class PeerHeartbeats {
   }
 
   private get isIdle(): boolean {
-    return this.raft.isIdle && this.schedule.isCalm && this.failureDetector.isCalm
+    return this.raft.isIdle && this.schedule.isIdle && this.failureDetector.areAllRecent
   }
 
   /**
@@ -160,10 +160,10 @@ export class PeerHeartbeats {
    * process wakeup. Its own timer is set one tick later than the leader's, as a fallback.
    */
   private alignWithPlacement(): void {
-    this.schedule.skipToFar()
+    this.schedule.skipToIdleInterval()
     this.addPeerHeartbeats()
     this.ticksToInterval = this.options.heartbeatTicks + 1
-    this.options.ticker.relax()
+    this.options.ticker.extendWait()
   }
 
   private addPeerHeartbeats(): void {
@@ -171,12 +171,12 @@ export class PeerHeartbeats {
     const { schedule, failureDetector, outbox } = this
     schedule.beginInterval(peers.size, this.raft.activeNodes(peers.size))
     for (const peer of peers) {
-      const isMonitored = schedule.isClose(peer)
-      const intervals = schedule.pauseOf(peer)
-      failureDetector.watch(peer, isMonitored, this.extraTicks(intervals))
+      const isMonitored = schedule.isMonitored(peer)
+      const intervals = schedule.periodOf(peer)
+      failureDetector.setMonitored(peer, isMonitored, this.extraTicks(intervals))
       if (!schedule.takeDue(peer)) continue
       const heartbeat = outbox.to(peer)
-      heartbeat.clock = clockSync.stampFor(peer)
+      heartbeat.clock = clockSync.sampleFor(peer)
       heartbeat.pause = intervals
       heartbeat.close = isMonitored
     }
@@ -185,7 +185,7 @@ export class PeerHeartbeats {
   private addAnnouncements(): void {
     const { announcements, peers } = this.options
     for (const peer of peers) {
-      const pending = this.failureDetector.isAlive(peer) ? announcements.to(peer) : undefined
+      const pending = this.failureDetector.isLive(peer) ? announcements.pendingFor(peer) : undefined
       if (pending !== undefined) this.outbox.to(peer).announcements = pending
     }
   }

@@ -20,45 +20,45 @@ interface Peer {
   /** Identifies the last heartbeat from this node that the peer has received. */
   echo: number
   /** Ticks since the echo last changed. */
-  unansweredTicks: number
+  ticksSinceEcho: number
   /** Whether the peer has been asked for a heartbeat at every interval. */
-  isWatched: boolean
+  isMonitored: boolean
   /**
    * Additional ticks allowed while the peer is not monitored: for its heartbeat period, and for
    * ours.
    */
   extraTicks: number
-  extraForAnswer: number
+  extraEchoTicks: number
 }
 
-const NOBODY: readonly NodeId[] = []
+const NO_NODES: readonly NodeId[] = []
 /**
  * Election timeouts without a new echo after which a peer is unreachable. This is about as long as
  * the other nodes need to replace its leaders.
  */
-const UNANSWERED_ELECTIONS = 1.5
+const UNREACHABLE_ELECTIONS = 1.5
 /**
  * Election timeouts of silence after which a peer is unresponsive. A node that is only busy is not
  * silent for this long.
  */
-const MISSED_ELECTIONS = 4
+const UNRESPONSIVE_ELECTIONS = 4
 
-export class PeerLiveness {
+export class FailureDetector {
   private readonly peers = new Map<NodeId, Peer>()
-  private readonly deadAfterTicks: number
-  private readonly unansweredMax: number
+  private readonly failAfterTicks: number
+  private readonly unreachableAfterTicks: number
 
   /** @param failAfterTicks the silence after which a known peer counts as failed */
-  constructor(deadAfterTicks: number) {
-    this.deadAfterTicks = deadAfterTicks
-    this.unansweredMax = Math.ceil(UNANSWERED_ELECTIONS * deadAfterTicks)
+  constructor(failAfterTicks: number) {
+    this.failAfterTicks = failAfterTicks
+    this.unreachableAfterTicks = Math.ceil(UNREACHABLE_ELECTIONS * failAfterTicks)
   }
 
   /**
    * Records a heartbeat. Returns whether the boot id has changed, which means that the peer has
    * restarted.
    */
-  beat(peer: NodeId, bootId: string): boolean {
+  recordHeartbeat(peer: NodeId, bootId: string): boolean {
     const known = this.peers.get(peer)
     if (known === undefined) {
       this.peers.set(peer, {
@@ -66,10 +66,10 @@ export class PeerLiveness {
         silentTicks: 0,
         alive: true,
         echo: 0,
-        unansweredTicks: Infinity,
-        isWatched: false,
+        ticksSinceEcho: Infinity,
+        isMonitored: false,
         extraTicks: 0,
-        extraForAnswer: 0,
+        extraEchoTicks: 0,
       })
       return false
     }
@@ -81,7 +81,7 @@ export class PeerLiveness {
   }
 
   /** Records a message that carries no boot id. */
-  heard(peer: NodeId): void {
+  recordMessage(peer: NodeId): void {
     const known = this.peers.get(peer)
     if (known === undefined) return
     known.silentTicks = 0
@@ -89,7 +89,7 @@ export class PeerLiveness {
   }
 
   /** Allows the peer more silence, because it has announced a longer heartbeat period. */
-  pauses(peer: NodeId, extraTicks: number): void {
+  allowSilence(peer: NodeId, extraTicks: number): void {
     const known = this.peers.get(peer)
     if (known !== undefined) known.extraTicks = extraTicks
   }
@@ -100,65 +100,65 @@ export class PeerLiveness {
    * @param extraTicks additional ticks allowed for an echo, because of this node's own heartbeat
    *   period
    */
-  watch(peer: NodeId, isClosely: boolean, extraTicks: number): void {
+  setMonitored(peer: NodeId, isMonitored: boolean, extraTicks: number): void {
     const known = this.peers.get(peer)
     if (known === undefined) return
-    if (isClosely && !known.isWatched && known.extraTicks + known.extraForAnswer > 0) {
+    if (isMonitored && !known.isMonitored && known.extraTicks + known.extraEchoTicks > 0) {
       if (known.alive) known.silentTicks = 0
-      if (this.answers(peer)) known.unansweredTicks = 0
+      if (this.isReachable(peer)) known.ticksSinceEcho = 0
     }
-    known.isWatched = isClosely
-    known.extraForAnswer = extraTicks
+    known.isMonitored = isMonitored
+    known.extraEchoTicks = extraTicks
   }
 
   /** Records which heartbeat from this node the peer received last; 0 = none. */
-  echoed(peer: NodeId, echo: number): void {
+  recordEcho(peer: NodeId, echo: number): void {
     const known = this.peers.get(peer)
     if (known === undefined || known.echo === echo) return
     known.echo = echo
-    known.unansweredTicks = 0
+    known.ticksSinceEcho = 0
   }
 
   /** Whether messages have recently passed in both directions. */
-  answers(peer: NodeId): boolean {
+  isReachable(peer: NodeId): boolean {
     const known = this.peers.get(peer)
     if (known === undefined) return false
-    const { unansweredTicks, isWatched, extraTicks, extraForAnswer } = known
-    const extra = isWatched ? 0 : extraTicks + extraForAnswer
-    return unansweredTicks < this.unansweredMax + extra
+    const { ticksSinceEcho, isMonitored, extraTicks, extraEchoTicks } = known
+    const extra = isMonitored ? 0 : extraTicks + extraEchoTicks
+    return ticksSinceEcho < this.unreachableAfterTicks + extra
   }
 
   /** Whether a message from the peer has arrived within the timeout. */
-  isAlive(peer: NodeId): boolean {
+  isLive(peer: NodeId): boolean {
     return this.peers.get(peer)?.alive ?? false
   }
 
   /** Whether every live peer has sent a message within the base timeout. */
-  get isCalm(): boolean {
+  get areAllRecent(): boolean {
     for (const { alive, silentTicks } of this.peers.values()) {
-      if (alive && silentTicks >= this.deadAfterTicks) return false
+      if (alive && silentTicks >= this.failAfterTicks) return false
     }
     return true
   }
 
   /** Whether a known peer has been silent for long enough to report it to administrators. */
-  misses(peer: NodeId): boolean {
+  isUnresponsive(peer: NodeId): boolean {
     const known = this.peers.get(peer)
     if (known === undefined) return false
-    return known.silentTicks >= MISSED_ELECTIONS * this.deadAfterTicks + known.extraTicks
+    return known.silentTicks >= UNRESPONSIVE_ELECTIONS * this.failAfterTicks + known.extraTicks
   }
 
   /** Advances by one tick. Returns the peers that have just failed. */
   tick(): readonly NodeId[] {
-    let dead: NodeId[] | undefined
+    let failed: NodeId[] | undefined
     for (const [node, peer] of this.peers) {
-      peer.unansweredTicks++
-      const extra = peer.isWatched ? 0 : peer.extraTicks
-      if (++peer.silentTicks < this.deadAfterTicks + extra || !peer.alive) continue
+      peer.ticksSinceEcho++
+      const extra = peer.isMonitored ? 0 : peer.extraTicks
+      if (++peer.silentTicks < this.failAfterTicks + extra || !peer.alive) continue
       peer.alive = false
-      dead ??= []
-      dead.push(node)
+      failed ??= []
+      failed.push(node)
     }
-    return dead ?? NOBODY
+    return failed ?? NO_NODES
   }
 }

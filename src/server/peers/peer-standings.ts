@@ -6,18 +6,18 @@ import type { NodeId } from '../../base/ids.ts'
 import type { HealthFlags } from '../../net/peer/transport.ts'
 
 /** The flags of a node that may lead. */
-export const WELL: HealthFlags = {
+export const HEALTHY: HealthFlags = {
   stopping: false,
   diskFull: false,
   diskStalled: false,
   resting: false,
 }
 
-export function isWell({ stopping, diskFull, diskStalled, resting }: HealthFlags): boolean {
+export function isHealthy({ stopping, diskFull, diskStalled, resting }: HealthFlags): boolean {
   return !stopping && !diskFull && !diskStalled && !resting
 }
 
-export function isSameStanding(a: HealthFlags, b: HealthFlags): boolean {
+export function areSameFlags(a: HealthFlags, b: HealthFlags): boolean {
   return (
     a.stopping === b.stopping &&
     a.diskFull === b.diskFull &&
@@ -26,37 +26,37 @@ export function isSameStanding(a: HealthFlags, b: HealthFlags): boolean {
   )
 }
 
-export class PeerStandings {
+export class PeerHealth {
   /** The peers that have at least one flag set. */
-  private readonly unwell = new Map<NodeId, HealthFlags>()
-  private worse = false
+  private readonly unhealthy = new Map<NodeId, HealthFlags>()
+  private hasDegraded = false
 
-  heard(peer: NodeId, standing: HealthFlags): void {
-    if (isWell(standing)) {
-      if (this.unwell.size > 0) this.unwell.delete(peer)
+  record(peer: NodeId, flags: HealthFlags): void {
+    if (isHealthy(flags)) {
+      if (this.unhealthy.size > 0) this.unhealthy.delete(peer)
       return
     }
-    if (!isSameStanding(this.of(peer), standing)) this.worse = true
-    this.unwell.set(peer, standing)
+    if (!areSameFlags(this.of(peer), flags)) this.hasDegraded = true
+    this.unhealthy.set(peer, flags)
   }
 
   /** The peer's last reported flags. A peer that has reported none counts as healthy. */
   of(peer: NodeId): HealthFlags {
-    return this.unwell.get(peer) ?? WELL
+    return this.unhealthy.get(peer) ?? HEALTHY
   }
 
   /** Whether no peer has a flag set. */
-  get areAllWell(): boolean {
-    return this.unwell.size === 0
+  get areAllHealthy(): boolean {
+    return this.unhealthy.size === 0
   }
 
   /**
    * Whether, since the last call, a peer has become unhealthy or an unhealthy peer's flags have
    * changed.
    */
-  takeWorse(): boolean {
-    const { worse } = this
-    this.worse = false
-    return worse
+  takeDegraded(): boolean {
+    const { hasDegraded } = this
+    this.hasDegraded = false
+    return hasDegraded
   }
 }

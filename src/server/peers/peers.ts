@@ -10,11 +10,11 @@ import { recoveryEpochOf } from '../../placement/era.ts'
 import { placementNodesOf, type MapDelta } from '../../placement/view.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { raftTicks } from '../context/raft-ticks.ts'
-import { AgreedClock } from './agreed-clock.ts'
-import { ClockJudgement } from './clock-judgement.ts'
-import { ContactBook } from './contact-book.ts'
-import { LeaderNews } from './leader-news.ts'
-import { Meetings } from './meetings.ts'
+import { ClusterClock } from './agreed-clock.ts'
+import { ClockMonitor } from './clock-judgement.ts'
+import { AddressBook } from './contact-book.ts'
+import { LeaderAnnouncer } from './leader-news.ts'
+import { PeerDiscovery } from './meetings.ts'
 import { ownClockAfterMs } from './own-clock.ts'
 import { PeerHeartbeats } from './peer-heartbeats.ts'
 
@@ -30,18 +30,18 @@ export interface PeersListener {
 }
 
 export class Peers {
-  readonly addressBook: ContactBook
+  readonly addressBook: AddressBook
   /** Cluster time: the wall clock time that a majority of nodes agrees on. */
-  readonly time: AgreedClock
+  readonly time: ClusterClock
   /** The hybrid logical clock, driven by cluster time. */
   readonly clock: HybridClock
   readonly suspends: SuspendDetector
-  readonly announcements: LeaderNews
+  readonly announcements: LeaderAnnouncer
   readonly heartbeats: PeerHeartbeats
   private readonly context: NodeContext
   private readonly listener: PeersListener
-  private readonly clockMonitor: ClockJudgement
-  private readonly discovery: Meetings
+  private readonly clockMonitor: ClockMonitor
+  private readonly discovery: PeerDiscovery
   private readonly known = new Set<NodeId>()
   /** Peers that were reachable at the last check. */
   private reachable: ReadonlySet<NodeId> = new Set()
@@ -51,27 +51,27 @@ export class Peers {
     const { bootId, bootCounter, contacts: stored, log, fatal } = environment
     this.context = context
     this.listener = listener
-    this.addressBook = new ContactBook({
+    this.addressBook = new AddressBook({
       self: { node: self, address: config.advertise, bootCounter },
       stored,
-      keep: environment.keepContacts,
-      found: (node, address) => this.add(node, address),
+      persist: environment.saveContacts,
+      onAddress: (node, address) => this.add(node, address),
       isRemoved: (node) => this.isRemoved(node),
     })
-    this.discovery = new Meetings({
+    this.discovery = new PeerDiscovery({
       address: config.advertise,
-      hints: config.join,
+      seeds: config.join,
       stored,
-      book: this.addressBook,
+      addressBook: this.addressBook,
       transport,
       peers: this,
       fatal,
     })
-    const time = new AgreedClock({
+    const time = new ClusterClock({
       clock: environment.clock,
       self,
       others: () => this.known,
-      boundMicros: () => cluster.limits.clockMaxAheadMicros,
+      maxOffsetMicros: () => cluster.limits.clockMaxAheadMicros,
       shiftMicros: () => cluster.view.settings.clockShiftMs * 1000,
       aloneAfterMs: () => ownClockAfterMs(cluster.view, self, config.nodeDownAfter),
       changed: () => this.clockMonitor.changed(),
@@ -79,10 +79,10 @@ export class Peers {
     this.time = time
     this.clock = new HybridClock(time)
     this.suspends = new SuspendDetector(environment.clock)
-    this.clockMonitor = new ClockJudgement({ self, time, clock: this.clock, listener, log })
-    this.announcements = new LeaderNews({
+    this.clockMonitor = new ClockMonitor({ self, time, clock: this.clock, listener, log })
+    this.announcements = new LeaderAnnouncer({
       bootId,
-      told: (leader, shards, terms) => listener.leadersAnnounced(leader, shards, terms),
+      onAnnouncement: (leader, shards, terms) => listener.leadersAnnounced(leader, shards, terms),
     })
     this.heartbeats = new PeerHeartbeats({
       ...raftTicks(config),
@@ -113,17 +113,17 @@ export class Peers {
 
   /** Whether messages from the peer have arrived within the election timeout. */
   isLive(peer: NodeId): boolean {
-    return this.heartbeats.failureDetector.isAlive(peer)
+    return this.heartbeats.failureDetector.isLive(peer)
   }
 
   /** Whether the link to the peer works in both directions. */
   isReachable(peer: NodeId): boolean {
-    return this.heartbeats.failureDetector.answers(peer)
+    return this.heartbeats.failureDetector.isReachable(peer)
   }
 
   /** Whether the peer has been silent for several election timeouts: long enough to report it. */
   isUnresponsive(peer: NodeId): boolean {
-    return this.heartbeats.failureDetector.misses(peer)
+    return this.heartbeats.failureDetector.isUnresponsive(peer)
   }
 
   /** Like `isReachable`, and raises the heartbeat rate, because a request waits for the peer. */
@@ -154,7 +154,7 @@ export class Peers {
   /** Learns new addresses from the cluster map, and forgets removed nodes. */
   mapChanged(delta: MapDelta): void {
     const { addressBook } = this
-    if (delta.placement !== undefined) addressBook.placementIs(placementNodesOf(delta.placement))
+    if (delta.placement !== undefined) addressBook.setPlacementNodes(placementNodesOf(delta.placement))
     const nodes = delta.nodes.map(({ id, addresses, boot }) => {
       return { node: id, address: addresses.rpc, bootCounter: boot.counter }
     })

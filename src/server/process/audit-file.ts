@@ -10,7 +10,7 @@ export interface AuditFileOptions {
   /** Size in bytes at which the file is rotated. */
   readonly bytesMax: number
   /** Number of rotated files to retain; `path.1` is the newest. */
-  readonly kept: number
+  readonly filesMax: number
 }
 
 const MODE = 0o600
@@ -51,10 +51,10 @@ export class AuditFile {
   }
 
   private rotate(): void {
-    const { path, kept } = this.options
+    const { path, filesMax } = this.options
     const nameOf = (at: number) => (at === 0 ? path : `${path}.${at}`)
-    rmSync(nameOf(kept), { force: true })
-    for (let at = kept - 1; at >= 0; at--) {
+    rmSync(nameOf(filesMax), { force: true })
+    for (let at = filesMax - 1; at >= 0; at--) {
       if (statSync(nameOf(at), { throwIfNoEntry: false }) === undefined) continue
       renameSync(nameOf(at), nameOf(at + 1))
     }

@@ -14,7 +14,7 @@ import { AuditFile } from './audit-file.ts'
 export interface AuditLog {
   readonly audit: Audit
   /** Sets the node id for all later entries. */
-  nodeIs(node: number): void
+  setNodeId(node: number): void
   alarms(): readonly ProcessAlarm[]
 }
 
@@ -26,7 +26,7 @@ export interface AuditLog {
 export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined {
   const { auditFile: path, auditFileSize: bytesMax, auditFiles: kept, auditRequired } = config
   if (path === '') return undefined
-  const file = new AuditFile({ path, bytesMax, kept })
+  const file = new AuditFile({ path, bytesMax, filesMax: kept })
   let reason = ''
   let node = config.nodeId ?? 0
   const audit = new Audit({
@@ -47,7 +47,7 @@ export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined
   }
   return {
     audit,
-    nodeIs: (id) => (node = id),
+    setNodeId: (id) => (node = id),
     alarms: () =>
       audit.fails ? [{ kind: 'audit', text: `its audit file cannot be written: ${reason}` }] : [],
   }

@@ -4,16 +4,16 @@ import type { ProcessAlarm } from '../context/environment.ts'
 
 const DAY_MS = 24 * 3600 * 1000
 /** How long before a certificate expires the warnings start. */
-export const WARNED_BEFORE_MS = 30 * DAY_MS
+export const EXPIRY_WARNING_MS = 30 * DAY_MS
 
-export interface CertificateLife {
+export interface CertificateValidity {
   /** `certificate`, or `ca: NAME`. */
   readonly of: string
   /** Negative when it has expired. */
   readonly secondsLeft: number
 }
 
-export function livesOf({ expiries }: Credentials, nowMs: number): readonly CertificateLife[] {
+export function validitiesOf({ expiries }: Credentials, nowMs: number): readonly CertificateValidity[] {
   return expiries.map(({ of, expiresMs }) => ({ of, secondsLeft: (expiresMs - nowMs) / 1000 }))
 }
 
@@ -23,18 +23,18 @@ export function livesOf({ expiries }: Credentials, nowMs: number): readonly Cert
  */
 export function certificateAlarms(
   credentials: Credentials,
-  refused: string,
+  reloadError: string,
   nowMs: number,
 ): readonly ProcessAlarm[] {
-  const ending = livesOf(credentials, nowMs).filter((life) => {
-    return life.secondsLeft * 1000 < WARNED_BEFORE_MS
+  const expiring = validitiesOf(credentials, nowMs).filter((validity) => {
+    return validity.secondsLeft * 1000 < EXPIRY_WARNING_MS
   })
-  const texts = ending.map(({ of, secondsLeft }) => {
+  const texts = expiring.map(({ of, secondsLeft }) => {
     const days = Math.floor((secondsLeft * 1000) / DAY_MS)
     const name = of === 'certificate' ? 'its certificate' : `the trusted ${of}`
     if (secondsLeft <= 0) return `${name} has expired`
     return `${name} expires in ${days === 1 ? '1 day' : `${days} days`}`
   })
-  if (refused !== '') texts.push(`its changed certificate files are not used: ${refused}`)
+  if (reloadError !== '') texts.push(`its changed certificate files are not used: ${reloadError}`)
   return texts.map((text) => ({ kind: 'certificate', text }))
 }

@@ -18,18 +18,18 @@ const GARBAGE_SHARE = 0.2
 /** Limits of the heap growth between two full collections, in percent. */
 const PERCENT_MIN = 30
 const PERCENT_MAX = 200
-const LOOK_MS = 5_000
+const CHECK_INTERVAL_MS = 5_000
 
 /**
  * Periodically adjusts the heap growth factor and shrinks an idle heap, until the process exits.
  */
-export function tendHeap(scheduler: Scheduler, memoryBytes: number): void {
-  const quiet = new QuietHeap({ bytes: heapBytes, collect: collectInSteps })
+export function startHeapTuning(scheduler: Scheduler, memoryBytes: number): void {
+  const quiet = new QuietHeap({ bytes: heapBytes, collect: collectIncrementally })
   let last = performance.eventLoopUtilization()
-  leaveRoomForGarbage(memoryBytes)
-  scheduler.every(LOOK_MS, () => {
-    leaveRoomForGarbage(memoryBytes)
-    void quiet.look(performance.eventLoopUtilization(last).utilization)
+  updateHeapGrowth(memoryBytes)
+  scheduler.every(CHECK_INTERVAL_MS, () => {
+    updateHeapGrowth(memoryBytes)
+    void quiet.check(performance.eventLoopUtilization(last).utilization)
     last = performance.eventLoopUtilization()
   })
 }
@@ -44,7 +44,7 @@ function heapBytes(): number {
  * API does, and `gc()` pauses a large node for 200 ms. The experimental-feature warning is
  * suppressed, because it is not JSON and would break log parsers.
  */
-export async function collectInSteps(): Promise<void> {
+export async function collectIncrementally(): Promise<void> {
   const emitWarning = Reflect.get(process, 'emitWarning')
   process.emitWarning = () => undefined
   const measured = measureMemory()
@@ -53,7 +53,7 @@ export async function collectInSteps(): Promise<void> {
 }
 
 /** V8 takes the growth as a percentage of the heap, so it must be updated as the heap changes. */
-function leaveRoomForGarbage(memoryBytes: number): void {
+function updateHeapGrowth(memoryBytes: number): void {
   const percent = growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }

@@ -14,10 +14,10 @@ import type { NetLog } from '../../net/grpc/net-log.ts'
 import type { Reader } from '../../net/session/open-requests.ts'
 import type { SessionLimits } from '../../net/session/session-server.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
-import type { Links } from './links.ts'
+import type { TransportSecurity } from './links.ts'
 import type { Descriptors } from './descriptor-shortage.ts'
 
-export interface Guests {
+export interface ClientLimits {
   readonly serverOptions: ServerOptions
   readonly guard: ConnectionGuard
   readonly limiter: ConnectionLimiter
@@ -25,12 +25,12 @@ export interface Guests {
   readonly unsentResponses: EvictingBudget<Reader>
 }
 
-export function guestsOf(
+export function clientLimitsOf(
   config: NodeConfig,
   log: NetLog,
-  { revocations, secure }: Pick<Links, 'revocations' | 'secure'>,
+  { revocations, secure }: Pick<TransportSecurity, 'revocations' | 'secure'>,
   { plan, shortage }: Descriptors,
-): Guests {
+): ClientLimits {
   // One request of the largest size must always fit.
   const bytesMax = Math.max(config.requestsMax, 2 * REQUEST_BYTES_MAX)
   const guard = new ConnectionGuard({

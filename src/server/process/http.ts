@@ -6,7 +6,7 @@ import { Metrics, type ProcessCounters } from '../../metrics/definitions.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import type { Node } from '../node/node.ts'
 import type { Descriptors } from './descriptor-shortage.ts'
-import type { Links } from './links.ts'
+import type { TransportSecurity } from './links.ts'
 
 export interface HttpServer {
   close(): Promise<void>
@@ -14,7 +14,7 @@ export interface HttpServer {
 
 /** What the endpoint needs from the process, in addition to the node. */
 export interface HttpSources {
-  readonly links: Pick<Links, 'lives'>
+  readonly security: Pick<TransportSecurity, 'validities'>
   readonly descriptors: Descriptors
   readonly counters: () => ProcessCounters
 }
@@ -22,20 +22,20 @@ export interface HttpSources {
 export async function startHttp(
   listen: string,
   node: Node,
-  { links, descriptors, counters }: HttpSources,
+  { security, descriptors, counters }: HttpSources,
 ): Promise<HttpServer> {
   const metrics = new Metrics(
-    () => node.measures.ofNode(),
-    () => node.measures.ofKeyspaces(),
-    () => links.lives(),
+    () => node.stats.ofNode(),
+    () => node.stats.ofKeyspaces(),
+    () => security.validities(),
   )
   metrics.addCounters(counters)
-  node.lateness.onTick((lateMs) => metrics.noteLateness(lateMs))
+  node.eventLoopLag.onTick((lateMs) => metrics.noteLateness(lateMs))
   const server = createServer((request, response) => {
     respond(request.url?.split('?')[0], response, node, metrics).catch((error: unknown) => {
       node.environment.log('error', 'an HTTP request failed with an internal error', { error })
       if (response.headersSent) response.destroy()
-      else answer(response, 500, "the server failed on this request; see the node's log\n")
+      else send(response, 500, "the server failed on this request; see the node's log\n")
     })
   })
   limitConnections(server, descriptors)
@@ -70,16 +70,16 @@ async function respond(
 ): Promise<void> {
   switch (path) {
     case '/livez':
-      answer(response, 200, 'ok\n')
+      send(response, 200, 'ok\n')
       break
     case '/readyz':
       ready(response, node)
       break
     case '/metrics':
-      answer(response, 200, await metrics.text(), metrics.contentType)
+      send(response, 200, await metrics.text(), metrics.contentType)
       break
     default:
-      answer(response, 404, 'try /metrics, /livez or /readyz\n')
+      send(response, 404, 'try /metrics, /livez or /readyz\n')
   }
 }
 
@@ -102,10 +102,10 @@ function limitConnections(server: Server, { plan, shortage }: Descriptors): void
 
 function ready(response: ServerResponse, node: Node): void {
   const reason = node.notReadyBecause
-  if (reason === undefined) answer(response, 200, 'ready\n')
-  else answer(response, 503, `not ready: ${reason}\n`)
+  if (reason === undefined) send(response, 200, 'ready\n')
+  else send(response, 503, `not ready: ${reason}\n`)
 }
 
-function answer(response: ServerResponse, code: number, body: string, type = 'text/plain'): void {
+function send(response: ServerResponse, code: number, body: string, type = 'text/plain'): void {
   response.writeHead(code, { 'content-type': type }).end(body)
 }

@@ -34,20 +34,20 @@ export interface InvitationOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   /** Requests the encrypted packet from the node at an address, as `takeInvitation` does. */
-  readonly ask: (address: string, claim: InvitationClaim) => Promise<Uint8Array>
+  readonly requestInvitation: (address: string, claim: InvitationClaim) => Promise<Uint8Array>
   /** Aborts the startup: `acceptInvitation` then rejects with `StartCancelled`. */
   readonly cancelled: AbortSignal
   readonly log: NodeLog
 }
 
-const ASK_AGAIN_MS = 500
+const RETRY_MS = 500
 /** A waiting node logs the reason once in this many rounds. */
-const ROUNDS_UNSAID = 20
+const ROUNDS_PER_LOG = 20
 /**
  * How long NOT_FOUND is retried. A node whose map does not have the invitation yet responds like a
  * node of another cluster.
  */
-const UNKNOWN_FOR_MS = 10_000
+const NOT_FOUND_RETRY_MS = 10_000
 
 /** Whether the node has a join token, and no certificate yet. */
 export function needsInvitation({ insecure, tlsCert }: Config): boolean {
@@ -60,16 +60,16 @@ export function needsInvitation({ insecure, tlsCert }: Config): boolean {
  */
 export async function acceptInvitation(options: InvitationOptions): Promise<Config> {
   const { config, log } = options
-  const packet = await packetOf(options)
+  const packet = await fetchPacket(options)
   checkHost(config, packet)
-  await keep(options, packet)
+  await storeFiles(options, packet)
   log('info', 'this node obtained its certificate with a join token', {
     tls: ownCertificate(config.data),
   })
   return Object.freeze({ ...config, ...ownCertificate(config.data), joinToken: undefined })
 }
 
-async function packetOf(options: InvitationOptions): Promise<Packet> {
+async function fetchPacket(options: InvitationOptions): Promise<Packet> {
   const { config, directoryId, clock, scheduler, cancelled, log } = options
   const secret = secretOf(config)
   const claim = { secretHash: hashOfSecret(secret), directory: directoryId }
@@ -77,30 +77,30 @@ async function packetOf(options: InvitationOptions): Promise<Packet> {
   for (let round = 1; ; round++) {
     let reason = 'no node responds over TLS; an insecure cluster is joined without a token'
     for (const address of config.join) {
-      const answer = await options.ask(address, claim).catch((error: unknown) => error)
+      const response = await options.requestInvitation(address, claim).catch((error: unknown) => error)
       if (cancelled.aborted) throw new StartCancelled()
-      if (answer instanceof Uint8Array) {
+      if (response instanceof Uint8Array) {
         try {
-          return decodePacket(answer, secret)
+          return decodePacket(response, secret)
         } catch (error) {
           reason = `${address}: ${(error as Error).message}`
         }
-      } else if (answer instanceof RingKvError) {
+      } else if (response instanceof RingKvError) {
         const waitedMs = clock.monotonicMs() - startedMs
-        if (isFinal(answer, waitedMs)) throw refusedFor(answer.message)
-        reason = answer.message
+        if (isPermanent(response, waitedMs)) throw invalidTokenError(response.message)
+        reason = response.message
       }
     }
-    if (round % ROUNDS_UNSAID === 1) {
+    if (round % ROUNDS_PER_LOG === 1) {
       log('warn', `no certificate for the join token yet: ${reason}`, { addresses: config.join })
     }
-    await new Promise<void>((resolve) => scheduler.after(ASK_AGAIN_MS, resolve))
+    await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
     if (cancelled.aborted) throw new StartCancelled()
   }
 }
 
-function isFinal({ code }: RingKvError, waitedMs: number): boolean {
-  if (code === 'NOT_FOUND') return waitedMs >= UNKNOWN_FOR_MS
+function isPermanent({ code }: RingKvError, waitedMs: number): boolean {
+  if (code === 'NOT_FOUND') return waitedMs >= NOT_FOUND_RETRY_MS
   return code === 'CONFLICT' || code === 'INVALID_ARGUMENT'
 }
 
@@ -127,7 +127,7 @@ function checkHost({ advertise }: Config, { certificate }: Packet): void {
 }
 
 /** Atomic across a crash: the files are written to a temporary directory, which is then renamed. */
-async function keep(
+async function storeFiles(
   { config, fileSystem }: InvitationOptions,
   { ca, certificate, key }: Packet,
 ): Promise<void> {
@@ -148,7 +148,7 @@ async function keep(
   }
 }
 
-function refusedFor(message: string): FatalError {
+function invalidTokenError(message: string): FatalError {
   return new FatalError(
     'bad-configuration',
     `${message}: create a new token with kvctl node invite`,

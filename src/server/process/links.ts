@@ -13,7 +13,7 @@ import { readNodeCredentials } from '../../security/credentials.ts'
 import { RenewedCredentials } from '../../security/renewal.ts'
 import type { Audit } from '../admin/audit.ts'
 import type { NodeEnvironment, NodeLog, ProcessAlarm } from '../context/environment.ts'
-import { certificateAlarms, livesOf, type CertificateLife } from './certificate-watch.ts'
+import { certificateAlarms, validitiesOf, type CertificateValidity } from './certificate-watch.ts'
 
 const DAY_MS = 24 * 3600 * 1000
 const REVOKED_ALARM: ProcessAlarm = {
@@ -21,19 +21,19 @@ const REVOKED_ALARM: ProcessAlarm = {
   text: 'its certificate has been revoked, and the other nodes reject it: replace it with a new one',
 }
 
-export interface Links {
+export interface TransportSecurity {
   /** Whether connections use mTLS. */
   readonly secure: boolean
   /** The revoked certificates, which are rejected from clients and peers alike. */
   readonly revocations: Revocations
   readonly certificates: NodeEnvironment['certificates']
-  readonly serving: ServerCredentials
+  readonly serverCredentials: ServerCredentials
   /**
    * Credentials for dialing a peer. Read this for each connection, because a reload replaces them.
    */
-  readonly dialling: ChannelCredentials
+  readonly dialCredentials: ChannelCredentials
   /** The remaining validity of the certificates in use; empty without TLS. */
-  lives(): readonly CertificateLife[]
+  validities(): readonly CertificateValidity[]
   alarms(): readonly ProcessAlarm[]
   close(): void
 }
@@ -42,30 +42,30 @@ export interface Links {
  * @param audit records certificate reloads
  * @throws FatalError `bad-configuration`, naming the file that is missing or invalid
  */
-export function openLinks(
+export function openTransportSecurity(
   { tlsCa, tlsCert, tlsKey }: Config,
   log: NodeLog,
   audit?: Pick<Audit, 'write'>,
-): Links {
+): TransportSecurity {
   const revocations = new Revocations(systemScheduler)
   if (tlsCa === undefined || tlsCert === undefined || tlsKey === undefined) {
-    const dialling = credentials.createInsecure()
-    const serving = ServerCredentials.createInsecure()
-    const nothing = { lives: () => [], alarms: () => [], close: () => undefined }
-    return { secure: false, revocations, certificates: undefined, serving, dialling, ...nothing }
+    const dialCredentials = credentials.createInsecure()
+    const serverCredentials = ServerCredentials.createInsecure()
+    const noCertificates = { validities: () => [], alarms: () => [], close: () => undefined }
+    return { secure: false, revocations, certificates: undefined, serverCredentials, dialCredentials, ...noCertificates }
   }
   const record = (outcome: string, detail: object): void => {
     const target = { tlsCa, tlsCert, tlsKey, ...detail }
     audit?.write({ subject: 'node', address: '', action: 'renew certificate', target, outcome })
   }
-  let refused = ''
+  let reloadError = ''
   const renewed = renewedCredentials({
     files: { ca: tlsCa, certificate: tlsCert, key: tlsKey },
     read: (files) => readNodeCredentials(files, systemClock.wallMicros() / 1000),
     onRenewed: (next) => {
-      refused = ''
-      serving.renew(next)
-      dialling = peerCredentials(next, revocations)
+      reloadError = ''
+      serverCredentials.renew(next)
+      dialCredentials = peerCredentials(next, revocations)
       log('info', 'new connections use the new certificate', { expires: next.expires })
       record('ok', { expires: next.expires })
     },
@@ -73,16 +73,16 @@ export function openLinks(
       const { expires } = renewed.current
       const message = 'the changed certificate files were rejected; the previous ones stay in use'
       log('warn', message, { reason, expires })
-      refused = reason
+      reloadError = reason
       record('refused', { reason })
     },
   })
-  const serving = new TlsServerCredentials(renewed.current)
-  let dialling = peerCredentials(renewed.current, revocations)
-  const look = (): void => renewed.look()
+  const serverCredentials = new TlsServerCredentials(renewed.current)
+  let dialCredentials = peerCredentials(renewed.current, revocations)
+  const reload = (): void => renewed.look()
   const expiry = warnOfExpiry(renewed, log)
   renewed.watch()
-  process.on('SIGHUP', look)
+  process.on('SIGHUP', reload)
   return {
     secure: true,
     revocations,
@@ -99,19 +99,19 @@ export function openLinks(
         }
       },
     },
-    serving,
-    get dialling() {
-      return dialling
+    serverCredentials,
+    get dialCredentials() {
+      return dialCredentials
     },
-    lives: () => livesOf(renewed.current, nowMs()),
+    validities: () => validitiesOf(renewed.current, nowMs()),
     alarms: () => [
-      ...certificateAlarms(renewed.current, refused, nowMs()),
+      ...certificateAlarms(renewed.current, reloadError, nowMs()),
       ...(revocations.covers(renewed.current) ? [REVOKED_ALARM] : []),
     ],
     close: () => {
       expiry.cancel()
       renewed.close()
-      process.removeListener('SIGHUP', look)
+      process.removeListener('SIGHUP', reload)
     },
   }
 }
@@ -119,13 +119,13 @@ export function openLinks(
 /** Logs a warning once a day, starting 30 days before a certificate in use expires. */
 function warnOfExpiry(renewed: RenewedCredentials, log: NodeLog): Timer {
   let timer: Timer
-  const look = (): void => {
+  const check = (): void => {
     for (const { text } of certificateAlarms(renewed.current, '', nowMs())) {
       log('warn', `${text}: renew it with kvctl cert renew`, { expires: renewed.current.expires })
     }
-    timer = systemScheduler.after(DAY_MS, look)
+    timer = systemScheduler.after(DAY_MS, check)
   }
-  look()
+  check()
   return { cancel: () => timer.cancel() }
 }
 

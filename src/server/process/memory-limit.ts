@@ -11,7 +11,7 @@
 import { assert } from '../../base/assert.ts'
 
 /** A cache or a budget whose limit can be lowered temporarily. */
-export interface MemoryHolder {
+export interface MemoryConsumer {
   /** Sets the limit to `share` of the configured one: above 0, at most 1. */
   limitTo(share: number): void
 }
@@ -19,21 +19,21 @@ export interface MemoryHolder {
 const CACHE_STEPS = 3
 const REQUEST_STEPS = 3
 /** Hysteresis: a limit is raised only while usage is below this fraction of the memory limit. */
-const ROOM = 0.9
+const LOW_USAGE_RATIO = 0.9
 /** Number of consecutive checks with low usage after which one step is undone. */
-const CALM_LOOKS = 6
+const LOW_USAGE_CHECKS = 6
 
-export class MemoryWatch {
+export class MemoryLimiter {
   private readonly limitBytes: number
-  private readonly caches: readonly MemoryHolder[]
-  private readonly requests: readonly MemoryHolder[]
+  private readonly caches: readonly MemoryConsumer[]
+  private readonly requests: readonly MemoryConsumer[]
   private steps = 0
-  private calm = 0
+  private lowUsageChecks = 0
 
   constructor(
     limitBytes: number,
-    caches: readonly MemoryHolder[],
-    requests: readonly MemoryHolder[],
+    caches: readonly MemoryConsumer[],
+    requests: readonly MemoryConsumer[],
   ) {
     assert(limitBytes > 0, () => `the memory limit must be positive, not ${limitBytes}`)
     this.limitBytes = limitBytes
@@ -42,21 +42,21 @@ export class MemoryWatch {
   }
 
   /** Whether any limit is currently lowered. */
-  get isTight(): boolean {
+  get isUnderPressure(): boolean {
     return this.steps > 0
   }
 
   /** Adjusts the limits to the current resident size. Call at regular intervals. */
-  look(bytes: number): void {
+  update(bytes: number): void {
     if (bytes > this.limitBytes) {
-      this.calm = 0
+      this.lowUsageChecks = 0
       this.stepTo(Math.min(this.steps + 1, CACHE_STEPS + REQUEST_STEPS))
-    } else if (bytes < this.limitBytes * ROOM && this.steps > 0) {
-      this.calm++
-      if (this.calm < CALM_LOOKS) return
-      this.calm = 0
+    } else if (bytes < this.limitBytes * LOW_USAGE_RATIO && this.steps > 0) {
+      this.lowUsageChecks++
+      if (this.lowUsageChecks < LOW_USAGE_CHECKS) return
+      this.lowUsageChecks = 0
       this.stepTo(this.steps - 1)
-    } else this.calm = 0
+    } else this.lowUsageChecks = 0
   }
 
   private stepTo(steps: number): void {

@@ -32,19 +32,19 @@ import { RaftLog } from '../../storage/raft-log.ts'
 import { openRocksEngine } from '../../storage/rocks-engine.ts'
 import type { Audit } from '../admin/audit.ts'
 import { adminService } from '../admin/admin-service.ts'
-import { admit } from '../membership/admission.ts'
+import { joinCluster } from '../membership/admission.ts'
 import type { NodeEnvironment, NodeLog } from '../context/environment.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
 import { DescriptorShortage, type Descriptors } from './descriptor-shortage.ts'
-import { guestsOf, type Guests } from './guests.ts'
+import { clientLimitsOf, type ClientLimits } from './guests.ts'
 import { startHttp, type HttpServer, type HttpSources } from './http.ts'
 import { acceptInvitation, needsInvitation } from './invitation.ts'
-import { openLinks, type Links } from './links.ts'
-import { MemoryWatch } from './memory-limit.ts'
+import { openTransportSecurity, type TransportSecurity } from './links.ts'
+import { MemoryLimiter } from './memory-limit.ts'
 import { openFilesLimit, planOpenFiles, type OpenFilesPlan } from './open-files.ts'
 import type { ProcessLog } from './process-log.ts'
-import { MeasuredResources } from './resources.ts'
+import { ResourceMonitor } from './resources.ts'
 import { readRevoked, RevokedFile } from './revoked-file.ts'
 
 const READY_POLL_MS = 50
@@ -52,7 +52,7 @@ const READY_POLL_MS = 50
  * Interval of the readiness check once the node is ready. It is longer because the check visits
  * every replica.
  */
-const STILL_READY_MS = 1_000
+const READY_RECHECK_MS = 1_000
 
 export interface RunningNode {
   /** Why the node should not receive client traffic; undefined when it is ready. */
@@ -71,9 +71,9 @@ interface Reporting {
 }
 
 /** The resources that are opened before the node is created. */
-interface Opened {
+interface OpenResources {
   readonly directory: DataDirectory
-  readonly links: Links
+  readonly security: TransportSecurity
   readonly auditLog: AuditLog | undefined
   readonly descriptors: Descriptors
   readonly fileSystem: FileSystem
@@ -86,56 +86,56 @@ interface Opened {
  * @throws FatalError if the environment or the cluster prevents the start
  */
 export async function startNode(
-  given: Config,
+  initialConfig: Config,
   processLog: ProcessLog,
   fatal: (error: unknown) => void,
   cancelled: AbortSignal,
 ): Promise<RunningNode> {
   const { log } = processLog
-  const descriptors = descriptorsOf(given, log)
+  const descriptors = descriptorsOf(initialConfig, log)
   const fileSystem = descriptors.shortage.retrying(nodeFileSystem, systemScheduler)
-  const auditLog = openAuditLog(given, log)
+  const auditLog = openAuditLog(initialConfig, log)
   // Invalid certificate files are detected before anything is written.
-  let links = needsInvitation(given) ? undefined : openLinks(given, log, auditLog?.audit)
-  const directory = await openDirectory(given, fatal, descriptors.plan, fileSystem).catch(
+  let security = needsInvitation(initialConfig) ? undefined : openTransportSecurity(initialConfig, log, auditLog?.audit)
+  const directory = await openDirectory(initialConfig, fatal, descriptors.plan, fileSystem).catch(
     (error: unknown) => {
-      links?.close()
+      security?.close()
       throw error
     },
   )
   const bootId = randomHex(8)
   try {
-    const protectedConfig =
-      links === undefined ? await invited(given, directory, log, cancelled) : given
-    const opened = (links ??= openLinks(protectedConfig, log, auditLog?.audit))
+    const configWithTls =
+      security === undefined ? await fetchCertificate(initialConfig, directory, log, cancelled) : initialConfig
+    const opened = (security ??= openTransportSecurity(configWithTls, log, auditLog?.audit))
     const now = systemClock.wallMicros()
-    opened.certificates?.revoke(await readRevoked(nodeFileSystem, given.data, now))
-    const config = await admit({
-      config: protectedConfig,
+    opened.certificates?.revoke(await readRevoked(nodeFileSystem, initialConfig.data, now))
+    const config = await joinCluster({
+      config: configWithTls,
       directory,
       bootId,
       release: RELEASE,
       scheduler: systemScheduler,
       newClusterId: () => randomHex(16),
-      ask: (address, request) =>
-        requestJoin(address, request, { clock: systemClock, credentials: opened.dialling }),
+      requestJoin: (address, request) =>
+        requestJoin(address, request, { clock: systemClock, credentials: opened.dialCredentials }),
       listen: async () => {
         const server = joinListener()
-        await bind(server, protectedConfig.listen, opened.serving)
+        await bind(server, configWithTls.listen, opened.serverCredentials)
         return () => server.forceShutdown()
       },
       cancelled,
       log,
     })
-    auditLog?.nodeIs(config.nodeId)
-    return await startIn(
-      { directory, links: opened, auditLog, descriptors, fileSystem },
+    auditLog?.setNodeId(config.nodeId)
+    return await startWith(
+      { directory, security: opened, auditLog, descriptors, fileSystem },
       config,
       bootId,
       { processLog, fatal },
     )
   } catch (error) {
-    links?.close()
+    security?.close()
     await directory.close()
     throw error
   }
@@ -152,7 +152,7 @@ function descriptorsOf(config: Config, log: NodeLog): Descriptors {
   return { plan, shortage: new DescriptorShortage(systemClock, log) }
 }
 
-function invited(
+function fetchCertificate(
   config: Config,
   { directoryId }: DataDirectory,
   log: NodeLog,
@@ -163,7 +163,7 @@ function invited(
     fileSystem: nodeFileSystem,
     clock: systemClock,
     scheduler: systemScheduler,
-    ask: (address, claim) => takeInvitation(address, claim, systemClock),
+    requestInvitation: (address, claim) => takeInvitation(address, claim, systemClock),
   })
 }
 
@@ -208,8 +208,8 @@ export function openDirectory(
   })
 }
 
-async function startIn(
-  { directory, links, auditLog, descriptors, fileSystem }: Opened,
+async function startWith(
+  { directory, security, auditLog, descriptors, fileSystem }: OpenResources,
   config: NodeConfig,
   bootId: string,
   { processLog, fatal }: Reporting,
@@ -222,37 +222,37 @@ async function startIn(
     if (auditLog !== undefined) auditNetEvent(auditLog.audit, event)
     logNetEvent(log, event)
   }
-  const guests = guestsOf(config, netLog, links, descriptors)
-  const server = new IsolatingServer(guests.serverOptions, netLog)
+  const clientLimits = clientLimitsOf(config, netLog, security, descriptors)
+  const server = new IsolatingServer(clientLimits.serverOptions, netLog)
   const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
     log('error', 'cannot store the list of revoked certificates', { reason: fileErrorText(error) })
   })
-  const resources = new MeasuredResources(config.data)
-  await resources.look()
+  const resources = new ResourceMonitor(config.data)
+  await resources.measure()
   const node = new Node(config, {
-    ...surroundings(config, bootId, { server, links }, netLog),
+    ...systemEnvironment(config, bootId, { server, security }, netLog),
     engine: directory.engine,
     raftLog: directory.raftLog,
     identity: directory.directoryId,
     bootCounter: directory.bootCounter,
     contacts: directory.contacts,
-    keepContacts: (contacts) => directory.saveContacts(contacts),
+    saveContacts: (contacts) => directory.saveContacts(contacts),
     release: RELEASE,
-    keepVersion: (version) => directory.saveVersion(version),
-    resources: () => resources.now,
-    secrets: links.secure ? systemSecrets : undefined,
-    certificates: links.certificates && {
+    saveVersion: (version) => directory.saveVersion(version),
+    resources: () => resources.latest,
+    secrets: security.secure ? systemSecrets : undefined,
+    certificates: security.certificates && {
       get own() {
-        return links.certificates!.own
+        return security.certificates!.own
       },
-      isRevoked: (certificate) => links.certificates!.isRevoked(certificate),
+      isRevoked: (certificate) => security.certificates!.isRevoked(certificate),
       revoke: (certificates) => {
-        links.certificates!.revoke(certificates)
-        revoked.keep(links.revocations.all)
+        security.certificates!.revoke(certificates)
+        revoked.save(security.revocations.all)
       },
     },
     alarms: () => [
-      ...links.alarms(),
+      ...security.alarms(),
       ...(auditLog?.alarms() ?? []),
       ...processLog.alarms(),
       ...shortage.alarms(),
@@ -260,31 +260,31 @@ async function startIn(
     log,
     fatal,
   })
-  node.requests.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
+  node.requests.access.denials.listen(({ user: subject, address, action, reason: target }) => {
     auditLog?.audit.denied({ subject, address, action, target })
   })
   const load = new OpenRequests()
   const budget = new ByteBudget(config.requestsMax)
   const caches = { limitTo: (share: number) => node.limitCachesTo(share) }
-  resources.watch(new MemoryWatch(config.memory, [caches], [budget]), (isTight) =>
-    logMemory(log, isTight, config.memory, resources.now.memoryBytes),
+  resources.watch(new MemoryLimiter(config.memory, [caches], [budget]), (isUnderPressure) =>
+    logMemory(log, isUnderPressure, config.memory, resources.latest.memoryBytes),
   )
   addClientServices(server, node, {
     ...{ load, budget, audit: auditLog?.audit },
-    ...guests,
+    ...clientLimits,
   })
   const health = addHealthAndReflection(server)
-  await bind(server, config.listen, links.serving)
+  await bind(server, config.listen, security.serverCredentials)
   acceptLongDeadlines(server)
-  guests.guard.watch(server)
-  guests.limiter.watch(server)
+  clientLimits.guard.watch(server)
+  clientLimits.limiter.watch(server)
   monitorConnections(server)
   const counters = () => ({
     logLinesDropped: processLog.droppedLines,
     auditLinesDropped: auditLog?.audit.droppedLines ?? 0,
     connectionsRejected: shortage.rejectedConnections,
   })
-  const http = await startServing(node, server, { links, descriptors, counters })
+  const http = await startServing(node, server, { security, descriptors, counters })
   const readiness = watchReadiness(node, (isReady) => health.setServing(isReady))
   log('info', 'node started', {
     node: config.nodeId,
@@ -307,7 +307,7 @@ async function startIn(
     await node.stop()
     node.disconnect()
     server.forceShutdown()
-    links.close()
+    security.close()
     await revoked.close()
     await directory.close()
     log('info', 'node stopped', { node: config.nodeId })
@@ -325,22 +325,22 @@ async function startIn(
   }
 }
 
-function watchReadiness(node: Node, tell: (isReady: boolean) => void): Timer {
+function watchReadiness(node: Node, notify: (isReady: boolean) => void): Timer {
   let timer: Timer
-  const look = (): void => {
+  const poll = (): void => {
     const { ready } = node
-    tell(ready)
-    timer = systemScheduler.after(ready ? STILL_READY_MS : READY_POLL_MS, look)
+    notify(ready)
+    timer = systemScheduler.after(ready ? READY_RECHECK_MS : READY_POLL_MS, poll)
   }
-  look()
+  poll()
   return { cancel: () => timer.cancel() }
 }
 
 /** The real clock, the operating system's randomness, and the gRPC transport. */
-function surroundings(
+function systemEnvironment(
   config: NodeConfig,
   bootId: string,
-  { server, links }: { readonly server: Server; readonly links: Links },
+  { server, security }: { readonly server: Server; readonly security: TransportSecurity },
   log: NetLog,
 ): Pick<NodeEnvironment, 'clock' | 'scheduler' | 'random' | 'bootId' | 'gatewayId' | 'connect'> {
   return {
@@ -357,10 +357,10 @@ function surroundings(
           bootId,
           address: config.advertise,
           clock: systemClock,
-          secure: links.secure,
-          revocations: links.revocations,
+          secure: security.secure,
+          revocations: security.revocations,
           get credentials() {
-            return links.dialling
+            return security.dialCredentials
           },
           scheduler: systemScheduler,
           clockReading,
@@ -375,7 +375,7 @@ function surroundings(
 }
 
 /** The limits and counters that all client requests share. */
-interface ClientLoad extends Pick<Guests, 'limits' | 'unsentResponses'> {
+interface ClientLoad extends Pick<ClientLimits, 'limits' | 'unsentResponses'> {
   readonly audit: Audit | undefined
   readonly load: OpenRequests
   readonly budget: ByteBudget
@@ -436,11 +436,11 @@ function systemSeed(): SeededRandom {
   return new SeededRandom(randomBytes(6).readUIntBE(0, 6))
 }
 
-function logMemory(log: NodeLog, isTight: boolean, limitBytes: number, bytes: number): void {
-  const message = isTight
+function logMemory(log: NodeLog, isUnderPressure: boolean, limitBytes: number, bytes: number): void {
+  const message = isUnderPressure
     ? 'memory usage exceeds the limit: shrinking the caches; raise the limit with --memory'
     : 'memory usage is within the limit again: the caches have their full size'
-  log(isTight ? 'warn' : 'info', message, { bytes, limitBytes })
+  log(isUnderPressure ? 'warn' : 'info', message, { bytes, limitBytes })
 }
 
 function logNetEvent(log: NodeLog, event: NetEvent): void {
@@ -450,7 +450,7 @@ function logNetEvent(log: NodeLog, event: NetEvent): void {
     log('debug', kind, fields)
     return
   }
-  const quiet =
+  const isRoutine =
     kind === 'peer-connected' || kind === 'peer-disconnected' || kind === 'peer-reachable'
-  log(quiet ? 'info' : kind === 'handler-failed' ? 'error' : 'warn', kind, fields)
+  log(isRoutine ? 'info' : kind === 'handler-failed' ? 'error' : 'warn', kind, fields)
 }

@@ -42,8 +42,8 @@ export function planOpenFiles(
       `the limit on open files is ${limit}, and a node needs at least ${OPEN_FILES_MIN}: raise it with "ulimit -n" or LimitNOFILE`,
     )
   }
-  const share = (divisor: number, most = Infinity): number =>
-    Math.min(Math.floor(limit / divisor), most)
+  const share = (divisor: number, max = Infinity): number =>
+    Math.min(Math.floor(limit / divisor), max)
   const logFiles = share(8, Math.ceil(logMax / logFileSize))
   const shares = {
     engineFiles: share(8, ENGINE_FILES_MAX),

@@ -8,7 +8,7 @@ import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { isDataDirectory } from '../../storage/data-directory.ts'
 import { nodeFileSystem } from '../../storage/node-files.ts'
-import { recoverPlacementIn, type PlacementLeft } from '../store/placement-recovery.ts'
+import { recoverPlacementIn, type SurvivingPlacement } from '../store/placement-recovery.ts'
 import { openDirectory } from './node-process.ts'
 
 /**
@@ -16,7 +16,7 @@ import { openDirectory } from './node-process.ts'
  * member of the placement group at its next start.
  * @throws FatalError if the directory is unusable, or holds no placement state
  */
-export async function recoverPlacement(config: Config, apply: boolean): Promise<PlacementLeft> {
+export async function recoverPlacement(config: Config, apply: boolean): Promise<SurvivingPlacement> {
   const { data } = config
   if (!(await isDataDirectory(nodeFileSystem, data))) {
     throw new FatalError('data-directory-unusable', `${data} is not the data directory of a node`)

@@ -11,7 +11,7 @@ import { fileOutput, type LogOutput } from './log-output.ts'
 import { LogSink, STALL_MS } from './log-sink.ts'
 
 /** How long an exit waits for the reader of a full pipe, for each output. */
-const EXIT_PATIENCE_MS = 500
+const EXIT_WAIT_MS = 500
 const EXIT_RETRY_MS = 5
 
 export class ProcessLog {
@@ -91,11 +91,11 @@ export class ProcessLog {
 
 /** Writes as much as the output accepts within a short time. */
 export function writeBeforeExit(output: LogOutput, bytes: Buffer): void {
-  const giveUpMs = systemClock.monotonicMs() + EXIT_PATIENCE_MS
-  let rest = bytes
-  while (rest.length > 0) {
-    const result = output.writeSync(rest)
-    if (typeof result === 'number') rest = rest.subarray(result)
+  const giveUpMs = systemClock.monotonicMs() + EXIT_WAIT_MS
+  let remaining = bytes
+  while (remaining.length > 0) {
+    const result = output.writeSync(remaining)
+    if (typeof result === 'number') remaining = remaining.subarray(result)
     else if (errorCodeOf(result) !== 'EAGAIN') return
     else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, EXIT_RETRY_MS)
     if (systemClock.monotonicMs() > giveUpMs) return

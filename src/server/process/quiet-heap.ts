@@ -24,34 +24,34 @@ const COLLECTIONS_MIN = 2
 export class QuietHeap {
   private readonly heap: Heap
   /** The smallest heap size since the last collection. */
-  private leastBytes: number
-  private isQuiet = false
+  private minBytes: number
+  private isIdle = false
   private isShrinking = false
 
   constructor(heap: Heap) {
     this.heap = heap
-    this.leastBytes = heap.bytes()
+    this.minBytes = heap.bytes()
   }
 
   /** @param busyShare the event loop utilization since the last call */
-  async look(busyShare: number): Promise<void> {
+  async check(busyShare: number): Promise<void> {
     const bytes = this.heap.bytes()
-    this.leastBytes = Math.min(this.leastBytes, bytes)
-    this.isQuiet = busyShare < BUSY_SHARE
-    if (this.isShrinking || bytes < this.leastBytes + GROWTH_BYTES) return
+    this.minBytes = Math.min(this.minBytes, bytes)
+    this.isIdle = busyShare < BUSY_SHARE
+    if (this.isShrinking || bytes < this.minBytes + GROWTH_BYTES) return
     this.isShrinking = true
     await this.shrink()
     this.isShrinking = false
   }
 
   private async shrink(): Promise<void> {
-    let pays = true
-    for (let collections = 1; pays && this.isQuiet; collections++) {
+    let isWorthwhile = true
+    for (let collections = 1; isWorthwhile && this.isIdle; collections++) {
       const before = this.heap.bytes()
       await this.heap.collect()
-      pays = collections < COLLECTIONS_MIN || before - this.heap.bytes() >= GAIN_BYTES
+      isWorthwhile = collections < COLLECTIONS_MIN || before - this.heap.bytes() >= GAIN_BYTES
     }
     // If load interrupted the shrinking, the next idle period continues it.
-    if (this.isQuiet) this.leastBytes = this.heap.bytes()
+    if (this.isIdle) this.minBytes = this.heap.bytes()
   }
 }

@@ -2,42 +2,42 @@
 import { statfs } from 'node:fs/promises'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
 import type { Resources } from '../context/environment.ts'
-import type { MemoryWatch } from './memory-limit.ts'
+import type { MemoryLimiter } from './memory-limit.ts'
 
 const INTERVAL_MS = 1_000
 
-export class MeasuredResources {
-  now: Resources = { diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0 }
+export class ResourceMonitor {
+  latest: Resources = { diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0 }
   private readonly path: string
   private readonly timer: Timer
-  private memory: MemoryWatch | undefined
-  private tightChanged: (isTight: boolean) => void = () => undefined
+  private memory: MemoryLimiter | undefined
+  private pressureChanged: (isUnderPressure: boolean) => void = () => undefined
 
   /** @param path any path on the disk to measure */
   constructor(path: string) {
     this.path = path
-    this.timer = systemScheduler.every(INTERVAL_MS, () => void this.look())
+    this.timer = systemScheduler.every(INTERVAL_MS, () => void this.measure())
   }
 
   /**
    * Passes each later measurement to `memory`. Calls `pressureChanged` when memory pressure starts
    * or ends.
    */
-  watch(memory: MemoryWatch, tightChanged: (isTight: boolean) => void): void {
+  watch(memory: MemoryLimiter, pressureChanged: (isUnderPressure: boolean) => void): void {
     this.memory = memory
-    this.tightChanged = tightChanged
+    this.pressureChanged = pressureChanged
   }
 
-  async look(): Promise<void> {
-    const memoryBytes = residentBytes() ?? this.now.memoryBytes
-    this.now = { ...this.now, memoryBytes }
-    const wasTight = this.memory?.isTight
-    this.memory?.look(memoryBytes)
-    if (this.memory?.isTight !== wasTight) this.tightChanged(wasTight === false)
+  async measure(): Promise<void> {
+    const memoryBytes = residentBytes() ?? this.latest.memoryBytes
+    this.latest = { ...this.latest, memoryBytes }
+    const wasUnderPressure = this.memory?.isUnderPressure
+    this.memory?.update(memoryBytes)
+    if (this.memory?.isUnderPressure !== wasUnderPressure) this.pressureChanged(wasUnderPressure === false)
     try {
       const { bavail, blocks, bsize } = await statfs(this.path)
       const disk = { diskFreeBytes: bavail * bsize, diskTotalBytes: blocks * bsize }
-      this.now = { ...this.now, ...disk }
+      this.latest = { ...this.latest, ...disk }
     } catch {
       // The disk may be unavailable for a moment; the last measurement stays in use.
     }

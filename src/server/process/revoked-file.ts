@@ -66,7 +66,7 @@ export class RevokedFile {
     this.failed = failed
   }
 
-  keep(certificates: readonly RevokedSerial[]): void {
+  save(certificates: readonly RevokedSerial[]): void {
     this.retry?.cancel()
     this.next = certificates
     this.writing ??= this.write()
@@ -75,7 +75,7 @@ export class RevokedFile {
   /** Resolves when everything is written, or a last attempt has failed. */
   async close(): Promise<void> {
     await this.writing
-    if (this.unwritten !== undefined) this.keep(this.unwritten)
+    if (this.unwritten !== undefined) this.save(this.unwritten)
     await this.writing
     this.retry?.cancel()
   }
@@ -97,6 +97,6 @@ export class RevokedFile {
     this.writing = undefined
     const { unwritten } = this
     if (unwritten !== undefined)
-      this.retry = this.scheduler.after(RETRY_MS, () => this.keep(unwritten))
+      this.retry = this.scheduler.after(RETRY_MS, () => this.save(unwritten))
   }
 }

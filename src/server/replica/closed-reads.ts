@@ -6,31 +6,31 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { ReadCall } from '../calls/calls.ts'
-import type { LedReplica } from './led-replica.ts'
-import { ShardRead, type ReadPlace, type Reason } from './read.ts'
+import type { ReplicaContext } from './led-replica.ts'
+import { ShardRead, type ReadHost, type WaitReason } from './read.ts'
 
 /** How long a read waits for a lock before it is redirected to the leader, in milliseconds. */
-const LOCK_PATIENCE_MS = 500
+const LOCK_WAIT_MS = 500
 
-export class ClosedReads implements ReadPlace {
-  readonly replica: LedReplica
+export class ClosedReads implements ReadHost {
+  readonly replica: ReplicaContext
   readonly isLeader = false
-  readonly isSilent = false
-  readonly firstUnappliedStamp = Infinity
-  mayAnswer = true
+  readonly isSplitInFlight = false
+  readonly firstUnappliedTimestamp = Infinity
+  canServe = true
   private waiting: ShardRead[] = []
 
-  constructor(replica: LedReplica) {
+  constructor(replica: ReplicaContext) {
     this.replica = replica
   }
 
   /** The caller must have checked that the read's timestamp is closed on this replica. */
   submit(call: ReadCall): void {
-    const patientUntilMs = this.replica.environment.monotonic.monotonicMs() + LOCK_PATIENCE_MS
-    new ShardRead(this, call, Math.min(call.deadlineMs, patientUntilMs)).step()
+    const waitUntilMs = this.replica.environment.monotonic.monotonicMs() + LOCK_WAIT_MS
+    new ShardRead(this, call, Math.min(call.deadlineMs, waitUntilMs)).step()
   }
 
-  wait(read: ShardRead, reason: Reason): void {
+  wait(read: ShardRead, reason: WaitReason): void {
     assert(reason === 'lock', () => `a read at a closed timestamp waits for ${reason}`)
     this.waiting.push(read)
   }
@@ -44,13 +44,13 @@ export class ClosedReads implements ReadPlace {
     if (this.waiting.length === 0) return
     for (const read of this.waiting.splice(0)) {
       if (read.untilMs > nowMs) this.waiting.push(read)
-      else read.sendElsewhere()
+      else read.redirect()
     }
   }
 
   /** Called when the replica is removed from this node. */
   end(): void {
-    this.mayAnswer = false
-    for (const read of this.waiting.splice(0)) read.sendElsewhere()
+    this.canServe = false
+    for (const read of this.waiting.splice(0)) read.redirect()
   }
 }

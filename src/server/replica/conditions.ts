@@ -5,7 +5,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 
-export interface Conditions {
+export interface NodeConditions {
   /** Cluster limits and keyspace rules. */
   readonly settings: ShardSettings
   /**
@@ -33,7 +33,7 @@ export interface Conditions {
    */
   isResuming(): boolean
   isDiskShort(node: NodeId): boolean
-  lives(node: NodeId): boolean
+  isLive(node: NodeId): boolean
   /** Whether the node is live and eligible for leadership. */
   mayLead(node: NodeId): boolean
 }

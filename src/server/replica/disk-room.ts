@@ -3,14 +3,14 @@
  * gives up leadership wherever another node can lead, and rejects writes that add data. The reserve
  * is for in-flight writes, for deletes, and for what the node must write as a follower.
  */
-import { refused, type Refused } from '../calls/calls.ts'
-import type { LedReplica } from './led-replica.ts'
+import { rejected, type CallRejection } from '../calls/calls.ts'
+import type { ReplicaContext } from './led-replica.ts'
 
 /** Hysteresis: a disk counts as healthy again when this multiple of the reserve is free. */
-const RECOVERED = 1.25
+const RECOVERY_FACTOR = 1.25
 
 /** Tracks the free space on this node's data disk. */
-export class DiskRoom {
+export class DiskSpace {
   private readonly reserveBytes: number
   private short = false
   private freeBytes = Infinity
@@ -19,10 +19,10 @@ export class DiskRoom {
     this.reserveBytes = reserveBytes
   }
 
-  look(freeBytes: number): void {
+  update(freeBytes: number): void {
     this.freeBytes = freeBytes
     if (freeBytes < this.reserveBytes) this.short = true
-    else if (freeBytes >= this.reserveBytes * RECOVERED) this.short = false
+    else if (freeBytes >= this.reserveBytes * RECOVERY_FACTOR) this.short = false
   }
 
   /** Whether free space has fallen below the reserve and has not recovered yet. */
@@ -41,27 +41,27 @@ export class DiskRoom {
  * space also rejects it unless a majority of voters has enough, because every entry would otherwise
  * consume some voter's reserve.
  */
-export function diskRefusal(replica: LedReplica): Refused | undefined {
+export function diskRejection(replica: ReplicaContext): CallRejection | undefined {
   const { self, conditions } = replica.environment
   if (!conditions.isAnyDiskShort) return undefined
-  const { voters } = replica.node.confState
-  const places = voters.map((voter) => replica.nodeOf(voter))
-  const withRoom = places.filter((place) => place === undefined || !conditions.isDiskShort(place))
+  const { voters } = replica.raft.confState
+  const voterNodes = voters.map((voter) => replica.nodeOf(voter))
+  const withSpace = voterNodes.filter((node) => node === undefined || !conditions.isDiskShort(node))
   const isShort = conditions.isDiskShort(self)
-  if (withRoom.length > voters.length / 2) {
+  if (withSpace.length > voters.length / 2) {
     if (!isShort) return undefined
-    const others = places.filter((place) => place !== undefined && place !== self)
-    if (others.some((place) => conditions.mayLead(place!))) {
-      return refused(
+    const others = voterNodes.filter((node) => node !== undefined && node !== self)
+    if (others.some((node) => conditions.mayLead(node!))) {
+      return rejected(
         'NOT_LEADER',
         "the leader's disk is nearly full: leadership is moving to another node",
       )
     }
   }
-  const whose = isShort ? "the leader's disk is" : 'the disks of most replicas are'
-  return refused(
+  const subject = isShort ? "the leader's disk is" : 'the disks of most replicas are'
+  return rejected(
     'DISK_FULL',
-    `${whose} nearly full: free space or add nodes; reads and deletes still work`,
+    `${subject} nearly full: free space or add nodes; reads and deletes still work`,
     { retryAfterMs: 1000 },
   )
 }

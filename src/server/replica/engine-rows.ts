@@ -7,7 +7,7 @@ import type { ShardMachine } from '../../shard/machine.ts'
 import type { EngineReader, Row } from '../../storage/engine.ts'
 
 /** Number of point keys per engine read. Each value can be up to 1 MiB. */
-export const KEYS_AT_ONCE = 64
+export const KEYS_PER_READ = 64
 const NO_RANGES: readonly (readonly Row[])[] = []
 
 /**
@@ -22,9 +22,9 @@ export async function loadRows(
 ): Promise<boolean> {
   const values: (Buffer | undefined)[] = []
   let bytes = 0
-  for (let from = 0; from < fetch.keys.length; from += KEYS_AT_ONCE) {
-    const some = await engine.multiGet(fetch.keys.slice(from, from + KEYS_AT_ONCE))
-    for (const value of some) {
+  for (let from = 0; from < fetch.keys.length; from += KEYS_PER_READ) {
+    const batch = await engine.multiGet(fetch.keys.slice(from, from + KEYS_PER_READ))
+    for (const value of batch) {
       values.push(value)
       bytes += value?.length ?? 0
     }

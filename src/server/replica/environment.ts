@@ -6,10 +6,10 @@ import type { NodeId, ShardId } from '../../base/ids.ts'
 import { AssertionError } from '../../base/assert.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
-import type { CommitLine } from '../calls/commit-line.ts'
-import type { LogKeeper } from '../multiraft/log-keeper.ts'
-import type { Conditions } from './conditions.ts'
-import type { ReplicaNews } from './news.ts'
+import type { CommitBacklog } from '../calls/commit-line.ts'
+import type { LogTruncator } from '../multiraft/log-keeper.ts'
+import type { NodeConditions } from './conditions.ts'
+import type { ReplicaEvent } from './news.ts'
 import type { WatchedShards } from './watched-shards.ts'
 
 export interface ReplicaEnvironment {
@@ -21,19 +21,19 @@ export interface ReplicaEnvironment {
   readonly batchBytesMax: number
   /** The newest evaluation version that this release supports. */
   readonly newestEvaluation: number
-  readonly conditions: Conditions
-  readonly keeper: Pick<LogKeeper, 'durablyApplied'>
+  readonly conditions: NodeConditions
+  readonly logTruncator: Pick<LogTruncator, 'durablyApplied'>
   readonly watched: WatchedShards
-  readonly commits: CommitLine
+  readonly commitBacklog: CommitBacklog
   /** Schedules a turn of the Raft driver for this shard. */
   wake(shard: ShardId): void
-  tell(news: ReplicaNews): void
+  emit(event: ReplicaEvent): void
   /**
    * Reports a split. `child` is the right-hand shard as of the entry that was just applied. Returns
    * whether a replica of it is created on this node; its initial rows must then be written in the
    * same engine batch as the parent's next rows.
    */
-  splitOff(parent: ShardMachine, child: ShardMachine, isLed: boolean): boolean
+  splitOff(parent: ShardMachine, child: ShardMachine, isLeader: boolean): boolean
   /** Reports an unrecoverable failure. The process must exit. */
   fatal(error: unknown): void
 }

@@ -18,53 +18,53 @@ import { tokenOf } from '../../base/token.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import { LockTable, type Footprint, type LockBlock } from '../../txn/locks.ts'
-import type { Conditions } from './conditions.ts'
+import type { NodeConditions } from './conditions.ts'
 
 type Prepare = Extract<Command, { kind: 'prepare' }>
-type End = Extract<Command, { kind: 'commit' | 'abort' }>
+type CommitOrAbort = Extract<Command, { kind: 'commit' | 'abort' }>
 
 /**
  * A prepare gets its timestamp only when it is proposed. Historical reads never consult this table,
  * so none is needed.
  */
-const NO_STAMP = timestamp(0)
+const NO_TIMESTAMP = timestamp(0)
 
-export class ForeseenLocks {
+export class ProjectedLocks {
   private readonly machine: ShardMachine
-  private readonly conditions: Pick<Conditions, 'settings'>
+  private readonly conditions: Pick<NodeConditions, 'settings'>
   /** The locks of in-flight prepares that are not followed by their commit or abort. */
-  private readonly taken = new LockTable()
+  private readonly acquiring = new LockTable()
   /**
    * Transactions with an in-flight commit or abort, which will release their locks in the state
    * machine.
    */
-  private readonly ending = new OperationMap<true>()
+  private readonly releasing = new OperationMap<true>()
 
-  constructor(machine: ShardMachine, conditions: Pick<Conditions, 'settings'>) {
+  constructor(machine: ShardMachine, conditions: Pick<NodeConditions, 'settings'>) {
     this.machine = machine
     this.conditions = conditions
   }
 
   /** The lock that would block `command` if it were proposed now. */
   blockerOf(command: Command): LockBlock | undefined {
-    const { machine, taken, ending } = this
-    if (machine.locks.isEmpty && taken.isEmpty) return undefined
+    const { machine, acquiring, releasing } = this
+    if (machine.locks.isEmpty && acquiring.isEmpty) return undefined
     const { keyspaces } = this.conditions.settings
     // A duplicate prepare does not wait for its own locks: it gets the recorded vote.
     const held = machine.lockedBy(command, keyspaces)
-    if (held !== undefined && !isOwn(held, command) && !ending.has(held.holder.id)) return held
-    const coming = machine.lockedBy(command, keyspaces, taken)
-    return coming === undefined || isOwn(coming, command) ? undefined : coming
+    if (held !== undefined && !isOwn(held, command) && !releasing.has(held.holder.id)) return held
+    const projected = machine.lockedBy(command, keyspaces, acquiring)
+    return projected === undefined || isOwn(projected, command) ? undefined : projected
   }
 
   /**
    * Records a command that was queued behind all earlier ones, after `blockerOf` found no blocker.
    */
   proposed(command: Command): void {
-    if (command.kind === 'prepare') this.take(command)
-    else if (isEnd(command)) {
-      this.ending.set(command.id, true)
-      this.taken.release(command.id)
+    if (command.kind === 'prepare') this.acquire(command)
+    else if (isCommitOrAbort(command)) {
+      this.releasing.set(command.id, true)
+      this.acquiring.release(command.id)
     }
   }
 
@@ -72,15 +72,15 @@ export class ForeseenLocks {
    * Records that a command was applied or dropped. The state machine's locks now reflect its
    * effect.
    */
-  settled(command: Command): void {
-    if (command.kind === 'prepare') this.taken.release(command.id)
-    else if (isEnd(command)) this.ending.delete(command.id)
+  completed(command: Command): void {
+    if (command.kind === 'prepare') this.acquiring.release(command.id)
+    else if (isCommitOrAbort(command)) this.releasing.delete(command.id)
   }
 
-  private take(command: Prepare): void {
+  private acquire(command: Prepare): void {
     const { id, age } = command
-    if (!this.taken.isHolder(id)) {
-      this.taken.acquire({ id, age, prepareTimestamp: NO_STAMP }, this.footprintOf(command))
+    if (!this.acquiring.isHolder(id)) {
+      this.acquiring.acquire({ id, age, prepareTimestamp: NO_TIMESTAMP }, this.footprintOf(command))
     }
   }
 
@@ -101,6 +101,6 @@ function isOwn({ holder: { id } }: LockBlock, command: Command): boolean {
   return 'id' in command && command.id.sequence === id.sequence && command.id.client === id.client
 }
 
-export function isEnd(command: Command): command is End {
+export function isCommitOrAbort(command: Command): command is CommitOrAbort {
   return command.kind === 'commit' || command.kind === 'abort'
 }

@@ -19,7 +19,7 @@ import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import type { ProtectedTimestamp } from '../../placement/holds.ts'
 import type { Command } from '../../shard/messages/command.ts'
-import { ownCall } from '../calls/calls.ts'
+import { internalCall } from '../calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 
@@ -27,28 +27,28 @@ import type { ShardSettings } from '../cluster/shard-settings.ts'
  * A GC point advances by at least 1/`STEPS_PER_RETENTION` of the retention, clamped to the bounds
  * below.
  */
-const STEPS = 8
+const STEPS_PER_RETENTION = 8
 const STEP_MICROS_MIN = 1_000_000
 const STEP_MICROS_MAX = 600_000_000
 /**
  * Safety margin for the age of the known protected timestamps, in microseconds. A deposed placement
  * leader may still respond briefly, and clocks differ.
  */
-const DOUBT_MICROS = 5_000_000
+const SAFETY_MARGIN_MICROS = 5_000_000
 /** Outcomes are removed when shard time is this far past their expiry, in microseconds. */
-const FORGET_MICROS = 1_000_000
+const OUTCOME_GRACE_MICROS = 1_000_000
 
 export interface GcPointsOptions {
   readonly clock: HybridClock
   readonly monotonic: Clock
   readonly settings: () => ShardSettings
-  readonly holds: () => readonly ProtectedTimestamp[]
+  readonly protectedTimestamps: () => readonly ProtectedTimestamp[]
 }
 
 export class GcPoints {
   private readonly options: GcPointsOptions
   /** In-flight proposals, by shard and keyspace. */
-  private readonly open = new LazySet<string>()
+  private readonly inFlight = new LazySet<string>()
   /** This node knows all protected timestamps that were created before this time. */
   private knownUpTo = 0
 
@@ -61,8 +61,8 @@ export class GcPoints {
    * placement leader's wall clock read `wallMicros`. The earlier of the two clocks is used, so that
    * a jump of one clock cannot cause history to be collected.
    */
-  holdsKnown(ageMs: number, wallMicros: number): void {
-    const known = Math.min(this.now() - Math.ceil(ageMs * 1000), wallMicros) - DOUBT_MICROS
+  protectedTimestampsReceived(ageMs: number, wallMicros: number): void {
+    const known = Math.min(this.now() - Math.ceil(ageMs * 1000), wallMicros) - SAFETY_MARGIN_MICROS
     this.knownUpTo = Math.max(this.knownUpTo, known)
   }
 
@@ -76,18 +76,18 @@ export class GcPoints {
     // Counts are kept per time span, and the last span may end after the last garbage.
     for (const [keyspace, due] of machine.countsDue()) this.collect(replica, keyspace, due, now)
     const { outcomesUntil, lastTimestamp } = machine
-    const over = outcomesUntil + FORGET_MICROS
-    const stamp = this.options.clock.peek()
-    if (outcomesUntil > 0 && lastTimestamp <= over && stamp > over + FORGET_MICROS) {
+    const removableAt = outcomesUntil + OUTCOME_GRACE_MICROS
+    const clockNow = this.options.clock.peek()
+    if (outcomesUntil > 0 && lastTimestamp <= removableAt && clockNow > removableAt + OUTCOME_GRACE_MICROS) {
       this.propose(replica, `${replica.shard}`, { kind: 'raise-ceiling' })
     }
   }
 
   /** Advances the GC point of `keyspace` if it can now reach `minimum`. */
-  private collect(replica: KvReplica, keyspace: KeyspaceId, least: number, now: number): void {
+  private collect(replica: KvReplica, keyspace: KeyspaceId, minimum: number, now: number): void {
     const point = this.pointOf(keyspace, now)
     const next = replica.machine.gcPoint(keyspace) + this.stepOf(keyspace)
-    if (least > point || next > point) return
+    if (minimum > point || next > point) return
     this.propose(replica, `${replica.shard}/${keyspace}`, { kind: 'collect', keyspace, point })
   }
 
@@ -105,25 +105,25 @@ export class GcPoints {
     const rules = this.options.settings().keyspaces.get(keyspace)
     if (rules === undefined) return timestamp(0)
     let point = Math.min(now, this.knownUpTo) - rules.retentionMicros
-    for (const hold of this.options.holds()) {
-      const concerns = hold.keyspace === 0 || hold.keyspace === keyspace
-      if (concerns && hold.expiresAt + DOUBT_MICROS > now) point = Math.min(point, hold.readAt)
+    for (const protection of this.options.protectedTimestamps()) {
+      const applies = protection.keyspace === 0 || protection.keyspace === keyspace
+      if (applies && protection.expiresAt + SAFETY_MARGIN_MICROS > now) point = Math.min(point, protection.readAt)
     }
     return timestamp(Math.max(point, 0))
   }
 
   private stepOf(keyspace: KeyspaceId): number {
     const rules = this.options.settings().keyspaces.get(keyspace)
-    const share = (rules?.retentionMicros ?? 0) / STEPS
+    const share = (rules?.retentionMicros ?? 0) / STEPS_PER_RETENTION
     return Math.min(Math.max(share, STEP_MICROS_MIN), STEP_MICROS_MAX)
   }
 
   private propose(replica: KvReplica, name: string, command: Command): void {
-    if (this.open.has(name)) return
-    this.open.add(name)
+    if (this.inFlight.has(name)) return
+    this.inFlight.add(name)
     replica.submit(
-      ownCall(command, replica.descriptor.epoch.range, () => {
-        this.open.delete(name)
+      internalCall(command, replica.descriptor.epoch.range, () => {
+        this.inFlight.delete(name)
       }),
     )
   }

@@ -38,29 +38,29 @@ import { ClosedReads } from './closed-reads.ts'
 import { servingFailed, type ReplicaEnvironment } from './environment.ts'
 import { ShardLeader } from './leader.ts'
 import { LoadMeter } from './load-meter.ts'
-import { notLedHere, rangeChanged, type LedReplica } from './led-replica.ts'
+import { notLeader, rangeChanged, type ReplicaContext } from './led-replica.ts'
 
 /** The leader as this replica knows it and, if that is this replica, whether it is serving. */
-interface Leadership {
+interface LeadershipState {
   readonly leader: ReplicaId
   readonly term: number
   readonly serving: boolean
 }
 
 /** The response to a membership request on a replica that is not the serving leader. */
-export const NOT_LED: MembersResponse = {
+export const NOT_LEADER_RESPONSE: MembersResponse = {
   notLeader: true,
   done: false,
   note: '',
   entries: 0,
   entriesTotal: 0,
 }
-const UNKNOWN: Leadership = { leader: NONE, term: 0, serving: false }
+const UNKNOWN: LeadershipState = { leader: NONE, term: 0, serving: false }
 
-export class KvReplica implements Replica, ReplicatedState, LedReplica {
+export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   readonly shard: ShardId
-  readonly replica: ReplicaId
-  readonly node: RawNode
+  readonly id: ReplicaId
+  readonly raft: RawNode
   readonly machine: ShardMachine
   readonly environment: ReplicaEnvironment
   /** Set while this replica is the leader. */
@@ -69,19 +69,19 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   readonly load: LoadMeter
   private readonly closedReads: ClosedReads
   /** The nodes of replicas that have sent messages but are not, or not yet, in the descriptor. */
-  private readonly strangers = new LazyMap<ReplicaId, NodeId>()
+  private readonly nonMemberNodes = new LazyMap<ReplicaId, NodeId>()
   /**
    * Right-hand shards of splits that are not in the engine yet. Their initial rows must be written
    * in the same batch as the rows that shrink this shard. Otherwise a crash in between could leave
    * a parent without its right-hand shard, or a parent that replays from before the split and
    * overwrites the right-hand shard's heads with old ones.
    */
-  private readonly unborn: ShardMachine[] = []
+  private readonly unstagedChildren: ShardMachine[] = []
   /**
    * Decoded batches of entries that are not applied yet, by index, so that each is decoded only
    * once.
    */
-  private readonly foreseen = new HighChurnMap<
+  private readonly decodedBatches = new HighChurnMap<
     number,
     { readonly term: number; readonly batch: Batch }
   >()
@@ -89,17 +89,17 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
    * The leadership last reported to the node. The Raft core signals many changes that do not affect
    * it.
    */
-  private told = UNKNOWN
+  private reported = UNKNOWN
   private lastKnownLeader: (KnownLeader & { readonly replica: ReplicaId }) | undefined
   private closed = false
   private locksReleased = false
 
   constructor(raft: RawNode, machine: ShardMachine, environment: ReplicaEnvironment) {
-    this.node = raft
+    this.raft = raft
     this.machine = machine
     this.environment = environment
     this.shard = machine.descriptor.shard
-    this.replica = raft.id
+    this.id = raft.id
     this.load = new LoadMeter(() => environment.conditions.settings)
     this.closedReads = new ClosedReads(this)
   }
@@ -117,15 +117,15 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   /** Staging always covers everything that has been applied. */
-  get sealedIndex(): number {
+  get stagedIndex(): number {
     return this.machine.appliedIndex
   }
 
-  get unsealedRows(): number {
+  get pendingRows(): number {
     return this.machine.pendingRows
   }
 
-  get unsealedBytes(): number {
+  get pendingBytes(): number {
     return this.machine.pendingBytes
   }
 
@@ -136,13 +136,13 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
 
   /** The leader's node, as far as this replica knows. */
   get leaderNode(): NodeId | undefined {
-    const { leader } = this.node
+    const { leader } = this.raft
     return leader === NONE ? undefined : this.nodeOf(leader)
   }
 
   /** The leader's node and term. The object is cached per term, because every request reads it. */
   get knownLeader(): KnownLeader | undefined {
-    const { leader, term } = this.node
+    const { leader, term } = this.raft
     if (leader === NONE) return undefined
     const last = this.lastKnownLeader
     if (last?.replica === leader && last.term === term) return last
@@ -152,15 +152,15 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   nodeOf(replica: ReplicaId): NodeId | undefined {
-    return this.memberNode(replica) ?? this.strangers.get(replica)
+    return this.memberNode(replica) ?? this.nonMemberNodes.get(replica)
   }
 
-  heardFrom(replica: ReplicaId, node: NodeId): void {
-    if (this.memberNode(replica) === undefined) this.strangers.set(replica, node)
+  recordSender(replica: ReplicaId, node: NodeId): void {
+    if (this.memberNode(replica) === undefined) this.nonMemberNodes.set(replica, node)
   }
 
   private memberNode(replica: ReplicaId): NodeId | undefined {
-    for (const place of this.descriptor.replicas) if (place.replica === replica) return place.node
+    for (const member of this.descriptor.replicas) if (member.replica === replica) return member.node
     return undefined
   }
 
@@ -175,7 +175,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
       } catch (error) {
         servingFailed(this.environment, error)
       }
-    } else call.answered(notLedHere(this))
+    } else call.onOutcome(notLeader(this))
   }
 
   read(call: ReadCall): void {
@@ -183,20 +183,20 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     if (leader?.serving === true) {
       this.load.read(call.read)
       leader.read(call)
-    } else if (!this.holds(call.read)) call.readAnswered(notLedHere(this))
+    } else if (!this.canServeAsFollower(call.read)) call.onReadOutcome(notLeader(this))
     else if (call.rangeEpoch === this.descriptor.epoch.range) this.closedReads.submit(call)
-    else call.readAnswered(rangeChanged(this))
+    else call.onReadOutcome(rangeChanged(this))
   }
 
   /** Executes one step of a membership change. Only the leader accepts it. */
   changeMembers(request: MembersRequest): MembersResponse {
     const { leader } = this
-    return leader?.serving === true ? leader.changeMembers(request) : NOT_LED
+    return leader?.serving === true ? leader.changeMembers(request) : NOT_LEADER_RESPONSE
   }
 
   /** Whether this replica can serve the read as a follower read. */
-  private holds(read: Read): boolean {
-    if (this.closed || this.node.isRetired || !allowsFollowerRead(read)) return false
+  private canServeAsFollower(read: Read): boolean {
+    if (this.closed || this.raft.isRetired || !allowsFollowerRead(read)) return false
     return read.at !== 0 && read.at <= this.machine.closedUpTo
   }
 
@@ -204,7 +204,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
    * This replica can serve snapshot and stale reads up to this timestamp without contacting others.
    */
   get closedUpTo(): Timestamp {
-    if (this.closed || this.node.isRetired) return timestamp(0)
+    if (this.closed || this.raft.isRetired) return timestamp(0)
     if (!this.serving) return this.machine.closedUpTo
     return this.closable
   }
@@ -231,29 +231,29 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   roleChanged(): void {
-    const { node, leader } = this
-    if (leader !== undefined && !(node.isLeader && node.term === leader.term)) {
+    const { raft, leader } = this
+    if (leader !== undefined && !(raft.isLeader && raft.term === leader.term)) {
       this.leader = undefined
       leader.end()
     }
-    if (node.isLeader && !this.closed) this.leader ??= new ShardLeader(this)
-    this.tellLeader()
+    if (raft.isLeader && !this.closed) this.leader ??= new ShardLeader(this)
+    this.reportLeadership()
   }
 
   /**
    * Called when the node has established cluster time, so that a local leader can start serving.
    */
-  timeIsKnown(): void {
-    this.tellLeader()
+  onTimeKnown(): void {
+    this.reportLeadership()
   }
 
   /** Emits `leader-changed` if the leader, the term or the serving state has changed. */
-  private tellLeader(): void {
-    const { serving, told } = this
-    const { leader, term } = this.node
-    if (leader === told.leader && term === told.term && serving === told.serving) return
-    this.told = { leader, term, serving }
-    this.environment.tell({ kind: 'leader-changed', shard: this.shard })
+  private reportLeadership(): void {
+    const { serving, reported } = this
+    const { leader, term } = this.raft
+    if (leader === reported.leader && term === reported.term && serving === reported.serving) return
+    this.reported = { leader, term, serving }
+    this.environment.emit({ kind: 'leader-changed', shard: this.shard })
   }
 
   readsConfirmed(states: readonly ReadState[]): void {
@@ -272,28 +272,28 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     this.leader?.tick(nowMs)
   }
 
-  mayRest(): boolean {
-    return this.leader !== undefined && this.leader.mayRest()
+  canHibernate(): boolean {
+    return this.leader !== undefined && this.leader.canHibernate()
   }
 
   /**
    * A leader closes timestamps up to its applied read-timestamp bound. This is safe because the
    * next leader writes above that bound, and this leader writes above its own clock.
    */
-  closesUpTo(): Timestamp {
+  closeTimestamp(): Timestamp {
     if (!this.serving) return timestamp(0)
     const closed = this.closable
     this.environment.clock.merge(closed)
-    this.machine.closeTimestamp(closed, this.node.lastIndex)
+    this.machine.closeTimestamp(closed, this.raft.lastIndex)
     return closed
   }
 
-  leaderClosed(at: number, index: number): void {
+  receiveClosedTimestamp(at: number, index: number): void {
     this.machine.closeTimestamp(timestamp(at), index)
   }
 
   durablyApplied(index: number): void {
-    this.environment.keeper.durablyApplied(this, index)
+    this.environment.logTruncator.durablyApplied(this, index)
   }
 
   close(): void {
@@ -308,11 +308,11 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
 
   // ---- ReplicatedState: called by the apply loop
 
-  get mayLag(): boolean {
-    return !this.node.isLeader
+  get mayDeferApply(): boolean {
+    return !this.raft.isLeader
   }
 
-  foresee(entry: Entry): PendingRows | undefined {
+  prefetch(entry: Entry): PendingRows | undefined {
     if (entry.data.length === 0) return undefined
     const fetch = this.machine.missingHeads(this.batchOf(entry))
     return fetch === undefined ? undefined : this.pending(fetch)
@@ -325,58 +325,58 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     const { leader } = this
     const result = this.machine.apply(index, term, batch, leader !== undefined)
     if (result.kind === 'needs') return this.pending(result.fetch)
-    this.foreseen.delete(index)
+    this.decodedBatches.delete(index)
     // A leader starts serving when the first entry of its term is applied.
-    if (leader !== undefined && !this.told.serving) this.tellLeader()
-    if (batch !== undefined) this.follow(batch)
+    if (leader !== undefined && !this.reported.serving) this.reportLeadership()
+    if (batch !== undefined) this.advanceClock(batch)
     if (result.released.length > 0) this.locksReleased = true
-    leader?.answer(index, term, result.replies, result.released)
+    leader?.completeEntry(index, term, result.replies, result.released)
     if (result.child !== undefined) this.split(result.child)
     if (this.descriptor.epoch.config !== config) this.membersChanged()
     return undefined
   }
 
   private split(child: ShardMachine): void {
-    const { environment, machine, node } = this
-    if (environment.splitOff(machine, child, node.isLeader)) this.unborn.push(child)
-    this.leader?.wasSplit()
+    const { environment, machine, raft } = this
+    if (environment.splitOff(machine, child, raft.isLeader)) this.unstagedChildren.push(child)
+    this.leader?.onSplit()
   }
 
   applyConfChange(entry: Entry): void {
-    const { node, machine, shard } = this
+    const { raft, machine, shard } = this
     const change = decodeConfChange(entry.data)
     const descriptor = descriptorAfter(this.descriptor, change)
     if (descriptor === undefined) {
-      machine.applyMembership(entry.index, entry.term, this.descriptor, node.confState)
+      machine.applyMembership(entry.index, entry.term, this.descriptor, raft.confState)
       return
     }
-    const confState = node.applyConfChange(change)
+    const confState = raft.applyConfChange(change)
     assert(
       isDeepStrictEqual(confState, confStateOf(descriptor)),
       () => `the Raft membership of shard ${shard} does not match its descriptor`,
     )
     machine.applyMembership(entry.index, entry.term, descriptor, confState)
     // The leader's node may have become known only with this change.
-    this.told = UNKNOWN
-    this.tellLeader()
+    this.reported = UNKNOWN
+    this.reportLeadership()
     this.membersChanged()
   }
 
   private membersChanged(): void {
-    const { descriptor, node, environment } = this
-    environment.tell({ kind: 'members-changed', descriptor, isLed: node.isLeader })
+    const { descriptor, raft, environment } = this
+    environment.emit({ kind: 'members-changed', descriptor, isLeader: raft.isLeader })
   }
 
-  get owesRows(): boolean {
-    return this.unborn.length > 0
+  get hasChildRows(): boolean {
+    return this.unstagedChildren.length > 0
   }
 
-  seal(sequence: number, batch: WriteBatch): void {
+  stage(sequence: number, batch: WriteBatch): void {
     const { largeBytes } = this.environment.conditions.settings
     if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
     this.machine.stage(sequence, batch)
-    for (const child of this.unborn.splice(0)) child.stage(sequence, batch)
-    this.environment.tell({ kind: 'staged', shard: this.shard })
+    for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch)
+    this.environment.emit({ kind: 'staged', shard: this.shard })
   }
 
   written(sequence: number): void {
@@ -390,11 +390,11 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   // ---- helpers
 
   private batchOf(entry: Entry): Batch {
-    const known = this.foreseen.get(entry.index)
-    if (known?.term === entry.term) return known.batch
+    const cached = this.decodedBatches.get(entry.index)
+    if (cached?.term === entry.term) return cached.batch
     const proposed = this.leader?.batchOf(entry.index, entry.term)
     const batch = proposed ?? decodeBatch(entry.data, this.environment.newestEvaluation)
-    this.foreseen.set(entry.index, { term: entry.term, batch })
+    this.decodedBatches.set(entry.index, { term: entry.term, batch })
     return batch
   }
 
@@ -406,7 +406,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   /**
    * Keeps the hybrid clock ahead of the log, so that the next leader assigns greater timestamps.
    */
-  private follow(batch: Batch): void {
+  private advanceClock(batch: Batch): void {
     this.environment.clock.merge(timestamp(batch.writeTimestamp + batch.commands.length))
   }
 }

@@ -14,26 +14,26 @@ import type { ReleasedLocks } from '../../shard/evaluation/entry-context.ts'
 import type { Batch } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
-import { isEnd } from './foreseen-locks.ts'
-import { ledElsewhere, notLedHere, rangeChanged, type LedReplica } from './led-replica.ts'
+import { isCommitOrAbort } from './foreseen-locks.ts'
+import { leadershipLost, notLeader, rangeChanged, type ReplicaContext } from './led-replica.ts'
 import { Proposals, type Proposal } from './proposals.ts'
-import { changingShard, MemberChanges } from './member-changes.ts'
+import { reconfigurableShard, MemberChanges } from './member-changes.ts'
 import { LeaderReads } from './reads.ts'
 import { SplitProposal } from './split.ts'
-import { Sweeps } from './sweeps.ts'
-import { WaitingCommands } from './waiting.ts'
-import { Watches } from './watches.ts'
+import { TransactionSweeper } from './sweeps.ts'
+import { LockWaiters } from './waiting.ts'
+import { ShardWatches } from './watches.ts'
 
 export class ShardLeader {
   readonly term: number
-  private readonly replica: LedReplica
+  private readonly replica: ReplicaContext
   private readonly proposals: Proposals
-  private readonly waiting: WaitingCommands
+  private readonly lockWaiters: LockWaiters
   private readonly reads: LeaderReads
-  private readonly watches: Watches
+  private readonly watches: ShardWatches
   private readonly split: SplitProposal
   private readonly members: MemberChanges
-  private readonly sweeps: Sweeps
+  private readonly sweeper: TransactionSweeper
   private hasEnded = false
   /**
    * The last batch was not proposed because the node was resuming from a suspend. Each tick
@@ -41,30 +41,30 @@ export class ShardLeader {
    */
   private isHeldBack = false
   /** A request has arrived since the last hibernation check. */
-  private wasAsked = false
+  private hadRequest = false
 
-  constructor(replica: LedReplica) {
-    const goOn = (call: CommandCall): void => this.goOn(call)
+  constructor(replica: ReplicaContext) {
+    const retry = (call: CommandCall): void => this.retry(call)
     this.replica = replica
-    this.term = replica.node.term
+    this.term = replica.raft.term
     this.proposals = new Proposals(replica, ({ command }) => {
-      if (command.kind === 'prepare') this.waiting.released(command.id)
+      if (command.kind === 'prepare') this.lockWaiters.released(command.id)
     })
-    this.waiting = new WaitingCommands(goOn, (command) => this.proposals.isKnown(command))
+    this.lockWaiters = new LockWaiters(retry, (command) => this.proposals.hasCopyOf(command))
     this.reads = new LeaderReads(replica, this, this.proposals)
-    this.split = new SplitProposal(replica, this.proposals, goOn)
-    this.members = new MemberChanges(changingShard(replica, this.proposals))
-    this.watches = new Watches(replica, this, this.proposals)
-    this.sweeps = new Sweeps(replica)
+    this.split = new SplitProposal(replica, this.proposals, retry)
+    this.members = new MemberChanges(reconfigurableShard(replica, this.proposals))
+    this.watches = new ShardWatches(replica, this, this.proposals)
+    this.sweeper = new TransactionSweeper(replica)
   }
 
   /** Whether this leader may serve requests. That also requires the node to know cluster time. */
   get serving(): boolean {
-    const { node, machine, environment } = this.replica
+    const { raft, machine, environment } = this.replica
     return (
       !this.hasEnded &&
-      node.isLeader &&
-      node.term === this.term &&
+      raft.isLeader &&
+      raft.term === this.term &&
       machine.appliedTerm === this.term &&
       environment.conditions.isTimeKnown
     )
@@ -74,38 +74,38 @@ export class ShardLeader {
   submit(call: CommandCall): void {
     const { machine } = this.replica
     if (call.rangeEpoch !== machine.descriptor.epoch.range) {
-      call.answered(rangeChanged(this.replica))
+      call.onOutcome(rangeChanged(this.replica))
       return
     }
-    this.noteRequest()
+    this.recordRequest()
     if (call.command.kind === 'split') {
-      this.split.ask(call, call.command)
+      this.split.request(call, call.command)
       return
     }
     // A command never bypasses a wait queue, even if the key is unlocked right now. Otherwise
     // readers could starve a writer.
-    if (!this.waiting.isEmpty && !this.isOnRecord(call) && this.waiting.joinLine(call)) return
+    if (!this.lockWaiters.isEmpty && !this.isDuplicate(call) && this.lockWaiters.joinQueue(call)) return
     this.propose(call)
   }
 
   read(call: ReadCall): void {
     const { read } = call
     if (call.rangeEpoch !== this.replica.machine.descriptor.epoch.range) {
-      call.readAnswered(rangeChanged(this.replica))
+      call.onReadOutcome(rangeChanged(this.replica))
       return
     }
     if (read.kind === 'changes') {
-      this.watches.ask(call, read)
+      this.watches.poll(call, read)
       return
     }
-    this.noteRequest()
+    this.recordRequest()
     this.reads.submit(call)
   }
 
   /** Executes one step of a membership change. */
   changeMembers(request: MembersRequest): MembersResponse {
-    this.noteRequest()
-    return this.members.take(request)
+    this.recordRequest()
+    return this.members.executeStep(request)
   }
 
   /**
@@ -129,7 +129,7 @@ export class ShardLeader {
   }
 
   /** Called when an entry has been applied. Completes the calls whose commands it contained. */
-  answer(
+  completeEntry(
     index: number,
     term: number,
     replies: readonly CommandReply[],
@@ -138,19 +138,19 @@ export class ShardLeader {
     const proposal = this.proposals.take(index, term)
     // Replies come first: a command in this entry may start waiting for a lock that the same entry
     // released.
-    if (proposal !== undefined) this.answerAll(proposal, replies)
-    if (this.serving) for (const { holder } of released) this.waiting.released(holder.id)
+    if (proposal !== undefined) this.completeCalls(proposal, replies)
+    if (this.serving) for (const { holder } of released) this.lockWaiters.released(holder.id)
   }
 
   /** Rejects every waiting call after a split, so that its gateway routes it again. */
-  wasSplit(): void {
+  onSplit(): void {
     if (!this.serving) return
-    const refusal = rangeChanged(this.replica)
-    this.proposals.refuseOpen(refusal)
-    this.waiting.end(refusal)
-    this.split.end(refusal)
+    const rejection = rangeChanged(this.replica)
+    this.proposals.rejectOpen(rejection)
+    this.lockWaiters.end(rejection)
+    this.split.end(rejection)
     // Followers learn from the next entry that the split is committed.
-    this.proposals.raiseCeiling(this.replica.environment.clock.peek())
+    this.proposals.raiseReadBound(this.replica.environment.clock.peek())
   }
 
   /**
@@ -160,7 +160,7 @@ export class ShardLeader {
   applied(locksReleased: boolean): void {
     // Commands that accumulated in the meantime can be proposed now.
     if (!this.proposals.isEmpty && this.proposals.mayPropose) this.wake()
-    if (!this.split.isIdle) this.split.look()
+    if (!this.split.isIdle) this.split.tryPropose()
     this.reads.applied(locksReleased)
     this.watches.applied()
   }
@@ -169,24 +169,24 @@ export class ShardLeader {
     this.reads.tick(nowMs)
     if (!this.serving) return
     if (this.isHeldBack) this.wake()
-    if (!this.waiting.isEmpty) this.waiting.tick(nowMs)
-    if (!this.split.isIdle) this.split.look()
+    if (!this.lockWaiters.isEmpty) this.lockWaiters.tick(nowMs)
+    if (!this.split.isIdle) this.split.tryPropose()
     // Commands also accumulate during a leadership transfer, which may have failed.
-    this.proposals.hurry()
+    this.proposals.expedite()
     this.members.tick()
-    this.sweeps.tick(nowMs)
+    this.sweeper.tick(nowMs)
   }
 
-  mayRest(): boolean {
-    const { wasAsked } = this
+  canHibernate(): boolean {
+    const { hadRequest } = this
     const { machine } = this.replica
-    this.wasAsked = false
+    this.hadRequest = false
     return (
-      !wasAsked &&
+      !hadRequest &&
       this.serving &&
       machine.locks.isEmpty &&
       this.proposals.isIdle &&
-      this.waiting.isEmpty &&
+      this.lockWaiters.isEmpty &&
       this.reads.isIdle &&
       this.split.isIdle &&
       this.members.isIdle &&
@@ -196,36 +196,36 @@ export class ShardLeader {
 
   /** Called when the replica steps down. Rejects every pending call. */
   end(): void {
-    const refusal = ledElsewhere(this.replica)
+    const rejection = leadershipLost(this.replica)
     this.hasEnded = true
-    this.proposals.end(refusal)
-    this.waiting.end(refusal)
-    this.reads.end(refusal)
-    this.watches.end(refusal)
-    this.split.end(refusal)
+    this.proposals.end(rejection)
+    this.lockWaiters.end(rejection)
+    this.reads.end(rejection)
+    this.watches.end(rejection)
+    this.split.end(rejection)
   }
 
   /** Retries a command that has been waiting. */
-  private goOn(call: CommandCall): void {
+  private retry(call: CommandCall): void {
     if (this.serving) this.propose(call)
-    else call.answered(notLedHere(this.replica))
+    else call.onOutcome(notLeader(this.replica))
   }
 
   private propose(call: CommandCall): void {
-    if (call.command.kind === 'prepare' && this.split.holdsBack) {
-      this.split.hold(call)
+    if (call.command.kind === 'prepare' && this.split.defersPrepares) {
+      this.split.defer(call)
       return
     }
     const block = this.proposals.locks.blockerOf(call.command)
-    if (block !== undefined && !this.isOnRecord(call)) {
+    if (block !== undefined && !this.isDuplicate(call)) {
       const { holder, keyspace, key } = block
-      this.waiting.wait(call, { id: holder.id, age: holder.age, keyspace, key })
+      this.lockWaiters.wait(call, { id: holder.id, age: holder.age, keyspace, key })
       return
     }
-    this.proposals.submit(call, this.mayRide(call))
+    this.proposals.submit(call, this.canPiggyback(call))
     // Commands can be proposed right behind a commit or abort, without waiting for it to be
     // applied.
-    if (isEnd(call.command)) this.waiting.released(call.command.id)
+    if (isCommitOrAbort(call.command)) this.lockWaiters.released(call.command.id)
     // Otherwise the batch waits behind an in-flight entry, and `applied` checks again.
     if (this.proposals.mayPropose) this.wake()
   }
@@ -237,9 +237,9 @@ export class ShardLeader {
    * waiting for it. The next tick flushes it at the latest, since a shard with locks does not
    * hibernate.
    */
-  private mayRide({ command }: CommandCall): boolean {
-    if (!isEnd(command) && command.kind !== 'forget') return false
-    const isAwaited = this.reads.waitForLocks || !this.watches.isEmpty || !this.split.isIdle
+  private canPiggyback({ command }: CommandCall): boolean {
+    if (!isCommitOrAbort(command) && command.kind !== 'forget') return false
+    const isAwaited = this.reads.hasLockWaiters || !this.watches.isEmpty || !this.split.isIdle
     return !isAwaited && !this.replica.machine.locks.isEmpty
   }
 
@@ -248,12 +248,12 @@ export class ShardLeader {
    * not wait for locks. Prepares are excluded: they are projected to take locks, and their
    * coordinator queries the record.
    */
-  private isOnRecord({ command }: CommandCall): boolean {
+  private isDuplicate({ command }: CommandCall): boolean {
     const { machine } = this.replica
     return 'id' in command && command.kind !== 'prepare' && machine.isRecorded(command.id)
   }
 
-  private answerAll({ calls }: Proposal, replies: readonly CommandReply[]): void {
+  private completeCalls({ calls }: Proposal, replies: readonly CommandReply[]): void {
     assert(replies.length === calls.length, 'one reply per command')
     for (let i = 0; i < replies.length; i++) {
       const call = calls[i]!
@@ -261,19 +261,19 @@ export class ShardLeader {
       if (reply.kind === 'locked') {
         // The command waits, unless the holder has finished (possibly later in this entry) or is
         // about to.
-        this.goOn(call)
+        this.retry(call)
         continue
       }
-      if (call.command.kind === 'prepare' && !tookHold(reply)) {
-        this.waiting.released(call.command.id)
+      if (call.command.kind === 'prepare' && !acquiredLocks(reply)) {
+        this.lockWaiters.released(call.command.id)
       }
-      call.answered({ kind: 'reply', reply })
+      call.onOutcome({ kind: 'reply', reply })
     }
   }
 
-  private noteRequest(): void {
-    this.wasAsked = true
-    this.proposals.followLog()
+  private recordRequest(): void {
+    this.hadRequest = true
+    this.proposals.syncClockWithLog()
   }
 
   private wake(): void {
@@ -282,6 +282,6 @@ export class ShardLeader {
 }
 
 /** Whether the prepare has acquired its locks. */
-function tookHold(reply: CommandReply): boolean {
+function acquiredLocks(reply: CommandReply): boolean {
   return reply.kind === 'participant' && reply.response.kind === 'prepared'
 }

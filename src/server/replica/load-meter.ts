@@ -11,24 +11,24 @@ import type { Read } from '../../shard/messages/request.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 
 /** One in this many requests is sampled. */
-const SAMPLED = 32
+const SAMPLE_INTERVAL = 32
 const SAMPLES_MAX = 256
 
-interface Place {
+interface KeyRef {
   readonly keyspace: KeyspaceId
   readonly key: Key
 }
 
 /** Finds the first key of a command. */
 class FirstKey implements CommandVisitor {
-  found: Place | undefined
+  found: KeyRef | undefined
 
-  read(place: Place): void {
-    this.found ??= place
+  read(ref: KeyRef): void {
+    this.found ??= ref
   }
 
-  operation(place: Place): void {
-    this.found ??= place
+  operation(ref: KeyRef): void {
+    this.found ??= ref
   }
 
   keyspace(): void {
@@ -60,19 +60,19 @@ export class LoadMeter {
   }
 
   command(command: Command): void {
-    if (++this.count % SAMPLED !== 0) return
+    if (++this.count % SAMPLE_INTERVAL !== 0) return
     const visitor = new FirstKey()
     definitionOf(command).visit(command, visitor)
     if (visitor.found !== undefined) this.sample(visitor.found)
   }
 
   read(read: Read): void {
-    if (++this.count % SAMPLED !== 0 || read.kind !== 'get') return
+    if (++this.count % SAMPLE_INTERVAL !== 0 || read.kind !== 'get') return
     const [key] = read.keys
     if (key !== undefined) this.sample({ keyspace: read.keyspace, key })
   }
 
-  private sample({ keyspace, key }: Place): void {
+  private sample({ keyspace, key }: KeyRef): void {
     const rules = this.settings().keyspaces.get(keyspace)
     if (rules === undefined) return
     this.samples.push(tokenOf(keyspace, key, rules.partition))

@@ -22,15 +22,15 @@ import {
   type Epoch,
 } from '../../shard/descriptor.ts'
 import { changeProblem, logChange, type MembershipChange } from '../../shard/membership.ts'
-import { ownCall } from '../calls/calls.ts'
-import type { LeaderCore, LedReplica } from './led-replica.ts'
+import { internalCall } from '../calls/calls.ts'
+import type { LeaderCore, ReplicaContext } from './led-replica.ts'
 import type { Proposals } from './proposals.ts'
 
 /**
  * A replica has caught up when, on this many consecutive polls, it had the whole log as of the
  * previous poll.
  */
-const CLOSE_LOOKS = 2
+const CAUGHT_UP_POLLS = 2
 
 /**
  * Maximum number of entries by which a transferee may lag. Requests are blocked until it has them.
@@ -40,32 +40,32 @@ const LAG_ENTRIES_MAX = 64
 type Swap = Extract<MembershipChange, { kind: 'swap' }>
 
 /** A Raft group whose membership can be changed: a key-value shard or the placement group. */
-export interface ChangingGroup {
-  readonly node: LeaderCore
+export interface ReconfigurableGroup {
+  readonly raft: LeaderCore
   readonly descriptor: Descriptor
   readonly isBeingSplit: boolean
   nodeOf(replica: ReplicaId): NodeId | undefined
-  lives(nodeId: NodeId): boolean
+  isLive(nodeId: NodeId): boolean
   /** Whether the node is live and eligible for leadership. */
   mayLead(nodeId: NodeId): boolean
   /** Schedules a turn of the Raft driver. */
   wake(): void
   /** Proposes the command that finalizes the membership of this epoch. */
-  settle(epoch: Epoch, answered: () => void): void
+  finalize(epoch: Epoch, onDone: () => void): void
 }
 
 export class MemberChanges {
-  private readonly group: ChangingGroup
-  private settling = false
+  private readonly group: ReconfigurableGroup
+  private isFinalizing = false
   /** An administrator has requested leadership here, so leader balancing must not move it. */
-  private isWanted = false
+  private isPinned = false
   /**
    * The replica polled last, the last log index at that time, and its count of consecutive
    * caught-up polls.
    */
-  private last: { readonly id: ReplicaId; readonly end: number; readonly close: number } | undefined
+  private lastPoll: { readonly id: ReplicaId; readonly end: number; readonly caughtUpPolls: number } | undefined
 
-  constructor(group: ChangingGroup) {
+  constructor(group: ReconfigurableGroup) {
     this.group = group
   }
 
@@ -76,30 +76,30 @@ export class MemberChanges {
   }
 
   /** Executes one step. The caller must have checked that this leader is serving. */
-  take({ epoch, step }: MembersRequest): MembersResponse {
-    const { descriptor, node, isBeingSplit } = this.group
+  executeStep({ epoch, step }: MembersRequest): MembersResponse {
+    const { descriptor, raft, isBeingSplit } = this.group
     this.group.wake()
     if (!sameEpoch(epoch, descriptor.epoch))
-      return waits('the shard map does not have the latest change yet')
+      return pending('the shard map does not have the latest change yet')
     if (step.kind === 'catch-up') return this.catchUp(step.replica)
-    if (step.kind === 'lead') return this.giveLead(step.replica, step.forBalance)
-    if (isJointMembership(descriptor)) return waits('a voter change is in progress')
-    if (isBeingSplit) return waits('the shard is being split')
+    if (step.kind === 'lead') return this.transferLeadership(step.replica, step.forBalance)
+    if (isJointMembership(descriptor)) return pending('a voter change is in progress')
+    if (isBeingSplit) return pending('the shard is being split')
     const change = step.kind === 'swap' ? this.nextSwap(step) : step
-    if (typeof change === 'string') return waits(change)
+    if (typeof change === 'string') return pending(change)
     const problem = changeProblem(descriptor, change)
-    if (problem !== undefined) return waits(problem)
-    const proposed = node.proposeConfChange(logChange(descriptor, change))
-    return waits(typeof proposed === 'object' ? '' : `the change cannot be proposed: ${proposed}`)
+    if (problem !== undefined) return pending(problem)
+    const proposed = raft.proposeConfChange(logChange(descriptor, change))
+    return pending(typeof proposed === 'object' ? '' : `the change cannot be proposed: ${proposed}`)
   }
 
   /** Call a few times per second while this leader is serving. */
   tick(): void {
     const { descriptor } = this.group
-    if (this.settling || descriptor.settled || isJointMembership(descriptor)) return
-    this.settling = true
-    this.group.settle(descriptor.epoch, () => {
-      this.settling = false
+    if (this.isFinalizing || descriptor.settled || isJointMembership(descriptor)) return
+    this.isFinalizing = true
+    this.group.finalize(descriptor.epoch, () => {
+      this.isFinalizing = false
     })
     this.group.wake()
   }
@@ -108,60 +108,60 @@ export class MemberChanges {
    * Transfers leadership to `id`. An administrator's choice stays pinned for as long as that
    * replica leads.
    */
-  private giveLead(id: ReplicaId, forBalance: boolean): MembersResponse {
-    const { descriptor, node } = this.group
-    if (id === node.id) {
-      this.isWanted ||= !forBalance
-      return { ...waits(''), done: true }
+  private transferLeadership(id: ReplicaId, forBalance: boolean): MembersResponse {
+    const { descriptor, raft } = this.group
+    if (id === raft.id) {
+      this.isPinned ||= !forBalance
+      return { ...pending(''), done: true }
     }
-    if (forBalance && this.isWanted)
-      return waits('an administrator has placed the leader on this node')
-    const place = descriptor.replicas.find(({ replica }) => replica === id)
-    if (place?.role !== 'voter') return waits(`replica ${id} is not a voter, or is being removed`)
+    if (forBalance && this.isPinned)
+      return pending('an administrator has placed the leader on this node')
+    const host = descriptor.replicas.find(({ replica }) => replica === id)
+    if (host?.role !== 'voter') return pending(`replica ${id} is not a voter, or is being removed`)
     if (!this.mayLead(id))
-      return waits(`node ${place.node} is unresponsive or not eligible for leadership`)
+      return pending(`node ${host.node} is unresponsive or not eligible for leadership`)
     const progress = this.progressOf(id)
-    if (progress?.state !== 'replicate' || node.lastIndex - progress.match > LAG_ENTRIES_MAX) {
-      return waits('the target replica has not caught up')
+    if (progress?.state !== 'replicate' || raft.lastIndex - progress.match > LAG_ENTRIES_MAX) {
+      return pending('the target replica has not caught up')
     }
-    node.transferLeader(id)
-    return waits(TRANSFER_BEGUN)
+    raft.transferLeader(id)
+    return pending(TRANSFER_BEGUN)
   }
 
   private catchUp(id: ReplicaId): MembersResponse {
-    const { node } = this.group
-    const progress = node.progress.get(id)
-    if (progress === undefined) return waits(`replica ${id} is not a member`)
-    const { last } = this
-    const end = node.lastIndex
-    const isClose = last?.id === id && progress.match >= last.end
-    const close = isClose ? last.close + 1 : 0
-    this.last = { id, end, close }
+    const { raft } = this.group
+    const progress = raft.progress.get(id)
+    if (progress === undefined) return pending(`replica ${id} is not a member`)
+    const { lastPoll } = this
+    const end = raft.lastIndex
+    const isCaughtUp = lastPoll?.id === id && progress.match >= lastPoll.end
+    const caughtUpPolls = isCaughtUp ? lastPoll.caughtUpPolls + 1 : 0
+    this.lastPoll = { id, end, caughtUpPolls }
     const counts = { entries: progress.match, entriesTotal: end }
-    if (close >= CLOSE_LOOKS) return { notLeader: false, done: true, note: '', ...counts }
+    if (caughtUpPolls >= CAUGHT_UP_POLLS) return { notLeader: false, done: true, note: '', ...counts }
     const note =
       progress.state === 'snapshot'
         ? 'the replica is receiving a snapshot'
         : 'the replica is catching up'
-    return { ...waits(note), ...counts }
+    return { ...pending(note), ...counts }
   }
 
   /** The part of the swap that can be proposed now, or the reason why none can. */
   private nextSwap({ add, remove }: Swap): Swap | string {
-    const { descriptor, node } = this.group
+    const { descriptor, raft } = this.group
     if (!descriptor.settled) return 'the previous voter change is not finalized yet'
-    const staying = descriptor.replicas
+    const remaining = descriptor.replicas
       .filter(({ role, replica }) => isVoting(role) && replica !== remove)
       .map(({ replica }) => replica)
-    if (remove === node.id) {
+    if (remove === raft.id) {
       // The only voter cannot be removed until the new one is a voter.
-      if (staying.length === 0) return { kind: 'swap', add, remove: 0 }
-      return this.handOver(staying)
+      if (remaining.length === 0) return { kind: 'swap', add, remove: 0 }
+      return this.handOver(remaining)
     }
-    const active = staying.filter((id) => this.answers(id))
-    const voters = staying.length + (add === 0 ? 0 : 1)
+    const active = remaining.filter((id) => this.isResponsive(id))
+    const voters = remaining.length + (add === 0 ? 0 : 1)
     // The new voter may fail at any time, so the remaining voters must form a quorum without it.
-    const needed = Math.min(staying.length, Math.floor(voters / 2) + 1)
+    const needed = Math.min(remaining.length, Math.floor(voters / 2) + 1)
     return active.length < needed
       ? `${active.length} of the other replicas are responsive, but ${needed} are required`
       : { kind: 'swap', add, remove }
@@ -171,13 +171,13 @@ export class MemberChanges {
    * Transfers leadership first, because only a remaining replica can propose the removal of this
    * one.
    */
-  private handOver(staying: readonly ReplicaId[]): string {
-    const { node } = this.group
-    const fit = staying.filter((id) => this.mayLead(id))
+  private handOver(remaining: readonly ReplicaId[]): string {
+    const { raft } = this.group
+    const eligible = remaining.filter((id) => this.mayLead(id))
     const matchOf = (id: ReplicaId): number => this.progressOf(id)?.match ?? 0
-    const successor = fit.sort((a, b) => matchOf(b) - matchOf(a))[0]
+    const successor = eligible.sort((a, b) => matchOf(b) - matchOf(a))[0]
     if (successor === undefined) return 'no other replica is eligible for leadership'
-    node.transferLeader(successor)
+    raft.transferLeader(successor)
     return 'leadership is being transferred to another replica first'
   }
 
@@ -185,50 +185,50 @@ export class MemberChanges {
    * The Raft core resets its activity flags at each quorum check and receives nothing while the
    * shard hibernates. The liveness of the replica's node therefore counts too.
    */
-  private answers(id: ReplicaId): boolean {
+  private isResponsive(id: ReplicaId): boolean {
     const { group } = this
-    const place = group.nodeOf(id)
+    const host = group.nodeOf(id)
     return (
-      id === group.node.id ||
+      id === group.raft.id ||
       this.progressOf(id)?.recentlyActive === true ||
-      (place !== undefined && group.lives(place))
+      (host !== undefined && group.isLive(host))
     )
   }
 
   private mayLead(id: ReplicaId): boolean {
-    const place = this.group.nodeOf(id)
-    return place !== undefined && this.group.mayLead(place)
+    const host = this.group.nodeOf(id)
+    return host !== undefined && this.group.mayLead(host)
   }
 
   private progressOf(id: ReplicaId): ProgressView | undefined {
-    return this.group.node.progress.get(id)
+    return this.group.raft.progress.get(id)
   }
 }
 
 /** Adapts a key-value shard to `ReconfigurableGroup`. */
-export function changingShard(
-  replica: LedReplica,
-  proposals: Pick<Proposals, 'splitUnderWay' | 'submit'>,
-): ChangingGroup {
-  const { node, environment, shard } = replica
+export function reconfigurableShard(
+  replica: ReplicaContext,
+  proposals: Pick<Proposals, 'isSplitInFlight' | 'submit'>,
+): ReconfigurableGroup {
+  const { raft, environment, shard } = replica
   return {
-    node,
+    raft,
     get descriptor() {
       return replica.machine.descriptor
     },
     get isBeingSplit() {
-      return proposals.splitUnderWay
+      return proposals.isSplitInFlight
     },
     nodeOf: (id) => replica.nodeOf(id),
-    lives: (place) => environment.conditions.lives(place),
-    mayLead: (place) => environment.conditions.mayLead(place),
+    isLive: (host) => environment.conditions.isLive(host),
+    mayLead: (host) => environment.conditions.mayLead(host),
     wake: () => environment.wake(shard),
-    settle: ({ config, range }, answered) => {
-      proposals.submit(ownCall({ kind: 'settle', config }, range, answered))
+    finalize: ({ config, range }, onDone) => {
+      proposals.submit(internalCall({ kind: 'settle', config }, range, onDone))
     },
   }
 }
 
-function waits(note: string): MembersResponse {
+function pending(note: string): MembersResponse {
   return { notLeader: false, done: false, note, entries: 0, entriesTotal: 0 }
 }

@@ -10,7 +10,7 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import type { UnforgottenCommit } from '../../shard/state/outcomes.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
 
-export type ReplicaNews =
+export type ReplicaEvent =
   /** The leader has changed, or this replica has started or stopped serving. */
   | { readonly kind: 'leader-changed'; readonly shard: ShardId }
   /** A prepared transaction is overdue and must be recovered. */
@@ -25,10 +25,10 @@ export type ReplicaNews =
       readonly kind: 'split'
       readonly parent: Descriptor
       readonly child: Descriptor
-      readonly isLed: boolean
+      readonly isLeader: boolean
     }
   /** A shard's membership has changed or was finalized. `isLeader`: the local replica leads it. */
-  | { readonly kind: 'members-changed'; readonly descriptor: Descriptor; readonly isLed: boolean }
+  | { readonly kind: 'members-changed'; readonly descriptor: Descriptor; readonly isLeader: boolean }
   /**
    * A replica's changes were staged in an engine write batch, or the replica is new on this node.
    */

@@ -17,17 +17,17 @@ import { evaluationNeededBy, isRecorded } from '../../shard/commands/index.ts'
 import { encodeBatch } from '../../shard/entries/command-codec.ts'
 import { collectKeyspaces } from '../../shard/entries/named-keyspaces.ts'
 import { type Batch, type Command, type KeyspaceRules } from '../../shard/messages/command.ts'
-import { ownCall, refused, type CommandCall, type Refused } from '../calls/calls.ts'
+import { internalCall, rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
 import { withoutRules } from '../cluster/shard-settings.ts'
-import { diskRefusal } from './disk-room.ts'
-import { ForeseenLocks } from './foreseen-locks.ts'
-import { ledElsewhere, type LedReplica } from './led-replica.ts'
+import { diskRejection } from './disk-room.ts'
+import { ProjectedLocks } from './foreseen-locks.ts'
+import { leadershipLost, type ReplicaContext } from './led-replica.ts'
 
 /**
  * How far a batch raises the read-timestamp bound beyond its last write timestamp, in microseconds.
  * The leader may serve reads up to the bound, and every later leader writes above it.
  */
-const CEILING_AHEAD_MICROS = 100_000
+const READ_BOUND_AHEAD_MICROS = 100_000
 /** Maximum number of commands per entry, which keeps each apply step short. */
 const BATCH_COMMANDS_MAX = 1024
 /**
@@ -35,13 +35,13 @@ const BATCH_COMMANDS_MAX = 1024
  * enough: commands that arrive during a Raft round share the next entry, so batches grow with the
  * load.
  */
-const ENTRIES_UNDER_WAY = 1
+const ENTRIES_IN_FLIGHT_MAX = 1
 
-const COMMITS_TOO_SLOWLY = refused('OVERLOADED', 'the shard cannot commit fast enough; try again', {
+const COMMITS_TOO_SLOWLY = rejected('OVERLOADED', 'the shard cannot commit fast enough; try again', {
   retryAfterMs: 100,
 })
 
-const TOO_NEW = refused(
+const NEEDS_NEWER_VERSION = rejected(
   'UNIMPLEMENTED',
   'this request needs a newer cluster version: "kvctl cluster show" lists the nodes that must be upgraded',
 )
@@ -56,8 +56,8 @@ export interface Proposal {
 
 export class Proposals {
   /** The locks as they will be after all open and proposed commands are applied. */
-  readonly locks: ForeseenLocks
-  private readonly replica: LedReplica
+  readonly locks: ProjectedLocks
+  private readonly replica: ReplicaContext
   private readonly dropped: (call: CommandCall) => void
   private open: CommandCall[] = []
   private openBytes = 0
@@ -66,21 +66,21 @@ export class Proposals {
    */
   private isAwaited = false
   /** The minimum read-timestamp bound for the next batch. */
-  private ceilingWanted = 0
+  private requestedReadBound = 0
   /** A no-op command that raises the read-timestamp bound is in flight. */
-  private raisesCeiling = false
+  private isRaisingReadBound = false
   /** Number of splits in the open batch. A split is always the last command of its entry. */
   private splitsOpen = 0
   private splitProposed = false
   /** The clock has been advanced past every timestamp in the log. */
-  private hasFollowed = false
+  private isClockSynced = false
   private readonly proposed = new HighChurnMap<number, Proposal>()
 
   /** @param dropped called for a call that was rejected without reaching the log */
-  constructor(replica: LedReplica, dropped: (call: CommandCall) => void) {
+  constructor(replica: ReplicaContext, dropped: (call: CommandCall) => void) {
     this.replica = replica
     this.dropped = dropped
-    this.locks = new ForeseenLocks(replica.machine, replica.environment.conditions)
+    this.locks = new ProjectedLocks(replica.machine, replica.environment.conditions)
   }
 
   get isEmpty(): boolean {
@@ -96,24 +96,24 @@ export class Proposals {
    * Whether a split is proposed but not applied. Until it is, nothing else is proposed and no read
    * is served, because the right-hand shard may already accept writes on other nodes.
    */
-  get splitUnderWay(): boolean {
+  get isSplitInFlight(): boolean {
     return this.splitProposed
   }
 
   /** Whether a prepare, which may acquire locks, is open or in flight. */
-  get carriesPrepares(): boolean {
+  get hasPendingPrepares(): boolean {
     const isPrepare = ({ command }: CommandCall): boolean => command.kind === 'prepare'
     for (const { calls } of this.proposed.values()) if (calls.some(isPrepare)) return true
     return this.open.some(isPrepare)
   }
 
   /** Rejects the open batch. In-flight entries are not affected. */
-  refuseOpen(refusal: Refused): void {
+  rejectOpen(rejection: CallRejection): void {
     const calls = this.open
     this.open = []
     this.openBytes = 0
     this.splitsOpen = 0
-    for (const call of calls) this.dropGathered(call, refusal)
+    for (const call of calls) this.dropQueued(call, rejection)
   }
 
   /**
@@ -121,24 +121,24 @@ export class Proposals {
    * @param canPiggyback no caller is waiting for the command, so it gets no entry of its own until
    *   `expedite`
    */
-  submit(call: CommandCall, mayRide = false): void {
+  submit(call: CommandCall, canPiggyback = false): void {
     const { command } = call
-    const refusal = this.refusalOf(call)
-    if (refusal !== undefined) {
-      this.drop(call, refusal)
+    const rejection = this.rejectionOf(call)
+    if (rejection !== undefined) {
+      this.drop(call, rejection)
       return
     }
     if (command.kind === 'commit') this.replica.environment.clock.merge(command.at)
     if (command.kind === 'split') this.splitsOpen++
     this.open.push(call)
-    this.replica.environment.commits.enter()
+    this.replica.environment.commitBacklog.add()
     this.openBytes += call.bytes.length
-    if (!mayRide) this.isAwaited = true
+    if (!canPiggyback) this.isAwaited = true
     this.locks.proposed(command)
   }
 
   /** Marks the open batch as awaited, so that it is proposed as soon as possible. */
-  hurry(): void {
+  expedite(): void {
     if (this.open.length === 0) return
     this.isAwaited = true
     const { environment, shard } = this.replica
@@ -149,23 +149,23 @@ export class Proposals {
    * Ensures that a batch is proposed with a read-timestamp bound of at least `at`, whatever its
    * write timestamp.
    */
-  raiseCeiling(at: Timestamp): void {
-    this.ceilingWanted = Math.max(this.ceilingWanted, at)
-    if (this.raisesCeiling) return
-    this.raisesCeiling = true
+  raiseReadBound(at: Timestamp): void {
+    this.requestedReadBound = Math.max(this.requestedReadBound, at)
+    if (this.isRaisingReadBound) return
+    this.isRaisingReadBound = true
     const { environment, machine, shard } = this.replica
     this.submit(
-      ownCall({ kind: 'raise-ceiling' }, machine.descriptor.epoch.range, () => {
-        this.raisesCeiling = false
+      internalCall({ kind: 'raise-ceiling' }, machine.descriptor.epoch.range, () => {
+        this.isRaisingReadBound = false
       }),
     )
     environment.wake(shard)
   }
 
   /** Whether a command with the same operation id has been applied, or is open or in flight. */
-  isKnown(copied: Command): boolean {
-    if (!isRecorded(copied)) return false
-    const { id } = copied
+  hasCopyOf(original: Command): boolean {
+    if (!isRecorded(original)) return false
+    const { id } = original
     const isCopy = ({ command }: CommandCall): boolean =>
       isRecorded(command) && command.id.sequence === id.sequence && command.id.client === id.client
     if (this.replica.machine.isRecorded(id) || this.open.some(isCopy)) return true
@@ -180,9 +180,9 @@ export class Proposals {
   get mayPropose(): boolean {
     // Raft accepts no proposals during a leadership transfer. Open commands are proposed here if it
     // fails, and otherwise redirected to the new leader.
-    if (this.splitProposed || this.replica.node.leadTransferee !== NONE) return false
+    if (this.splitProposed || this.replica.raft.leadTransferee !== NONE) return false
     return (
-      (this.isAwaited && this.proposed.size < ENTRIES_UNDER_WAY) ||
+      (this.isAwaited && this.proposed.size < ENTRIES_IN_FLIGHT_MAX) ||
       this.open.length >= BATCH_COMMANDS_MAX ||
       this.openBytes >= this.replica.environment.batchBytesMax
     )
@@ -193,12 +193,12 @@ export class Proposals {
    * clock can be behind them after a snapshot or a restart, when the replica has not applied those
    * entries itself. Call only while this replica is serving.
    */
-  followLog(): void {
-    if (this.hasFollowed) return
+  syncClockWithLog(): void {
+    if (this.isClockSynced) return
     const { machine, environment } = this.replica
-    const floor = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound)
-    environment.clock.merge(timestamp(floor))
-    this.hasFollowed = true
+    const minTimestamp = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound)
+    environment.clock.merge(timestamp(minTimestamp))
+    this.isClockSynced = true
   }
 
   /** Proposes the open commands as one entry, or as several if they exceed the batch limits. */
@@ -217,13 +217,13 @@ export class Proposals {
     const proposal = this.proposed.get(index)
     if (proposal === undefined) return undefined
     this.proposed.delete(index)
-    this.replica.environment.commits.leave(proposal.calls.length)
-    for (const { command } of proposal.calls) this.locks.settled(command)
+    this.replica.environment.commitBacklog.remove(proposal.calls.length)
+    for (const { command } of proposal.calls) this.locks.completed(command)
     if (endsWithSplit(proposal.calls)) this.splitProposed = false
     if (proposal.term === term) return proposal
     // Another leader's entry has this index, so this proposal can never commit.
-    const refusal = ledElsewhere(this.replica)
-    for (const call of proposal.calls) call.answered(refusal)
+    const rejection = leadershipLost(this.replica)
+    for (const call of proposal.calls) call.onOutcome(rejection)
     return undefined
   }
 
@@ -237,55 +237,55 @@ export class Proposals {
    * Called when the replica steps down. It will not learn the fate of its in-flight entries, so
    * their calls are rejected as possibly logged. Open commands are certainly not logged.
    */
-  end(refusal: Refused): void {
+  end(rejection: CallRejection): void {
     const proposals = [...this.proposed.values()]
     const { open } = this
     this.proposed.clear()
     this.open = []
     const count = proposals.reduce((sum, { calls }) => sum + calls.length, open.length)
-    this.replica.environment.commits.leave(count)
-    const perhapsLogged = { ...refusal, maybeLogged: true }
-    for (const { calls } of proposals) for (const call of calls) call.answered(perhapsLogged)
-    for (const call of open) call.answered(refusal)
+    this.replica.environment.commitBacklog.remove(count)
+    const possiblyLogged = { ...rejection, maybeLogged: true }
+    for (const { calls } of proposals) for (const call of calls) call.onOutcome(possiblyLogged)
+    for (const call of open) call.onOutcome(rejection)
   }
 
   /**
    * Admission control. Commands that finish transactions or free memory are always admitted, and
    * others only while there is capacity.
    */
-  private refusalOf({ command, log }: CommandCall): Refused | undefined {
+  private rejectionOf({ command, mustLog }: CommandCall): CallRejection | undefined {
     const { machine, environment } = this.replica
     const { conditions, clock } = environment
     // Some replicas may not support the command yet.
-    if (evaluationNeededBy(command) > conditions.settings.evaluationVersion) return TOO_NEW
+    if (evaluationNeededBy(command) > conditions.settings.evaluationVersion) return NEEDS_NEWER_VERSION
     if (!isRecorded(command)) return undefined
     // Low-water marks arrive only with commands. Rejecting those too would keep the table full
     // until its entries expire.
     if (machine.outcomeBytes > conditions.outcomeBytesMax && !machine.relievesOutcomes(command)) {
       // Entries expire only if shard time advances.
-      this.raiseCeiling(clock.peek())
-      return refused('OVERLOADED', "the shard's deduplication table is full; try again", {
+      this.raiseReadBound(clock.peek())
+      return rejected('OVERLOADED', "the shard's deduplication table is full; try again", {
         retryAfterMs: 50,
       })
     }
-    if (frees(command)) return undefined
-    const refusal = diskRefusal(this.replica)
-    if (refusal?.code !== 'DISK_FULL') return refusal
+    if (onlyDeletes(command)) return undefined
+    const rejection = diskRejection(this.replica)
+    if (rejection?.code !== 'DISK_FULL') return rejection
     // A client interprets this rejection as "no effect", which is wrong if an earlier copy is in
     // the log.
-    const maybeLogged = log || this.isKnown(command)
+    const maybeLogged = mustLog || this.hasCopyOf(command)
     // The disk reserve exists to complete commands that may already be logged.
-    return maybeLogged && !conditions.isDiskNearlyOut ? undefined : { ...refusal, maybeLogged }
+    return maybeLogged && !conditions.isDiskNearlyOut ? undefined : { ...rejection, maybeLogged }
   }
 
-  private dropGathered(call: CommandCall, outcome: Refused): void {
-    this.replica.environment.commits.leave(1)
+  private dropQueued(call: CommandCall, outcome: CallRejection): void {
+    this.replica.environment.commitBacklog.remove(1)
     this.drop(call, outcome)
   }
 
-  private drop(call: CommandCall, outcome: Refused): void {
-    this.locks.settled(call.command)
-    call.answered(outcome)
+  private drop(call: CommandCall, outcome: CallRejection): void {
+    this.locks.completed(call.command)
+    call.onOutcome(outcome)
     this.dropped(call)
   }
 
@@ -316,68 +316,68 @@ export class Proposals {
     return this.open.splice(0, count)
   }
 
-  private propose(gathered: readonly CommandCall[]): void {
-    const { node, machine, environment } = this.replica
+  private propose(queued: readonly CommandCall[]): void {
+    const { raft, machine, environment } = this.replica
     const { clock, conditions } = environment
-    const known = conditions.settings
-    const { limits, keyspaces, evaluationVersion } = known
-    const named = new Set<KeyspaceId>()
-    for (const { command } of gathered) collectKeyspaces(command, named)
+    const settings = conditions.settings
+    const { limits, keyspaces, evaluationVersion } = settings
+    const keyspaceIds = new Set<KeyspaceId>()
+    for (const { command } of queued) collectKeyspaces(command, keyspaceIds)
     const rules: KeyspaceRules[] = []
-    let calls = gathered
-    for (const id of named) {
+    let calls = queued
+    for (const id of keyspaceIds) {
       const rule = keyspaces.get(id)
       if (rule !== undefined) rules.push(rule)
-      else if (!known.wasDropped(id)) calls = this.turnAway(calls, id)
+      else if (!settings.wasDropped(id)) calls = this.rejectUnknownKeyspace(calls, id)
     }
     if (calls.length === 0) return
     // Needed here too, because a leader also proposes commands without any request.
-    this.followLog()
-    const stamp = clock.reserve(calls.length)
-    const ceiling = Math.max(stamp + calls.length + CEILING_AHEAD_MICROS, this.ceilingWanted)
+    this.syncClockWithLog()
+    const writeTimestamp = clock.reserve(calls.length)
+    const readBound = Math.max(writeTimestamp + calls.length + READ_BOUND_AHEAD_MICROS, this.requestedReadBound)
     const batch: Batch = {
-      writeTimestamp: stamp,
-      readBound: timestamp(ceiling),
+      writeTimestamp,
+      readBound: timestamp(readBound),
       rangeEpoch: machine.descriptor.epoch.range,
       evaluationVersion,
       limits,
       keyspaces: rules,
       commands: calls.map(({ command }) => command),
     }
-    const result = node.propose(
+    const result = raft.propose(
       encodeBatch(
         batch,
         calls.map(({ bytes }) => bytes),
       ),
     )
     if (typeof result === 'object') {
-      this.ceilingWanted = 0
+      this.requestedReadBound = 0
       const { index, term } = result
       this.proposed.set(index, { index, term, batch, calls })
       if (endsWithSplit(calls)) this.splitProposed = true
       return
     }
-    const outcome = result === 'uncommitted-limit' ? COMMITS_TOO_SLOWLY : ledElsewhere(this.replica)
-    for (const call of calls) this.dropGathered(call, outcome)
+    const outcome = result === 'uncommitted-limit' ? COMMITS_TOO_SLOWLY : leadershipLost(this.replica)
+    for (const call of calls) this.dropQueued(call, outcome)
   }
 
   /**
    * Rejects the calls for a keyspace that this node has not learned of yet, since apply would
    * reject them permanently. Returns the other calls.
    */
-  private turnAway(calls: readonly CommandCall[], keyspace: KeyspaceId): readonly CommandCall[] {
+  private rejectUnknownKeyspace(calls: readonly CommandCall[], keyspace: KeyspaceId): readonly CommandCall[] {
     const outcome = withoutRules(this.replica.environment.conditions.settings, keyspace)
     return calls.filter((call) => {
-      const named = new Set<KeyspaceId>()
-      collectKeyspaces(call.command, named)
-      if (named.has(keyspace)) this.dropGathered(call, outcome)
-      return !named.has(keyspace)
+      const keyspaceIds = new Set<KeyspaceId>()
+      collectKeyspaces(call.command, keyspaceIds)
+      if (keyspaceIds.has(keyspace)) this.dropQueued(call, outcome)
+      return !keyspaceIds.has(keyspace)
     })
   }
 }
 
 /** Whether the command only deletes data. */
-function frees(command: Command): boolean {
+function onlyDeletes(command: Command): boolean {
   if (command.kind === 'delete-range') return true
   return command.kind === 'write' && command.write.op === 'delete'
 }

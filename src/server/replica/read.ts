@@ -28,12 +28,12 @@ import type { KeyspaceRules } from '../../shard/messages/command.ts'
 import type { Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
 import type { ReadElsewhere, ReadTooOld } from '../../shard/reads/reads.ts'
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
-import { refused, snapshotTooOld, type ReadCall, type ReadOutcome } from '../calls/calls.ts'
+import { rejected, snapshotTooOld, type ReadCall, type ReadOutcome } from '../calls/calls.ts'
 import { rowsBytes } from '../calls/row-bytes.ts'
 import { withoutRules } from '../cluster/shard-settings.ts'
 import { loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
-import { ledElsewhere, type LedReplica } from './led-replica.ts'
+import { leadershipLost, type ReplicaContext } from './led-replica.ts'
 import { scanPage } from './scan-page.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
@@ -42,18 +42,18 @@ type ConfirmRead = Extract<Read, { kind: 'confirm' }>
 type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 
 /** Maximum bytes that one multi-key read may load from the engine, to protect the node's memory. */
-const LOOKED_UP_BYTES_MAX = 2 * RESPONSE_BYTES_MAX
-const TOO_MUCH_TO_READ = `the values of these keys exceed ${LOOKED_UP_BYTES_MAX} bytes in total: request fewer keys at once`
+const LOADED_BYTES_MAX = 2 * RESPONSE_BYTES_MAX
+const TOO_MUCH_TO_READ = `the values of these keys exceed ${LOADED_BYTES_MAX} bytes in total: request fewer keys at once`
 
 /** The reasons why the state machine cannot return a result. */
-type Lack =
+type NoResult =
   | ReadElsewhere
   | ReadTooOld
   | { readonly kind: 'locked' }
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
 
 /** What a read is waiting for. */
-export type Reason =
+export type WaitReason =
   /** A ReadIndex heartbeat round that confirms leadership. */
   | 'round'
   /** The commit or abort of a transaction that holds a lock. */
@@ -71,17 +71,17 @@ export type Reason =
  * The component that serves a read: the leader, or any replica on which the read's timestamp is
  * closed.
  */
-export interface ReadPlace {
-  readonly replica: LedReplica
+export interface ReadHost {
+  readonly replica: ReplicaContext
   /** If false, only reads at a closed timestamp are served. */
   readonly isLeader: boolean
-  readonly mayAnswer: boolean
+  readonly canServe: boolean
   /** A split is in flight, so the right-hand shard may already have changed the keys being read. */
-  readonly isSilent: boolean
+  readonly isSplitInFlight: boolean
   /** The timestamp of the oldest write that is proposed here but not applied; `Infinity` = none. */
-  readonly firstUnappliedStamp: number
+  readonly firstUnappliedTimestamp: number
   /** Parks the read until the condition is met. */
-  wait(read: ShardRead, reason: Reason): void
+  wait(read: ShardRead, reason: WaitReason): void
 }
 
 export class ShardRead {
@@ -92,21 +92,21 @@ export class ShardRead {
   index = 0
   /** Monotonic time at which the read stops waiting, in milliseconds. */
   readonly untilMs: number
-  private readonly place: ReadPlace
+  private readonly host: ReadHost
   private readonly scope = currentScope()
   /** A heartbeat round that started after the call arrived has been confirmed. */
   private isConfirmed = false
   /** The rows as of the read timestamp can no longer change. */
-  private isSettled: boolean
+  private isStable: boolean
   /** Rows loaded from the engine for this read. Set only during the step that uses them. */
   private fetched: RowFetch | undefined = undefined
 
-  constructor(place: ReadPlace, call: ReadCall, untilMs: number) {
-    this.place = place
+  constructor(host: ReadHost, call: ReadCall, untilMs: number) {
+    this.host = host
     this.call = call
     this.at = call.read.at
     this.untilMs = untilMs
-    this.isSettled = !place.isLeader
+    this.isStable = !host.isLeader
     this.chooseTime()
   }
 
@@ -121,19 +121,19 @@ export class ShardRead {
       try {
         run()
       } catch (error) {
-        servingFailed(this.place.replica.environment, error)
+        servingFailed(this.host.replica.environment, error)
       }
     })
   }
 
   private advance(): void {
-    const { place, call } = this
+    const { host, call } = this
     const { read } = call
-    if (!place.mayAnswer) this.sendElsewhere()
-    else if (place.isSilent) place.wait(this, 'split')
+    if (!host.canServe) this.redirect()
+    else if (host.isSplitInFlight) host.wait(this, 'split')
     else if (read.kind === 'conflicts') this.findConflicts(read)
     else if (read.kind === 'get' && this.at === 0) this.getNewest(read)
-    else if (!this.isSettled) this.settle()
+    else if (!this.isStable) this.awaitStable()
     else if (read.kind === 'get') this.getAt(read)
     else if (read.kind === 'scan') this.scan(read)
     else if (read.kind === 'confirm') this.confirm(read)
@@ -142,7 +142,7 @@ export class ShardRead {
   /** Called when a heartbeat round has confirmed leadership as of `index`. */
   confirmed(index: number): void {
     this.isConfirmed = true
-    this.isSettled = false
+    this.isStable = false
     this.stepWhenApplied(index)
   }
 
@@ -153,51 +153,51 @@ export class ShardRead {
    */
   unlocked(): void {
     this.chooseTime()
-    this.isSettled = !this.place.isLeader
+    this.isStable = !this.host.isLeader
     this.step()
   }
 
-  answer(outcome: ReadOutcome): void {
+  respond(outcome: ReadOutcome): void {
     const { call } = this
     // Checked before the reply is encoded for another node, because a request may repeat one key
     // thousands of times.
     const isRows = outcome.kind === 'read' && outcome.reply.kind === 'rows'
     const bytes = isRows ? rowsBytes(outcome.reply.rows) : 0
-    if (bytes <= RESPONSE_BYTES_MAX) call.readAnswered(outcome)
-    else call.readAnswered(refused('ANSWER_TOO_LARGE', responseTooLarge(bytes).message))
+    if (bytes <= RESPONSE_BYTES_MAX) call.onReadOutcome(outcome)
+    else call.onReadOutcome(rejected('ANSWER_TOO_LARGE', responseTooLarge(bytes).message))
   }
 
-  sendElsewhere(): void {
-    this.answer(ledElsewhere(this.place.replica))
+  redirect(): void {
+    this.respond(leadershipLost(this.host.replica))
   }
 
   private chooseTime(): void {
     const { read } = this.call
-    if (read.kind === 'scan' && read.at === 0) this.at = this.place.replica.environment.clock.now()
+    if (read.kind === 'scan' && read.at === 0) this.at = this.host.replica.environment.clock.now()
   }
 
   private stepWhenApplied(index: number): void {
     this.index = index
-    if (this.place.replica.machine.appliedIndex >= index) this.step()
-    else this.place.wait(this, 'index')
+    if (this.host.replica.machine.appliedIndex >= index) this.step()
+    else this.host.wait(this, 'index')
   }
 
   /** Continues the read once the rows as of its timestamp can no longer change. */
-  private settle(): void {
-    const { machine, node, environment } = this.place.replica
+  private awaitStable(): void {
+    const { machine, raft, environment } = this.host.replica
     const { clockMaxAheadMicros } = environment.conditions.settings.limits
     if (!environment.clock.mergeNear(this.at, clockMaxAheadMicros)) {
       this.awaitTime(2 * clockMaxAheadMicros)
       return
     }
     if (machine.readBound < this.at) {
-      this.place.wait(this, 'readBound')
+      this.host.wait(this, 'readBound')
       return
     }
-    this.isSettled = true
+    this.isStable = true
     // Any entry proposed so far may have a timestamp at or below the read's; later entries are
     // above it.
-    this.stepWhenApplied(node.lastIndex)
+    this.stepWhenApplied(raft.lastIndex)
   }
 
   /**
@@ -205,18 +205,18 @@ export class ShardRead {
    * offset, so a timestamp within that distance is waited for, and a later one is rejected. A node
    * that only estimates cluster time always waits.
    */
-  private awaitTime(patienceMicros: number): void {
-    const { clock, conditions } = this.place.replica.environment
+  private awaitTime(maxWaitMicros: number): void {
+    const { clock, conditions } = this.host.replica.environment
     const { at } = this
     // Cluster time may just have been advanced to the timestamps in the log.
-    const isSoon = clock.isNear(at, patienceMicros) || at <= clock.peek() + patienceMicros
+    const isSoon = clock.isNear(at, maxWaitMicros) || at <= clock.peek() + maxWaitMicros
     if (isSoon || conditions.isTimeGuessed) {
-      this.place.wait(this, 'time')
+      this.host.wait(this, 'time')
       return
     }
     const aheadMs = Math.round((at - clock.peek()) / 1000)
-    this.answer(
-      refused(
+    this.respond(
+      rejected(
         'CLOCK_AHEAD',
         `read timestamp ${at} is ${aheadMs / 1000} s ahead of the shard leader's clock: a node's clock is wrong; "kvctl node list" shows which`,
       ),
@@ -224,56 +224,56 @@ export class ShardRead {
   }
 
   private getNewest(read: GetRead): void {
-    const { machine, environment } = this.place.replica
+    const { machine, environment } = this.host.replica
     const rules = this.rulesOf(read)
     if (rules === undefined) return
     const now = environment.clock.pin()
     const result = machine.getNewest(read, rules, now, this.fetched)
-    if (result.kind !== 'rows') this.lacks(result)
-    else if (expiredBeyond(result.rows, machine.readBound, now)) this.place.wait(this, 'readBound')
-    else this.vouchForNewest(result.rows, now)
+    if (result.kind !== 'rows') this.handleNoResult(result)
+    else if (expiredBeyond(result.rows, machine.readBound, now)) this.host.wait(this, 'readBound')
+    else this.finishNewest(result.rows, now)
   }
 
   /**
    * The rows do not include in-flight writes, so they form a snapshot only below the first of
    * those.
    */
-  private vouchForNewest(rows: readonly ReadRow[], now: Timestamp): void {
-    const { firstUnappliedStamp, replica } = this.place
-    const readAt = Math.min(now, firstUnappliedStamp - 1) as Timestamp
-    if (expiredBeyond(rows, readAt, now)) this.stepWhenApplied(replica.node.lastIndex)
-    else this.vouch({ kind: 'rows', rows, readAt })
+  private finishNewest(rows: readonly ReadRow[], now: Timestamp): void {
+    const { firstUnappliedTimestamp, replica } = this.host
+    const readAt = Math.min(now, firstUnappliedTimestamp - 1) as Timestamp
+    if (expiredBeyond(rows, readAt, now)) this.stepWhenApplied(replica.raft.lastIndex)
+    else this.respondIfLeader({ kind: 'rows', rows, readAt })
   }
 
   private getAt(read: GetRead): void {
     const { at, fetched } = this
     const rules = this.rulesOf(read)
     if (rules === undefined) return
-    const result = this.place.replica.machine.getAt({ ...read, at }, rules, fetched)
-    if (result.kind !== 'rows') this.lacks(result)
-    else this.answer({ kind: 'read', reply: { kind: 'rows', rows: result.rows, readAt: at } })
+    const result = this.host.replica.machine.getAt({ ...read, at }, rules, fetched)
+    if (result.kind !== 'rows') this.handleNoResult(result)
+    else this.respond({ kind: 'read', reply: { kind: 'rows', rows: result.rows, readAt: at } })
   }
 
   private scan(read: ScanRead): void {
-    const { machine, environment } = this.place.replica
+    const { machine, environment } = this.host.replica
     if (this.rulesOf(read) === undefined) return
     // The shard may have split while the read was waiting. The page would stop at the shard's new
     // end, which the gateway would mistake for the old one.
     if (this.call.rangeEpoch !== machine.descriptor.epoch.range) {
-      this.lacks({ kind: 'stale-epoch' })
+      this.handleNoResult({ kind: 'stale-epoch' })
       return
     }
     const planned = machine.planScan({ ...read, at: this.at }, this.at)
     if (planned.kind !== 'plan') {
-      this.lacks(planned)
+      this.handleNoResult(planned)
       return
     }
     scanPage(planned.plan, environment.engine, read.limit, read.maxBytes).then(
       (page) =>
         this.isolated(() => {
-          if (!this.place.mayAnswer) this.sendElsewhere()
-          else if (read.at !== 0) this.answer({ kind: 'read', reply: page })
-          else this.vouch(page)
+          if (!this.host.canServe) this.redirect()
+          else if (read.at !== 0) this.respond({ kind: 'read', reply: page })
+          else this.respondIfLeader(page)
         }),
       (error: unknown) => readFailed(environment, error),
     )
@@ -285,35 +285,35 @@ export class ShardRead {
    * started, on all shards at once.
    */
   private confirm(read: ConfirmRead): void {
-    const { machine, environment } = this.place.replica
+    const { machine, environment } = this.host.replica
     const { clock, conditions } = environment
     const { keyspaces } = conditions.settings
     const now = clock.peek()
     const result = machine.confirm(read.reads, read.ranges, keyspaces, now, this.fetched)
     if (result.kind !== 'unchanged' && result.kind !== 'changed') {
-      this.lacks(result)
+      this.handleNoResult(result)
       return
     }
     const changed = result.kind === 'changed' ? result.key : undefined
-    this.vouch({ kind: 'confirmed', changed, readAt: read.at })
+    this.respondIfLeader({ kind: 'confirmed', changed, readAt: read.at })
   }
 
   /** Reads the current conflict log, and checks the lease afterwards. */
   private findConflicts(read: ConflictsRead): void {
-    const { machine, environment } = this.place.replica
+    const { machine, environment } = this.host.replica
     const rules = this.rulesOf(read)
     if (rules === undefined) return
     const plan = machine.planConflicts(read, rules)
     if (plan.kind !== 'plan') {
-      this.lacks(plan)
+      this.handleNoResult(plan)
       return
     }
     const { clock, engine } = environment
     engine.iterate(plan.bounds).then(
       (rows) =>
         this.isolated(() => {
-          if (!this.place.mayAnswer) this.sendElsewhere()
-          else this.vouch({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
+          if (!this.host.canServe) this.redirect()
+          else this.respondIfLeader({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
         }),
       (error: unknown) => readFailed(environment, error),
     )
@@ -323,42 +323,42 @@ export class ShardRead {
    * Responds if leadership is confirmed by a lease or a ReadIndex round, and otherwise waits for a
    * round. Call after reading the data.
    */
-  private vouch(reply: ReadReply): void {
-    if (this.isConfirmed || this.hasLease()) this.answer({ kind: 'read', reply })
-    else this.place.wait(this, 'round')
+  private respondIfLeader(reply: ReadReply): void {
+    if (this.isConfirmed || this.hasLease()) this.respond({ kind: 'read', reply })
+    else this.host.wait(this, 'round')
   }
 
   private hasLease(): boolean {
-    const { node, environment } = this.place.replica
+    const { raft, environment } = this.host.replica
     const { readMode, monotonic, conditions } = environment
-    return readMode === 'lease' && node.hasLease(monotonic.monotonicMs(), conditions.clockStepMs())
+    return readMode === 'lease' && raft.hasLease(monotonic.monotonicMs(), conditions.clockStepMs())
   }
 
   /** Handles a state machine result without data: waits, loads rows or rejects the read. */
-  private lacks(result: Lack): void {
+  private handleNoResult(result: NoResult): void {
     switch (result.kind) {
       case 'locked':
-        this.place.wait(this, 'lock')
+        this.host.wait(this, 'lock')
         break
       case 'needs':
         this.fetch(result.fetch)
         break
       case 'stale-epoch':
-        this.answer(refused('STALE_EPOCH', 'the requested keys are no longer in this shard'))
+        this.respond(rejected('STALE_EPOCH', 'the requested keys are no longer in this shard'))
         break
       case 'too-old':
-        this.answer(snapshotTooOld(this.at, result.gcPoint))
+        this.respond(snapshotTooOld(this.at, result.gcPoint))
         break
     }
   }
 
   private fetch(fetch: RowFetch): void {
-    const { machine, environment } = this.place.replica
-    const bytesMax = this.call.read.kind === 'get' ? LOOKED_UP_BYTES_MAX : Infinity
+    const { machine, environment } = this.host.replica
+    const bytesMax = this.call.read.kind === 'get' ? LOADED_BYTES_MAX : Infinity
     loadRows(environment.engine, machine, fetch, bytesMax).then(
       (isLoaded) => {
-        if (!isLoaded && this.place.mayAnswer) {
-          this.answer(refused('ANSWER_TOO_LARGE', TOO_MUCH_TO_READ))
+        if (!isLoaded && this.host.canServe) {
+          this.respond(rejected('ANSWER_TOO_LARGE', TOO_MUCH_TO_READ))
           return
         }
         this.fetched = fetch
@@ -374,10 +374,10 @@ export class ShardRead {
    * knows to be dropped has none, even if this node has not received that update.
    */
   private rulesOf({ keyspace }: GetRead | ScanRead | ConflictsRead): KeyspaceRules | undefined {
-    const { machine, environment } = this.place.replica
+    const { machine, environment } = this.host.replica
     const { settings } = environment.conditions
     const rules = machine.wasDropped(keyspace) ? undefined : settings.keyspaces.get(keyspace)
-    if (rules === undefined) this.answer(withoutRules(settings, keyspace))
+    if (rules === undefined) this.respond(withoutRules(settings, keyspace))
     return rules
   }
 }
@@ -386,7 +386,7 @@ export class ShardRead {
  * Whether a row was considered expired at a time above `readBound`. A later leader with a slower
  * clock could still see that row as live.
  */
-function expiredBeyond(rows: readonly ReadRow[], ceiling: Timestamp, now: Timestamp): boolean {
-  if (now <= ceiling) return false
-  return rows.some(({ expiry }) => expiry !== 0 && expiry > ceiling && expiry <= now)
+function expiredBeyond(rows: readonly ReadRow[], readBound: Timestamp, now: Timestamp): boolean {
+  if (now <= readBound) return false
+  return rows.some(({ expiry }) => expiry !== 0 && expiry > readBound && expiry <= now)
 }

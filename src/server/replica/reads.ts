@@ -5,10 +5,10 @@
  */
 import { HighChurnMap } from '../../base/busy-map.ts'
 import type { ReadState } from '../../raft/index.ts'
-import { refused, type ReadCall, type Refused } from '../calls/calls.ts'
-import type { LedReplica } from './led-replica.ts'
+import { rejected, type ReadCall, type CallRejection } from '../calls/calls.ts'
+import type { ReplicaContext } from './led-replica.ts'
 import type { Proposals } from './proposals.ts'
-import { ShardRead, type ReadPlace, type Reason } from './read.ts'
+import { ShardRead, type ReadHost, type WaitReason } from './read.ts'
 
 /** The order in which waiting reads are rejected when the leader steps down. */
 const REASONS = [
@@ -18,17 +18,17 @@ const REASONS = [
   'time',
   'index',
   'split',
-] as const satisfies readonly Reason[]
+] as const satisfies readonly WaitReason[]
 
-type LeaderProposals = Pick<Proposals, 'hurry' | 'peek' | 'raiseCeiling' | 'splitUnderWay'>
+type LeaderProposals = Pick<Proposals, 'expedite' | 'peek' | 'raiseReadBound' | 'isSplitInFlight'>
 
-export class LeaderReads implements ReadPlace {
-  readonly replica: LedReplica
+export class LeaderReads implements ReadHost {
+  readonly replica: ReplicaContext
   readonly isLeader = true
   private readonly leader: { readonly serving: boolean }
   private readonly proposals: LeaderProposals
   /** Waiting reads by reason. The `index` list is sorted by log index. */
-  private readonly waits: Record<Reason, ShardRead[]> = {
+  private readonly waits: Record<WaitReason, ShardRead[]> = {
     round: [],
     lock: [],
     readBound: [],
@@ -41,7 +41,7 @@ export class LeaderReads implements ReadPlace {
   private lastRound = 0
 
   constructor(
-    replica: LedReplica,
+    replica: ReplicaContext,
     leader: { readonly serving: boolean },
     proposals: LeaderProposals,
   ) {
@@ -50,19 +50,19 @@ export class LeaderReads implements ReadPlace {
     this.proposals = proposals
   }
 
-  get mayAnswer(): boolean {
+  get canServe(): boolean {
     return this.leader.serving
   }
 
-  get isSilent(): boolean {
-    return this.proposals.splitUnderWay
+  get isSplitInFlight(): boolean {
+    return this.proposals.isSplitInFlight
   }
 
-  get firstUnappliedStamp(): number {
-    const { machine, node } = this.replica
+  get firstUnappliedTimestamp(): number {
+    const { machine, raft } = this.replica
     // Membership change entries have no batch.
-    for (let index = machine.appliedIndex + 1; index <= node.lastIndex; index++) {
-      const batch = this.proposals.peek(index, node.term)
+    for (let index = machine.appliedIndex + 1; index <= raft.lastIndex; index++) {
+      const batch = this.proposals.peek(index, raft.term)
       if (batch !== undefined) return batch.writeTimestamp
     }
     return Infinity
@@ -74,7 +74,7 @@ export class LeaderReads implements ReadPlace {
   }
 
   /** Whether any read is waiting for a lock. */
-  get waitForLocks(): boolean {
+  get hasLockWaiters(): boolean {
     return this.waits.lock.length > 0
   }
 
@@ -83,30 +83,30 @@ export class LeaderReads implements ReadPlace {
     new ShardRead(this, call, call.deadlineMs).step()
   }
 
-  wait(read: ShardRead, reason: Reason): void {
+  wait(read: ShardRead, reason: WaitReason): void {
     const reads = this.waits[reason]
     if (reason === 'index') {
       // The read almost always goes last. Only the index of a confirmed round can be below entries
       // proposed since.
-      let place = reads.length
-      while (place > 0 && reads[place - 1]!.index > read.index) place--
-      reads.splice(place, 0, read)
+      let position = reads.length
+      while (position > 0 && reads[position - 1]!.index > read.index) position--
+      reads.splice(position, 0, read)
       return
     }
     reads.push(read)
-    if (reason === 'readBound') this.raiseCeilingFor(read)
-    else if (reason === 'lock') this.proposals.hurry()
+    if (reason === 'readBound') this.raiseReadBoundFor(read)
+    else if (reason === 'lock') this.proposals.expedite()
     else if (reason === 'round') this.replica.environment.wake(this.replica.shard)
   }
 
   /** Called at the end of a turn. Starts one heartbeat round for all reads that need one. */
   closeRound(): void {
     if (this.waits.round.length === 0) return
-    const { node, environment } = this.replica
+    const { raft, environment } = this.replica
     const round = ++this.lastRound
     const reads = this.take('round')
-    if (node.readIndex(round, environment.monotonic.monotonicMs())) this.rounds.set(round, reads)
-    else for (const read of reads) read.sendElsewhere()
+    if (raft.readIndex(round, environment.monotonic.monotonicMs())) this.rounds.set(round, reads)
+    else for (const read of reads) read.redirect()
   }
 
   confirmed(states: readonly ReadState[]): void {
@@ -129,7 +129,7 @@ export class LeaderReads implements ReadPlace {
       const later = index.findIndex((read) => read.index > appliedIndex)
       for (const read of index.splice(0, later < 0 ? index.length : later)) read.step()
     }
-    if (split.length > 0 && !this.isSilent) for (const read of this.take('split')) read.step()
+    if (split.length > 0 && !this.isSplitInFlight) for (const read of this.take('split')) read.step()
     if (readBound.length > 0) for (const read of this.take('readBound')) read.step()
     if (locksReleased && lock.length > 0) for (const read of this.take('lock')) read.unlocked()
   }
@@ -141,29 +141,29 @@ export class LeaderReads implements ReadPlace {
     this.expire('time', nowMs)
     if (this.waits.time.length > 0) for (const read of this.take('time')) read.step()
     // The command that should raise the read-timestamp bound may have been rejected.
-    for (const read of this.waits.readBound) this.raiseCeilingFor(read)
+    for (const read of this.waits.readBound) this.raiseReadBoundFor(read)
   }
 
-  end(refusal: Refused): void {
+  end(rejection: CallRejection): void {
     for (const reads of this.rounds.values()) this.waits.round.push(...reads)
     this.rounds.clear()
-    for (const read of REASONS.flatMap((reason) => this.take(reason))) read.answer(refusal)
+    for (const read of REASONS.flatMap((reason) => this.take(reason))) read.respond(rejection)
   }
 
-  private take(reason: Reason): readonly ShardRead[] {
+  private take(reason: WaitReason): readonly ShardRead[] {
     return this.waits[reason].splice(0)
   }
 
-  private expire(reason: Reason, nowMs: number): void {
+  private expire(reason: WaitReason, nowMs: number): void {
     const reads = this.waits[reason]
     if (!reads.some(({ untilMs }) => untilMs <= nowMs)) return
     for (const read of this.take(reason)) {
       if (read.untilMs > nowMs) reads.push(read)
-      else read.answer(refused('DEADLINE', 'the read was still waiting at its deadline'))
+      else read.respond(rejected('DEADLINE', 'the read was still waiting at its deadline'))
     }
   }
 
-  private raiseCeilingFor({ at }: ShardRead): void {
-    this.proposals.raiseCeiling(at === 0 ? this.replica.environment.clock.peek() : at)
+  private raiseReadBoundFor({ at }: ShardRead): void {
+    this.proposals.raiseReadBound(at === 0 ? this.replica.environment.clock.peek() : at)
   }
 }

@@ -15,7 +15,7 @@ import { BLOB_MIN_BYTES, type Engine } from '../../storage/engine.ts'
 
 export type SizeReader = Pick<Engine, 'approximateSize' | 'iterate'>
 
-interface Place {
+interface ShardExtent {
   readonly segment: Segment
   readonly range: TokenRange
 }
@@ -33,7 +33,7 @@ export function hasLargeValues({ keys, bytes }: KeyspaceUse): boolean {
  */
 export async function spanOf(
   engine: SizeReader,
-  { segment, range }: Place,
+  { segment, range }: ShardExtent,
   { keyspace }: KeyspaceUse,
 ): Promise<TokenRange> {
   const heads = keyspaceBounds('heads', segment, keyspace, range)
@@ -46,7 +46,7 @@ export async function spanOf(
 }
 
 /** The fraction of a range at or above `token`, from 0 to 1. */
-export function partAbove({ start, end }: TokenRange, token: number): number {
+export function fractionAbove({ start, end }: TokenRange, token: number): number {
   return Math.max(0, Math.min(1, (end - token) / (end - start)))
 }
 
@@ -56,16 +56,16 @@ export function partAbove({ start, end }: TokenRange, token: number): number {
  */
 export async function shareAbove(
   engine: SizeReader,
-  place: Place,
+  extent: ShardExtent,
   use: KeyspaceUse,
   token: number,
 ): Promise<number> {
-  if (hasLargeValues(use)) return partAbove(await spanOf(engine, place, use), token)
-  const { segment, range } = place
+  if (hasLargeValues(use)) return fractionAbove(await spanOf(engine, extent, use), token)
+  const { segment, range } = extent
   const sizeOf = (start: number, end: number): Promise<number> => {
     const { gte, lt } = keyspaceBounds('heads', segment, use.keyspace, { start, end })
     return engine.approximateSize(gte, lt)
   }
   const [below, above] = await Promise.all([sizeOf(range.start, token), sizeOf(token, range.end)])
-  return below + above === 0 ? partAbove(range, token) : above / (below + above)
+  return below + above === 0 ? fractionAbove(range, token) : above / (below + above)
 }

@@ -11,20 +11,20 @@
 import type { Timestamp } from '../../base/ids.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command, KeyspaceShare } from '../../shard/messages/command.ts'
-import { refused, type CommandCall, type Refused } from '../calls/calls.ts'
-import type { LedReplica } from './led-replica.ts'
+import { rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
+import type { ReplicaContext } from './led-replica.ts'
 import type { Proposals } from './proposals.ts'
 import { shareAbove } from './split-share.ts'
 
 /** Maximum time for which new prepares are deferred, in milliseconds. */
-const HOLD_MS = 1_000
+const DRAIN_TIMEOUT_MS = 1_000
 /** While a split is waiting, prepares older than this are recovered. In microseconds. */
 const LEFTOVER_MICROS = 200_000
 const MILLION = 1_000_000
 
 type SplitCommand = Extract<Command, { kind: 'split' }>
 
-interface Waiting {
+interface PendingSplit {
   readonly call: CommandCall
   readonly command: SplitCommand
   readonly untilMs: number
@@ -32,120 +32,120 @@ interface Waiting {
 }
 
 export class SplitProposal {
-  private readonly replica: LedReplica
-  private readonly proposals: Pick<Proposals, 'carriesPrepares' | 'submit'>
-  private readonly goOn: (call: CommandCall) => void
-  private waiting: Waiting | undefined
-  private held: CommandCall[] = []
+  private readonly replica: ReplicaContext
+  private readonly proposals: Pick<Proposals, 'hasPendingPrepares' | 'submit'>
+  private readonly retry: (call: CommandCall) => void
+  private pending: PendingSplit | undefined
+  private deferred: CommandCall[] = []
 
   /** @param retry resubmits a command that was deferred */
   constructor(
-    replica: LedReplica,
-    proposals: Pick<Proposals, 'carriesPrepares' | 'submit'>,
-    goOn: (call: CommandCall) => void,
+    replica: ReplicaContext,
+    proposals: Pick<Proposals, 'hasPendingPrepares' | 'submit'>,
+    retry: (call: CommandCall) => void,
   ) {
     this.replica = replica
     this.proposals = proposals
-    this.goOn = goOn
+    this.retry = retry
   }
 
   get isIdle(): boolean {
-    return this.waiting === undefined && this.held.length === 0
+    return this.pending === undefined && this.deferred.length === 0
   }
 
   /** Whether new prepares must be deferred. */
-  get holdsBack(): boolean {
-    return this.waiting !== undefined
+  get defersPrepares(): boolean {
+    return this.pending !== undefined
   }
 
-  ask(call: CommandCall, command: SplitCommand): void {
-    if (this.waiting !== undefined) {
-      call.answered(refused('OVERLOADED', 'the shard is about to be split', { retryAfterMs: 100 }))
+  request(call: CommandCall, command: SplitCommand): void {
+    if (this.pending !== undefined) {
+      call.onOutcome(rejected('OVERLOADED', 'the shard is about to be split', { retryAfterMs: 100 }))
       return
     }
-    const untilMs = this.replica.environment.monotonic.monotonicMs() + HOLD_MS
-    const waiting = { call, command, untilMs, shares: undefined }
-    this.waiting = waiting
-    this.findShares(waiting).catch(() => {
-      if (this.waiting === waiting) this.giveUp('its size could not be estimated')
+    const untilMs = this.replica.environment.monotonic.monotonicMs() + DRAIN_TIMEOUT_MS
+    const pending = { call, command, untilMs, shares: undefined }
+    this.pending = pending
+    this.estimateShares(pending).catch(() => {
+      if (this.pending === pending) this.abandon('its size could not be estimated')
     })
   }
 
   /** Defers a prepare until the split is proposed or abandoned. */
-  hold(call: CommandCall): void {
-    this.held.push(call)
+  defer(call: CommandCall): void {
+    this.deferred.push(call)
   }
 
   /** Proposes the split if the shard is drained. Call after each apply and on each tick. */
-  look(): void {
-    const { waiting } = this
-    if (waiting === undefined) return
+  tryPropose(): void {
+    const { pending } = this
+    if (pending === undefined) return
     const { machine, environment, shard } = this.replica
     const { monotonic, clock } = environment
-    const { shares } = waiting
-    if (shares !== undefined && machine.locks.isEmpty && !this.proposals.carriesPrepares) {
-      this.waiting = undefined
-      this.proposals.submit(withShares(waiting.call, { ...waiting.command, shares }))
+    const { shares } = pending
+    if (shares !== undefined && machine.locks.isEmpty && !this.proposals.hasPendingPrepares) {
+      this.pending = undefined
+      this.proposals.submit(withShares(pending.call, { ...pending.command, shares }))
       environment.wake(shard)
       // The deferred prepares queue behind the split in the open batch.
-      this.letGo()
-    } else if (monotonic.monotonicMs() >= waiting.untilMs) {
-      this.giveUp(`${machine.locks.size} transactions hold locks`)
+      this.resumeDeferred()
+    } else if (monotonic.monotonicMs() >= pending.untilMs) {
+      this.abandon(`${machine.locks.size} transactions hold locks`)
     } else {
       const before = (clock.peek() - LEFTOVER_MICROS) as Timestamp
       for (const record of machine.preparedRecords()) {
-        if (record.prepareTimestamp < before) environment.tell({ kind: 'overdue', record })
+        if (record.prepareTimestamp < before) environment.emit({ kind: 'overdue', record })
       }
     }
   }
 
   /** Rejects the split and the deferred prepares. */
-  end(refusal: Refused): void {
-    const { waiting, held } = this
-    this.waiting = undefined
-    this.held = []
-    waiting?.call.answered(refusal)
-    for (const call of held) call.answered(refusal)
+  end(rejection: CallRejection): void {
+    const { pending, deferred } = this
+    this.pending = undefined
+    this.deferred = []
+    pending?.call.onOutcome(rejection)
+    for (const call of deferred) call.onOutcome(rejection)
   }
 
-  private giveUp(why: string): void {
-    const { waiting } = this
-    this.waiting = undefined
-    waiting?.call.answered(
-      refused('OVERLOADED', `the shard was not split: ${why}`, { retryAfterMs: 1_000 }),
+  private abandon(reason: string): void {
+    const { pending } = this
+    this.pending = undefined
+    pending?.call.onOutcome(
+      rejected('OVERLOADED', `the shard was not split: ${reason}`, { retryAfterMs: 1_000 }),
     )
-    this.letGo()
+    this.resumeDeferred()
   }
 
-  private letGo(): void {
-    const calls = this.held
-    this.held = []
-    for (const call of calls) this.goOn(call)
+  private resumeDeferred(): void {
+    const calls = this.deferred
+    this.deferred = []
+    for (const call of calls) this.retry(call)
   }
 
   /** Estimates the fraction of each keyspace that moves to the right-hand shard. */
-  private async findShares(waiting: Waiting): Promise<void> {
+  private async estimateShares(pending: PendingSplit): Promise<void> {
     const { machine, environment } = this.replica
     const { segment, descriptor } = machine
-    const place = { segment, range: descriptor.range }
+    const extent = { segment, range: descriptor.range }
     const shares: KeyspaceShare[] = []
     for (const use of machine.usage()) {
-      const share = await shareAbove(environment.engine, place, use, waiting.command.token)
+      const share = await shareAbove(environment.engine, extent, use, pending.command.token)
       shares.push({ keyspace: use.keyspace, millionths: Math.round(share * MILLION) })
     }
-    waiting.shares = shares
-    this.look()
+    pending.shares = shares
+    this.tryPropose()
   }
 }
 
 function withShares(call: CommandCall, command: SplitCommand): CommandCall {
-  const { log, rangeEpoch, deadlineMs } = call
+  const { mustLog, rangeEpoch, deadlineMs } = call
   return {
     command,
     bytes: encodeCommand(command),
-    log,
+    mustLog,
     rangeEpoch,
     deadlineMs,
-    answered: (outcome) => call.answered(outcome),
+    onOutcome: (outcome) => call.onOutcome(outcome),
   }
 }

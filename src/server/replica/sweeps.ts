@@ -5,7 +5,7 @@
 import { timestamp } from '../../base/ids.ts'
 import { rangeContains } from '../../shard/descriptor.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
-import type { LedReplica } from './led-replica.ts'
+import type { ReplicaContext } from './led-replica.ts'
 
 /**
  * A prepare record older than this is overdue, in milliseconds. It exceeds the coordinator's vote
@@ -29,15 +29,15 @@ const UNFORGOTTEN_INTERVAL_MS = 2_000
 /** Maximum number of commits reported per sweep. The next sweep reports the rest. */
 const UNFORGOTTEN_MAX = 256
 
-export class Sweeps {
-  private readonly replica: LedReplica
+export class TransactionSweeper {
+  private readonly replica: ReplicaContext
   private nextOverdueMs = 0
   private nextInheritedMs = 0
   private nextUnforgottenMs = 0
   /** Monotonic time at which a sweep first saw each prepare record, in milliseconds. */
-  private readonly metMs = new WeakMap<PrepareRecord, number>()
+  private readonly firstSeenMs = new WeakMap<PrepareRecord, number>()
 
-  constructor(replica: LedReplica) {
+  constructor(replica: ReplicaContext) {
     this.replica = replica
   }
 
@@ -60,14 +60,14 @@ export class Sweeps {
   private findOverdue(nowMs: number): void {
     const { machine, environment } = this.replica
     const before = environment.clock.peek() - OVERDUE_MS * 1000
-    const isRound = nowMs >= this.nextInheritedMs
-    if (isRound) this.nextInheritedMs = nowMs + INHERITED_INTERVAL_MS
+    const includesInherited = nowMs >= this.nextInheritedMs
+    if (includesInherited) this.nextInheritedMs = nowMs + INHERITED_INTERVAL_MS
     for (const record of machine.preparedRecords()) {
-      if (record.inherited === true && !isRound) continue
-      const metMs = this.metMs.get(record)
-      if (metMs === undefined) this.metMs.set(record, nowMs)
-      const isKnownLong = metMs !== undefined && nowMs - metMs >= OVERDUE_MS
-      if (isKnownLong || record.prepareTimestamp < before) environment.tell({ kind: 'overdue', record })
+      if (record.inherited === true && !includesInherited) continue
+      const firstSeenMs = this.firstSeenMs.get(record)
+      if (firstSeenMs === undefined) this.firstSeenMs.set(record, nowMs)
+      const isSeenTooLong = firstSeenMs !== undefined && nowMs - firstSeenMs >= OVERDUE_MS
+      if (isSeenTooLong || record.prepareTimestamp < before) environment.emit({ kind: 'overdue', record })
     }
   }
 
@@ -75,10 +75,10 @@ export class Sweeps {
     const { machine, environment } = this.replica
     const late = timestamp(Math.max(0, environment.clock.peek() - UNFORGOTTEN_MICROS))
     for (const commit of machine.unforgottenBefore(late, UNFORGOTTEN_MAX)) {
-      const [one] = commit.outcome.participants
-      const isFirst = one !== undefined && rangeContains(machine.descriptor.range, one.token)
+      const [first] = commit.outcome.participants
+      const isFirst = first !== undefined && rangeContains(machine.descriptor.range, first.token)
       if (isFirst || commit.id.expiry < late - UNFORGOTTEN_MICROS) {
-        environment.tell({ kind: 'unforgotten', commit })
+        environment.emit({ kind: 'unforgotten', commit })
       }
     }
   }

@@ -7,32 +7,32 @@ import { operationKey, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { OperationId, Timestamp } from '../../base/ids.ts'
 import { Waiter, WaitQueues, type WaitHolder } from '../../txn/waiting.ts'
 import type { Command, WriteOperation } from '../../shard/messages/command.ts'
-import { refused, type CommandCall, type Refused } from '../calls/calls.ts'
+import { rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
 
 const LIMITS = { waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
 
 /** The lock that blocks a command. */
-export interface Obstacle {
+export interface BlockingLock {
   readonly id: OperationId
   readonly age: Timestamp
   readonly keyspace: KeyspaceId
   readonly key: Key
 }
 
-export class WaitingCommands {
+export class LockWaiters {
   private readonly queues = new WaitQueues<CommandCall>(LIMITS)
   /** A call keeps its waiter, and thus its queue position, across all of its waits. */
   private readonly waiters = new WeakMap<CommandCall, Waiter<CommandCall>>()
-  private readonly goOn: (call: CommandCall) => void
-  private readonly isKnown: (command: Command) => boolean
+  private readonly retry: (call: CommandCall) => void
+  private readonly hasCopyOf: (command: Command) => boolean
 
   /**
    * @param retry resubmits a command that no longer has to wait
    * @param hasCopyOf whether a copy of the command is applied or in flight
    */
-  constructor(goOn: (call: CommandCall) => void, isKnown: (command: Command) => boolean) {
-    this.goOn = goOn
-    this.isKnown = isKnown
+  constructor(retry: (call: CommandCall) => void, hasCopyOf: (command: Command) => boolean) {
+    this.retry = retry
+    this.hasCopyOf = hasCopyOf
   }
 
   get isEmpty(): boolean {
@@ -40,20 +40,20 @@ export class WaitingCommands {
   }
 
   /** Queues the call behind the lock holder. The call is rejected if it is not allowed to wait. */
-  wait(call: CommandCall, obstacle: Obstacle): void {
-    const { id, age, keyspace, key } = obstacle
-    this.stand(call, keyspace, key, { id: operationKey(id), age })
+  wait(call: CommandCall, lock: BlockingLock): void {
+    const { id, age, keyspace, key } = lock
+    this.enqueue(call, keyspace, key, { id: operationKey(id), age })
   }
 
-  private stand(call: CommandCall, keyspace: KeyspaceId, key: Key, holder: WaitHolder): void {
+  private enqueue(call: CommandCall, keyspace: KeyspaceId, key: Key, holder: WaitHolder): void {
     const waiter = this.waiterOf(call)
     // The gateway may resubmit a waiting call after it has tried another node without success.
     this.queues.cancel(waiter)
     const verdict = this.queues.wait(waiter, keyspace, key, holder)
     if (verdict === 'dies') this.die(call)
     else if (verdict === 'overloaded') {
-      call.answered(
-        refused('OVERLOADED', 'too many commands are waiting for locks on this shard', {
+      call.onOutcome(
+        rejected('OVERLOADED', 'too many commands are waiting for locks on this shard', {
           retryAfterMs: 100,
         }),
       )
@@ -65,12 +65,12 @@ export class WaitingCommands {
    * Queues a new command behind those already waiting for a key that it writes. Returns false if
    * there is no such queue.
    */
-  joinLine(call: CommandCall): boolean {
+  joinQueue(call: CommandCall): boolean {
     for (const { keyspace, key } of writesOf(call.command)) {
       const holder = this.queues.queueHolder(keyspace, key)
       // A duplicate prepare must not wait for itself.
       if (holder === undefined || holder.id === this.waiterOf(call).id) continue
-      this.stand(call, keyspace, key, holder)
+      this.enqueue(call, keyspace, key, holder)
       return true
     }
     return false
@@ -92,29 +92,29 @@ export class WaitingCommands {
     for (const { id, command: call } of this.queues.expire(nowMs)) {
       // A copy with a later deadline stays in the queue, and can still take effect.
       const hasWaitingCopy = (waitingIds ??= this.queues.waitingIds()).has(id)
-      const maybeLogged = this.isKnown(call.command) || hasWaitingCopy
+      const maybeLogged = this.hasCopyOf(call.command) || hasWaitingCopy
       const consequence = maybeLogged
         ? 'an earlier attempt may have taken effect'
         : 'the request had no effect'
       const message = `waited for a lock until the deadline; ${consequence}`
-      call.answered(refused('DEADLINE', message, { maybeLogged }))
+      call.onOutcome(rejected('DEADLINE', message, { maybeLogged }))
     }
     this.drainQueues()
   }
 
   /** Rejects all waiting commands. */
-  end(refusal: Refused): void {
-    for (const { command } of this.queues.drain()) command.answered(refusal)
+  end(rejection: CallRejection): void {
+    for (const { command } of this.queues.drain()) command.onOutcome(rejection)
   }
 
   private drainQueues(): void {
     for (const { command } of this.queues.takeDead()) this.die(command)
-    for (const { command } of this.queues.takeReady()) this.goOn(command)
+    for (const { command } of this.queues.takeReady()) this.retry(command)
   }
 
   private die(call: CommandCall): void {
-    call.answered(
-      refused('RETRY', 'an older transaction holds or is waiting for a lock on a key; try again'),
+    call.onOutcome(
+      rejected('RETRY', 'an older transaction holds or is waiting for a lock on a key; try again'),
     )
   }
 

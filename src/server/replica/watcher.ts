@@ -35,13 +35,13 @@ export class ShardWatcher {
   /** The long poll that is waiting for a response. */
   call: ReadCall | undefined
   /** Monotonic time of the last request, in milliseconds. */
-  askedMs = 0
+  requestedMs = 0
   /** Monotonic time at which the watcher is removed if no request is waiting, in milliseconds. */
   expiresMs = 0
   /** A page of the catch-up search is being read. */
   reading = false
   /** Incremented whenever the search restarts. */
-  searches = 0
+  searchGeneration = 0
   live: boolean
   /** The search has passed all keys before this position; undefined = none. */
   position: ChangesPosition | undefined
@@ -80,7 +80,7 @@ export class ShardWatcher {
     if (!live && !reading && !passed) return false
     const change = { token, key, version: ownVersion(version) }
     const bytes = bytesOfChange(change)
-    if (this.bytes + bytes > this.bytesMax || !this.budget.take(bytes)) this.searchAgain()
+    if (this.bytes + bytes > this.bytesMax || !this.budget.take(bytes)) this.restartSearch()
     else {
       this.buffer.push(change)
       this.bytes += bytes
@@ -126,9 +126,9 @@ export class ShardWatcher {
    * versions, even if the shard's resolved timestamp is higher.
    */
   resolvable(resolved: Timestamp): Timestamp {
-    let most: number = resolved
-    for (const { version } of this.buffer) most = Math.min(most, version.timestamp - 1)
-    return timestamp(Math.max(most, this.resolved))
+    let limit: number = resolved
+    for (const { version } of this.buffer) limit = Math.min(limit, version.timestamp - 1)
+    return timestamp(Math.max(limit, this.resolved))
   }
 
   /** Empties the buffer and returns its memory to the budget. */
@@ -138,10 +138,10 @@ export class ShardWatcher {
     this.bytes = 0
   }
 
-  private searchAgain(): void {
+  private restartSearch(): void {
     this.clear()
     this.live = false
     this.position = undefined
-    this.searches++
+    this.searchGeneration++
   }
 }

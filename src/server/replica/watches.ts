@@ -21,7 +21,7 @@ import { bytesOfChange, type Change, type ChangesFilter } from '../../shard/read
 import { rangeContains } from '../../shard/descriptor.ts'
 import { readRowOf } from '../../shard/reads/read-rows.ts'
 import type { Read } from '../../shard/messages/request.ts'
-import { refused, type ReadCall, type Refused } from '../calls/calls.ts'
+import { rejected, type ReadCall, type CallRejection } from '../calls/calls.ts'
 import { ACKNOWLEDGE_MS } from '../calls/send-window.ts'
 import {
   CANCEL_BYTES,
@@ -32,7 +32,7 @@ import {
 import { withoutRules } from '../cluster/shard-settings.ts'
 import { readChanges } from './changes-page.ts'
 import { readFailed } from './environment.ts'
-import { rangeChanged, type LedReplica } from './led-replica.ts'
+import { rangeChanged, type ReplicaContext } from './led-replica.ts'
 import type { Proposals } from './proposals.ts'
 import { WATCHER_BYTES_MAX } from './watched-shards.ts'
 import { ShardWatcher } from './watcher.ts'
@@ -43,12 +43,12 @@ export type ChangesRead = Extract<Read, { kind: 'changes' }>
  * How long a watcher is kept after a response with changes, which its client must consume first. In
  * milliseconds.
  */
-const SILENT_MS = 30_000
+const EXPIRY_MS = 30_000
 /**
  * How long a watcher is kept after an empty response, after which a live gateway polls immediately.
  * In milliseconds.
  */
-const SILENT_IDLE_MS = 5_000
+const IDLE_EXPIRY_MS = 5_000
 const RETRY_AFTER_MS = 1_000
 /**
  * A search that has found nothing for this long sends an empty response to show progress. In
@@ -56,16 +56,16 @@ const RETRY_AFTER_MS = 1_000
  */
 const SEARCH_MS = 2_000
 /** Maximum time for which the shard time of a watched shard may stand still, in milliseconds. */
-const STILL_MS = 30_000
+const STALL_MAX_MS = 30_000
 /** Estimated bytes of a watcher and its waiting request, besides its buffer and its key bounds. */
 const WATCHER_BYTES = 1024
 /** Estimated bytes that a search holds while it reads a page. */
 const SEARCH_BYTES = 2 ** 21
 
-export class Watches {
-  private readonly replica: LedReplica
+export class ShardWatches {
+  private readonly replica: ReplicaContext
   private readonly leader: { readonly serving: boolean }
-  private readonly proposals: Pick<Proposals, 'raiseCeiling'>
+  private readonly proposals: Pick<Proposals, 'raiseReadBound'>
   private readonly watchers = new LazyMap<string, ShardWatcher>()
   /** The same watchers, indexed by key range; undefined while there are none. */
   private index: RangeIndex<ShardWatcher> | undefined
@@ -76,19 +76,19 @@ export class Watches {
   /** The shard's range epoch when the first watcher was added. */
   private rangeEpoch = 0
   /** The last observed shard time. */
-  private stillAt: Timestamp | undefined
+  private lastShardTime: Timestamp | undefined
   /** Monotonic time at which shard time last changed, in milliseconds. */
-  private stillSinceMs = 0
+  private shardTimeChangedMs = 0
 
   constructor(
-    replica: LedReplica,
+    replica: ReplicaContext,
     leader: { readonly serving: boolean },
-    proposals: Pick<Proposals, 'raiseCeiling'>,
+    proposals: Pick<Proposals, 'raiseReadBound'>,
   ) {
     this.replica = replica
     this.leader = leader
     this.proposals = proposals
-    this.sent = firstResponseNumber(replica.node.term)
+    this.sent = firstResponseNumber(replica.raft.term)
   }
 
   get isEmpty(): boolean {
@@ -96,7 +96,7 @@ export class Watches {
   }
 
   /** Handles a long poll. The caller must have checked that this replica is serving. */
-  ask(call: ReadCall, read: ChangesRead): void {
+  poll(call: ReadCall, read: ChangesRead): void {
     const { conditions, monotonic, watched } = this.replica.environment
     const { settings } = conditions
     if (read.maxBytes === CANCEL_BYTES) {
@@ -104,21 +104,21 @@ export class Watches {
       return
     }
     if (!settings.keyspaces.has(read.keyspace)) {
-      call.readAnswered(withoutRules(settings, read.keyspace))
+      call.onReadOutcome(withoutRules(settings, read.keyspace))
       return
     }
     if (this.isSuperseded(read)) {
-      call.readAnswered(refused('DEADLINE', 'a later request of this watcher is already waiting'))
+      call.onReadOutcome(rejected('DEADLINE', 'a later request of this watcher is already waiting'))
       return
     }
     const watcher = this.find(read) ?? this.admit(call, read)
     if (watcher === undefined) return
-    watcher.call?.readAnswered(refused('DEADLINE', 'superseded by a new request of this watcher'))
+    watcher.call?.onReadOutcome(rejected('DEADLINE', 'superseded by a new request of this watcher'))
     watcher.call = call
-    watcher.askedMs = monotonic.monotonicMs()
+    watcher.requestedMs = monotonic.monotonicMs()
     if (!watcher.reading) watched.searches.release(watcher)
     // A new watcher receives its start timestamp immediately.
-    if (watcher.live && watcher.sent === 0) this.answer(watcher, [], read.maxBytes)
+    if (watcher.live && watcher.sent === 0) this.respond(watcher, [], read.maxBytes)
     else this.serve(watcher)
   }
 
@@ -153,35 +153,35 @@ export class Watches {
       // Up to a quarter earlier, so that watchers that started together do not all get responses at
       // once.
       const jitter = 1 - (watcher.sent % 16) / 64
-      if (nowMs - watcher.askedMs >= due * jitter) this.answer(watcher, [], maxBytesOf(call))
+      if (nowMs - watcher.requestedMs >= due * jitter) this.respond(watcher, [], maxBytesOf(call))
     }
-    this.moveOn(nowMs)
+    this.advanceShardTime(nowMs)
   }
 
   /**
    * Proposes a no-op if shard time has stalled. It uses the monotonic clock, because timestamps
    * stay ahead of the wall clock for a long time after a clock jump.
    */
-  private moveOn(nowMs: number): void {
+  private advanceShardTime(nowMs: number): void {
     const { machine, environment } = this.replica
-    if (machine.lastTimestamp !== this.stillAt) {
-      this.stillAt = machine.lastTimestamp
-      this.stillSinceMs = nowMs
-    } else if (this.watchers.size > 0 && nowMs - this.stillSinceMs >= STILL_MS) {
-      this.proposals.raiseCeiling(environment.clock.peek())
+    if (machine.lastTimestamp !== this.lastShardTime) {
+      this.lastShardTime = machine.lastTimestamp
+      this.shardTimeChangedMs = nowMs
+    } else if (this.watchers.size > 0 && nowMs - this.shardTimeChangedMs >= STALL_MAX_MS) {
+      this.proposals.raiseReadBound(environment.clock.peek())
     }
   }
 
   /** Removes all watchers. */
-  end(refusal: Refused): void {
-    for (const watcher of [...this.watchers.values()]) this.remove(watcher, refusal)
+  end(rejection: CallRejection): void {
+    for (const watcher of [...this.watchers.values()]) this.remove(watcher, rejection)
   }
 
   private cancel(call: ReadCall, { watcher: id }: ChangesRead): void {
     const watcher = this.watchers.get(id)
-    const ended = refused('DEADLINE', 'the watch has ended')
+    const ended = rejected('DEADLINE', 'the watch has ended')
     if (watcher !== undefined) this.remove(watcher, ended)
-    call.readAnswered(ended)
+    call.onReadOutcome(ended)
   }
 
   /**
@@ -198,7 +198,7 @@ export class Watches {
     if (watcher === undefined) return undefined
     if (watcher.sent === received && watcher.resolved === at) return watcher
     // A response was lost, so the watcher restarts and searches for its changes again.
-    this.remove(watcher, refused('DEADLINE', 'the watcher was restarted'))
+    this.remove(watcher, rejected('DEADLINE', 'the watcher was restarted'))
     return undefined
   }
 
@@ -207,16 +207,16 @@ export class Watches {
     const { watched } = environment
     const { range } = machine.descriptor
     if (read.at !== 0 && read.at < machine.replacedAt) {
-      call.readAnswered(beganAnew(read.at, machine.replacedAt))
+      call.onReadOutcome(shardReplaced(read.at, machine.replacedAt))
       return undefined
     }
     if (!rangeContains(range, read.range.start as Parameters<typeof rangeContains>[1])) {
-      call.readAnswered(refused('STALE_EPOCH', 'the watched range is no longer in this shard'))
+      call.onReadOutcome(rejected('STALE_EPOCH', 'the watched range is no longer in this shard'))
       return undefined
     }
     if (!watched.admitWatcher(bytesOfWatcher(read))) {
-      call.readAnswered(
-        refused('OVERLOADED', "a shard's leader has reached its limit of watchers", {
+      call.onReadOutcome(
+        rejected('OVERLOADED', "a shard's leader has reached its limit of watchers", {
           retryAfterMs: RETRY_AFTER_MS,
         }),
       )
@@ -233,13 +233,13 @@ export class Watches {
     const since = at === 0 ? machine.resolved : at
     const { buffers } = watched
     const watcher = new ShardWatcher(read.watcher, filter, since, live, WATCHER_BYTES_MAX, buffers)
-    this.index ??= this.begin()
+    this.index ??= this.subscribe()
     this.index.add(filter, watcher)
     this.watchers.set(watcher.id, watcher)
     return watcher
   }
 
-  private begin(): RangeIndex<ShardWatcher> {
+  private subscribe(): RangeIndex<ShardWatcher> {
     const { machine, environment } = this.replica
     this.rangeEpoch = machine.descriptor.epoch.range
     const index = new RangeIndex<ShardWatcher>()
@@ -262,7 +262,7 @@ export class Watches {
       this.search(watcher, call).catch((error: unknown) =>
         readFailed(this.replica.environment, error),
       )
-    } else if (watcher.hasChanges) this.answer(watcher, [], maxBytesOf(call))
+    } else if (watcher.hasChanges) this.respond(watcher, [], maxBytesOf(call))
   }
 
   /**
@@ -291,7 +291,7 @@ export class Watches {
         this.remove(watcher, tooOld(watcher.resolved, plan.gcPoint))
         return
       }
-      const { searches } = watcher
+      const { searchGeneration } = watcher
       const snapshot = engine.snapshot()
       const { changes, next } = await readChanges(plan, snapshot, maxBytes).finally(() =>
         snapshot.close(),
@@ -299,19 +299,19 @@ export class Watches {
       if (this.watchers.get(watcher.id) !== watcher) return
       // If the buffer overflowed in the meantime, the search has restarted and this page is
       // discarded.
-      const counts = watcher.searches === searches
-      if (counts) watcher.searched(next)
-      const found = counts ? changes : []
+      const isCurrent = watcher.searchGeneration === searchGeneration
+      if (isCurrent) watcher.searched(next)
+      const found = isCurrent ? changes : []
       const isLate = monotonic.monotonicMs() >= untilMs
       if (found.length === 0 && !watcher.live && !watcher.hasChanges && !isLate) continue
       watcher.reading = false
-      this.answer(watcher, found, maxBytes)
+      this.respond(watcher, found, maxBytes)
       return
     }
   }
 
   /** Responds with the changes `found` by the search, followed by buffered changes. */
-  private answer(watcher: ShardWatcher, found: readonly Change[], maxBytes: number): void {
+  private respond(watcher: ShardWatcher, found: readonly Change[], maxBytes: number): void {
     const { machine, environment } = this.replica
     const { call } = watcher
     if (call === undefined) return
@@ -322,11 +322,11 @@ export class Watches {
     watcher.sent = ++this.sent
     watcher.call = undefined
     const nowMs = environment.monotonic.monotonicMs()
-    watcher.expiresMs = nowMs + (changes.length === 0 ? SILENT_IDLE_MS : SILENT_MS)
+    watcher.expiresMs = nowMs + (changes.length === 0 ? IDLE_EXPIRY_MS : EXPIRY_MS)
     environment.watched.searches.reserve(watcher, bytes, nowMs + ACKNOWLEDGE_MS)
     const { filter, sent, resolved } = watcher
     const { incarnation } = machine.descriptor
-    call.readAnswered({
+    call.onReadOutcome({
       kind: 'read',
       reply: {
         kind: 'changes',
@@ -340,7 +340,7 @@ export class Watches {
     })
   }
 
-  private remove(watcher: ShardWatcher, why?: Refused): void {
+  private remove(watcher: ShardWatcher, rejection?: CallRejection): void {
     const { machine, environment } = this.replica
     const { watched } = environment
     // A gateway on this node may cancel a watcher while `end` removes the others.
@@ -358,7 +358,7 @@ export class Watches {
     const { call } = watcher
     watcher.call = undefined
     watched.searches.forget(watcher)
-    if (why !== undefined) call?.readAnswered(why)
+    if (rejection !== undefined) call?.onReadOutcome(rejection)
   }
 }
 
@@ -371,15 +371,15 @@ function maxBytesOf({ read }: ReadCall): number {
 }
 
 /** The watcher may have seen changes that are now lost, and would otherwise never find out. */
-function beganAnew(since: Timestamp, at: Timestamp): Refused {
-  return refused(
+function shardReplaced(since: Timestamp, at: Timestamp): CallRejection {
+  return rejected(
     'SNAPSHOT_TOO_OLD',
     `the changes since ${since} are incomplete: a shard lost its quorum and was replaced at ${at}; start a new watch, then scan the current data`,
   )
 }
 
-function tooOld(since: Timestamp, gcPoint: Timestamp): Refused {
-  return refused(
+function tooOld(since: Timestamp, gcPoint: Timestamp): CallRejection {
+  return rejected(
     'SNAPSHOT_TOO_OLD',
     `the changes since ${since} have been garbage collected; only those since ${gcPoint} remain: start a new watch, then scan the current data`,
   )

@@ -14,19 +14,19 @@ import { encodeCommandReply, encodeReadReply } from '../../shard/messages/reply-
 import { decodeRead } from '../../shard/messages/request-codec.ts'
 import type { CommandReply, Read } from '../../shard/messages/request.ts'
 import {
-  refused,
+  rejected,
   type CommandCall,
   type CommandOutcome,
   type ReadCall,
   type ReadOutcome,
-  type Refused,
+  type CallRejection,
 } from '../calls/calls.ts'
 import { Deadlines, type Expiring } from '../calls/deadlines.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
 import type { LocalShards } from './local-shards.ts'
 
-export interface ForwardAnswersOptions {
+export interface ForwardHandlerOptions {
   readonly self: NodeId
   readonly shards: Pick<LocalShards, 'submit' | 'read'>
   readonly clock: Clock
@@ -34,7 +34,7 @@ export interface ForwardAnswersOptions {
   /** The leader with the highest term known to this node. */
   readonly leaderOf: (shard: ShardId) => KnownLeader | undefined
   /** Whether the node is reachable, as far as the failure detector knows. */
-  readonly reaches: (node: NodeId) => boolean
+  readonly isReachable: (node: NodeId) => boolean
   readonly transport: Pick<Transport, 'forward'>
 }
 
@@ -43,46 +43,46 @@ export interface ForwardAnswersOptions {
  * here slightly before its timeout, so that the gateway still learns what this node knows.
  * Responses include the leader's term or a leader hint, so that the gateway need not guess.
  */
-export class ForwardAnswers {
-  private readonly options: ForwardAnswersOptions
-  private readonly open: Deadlines<Forwarded>
+export class ForwardHandler {
+  private readonly options: ForwardHandlerOptions
+  private readonly pending: Deadlines<ForwardedCall>
 
-  constructor(options: ForwardAnswersOptions) {
+  constructor(options: ForwardHandlerOptions) {
     this.options = options
-    this.open = new Deadlines(options.clock, options.scheduler)
+    this.pending = new Deadlines(options.clock, options.scheduler)
   }
 
   /** Calls `respond` exactly once, synchronously or later. */
-  answer(request: ForwardRequest, respond: (answer: ForwardResponse) => void): void {
+  handle(request: ForwardRequest, respond: (handle: ForwardResponse) => void): void {
     const { clock, shards } = this.options
-    if (request.relay && this.passOn(request, respond)) return
+    if (request.relay && this.relay(request, respond)) return
     const { shard, timeoutMs } = request
     const deadlineMs = clock.monotonicMs() + timeoutMs - responseMarginMs(timeoutMs)
-    let forwarded: Forwarded
+    let forwarded: ForwardedCall
     try {
-      forwarded = new Forwarded(this.options, this.open, request, deadlineMs, respond)
+      forwarded = new ForwardedCall(this.options, this.pending, request, deadlineMs, respond)
     } catch (error) {
       if (!(error instanceof MalformedBytes)) throw error
       const outcome =
         error instanceof UnknownKind
-          ? refused('UNIMPLEMENTED', unknownRequest(error.message))
-          : refused('INVALID_ARGUMENT', `malformed request: ${error.message}`)
-      respond(encodeRefusal(outcome, undefined))
+          ? rejected('UNIMPLEMENTED', unknownRequest(error.message))
+          : rejected('INVALID_ARGUMENT', `malformed request: ${error.message}`)
+      respond(encodeRejection(outcome, undefined))
       return
     }
     if (forwarded.isCommand) shards.submit(shard, forwarded)
     else shards.read(shard, forwarded)
-    if (!forwarded.isAnswered) this.open.add(forwarded)
+    if (!forwarded.hasResponded) this.pending.add(forwarded)
   }
 
   /**
    * Relays the request to a leader that the sender cannot reach. Returns false if the leader is
    * local, unknown, or unreachable from here too.
    */
-  private passOn(request: ForwardRequest, respond: (answer: ForwardResponse) => void): boolean {
-    const { leaderOf, self, reaches, transport } = this.options
+  private relay(request: ForwardRequest, respond: (handle: ForwardResponse) => void): boolean {
+    const { leaderOf, self, isReachable, transport } = this.options
     const leader = leaderOf(request.shard)?.node
-    if (leader === undefined || leader === self || !reaches(leader)) return false
+    if (leader === undefined || leader === self || !isReachable(leader)) return false
     const timeoutMs = request.timeoutMs - responseMarginMs(request.timeoutMs)
     transport.forward(leader, { ...request, relay: false, timeoutMs }, respond)
     return true
@@ -90,40 +90,40 @@ export class ForwardAnswers {
 
   /** Drops the deadlines of all pending requests without responding. */
   close(): void {
-    this.open.drop()
+    this.pending.drop()
   }
 }
 
 /**
  * One forwarded request. It implements both call interfaces, so that it costs a single allocation.
  */
-class Forwarded implements CommandCall, ReadCall, Expiring {
+class ForwardedCall implements CommandCall, ReadCall, Expiring {
   readonly deadlineMs: number
-  readonly log: boolean
+  readonly mustLog: boolean
   readonly rangeEpoch: number
   readonly bytes: Uint8Array
-  isAnswered = false
+  hasResponded = false
   private readonly scope = currentScope()
   private readonly request: Command | Read
   private readonly shard: ShardId
-  private readonly options: ForwardAnswersOptions
-  private readonly open: Deadlines<Forwarded>
-  private readonly respond: (answer: ForwardResponse) => void
+  private readonly options: ForwardHandlerOptions
+  private readonly pending: Deadlines<ForwardedCall>
+  private readonly respond: (response: ForwardResponse) => void
   readonly isCommand: boolean
 
   /** @throws MalformedBytes */
   constructor(
-    options: ForwardAnswersOptions,
-    open: Deadlines<Forwarded>,
+    options: ForwardHandlerOptions,
+    pending: Deadlines<ForwardedCall>,
     { shard, command, read, log, rangeEpoch }: ForwardRequest,
     deadlineMs: number,
-    respond: (answer: ForwardResponse) => void,
+    respond: (response: ForwardResponse) => void,
   ) {
     this.options = options
-    this.open = open
+    this.pending = pending
     this.shard = shard
     this.deadlineMs = deadlineMs
-    this.log = log
+    this.mustLog = log
     this.rangeEpoch = rangeEpoch
     this.respond = respond
     this.isCommand = command !== undefined
@@ -141,22 +141,22 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
     return this.request as Read
   }
 
-  answered(outcome: CommandOutcome): void {
-    if (outcome.kind === 'refused') this.refuse(outcome)
+  onOutcome(outcome: CommandOutcome): void {
+    if (outcome.kind === 'refused') this.reject(outcome)
     else {
       runInScope(this.scope, () => {
         const reply = encodeCommandReply(withoutLargeResults(outcome.reply))
-        this.settle({ kind: 'reply', reply, leaderTerm: this.ownTerm() })
+        this.finish({ kind: 'reply', reply, leaderTerm: this.ownTerm() })
       })
     }
   }
 
-  readAnswered(outcome: ReadOutcome): void {
-    if (outcome.kind === 'refused') this.refuse(outcome)
+  onReadOutcome(outcome: ReadOutcome): void {
+    if (outcome.kind === 'refused') this.reject(outcome)
     else {
       runInScope(this.scope, () => {
         const reply = encodeReadReply(outcome.reply)
-        this.settle({ kind: 'read-reply', reply, leaderTerm: this.ownTerm() })
+        this.finish({ kind: 'read-reply', reply, leaderTerm: this.ownTerm() })
       })
     }
   }
@@ -165,7 +165,7 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
     const { isCommand } = this
     const consequence = isCommand ? 'the request may still take effect' : 'nothing was read'
     const message = `the leader did not finish in time and may be partitioned from its followers: ${consequence}`
-    this.refuse(refused('DEADLINE', message, { maybeLogged: isCommand }))
+    this.reject(rejected('DEADLINE', message, { maybeLogged: isCommand }))
   }
 
   private ownTerm(): number {
@@ -173,15 +173,15 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
     return leader?.node === this.options.self ? leader.term : 0
   }
 
-  private refuse(outcome: Refused): void {
-    this.settle(encodeRefusal(outcome, this.options.leaderOf(this.shard)))
+  private reject(outcome: CallRejection): void {
+    this.finish(encodeRejection(outcome, this.options.leaderOf(this.shard)))
   }
 
-  private settle(answer: ForwardResponse): void {
-    if (this.isAnswered) return
-    this.isAnswered = true
-    this.open.remove(this)
-    this.respond(answer)
+  private finish(response: ForwardResponse): void {
+    if (this.hasResponded) return
+    this.hasResponded = true
+    this.pending.remove(this)
+    this.respond(response)
   }
 }
 
@@ -196,8 +196,8 @@ function withoutLargeResults(reply: CommandReply): CommandReply {
 }
 
 /** With `NOT_LEADER` this node may name itself, if it is elected but not serving yet. */
-function encodeRefusal(
-  { code, message, maybeLogged, retryAfterMs }: Refused,
+function encodeRejection(
+  { code, message, maybeLogged, retryAfterMs }: CallRejection,
   leader: KnownLeader | undefined,
 ): ForwardResponse {
   const known = code === 'NOT_LEADER' ? leader : undefined

@@ -15,19 +15,19 @@ interface LeadershipOptions {
   readonly self: NodeId
   readonly router: Pick<ShardRouter, 'leaderOf'>
   readonly local: Pick<LocalShards, 'leads' | 'leaderOf'>
-  readonly holds: (shard: ShardId) => boolean
+  readonly hasReplica: (shard: ShardId) => boolean
   /** Whether the node is live according to the failure detector. */
-  readonly hears: (node: NodeId) => boolean
+  readonly isLive: (node: NodeId) => boolean
 }
 
 export function leadershipOf(options: LeadershipOptions, descriptor: Descriptor): Leadership {
-  const { self, router, local, holds, hears } = options
+  const { self, router, local, hasReplica, isLive } = options
   const { shard, replicas } = descriptor
   const by = router.leaderOf(shard)?.node
   // A leader whose node is no longer live may have been deposed.
-  if (by !== undefined && (by === self ? local.leads(shard) : hears(by))) return { kind: 'led', by }
+  if (by !== undefined && (by === self ? local.leads(shard) : isLive(by))) return { kind: 'led', by }
   const voters = replicas.filter(({ role }) => role === 'voter')
-  const heard = voters.filter(({ node }) => node === self || hears(node))
-  const canTell = holds(shard) && heard.length > voters.length / 2
-  return { kind: canTell && local.leaderOf(shard) === undefined ? 'none' : 'unknown' }
+  const liveVoters = voters.filter(({ node }) => node === self || isLive(node))
+  const isConclusive = hasReplica(shard) && liveVoters.length > voters.length / 2
+  return { kind: isConclusive && local.leaderOf(shard) === undefined ? 'none' : 'unknown' }
 }

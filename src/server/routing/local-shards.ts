@@ -19,5 +19,5 @@ export interface LocalShards {
    * Reports that the presumed leader did not respond as leader. A hibernating local replica wakes
    * up and checks.
    */
-  doubtLeader(shard: ShardId): void
+  suspectLeader(shard: ShardId): void
 }

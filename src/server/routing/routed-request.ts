@@ -15,14 +15,14 @@ export interface RoutedRequest {
    * True for a message of the commit protocol. Its sender treats unlogged rejections as hints, and
    * needs them and range changes reported immediately instead of retried.
    */
-  readonly step: boolean
+  readonly isCommitStep: boolean
   /**
    * Whether one shard still owns all requested keys. Must not throw. A request without this method
    * concerns a single token.
    */
-  whole?(): boolean
+  isSingleShard?(): boolean
   /** Called each time the request is sent to another node. Every copy may be executed. */
-  forwarding?(): void
+  onForward?(): void
   /** Called exactly once. */
   done(result: RoutedResult): void
 }

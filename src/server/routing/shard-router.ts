@@ -39,7 +39,7 @@ export class ShardRouter implements Routing {
   }
 
   send(request: RoutedRequest): void {
-    new Attempt(this, request).go()
+    new Attempt(this, request).dispatch()
   }
 
   /**
@@ -48,28 +48,28 @@ export class ShardRouter implements Routing {
    * applies if the leader was already known but has only now started serving.
    */
   leaderFound(shard: ShardId, node: NodeId, term: number): void {
-    if (this.leaders.take(shard, node, term)) this.options.leaderChanged(shard)
-    this.callTo(shard, node)
+    if (this.leaders.update(shard, node, term)) this.options.leaderChanged(shard)
+    this.redirectWaiting(shard, node)
   }
 
   /** Records a leader announcement: the shards that `node` leads, and their terms. */
   leadersFound(node: NodeId, shards: readonly ShardId[], terms: readonly number[]): void {
     const led = new Set<ShardId>()
     for (const [at, shard] of shards.entries()) {
-      if (this.leaders.take(shard, node, terms[at]!)) this.options.leaderChanged(shard)
+      if (this.leaders.update(shard, node, terms[at]!)) this.options.leaderChanged(shard)
       if (this.leaderOf(shard)?.node === node) led.add(shard)
     }
     this.waiting.leadersFound(led, node)
   }
 
-  heardOf(shard: ShardId, node: NodeId, term: number): void {
-    if (!this.leaders.take(shard, node, term)) return
+  observeLeader(shard: ShardId, node: NodeId, term: number): void {
+    if (!this.leaders.update(shard, node, term)) return
     this.options.leaderChanged(shard)
-    this.callTo(shard, node)
+    this.redirectWaiting(shard, node)
   }
 
-  leave(shard: ShardId, node: NodeId): void {
-    if (this.leaders.leave(shard, node)) this.options.leaderChanged(shard)
+  forgetLeader(shard: ShardId, node: NodeId): void {
+    if (this.leaders.markSteppedDown(shard, node)) this.options.leaderChanged(shard)
   }
 
   /**
@@ -82,10 +82,10 @@ export class ShardRouter implements Routing {
   }
 
   leaderOf(shard: ShardId): KnownLeader | undefined {
-    const here = this.options.local.leaderOf(shard)
-    const heard = this.leaders.of(shard)
-    if (here === undefined) return heard
-    return heard === undefined || heard.term <= here.term ? here : heard
+    const local = this.options.local.leaderOf(shard)
+    const cached = this.leaders.of(shard)
+    if (local === undefined) return cached
+    return cached === undefined || cached.term <= local.term ? local : cached
   }
 
   close(): void {
@@ -93,7 +93,7 @@ export class ShardRouter implements Routing {
     this.waiting.close()
   }
 
-  private callTo(shard: ShardId, leader: NodeId): void {
+  private redirectWaiting(shard: ShardId, leader: NodeId): void {
     if (this.leaderOf(shard)?.node === leader) this.waiting.leaderFound(shard, leader)
   }
 }

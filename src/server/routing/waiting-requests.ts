@@ -13,7 +13,7 @@ import { Deadlines, type Expiring } from '../calls/deadlines.ts'
  * The classes in which searching requests are counted. Commit protocol messages have their own
  * class, so that transactions that cannot finish do not slow down client requests.
  */
-export type Sort = 'read' | 'write' | 'step'
+export type RequestClass = 'read' | 'write' | 'step'
 
 export interface WaitingRequest extends Expiring {
   /** The shard that owns the request's token according to the shard map. */
@@ -22,58 +22,58 @@ export interface WaitingRequest extends Expiring {
   /** Called when `leader` is known to lead the request's shard. */
   leaderFound(leader: NodeId): void
   /** Called when the leader of `shard` has served a request of the given class. */
-  served(shard: ShardId, sort: Sort): void
+  served(shard: ShardId, requestClass: RequestClass): void
   /** Called when `node` may no longer respond. */
   peerLost(node: NodeId): void
 }
 
 export class WaitingRequests {
-  private readonly open: Deadlines<WaitingRequest>
+  private readonly pending: Deadlines<WaitingRequest>
   /** The number of requests searching for each shard's leader, by class. */
-  private readonly searching: Readonly<Record<Sort, Map<ShardId, number>>> = {
+  private readonly searching: Readonly<Record<RequestClass, Map<ShardId, number>>> = {
     read: new Map(),
     write: new Map(),
     step: new Map(),
   }
 
   constructor(clock: Clock, scheduler: Scheduler) {
-    this.open = new Deadlines(clock, scheduler)
+    this.pending = new Deadlines(clock, scheduler)
   }
 
   add(request: WaitingRequest): void {
-    this.open.add(request)
+    this.pending.add(request)
   }
 
   remove(request: WaitingRequest): void {
-    this.open.remove(request)
+    this.pending.remove(request)
   }
 
   /** Adjusts the number of requests that are searching for this shard's leader. */
-  countSearcher(shard: ShardId, sort: Sort, change: 1 | -1): void {
-    const searching = this.searching[sort]
+  countSearcher(shard: ShardId, requestClass: RequestClass, change: 1 | -1): void {
+    const searching = this.searching[requestClass]
     const count = (searching.get(shard) ?? 0) + change
     if (count === 0) searching.delete(shard)
     else searching.set(shard, count)
   }
 
-  searchersOf(shard: ShardId, sort: Sort): number {
-    return this.searching[sort].get(shard) ?? 0
+  searchersOf(shard: ShardId, requestClass: RequestClass): number {
+    return this.searching[requestClass].get(shard) ?? 0
   }
 
   // ---- routing updates
 
   mapChanged(): void {
-    this.open.each((request) => request.mapChanged())
+    this.pending.forEach((request) => request.mapChanged())
   }
 
   leaderFound(shard: ShardId, leader: NodeId): void {
-    this.open.each((request) => {
+    this.pending.forEach((request) => {
       if (request.shard === shard) request.leaderFound(leader)
     })
   }
 
   leadersFound(shards: ReadonlySet<ShardId>, leader: NodeId): void {
-    this.open.each((request) => {
+    this.pending.forEach((request) => {
       if (shards.has(request.shard)) request.leaderFound(leader)
     })
   }
@@ -82,18 +82,18 @@ export class WaitingRequests {
    * A served read wakes only other reads, because a leader with a wrong clock serves reads but
    * rejects commands.
    */
-  served(shard: ShardId, sort: Sort): void {
+  served(shard: ShardId, requestClass: RequestClass): void {
     const { read, write, step } = this.searching
-    const isAwaited = read.has(shard) || (sort !== 'read' && (write.has(shard) || step.has(shard)))
-    if (isAwaited) this.open.each((request) => request.served(shard, sort))
+    const isAwaited = read.has(shard) || (requestClass !== 'read' && (write.has(shard) || step.has(shard)))
+    if (isAwaited) this.pending.forEach((request) => request.served(shard, requestClass))
   }
 
   peerLost(node: NodeId): void {
-    this.open.each((request) => request.peerLost(node))
+    this.pending.forEach((request) => request.peerLost(node))
   }
 
   /** Expires every request immediately. */
   close(): void {
-    this.open.close()
+    this.pending.close()
   }
 }

@@ -9,7 +9,7 @@ export class ByteRate {
   private readonly scheduler: Scheduler
   private readonly bytesPerSecond: number
   /** Monotonic time at which the next bytes may be released, in milliseconds. */
-  private paidAtMs = 0
+  private nextFreeMs = 0
 
   /** @param bytesPerSecond 0 = unlimited */
   constructor(clock: Clock, scheduler: Scheduler, bytesPerSecond: number) {
@@ -25,8 +25,8 @@ export class ByteRate {
   async take(bytes: number): Promise<void> {
     if (this.bytesPerSecond === 0) return
     const now = this.clock.monotonicMs()
-    const startMs = Math.max(now, this.paidAtMs)
-    this.paidAtMs = startMs + (bytes / this.bytesPerSecond) * 1000
+    const startMs = Math.max(now, this.nextFreeMs)
+    this.nextFreeMs = startMs + (bytes / this.bytesPerSecond) * 1000
     if (startMs === now) return
     await new Promise<void>((resolve) => void this.scheduler.after(startMs - now, resolve))
   }

@@ -48,7 +48,7 @@ export class IncomingSnapshot {
   queue(offer: Offer): void {
     if (offer.message.term < (this.queued ?? this.offer).message.term) return
     this.queued = offer
-    this.appliedWhenQueued = offer.replica.node.applied
+    this.appliedWhenQueued = offer.replica.raft.applied
   }
 
   /**
@@ -56,8 +56,8 @@ export class IncomingSnapshot {
    * same leader made before it was installed.
    */
   nextOffer(arrived: Snapshot | undefined): Offer | undefined {
-    const isSettled = arrived !== undefined && this.appliedWhenQueued < arrived.index
-    return isSettled && !this.isSuperseded ? undefined : this.queued
+    const isCovered = arrived !== undefined && this.appliedWhenQueued < arrived.index
+    return isCovered && !this.isSuperseded ? undefined : this.queued
   }
 
   /**
@@ -65,7 +65,7 @@ export class IncomingSnapshot {
    */
   cannotRestore({ index }: Snapshot): boolean {
     const { replica, message } = this.offer
-    return replica.node.term > message.term || replica.node.commit >= index
+    return replica.raft.term > message.term || replica.raft.commit >= index
   }
 
   /** Settles like `work`, or rejects as soon as the transfer cannot succeed. */
@@ -100,8 +100,8 @@ export class IncomingSnapshot {
 
   private reasonToAbandon(): string | undefined {
     const { from, replica, message } = this.offer
-    if (this.isSuperseded || replica.node.term > message.term) return 'the leader has changed'
-    if (replica.node.isRetired) return 'the shard is being replaced'
+    if (this.isSuperseded || replica.raft.term > message.term) return 'the leader has changed'
+    if (replica.raft.isRetired) return 'the shard is being replaced'
     return this.options.isUnresponsive(from) ? 'the sender is unresponsive' : undefined
   }
 }

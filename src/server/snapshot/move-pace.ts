@@ -6,24 +6,24 @@
  */
 
 /** The node is busy if the maximum event loop lag within a second exceeds this, in milliseconds. */
-const LATE_MS = 20
+const LAG_MAX_MS = 20
 /** The node is busy if log writes take more than this multiple of their usual time. */
-const SLOW = 3
+const SLOWNESS_MAX = 3
 const SHARE_MIN = 1 / 64
 const REPAIR_SHARE_MIN = 1 / 4
 /** Growth factor per second. The rate doubles in about seven seconds. */
-const REGAIN = 1.1
+const RECOVERY_FACTOR = 1.1
 
-export class MovePace {
+export class SnapshotThrottle {
   private share = 1
 
   /**
    * Call once per second.
    * @param slowness the current log write latency as a multiple of its usual value
    */
-  look(lateMs: number, slowness: number): void {
-    const isBusy = lateMs > LATE_MS || slowness > SLOW
-    this.share = isBusy ? Math.max(SHARE_MIN, this.share / 2) : Math.min(1, this.share * REGAIN)
+  update(lagMs: number, slowness: number): void {
+    const isBusy = lagMs > LAG_MAX_MS || slowness > SLOWNESS_MAX
+    this.share = isBusy ? Math.max(SHARE_MIN, this.share / 2) : Math.min(1, this.share * RECOVERY_FACTOR)
   }
 
   /** The fraction of the full rate that a transfer may use now; always above 0. */

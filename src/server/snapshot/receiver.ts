@@ -54,7 +54,7 @@ const STAGED_MAX_MS = 30_000
  * How long a replica retries a busy sender, in milliseconds. After that the leader makes another
  * offer.
  */
-const TURN_WAIT_MAX_MS = 60_000
+const BUSY_RETRY_MAX_MS = 60_000
 
 interface Staged {
   readonly segment: Segment
@@ -64,7 +64,7 @@ interface Staged {
 }
 
 /** The rows of an interrupted transfer. */
-interface Partial {
+interface PartialTransfer {
   readonly from: NodeId
   readonly index: number
   readonly segment: Segment
@@ -87,7 +87,7 @@ export class SnapshotReceiver {
   private readonly options: SnapshotReceiverOptions
   private readonly incoming = new Map<ShardId, IncomingSnapshot>()
   private readonly staged = new Map<ShardId, Staged>()
-  private readonly partials = new Map<ShardId, Partial>()
+  private readonly partials = new Map<ShardId, PartialTransfer>()
 
   constructor(options: SnapshotReceiverOptions) {
     this.options = options
@@ -96,7 +96,7 @@ export class SnapshotReceiver {
   /** Handles a leader's snapshot offer. During another transfer, the newest offer is queued. */
   offered(from: NodeId, replica: Replica, message: Message): void {
     // The Raft core would ignore it.
-    if (message.term < replica.node.term) return
+    if (message.term < replica.raft.term) return
     const { shard } = replica
     const offer: Offer = { from, replica, message }
     if (this.isBusy(shard)) {
@@ -126,9 +126,9 @@ export class SnapshotReceiver {
     const meta = await engine.get(metaKey(shard))
     // The same snapshot may have been received again after it was installed, and the log may since
     // have been truncated far past it.
-    const isMadeGood = meta !== undefined && indexOf(meta) >= mark.index
+    const isInstalled = meta !== undefined && indexOf(meta) >= mark.index
     // The staged row may belong to a later snapshot whose mark never became durable.
-    if (!isMadeGood && indexOf(staged) === mark.index) await this.activate(shard, true)
+    if (!isInstalled && indexOf(staged) === mark.index) await this.activate(shard, true)
   }
 
   /** The segment that contains the rows of a snapshot that the Raft core has accepted. */
@@ -191,7 +191,7 @@ export class SnapshotReceiver {
   /** Waits until the staged snapshot is installed, or deletes its rows if it never will be. */
   private async untilDecided(incoming: IncomingSnapshot, snapshot: Snapshot): Promise<void> {
     const { clock, scheduler } = this.options
-    const { shard, node } = incoming.offer.replica
+    const { shard, raft } = incoming.offer.replica
     const staged = this.staged.get(shard)!
     const giveUpMs = clock.monotonicMs() + STAGED_MAX_MS
     while (clock.monotonicMs() < giveUpMs) {
@@ -199,7 +199,7 @@ export class SnapshotReceiver {
       const isLastChance = incoming.cannotRestore(snapshot)
       await new Promise<void>((resolve) => scheduler.afterTurn(resolve))
       if (isLastChance && !staged.accepted) return this.discardStaged(shard)
-      if (staged.accepted && node.applied >= snapshot.index) return
+      if (staged.accepted && raft.applied >= snapshot.index) return
       await this.sleep(CHECK_MS)
     }
   }
@@ -255,7 +255,7 @@ export class SnapshotReceiver {
     return bytes
   }
 
-  private keepPartial(shard: ShardId, partial: Partial): void {
+  private keepPartial(shard: ShardId, partial: PartialTransfer): void {
     this.partials.set(shard, partial)
     this.options.scheduler.after(PARTIAL_MAX_MS, () => {
       if (this.partials.get(shard) === partial) this.discardPartial(shard).catch(() => undefined)
@@ -278,8 +278,8 @@ export class SnapshotReceiver {
       await this.discardPartial(shard)
       return this.options.newSegment()
     }
-    const fits = partial?.index === header.index && partial.chunks === header.firstChunk
-    if (!fits)
+    const matches = partial?.index === header.index && partial.chunks === header.firstChunk
+    if (!matches)
       throw new MalformedBytes('the sender resumed a snapshot transfer that is unknown here')
     this.partials.delete(shard)
     return partial.segment
@@ -291,7 +291,7 @@ export class SnapshotReceiver {
    */
   private async fetch(incoming: IncomingSnapshot): Promise<Snapshot> {
     const { clock, random } = this.options
-    const giveUpMs = clock.monotonicMs() + TURN_WAIT_MAX_MS
+    const giveUpMs = clock.monotonicMs() + BUSY_RETRY_MAX_MS
     for (;;) {
       try {
         return await this.receive(incoming)
@@ -309,11 +309,11 @@ export class SnapshotReceiver {
     const { from, replica } = incoming.offer
     const { shard } = replica
     const partial = this.partials.get(shard)
-    const goesOn = partial?.from === from
+    const canResume = partial?.from === from
     const opening = transport.fetchSnapshot(from, {
       shard,
-      replica: replica.replica,
-      resume: goesOn ? { index: partial.index, chunks: partial.chunks } : undefined,
+      replica: replica.id,
+      resume: canResume ? { index: partial.index, chunks: partial.chunks } : undefined,
     })
     try {
       const source = await incoming.unlessAbandoned(opening)

@@ -19,7 +19,7 @@ import type { Snapshot } from '../../raft/index.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import { ByteRate } from './byte-rate.ts'
-import { MovePace } from './move-pace.ts'
+import { SnapshotThrottle } from './move-pace.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../peers/peers.ts'
@@ -29,7 +29,7 @@ import { SnapshotTransfer } from './transfer.ts'
  * A follower that does not request an offered snapshot, or its first chunk, within this many
  * milliseconds gets another offer.
  */
-const PATIENCE_MS = 10_000
+const START_TIMEOUT_MS = 10_000
 /**
  * A transfer fails when no chunk is requested for this long, in milliseconds. Receivers time out
  * sooner.
@@ -39,7 +39,7 @@ const STALL_MS = 60_000
  * How long an interrupted transfer is retained, in milliseconds. Its engine snapshot holds back
  * compaction meanwhile.
  */
-const KEPT_MS = 30_000
+const RETAIN_MS = 30_000
 /**
  * The retry hint for a follower when all transfer slots are in use, in milliseconds. Its offer
  * stays valid.
@@ -55,14 +55,14 @@ interface Offer {
   sinceMs: number
   fetching: boolean
   /** Whether the follower has requested a chunk. */
-  begun: boolean
+  started: boolean
   transfer: SnapshotTransfer | undefined
   /** Whether the transfer has ended, successfully or not. */
-  over: boolean
+  isFinished: boolean
 }
 
 /** An interrupted transfer that can be resumed. */
-interface Kept {
+interface RetainedTransfer {
   readonly transfer: SnapshotTransfer
   readonly sinceMs: number
 }
@@ -88,14 +88,14 @@ export interface SnapshotSenderOptions {
 export class SnapshotSender {
   private readonly options: SnapshotSenderOptions
   private readonly offers = new Map<string, Offer>()
-  private readonly kept = new Map<string, Kept>()
+  private readonly retained = new Map<string, RetainedTransfer>()
   /**
    * Offers with a transfer in progress, including those that a later offer to the same follower has
    * replaced.
    */
   private readonly sending = new Set<Offer>()
   private readonly rate: ByteRate
-  private readonly pace = new MovePace()
+  private readonly throttle = new SnapshotThrottle()
 
   constructor(options: SnapshotSenderOptions) {
     this.options = options
@@ -115,8 +115,8 @@ export class SnapshotSender {
 
   offered(shard: ShardId, to: ReplicaId): void {
     const sinceMs = this.options.clock.monotonicMs()
-    const state = { fetching: false, begun: false, transfer: undefined, over: false }
-    const term = this.options.driver.replica(shard)?.node.term
+    const state = { fetching: false, started: false, transfer: undefined, isFinished: false }
+    const term = this.options.driver.replica(shard)?.raft.term
     this.offers.set(offerKey(shard, to), { shard, to, term, sinceMs, ...state })
   }
 
@@ -143,25 +143,25 @@ export class SnapshotSender {
     offer.fetching = true
     this.sending.add(offer)
     try {
-      const known = this.takeKept(offer, resume)
-      const transfer = known ?? (await this.freeze(shard))
-      if (offer.over) {
+      const resumed = this.takeRetained(offer, resume)
+      const transfer = resumed ?? (await this.createTransfer(shard))
+      if (offer.isFinished) {
         await transfer.close()
         throw new RingKvError('NOT_LEADER', `the snapshot offer for shard ${shard} has expired`)
       }
       offer.transfer = transfer
       return transfer.from(
-        known === undefined ? 0 : resume!.chunks,
+        resumed === undefined ? 0 : resume!.chunks,
         async (bytes) => {
-          offer.begun = true
+          offer.started = true
           // While transfers are throttled, each byte is charged at a multiple.
-          await this.rate.take(bytes / this.pace.shareOf(this.isRepair(shard)))
+          await this.rate.take(bytes / this.throttle.shareOf(this.isRepair(shard)))
           offer.sinceMs = clock.monotonicMs()
         },
-        (complete) => this.ended(offer, complete),
+        (complete) => this.finish(offer, complete),
       )
     } catch (error) {
-      await this.ended(offer, false)
+      await this.finish(offer, false)
       throw error
     }
   }
@@ -173,32 +173,32 @@ export class SnapshotSender {
   tick(): void {
     const { clock, driver, lateMs } = this.options
     const now = clock.monotonicMs()
-    this.pace.look(lateMs(), driver.takeSlowness())
+    this.throttle.update(lateMs(), driver.takeSlowness())
     for (const offer of this.offers.values()) {
-      if (!offer.fetching && now - offer.sinceMs > PATIENCE_MS) this.report(offer, false)
+      if (!offer.fetching && now - offer.sinceMs > START_TIMEOUT_MS) this.report(offer, false)
     }
     this.endDeposed()
     for (const offer of this.sending) {
-      const patienceMs = offer.begun ? STALL_MS : PATIENCE_MS
-      if (this.isLost(offer) || now - offer.sinceMs > patienceMs) void this.ended(offer, false)
+      const timeoutMs = offer.started ? STALL_MS : START_TIMEOUT_MS
+      if (this.isLost(offer) || now - offer.sinceMs > timeoutMs) void this.finish(offer, false)
     }
-    for (const [key, { sinceMs }] of this.kept) if (now - sinceMs > KEPT_MS) this.drop(key)
+    for (const [key, { sinceMs }] of this.retained) if (now - sinceMs > RETAIN_MS) this.drop(key)
   }
 
   private endDeposed(): void {
-    for (const offer of this.sending) if (this.isDeposed(offer)) void this.ended(offer, false)
+    for (const offer of this.sending) if (this.isDeposed(offer)) void this.finish(offer, false)
   }
 
   /** Whether this node has lost the leadership under which it made the offer. */
   private isDeposed({ shard, term }: Offer): boolean {
-    const node = this.options.driver.replica(shard)?.node
-    return node === undefined || !node.isLeader || node.term !== term
+    const raft = this.options.driver.replica(shard)?.raft
+    return raft === undefined || !raft.isLeader || raft.term !== term
   }
 
   /** Whether the follower's node is not live. It can resume the transfer when it returns. */
   private isLost({ shard, to }: Offer): boolean {
-    const place = this.options.replica(shard)?.nodeOf(to)
-    return place === undefined || !this.options.peers.isLive(place)
+    const node = this.options.replica(shard)?.nodeOf(to)
+    return node === undefined || !this.options.peers.isLive(node)
   }
 
   /** Whether a voter of the shard is not live, in which case the snapshot restores redundancy. */
@@ -210,7 +210,7 @@ export class SnapshotSender {
     })
   }
 
-  private async freeze(shard: ShardId): Promise<SnapshotTransfer> {
+  private async createTransfer(shard: ShardId): Promise<SnapshotTransfer> {
     const { engine, driver } = this.options
     await driver.pump.caughtUp()
     return SnapshotTransfer.of(engine.snapshot(), shard)
@@ -220,30 +220,30 @@ export class SnapshotSender {
    * The retained transfer, if the follower wants to resume it and the log still reaches back to its
    * index.
    */
-  private takeKept(
+  private takeRetained(
     { shard, to }: Offer,
     resume: SnapshotRequest['resume'],
   ): SnapshotTransfer | undefined {
     const key = offerKey(shard, to)
-    const transfer = this.kept.get(key)?.transfer
-    const fits =
+    const transfer = this.retained.get(key)?.transfer
+    const canResume =
       resume !== undefined &&
       transfer?.index === resume.index &&
-      transfer.reaches(resume.chunks) &&
+      transfer.canResumeAt(resume.chunks) &&
       transfer.index + 1 >= this.options.firstIndexOf(shard)
-    if (fits) this.kept.delete(key)
+    if (canResume) this.retained.delete(key)
     else this.drop(key)
-    return fits ? transfer : undefined
+    return canResume ? transfer : undefined
   }
 
   private drop(key: string): void {
-    void this.kept.get(key)?.transfer.close()
-    this.kept.delete(key)
+    void this.retained.get(key)?.transfer.close()
+    this.retained.delete(key)
   }
 
-  private async ended(offer: Offer, complete: boolean): Promise<void> {
-    if (offer.over) return
-    offer.over = true
+  private async finish(offer: Offer, complete: boolean): Promise<void> {
+    if (offer.isFinished) return
+    offer.isFinished = true
     this.sending.delete(offer)
     this.report(offer, complete)
     const { transfer } = offer
@@ -254,7 +254,7 @@ export class SnapshotSender {
     }
     const key = offerKey(offer.shard, offer.to)
     this.drop(key)
-    this.kept.set(key, { transfer, sinceMs: this.options.clock.monotonicMs() })
+    this.retained.set(key, { transfer, sinceMs: this.options.clock.monotonicMs() })
   }
 
   private report(offer: Offer, complete: boolean): void {
@@ -262,7 +262,7 @@ export class SnapshotSender {
     // This node may have made a newer offer since, which reports its own result.
     if (this.offers.get(key) !== offer) return
     this.offers.delete(key)
-    this.options.driver.replica(offer.shard)?.node.reportSnapshot(offer.to, complete)
+    this.options.driver.replica(offer.shard)?.raft.reportSnapshot(offer.to, complete)
     this.options.driver.touch(offer.shard)
   }
 }

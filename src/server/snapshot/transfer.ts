@@ -17,7 +17,7 @@ const CHUNK_ROWS = 512
 const CHUNK_BYTES = 1 << 20
 
 /** The start of a chunk: the index of a key range, and a key in it. */
-interface Place {
+interface ChunkStart {
   readonly range: number
   readonly gte: Buffer
 }
@@ -28,7 +28,7 @@ export class SnapshotTransfer {
   private readonly snapshot: EngineSnapshot
   private readonly header: Omit<SnapshotHeader, 'firstChunk'>
   private readonly ranges: readonly KeyBounds[]
-  private readonly starts: Place[]
+  private readonly starts: ChunkStart[]
   private isClosed = false
 
   /** Takes ownership of the engine snapshot; `close` releases it. */
@@ -49,7 +49,7 @@ export class SnapshotTransfer {
   }
 
   /** Whether a follower that has the first `chunks` chunks can resume from there. */
-  reaches(chunks: number): boolean {
+  canResumeAt(chunks: number): boolean {
     return chunks < this.starts.length
   }
 

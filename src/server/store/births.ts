@@ -55,23 +55,23 @@ import type { ReplicaEnvironment } from '../replica/environment.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import { sweepSegments } from '../snapshot/segment-garbage.ts'
 import { EarlyMessages } from './early-messages.ts'
-import { handDown } from './heir-rows.ts'
+import { convertToReplacement } from './heir-rows.ts'
 import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
 import type { ReplicaRemoval } from './replica-removal.ts'
 import type { Replicas } from './replicas.ts'
 
 /** The log of an initial replica starts after a virtual entry that all initial members share. */
-export const FOUNDING_POSITION = { index: 1, term: 1 }
+export const INITIAL_POSITION = { index: 1, term: 1 }
 
 /** The message types that can create a missing replica: those from a leader or a candidate. */
-export const BEGINNINGS: ReadonlySet<MessageType> = new Set([
+export const CREATING_MESSAGE_TYPES: ReadonlySet<MessageType> = new Set([
   'MsgApp',
   'MsgHeartbeat',
   'MsgPreVote',
   'MsgVote',
 ])
 
-export interface BirthsOptions extends RaftCoreOptions {
+export interface ReplicaLifecycleOptions extends RaftCoreOptions {
   readonly config: NodeConfig
   readonly self: NodeId
   /** The id of the data directory. */
@@ -86,23 +86,23 @@ export interface BirthsOptions extends RaftCoreOptions {
   readonly fatal: (error: unknown) => void
 }
 
-export class Births {
-  private readonly options: BirthsOptions
+export class ReplicaLifecycle {
+  private readonly options: ReplicaLifecycleOptions
   private readonly replicas: Replicas
   private readonly environment: ReplicaEnvironment
   private readonly caches: HeadCacheBudget
   private readonly removal: ReplicaRemoval
   /** Messages for replicas that do not exist yet. */
-  private readonly early: EarlyMessages
+  private readonly earlyMessages: EarlyMessages
   /** Replicas that are being created, with the token range that each will own. */
   private readonly creating = new Map<ShardId, TokenRange>()
   /** Replicas that were found to have a log but no state. */
-  private readonly lost = new Map<ShardId, ReplicaId>()
+  private readonly stateless = new Map<ShardId, ReplicaId>()
   private nextSegment = 1
   private closed = false
 
   constructor(
-    options: BirthsOptions,
+    options: ReplicaLifecycleOptions,
     replicas: Replicas,
     environment: ReplicaEnvironment,
     caches: HeadCacheBudget,
@@ -113,7 +113,7 @@ export class Births {
     this.environment = environment
     this.caches = caches
     this.removal = removal
-    this.early = new EarlyMessages(options.monotonic)
+    this.earlyMessages = new EarlyMessages(options.monotonic)
   }
 
   newSegment(): Segment {
@@ -131,38 +131,38 @@ export class Births {
   async restore(metas: readonly Buffer[]): Promise<void> {
     const { engine } = this.options
     const stored = metas.map((meta) => {
-      const { segment: own, descriptor } = decodeMeta(meta)
-      return { own, descriptor, meta }
+      const { segment: segmentId, descriptor } = decodeMeta(meta)
+      return { own: segmentId, descriptor, meta }
     })
-    const live = new Set(stored.map(({ own }) => own))
+    const live = new Set(stored.map(({ own: segmentId }) => segmentId))
     this.nextSegment = Math.max(...live, await sweepSegments(engine, live)) + 1
     // Sorted in key order, so that each table is read in one sequential scan.
     stored.sort((a, b) => a.own - b.own || a.descriptor.shard - b.descriptor.shard)
     const tables = ShardMachine.loadTables().map((bounds) => new TableReader(engine, bounds))
-    for (const { own, descriptor, meta } of stored) {
-      await this.restoreShard(descriptor, own, meta, tables)
+    for (const { own: segmentId, descriptor, meta } of stored) {
+      await this.restoreShard(descriptor, segmentId, meta, tables)
     }
-    for (const { machine } of this.replicas.replicas()) this.keepLists(machine)
-    await this.dropLostLogs()
+    for (const { machine } of this.replicas.replicas()) this.retainLists(machine)
+    await this.dropReplacedLogs()
   }
 
   /**
    * Finishes a replacement that crashed after writing its rows, before dropping the lost shard's
    * log.
    */
-  private async dropLostLogs(): Promise<void> {
+  private async dropReplacedLogs(): Promise<void> {
     const { raftLog } = this.options
     for (const { machine } of this.replicas.replicas()) {
       const { replaces } = machine
       const log = replaces === 0 ? undefined : raftLog.findShard(replaces)
-      if (replaces === 0 || log === undefined || this.isHere(replaces)) continue
+      if (replaces === 0 || log === undefined || this.hasReplica(replaces)) continue
       await raftLog.drop(replaces, replicaId(log.replica + 1))
     }
   }
 
   private async restoreShard(
     descriptor: Descriptor,
-    own: Segment,
+    segmentId: Segment,
     meta: Buffer,
     tables: readonly TableReader[],
   ): Promise<void> {
@@ -176,13 +176,13 @@ export class Births {
       await this.removal.deleteRows(meta)
       return
     }
-    const bounds = ShardMachine.loadBounds(shard, own)
+    const bounds = ShardMachine.loadBounds(shard, segmentId)
     const rows: (readonly Row[])[] = []
     for (const [at, table] of tables.entries()) rows.push(await table.rowsOf(bounds[at]!))
     const machine = ShardMachine.load(meta, rows, this.caches)
     if (log === undefined) {
       const { appliedIndex } = machine
-      if (isFounding(descriptor) && appliedIndex > FOUNDING_POSITION.index) {
+      if (isInitial(descriptor) && appliedIndex > INITIAL_POSITION.index) {
         throw logOfShardMissing(raftLog, shard, appliedIndex)
       }
       // The node crashed between writing the first rows and creating the log, so the replica never
@@ -203,32 +203,32 @@ export class Births {
     const machines: ShardMachine[] = []
     for (const slot of shards.overlapping({ start: 0, end: 2 ** 32 })) {
       const shard = shards.shardAt(slot)
-      if (this.isHere(shard)) continue
+      if (this.hasReplica(shard)) continue
       const descriptor = shards.descriptorAt(slot)
-      const place = replicaOn(descriptor, self)
+      const member = replicaOn(descriptor, self)
       // Once a shard has changed, its new replicas start uninitialized and get a snapshot.
-      if (place === undefined || !isFounding(descriptor)) continue
-      if (raftLog.minReplicaId(shard) > place.replica) continue
+      if (member === undefined || !isInitial(descriptor)) continue
+      if (raftLog.minReplicaId(shard) > member.replica) continue
       // Rows are durable before the log is, so a log without rows means that data was lost.
       if (raftLog.findShard(shard) !== undefined) throw rowsOfShardMissing(raftLog, shard)
       this.creating.set(shard, descriptor.range)
-      machines.push(this.emptyMachine(descriptor, confStateOf(descriptor), FOUNDING_POSITION))
+      machines.push(this.emptyMachine(descriptor, confStateOf(descriptor), INITIAL_POSITION))
     }
     if (machines.length === 0) return
     const batch = new WriteBatch()
     for (const machine of machines) batch.put(metaKey(machine.shard), machine.metaBytes())
     await engine.write(batch)
     await engine.flush()
-    const items = machines.map((machine) => logStart(machine, this.ownReplica(machine)))
+    const items = machines.map((machine) => logStart(machine, this.localReplicaId(machine)))
     await raftLog.append(items)
-    for (const machine of machines) this.found(machine)
+    for (const machine of machines) this.startInitial(machine)
   }
 
-  private found(machine: ShardMachine): void {
+  private startInitial(machine: ShardMachine): void {
     const { self } = this.options
     const { shard, descriptor } = machine
     this.creating.delete(shard)
-    const replica = this.start(machine, this.ownReplica(machine), false)
+    const replica = this.start(machine, this.localReplicaId(machine), false)
     // The preferred leader campaigns first, so that leaders are balanced from the start.
     if (descriptor.replicas[0]?.node === self) this.campaign(replica)
   }
@@ -239,16 +239,16 @@ export class Births {
    * Creates the right-hand replica of a split from `machine`, unless this node has or had a replica
    * of that shard. Returns whether it is being created.
    */
-  splitOff(parent: ShardMachine, machine: ShardMachine, isLed: boolean): boolean {
+  splitOff(parent: ShardMachine, machine: ShardMachine, isLeader: boolean): boolean {
     const { self, raftLog, fatal } = this.options
     const { descriptor, shard } = machine
-    this.environment.tell({ kind: 'split', parent: parent.descriptor, child: descriptor, isLed })
-    const place = replicaOn(descriptor, self)
+    this.environment.emit({ kind: 'split', parent: parent.descriptor, child: descriptor, isLeader })
+    const member = replicaOn(descriptor, self)
     if (
-      place === undefined ||
-      this.isHere(shard) ||
+      member === undefined ||
+      this.hasReplica(shard) ||
       raftLog.findShard(shard) !== undefined ||
-      raftLog.minReplicaId(shard) > place.replica
+      raftLog.minReplicaId(shard) > member.replica
     ) {
       machine.close()
       parent.garbage.listsCopied(shard)
@@ -258,8 +258,8 @@ export class Births {
       return false
     }
     this.creating.set(shard, descriptor.range)
-    this.keepLists(machine)
-    this.begin(machine, place.replica, isLed).catch((error: unknown) => {
+    this.retainLists(machine)
+    this.startRightHand(machine, member.replica, isLeader).catch((error: unknown) => {
       // Errors are expected from work that was in flight when the shutdown started.
       if (!this.closed) fatal(error)
     })
@@ -270,7 +270,7 @@ export class Births {
    * Makes the rows durable before it creates the log. A log without its state could not be
    * repaired: after a crash, the parent may receive a snapshot instead of applying the split again.
    */
-  private async begin(machine: ShardMachine, id: ReplicaId, isLed: boolean): Promise<void> {
+  private async startRightHand(machine: ShardMachine, id: ReplicaId, isLeader: boolean): Promise<void> {
     const { engine, driver, scheduler } = this.options
     const { shard } = machine
     // Let the parent finish applying the split entry.
@@ -282,9 +282,9 @@ export class Births {
     await this.startLog(machine, id)
     this.creating.delete(shard)
     const replica = this.start(machine, id, false)
-    driver.unsealed(shard)
+    driver.markDirty(shard)
     // The parent's leader campaigns at once: its peers are known to be live.
-    if (isLed) this.campaign(replica)
+    if (isLeader) this.campaign(replica)
   }
 
   // ---- the replacement of a lost shard
@@ -293,35 +293,35 @@ export class Births {
    * Creates the replacement shard from the state of `survivor`, which has applied its whole log,
    * and destroys `survivor`.
    */
-  async inherit(survivor: KvReplica, heir: Descriptor, at: Timestamp): Promise<void> {
-    const { shard, replica, node, appliedIndex } = survivor
+  async createReplacement(survivor: KvReplica, replacement: Descriptor, at: Timestamp): Promise<void> {
+    const { shard, id: replica, raft, appliedIndex } = survivor
     const { driver, engine, raftLog, log } = this.options
     assert(
-      node.isRetired,
+      raft.isRetired,
       () => `the replica of shard ${shard} must retire before its shard is replaced`,
     )
-    this.creating.set(heir.shard, heir.range)
+    this.creating.set(replacement.shard, replacement.range)
     await driver.pump.caughtUp()
     if (this.closed) return
     driver.remove(shard)
-    this.replicas.beginLeaving(shard)
+    this.replicas.beginRemoval(shard)
     // An engine batch with some of its rows may be in flight.
     await driver.pump.caughtUp()
-    const meta = await handDown(engine, shard, heir, at)
-    const bounds = ShardMachine.loadBounds(heir.shard, decodeMeta(meta).segment)
+    const meta = await convertToReplacement(engine, shard, replacement, at)
+    const bounds = ShardMachine.loadBounds(replacement.shard, decodeMeta(meta).segment)
     const tables = await Promise.all(bounds.map((range) => engine.iterate(range)))
     const machine = ShardMachine.load(meta, tables, this.caches)
     assert(
       machine.appliedIndex === appliedIndex,
       () => `the replacement of shard ${shard} lacks applied entries`,
     )
-    const id = this.ownReplica(machine)
+    const id = this.localReplicaId(machine)
     await this.startLog(machine, id)
     await raftLog.drop(shard, replicaId(replica + 1))
-    this.replicas.left(shard)
-    this.creating.delete(heir.shard)
-    log(`shard ${heir.shard} replaces shard ${shard}, which lost its quorum`, {
-      shard: heir.shard,
+    this.replicas.endRemoval(shard)
+    this.creating.delete(replacement.shard)
+    log(`shard ${replacement.shard} replaces shard ${shard}, which lost its quorum`, {
+      shard: replacement.shard,
       replaces: shard,
     })
     this.campaign(this.start(machine, id, false))
@@ -342,17 +342,17 @@ export class Births {
    */
   unknownReplica(envelope: RaftEnvelope): void {
     const { shard, message } = envelope
-    if (message.type !== 'MsgSnap') this.early.keep(envelope)
+    if (message.type !== 'MsgSnap') this.earlyMessages.add(envelope)
     const { cluster, self, identity, raftLog, fatal } = this.options
-    if (!BEGINNINGS.has(message.type) || this.isHere(shard)) return
+    if (!CREATING_MESSAGE_TYPES.has(message.type) || this.hasReplica(shard)) return
     const descriptor = cluster.view.shards.byShard(shard)
-    const place = descriptor && replicaOn(descriptor, self)
-    if (descriptor === undefined || place?.replica !== message.to || isFounding(descriptor)) return
+    const member = descriptor && replicaOn(descriptor, self)
+    if (descriptor === undefined || member?.replica !== message.to || isInitial(descriptor)) return
     if (cluster.view.node(self)?.identity !== identity) return
-    if (raftLog.minReplicaId(shard) > place.replica || this.owns(descriptor.range)) return
-    if (this.isLost(shard, place.replica)) return
+    if (raftLog.minReplicaId(shard) > member.replica || this.owns(descriptor.range)) return
+    if (this.hasLostState(shard, member.replica)) return
     this.creating.set(shard, descriptor.range)
-    this.beginEmpty(descriptor, place.replica).catch(fatal)
+    this.createUninitialized(descriptor, member.replica).catch(fatal)
   }
 
   /**
@@ -360,13 +360,13 @@ export class Births {
    * while a snapshot moved the parent past a split that the engine had not stored yet. The votes
    * and acknowledgments under its id remain binding, so it can neither start empty nor continue.
    */
-  private isLost(shard: ShardId, replica: ReplicaId): boolean {
+  private hasLostState(shard: ShardId, replica: ReplicaId): boolean {
     const { raftLog, log } = this.options
     const known = raftLog.findShard(shard)
     // A log of an earlier replica does not count: that one has been removed from the shard.
     if (known?.replica !== replica || known.firstIndex() === 1) return false
-    if (this.lost.get(shard) !== replica) {
-      this.lost.set(shard, replica)
+    if (this.stateless.get(shard) !== replica) {
+      this.stateless.set(shard, replica)
       log('a replica has a log but no state; placement will replace it', { shard, replica })
     }
     return true
@@ -378,7 +378,7 @@ export class Births {
    */
   alarms(): ReplicaAlarm[] {
     const { cluster, self } = this.options
-    return [...this.lost]
+    return [...this.stateless]
       .filter(([shard, replica]) => {
         const descriptor = cluster.view.shards.byShard(shard)
         return descriptor !== undefined && replicaOn(descriptor, self)?.replica === replica
@@ -397,11 +397,11 @@ export class Births {
     for (const { descriptor } of this.replicas.replicas()) {
       if (rangesOverlap(descriptor.range, range)) return true
     }
-    for (const own of this.creating.values()) if (rangesOverlap(own, range)) return true
+    for (const ownedRange of this.creating.values()) if (rangesOverlap(ownedRange, range)) return true
     return false
   }
 
-  private async beginEmpty(descriptor: Descriptor, replica: ReplicaId): Promise<void> {
+  private async createUninitialized(descriptor: Descriptor, replica: ReplicaId): Promise<void> {
     const { raftLog, log } = this.options
     const { shard } = descriptor
     const known = raftLog.findShard(shard)?.replica
@@ -425,8 +425,8 @@ export class Births {
    * core.
    */
   async install(core: RawNode, meta: Buffer): Promise<KvReplica> {
-    const { descriptor, segment: own } = decodeMeta(meta)
-    const bounds = ShardMachine.loadBounds(descriptor.shard, own)
+    const { descriptor, segment: segmentId } = decodeMeta(meta)
+    const bounds = ShardMachine.loadBounds(descriptor.shard, segmentId)
     const tables = await Promise.all(bounds.map((range) => this.options.engine.iterate(range)))
     return this.newReplica(core, ShardMachine.load(meta, tables, this.caches))
   }
@@ -444,19 +444,19 @@ export class Births {
   /**
    * Makes the parents retain their garbage lists until this right-hand shard has copied its part.
    */
-  private keepLists({ shard, segment: own, inherits }: ShardMachine): void {
+  private retainLists({ shard, segment: segmentId, inherits }: ShardMachine): void {
     for (const parent of inherits) {
       const machine = this.replicas.replica(parent)?.machine
-      if (machine?.segment === own) machine.garbage.keepListsFor(shard)
+      if (machine?.segment === segmentId) machine.garbage.keepListsFor(shard)
     }
   }
 
   // ---- shared helpers
 
-  private isHere(shard: ShardId): boolean {
+  private hasReplica(shard: ShardId): boolean {
     const { replicas } = this
     return (
-      replicas.replica(shard) !== undefined || this.creating.has(shard) || replicas.isLeaving(shard)
+      replicas.replica(shard) !== undefined || this.creating.has(shard) || replicas.isBeingRemoved(shard)
     )
   }
 
@@ -466,15 +466,15 @@ export class Births {
     applied: { readonly index: number; readonly term: number },
   ): ShardMachine {
     const { index: appliedIndex, term: appliedTerm } = applied
-    const own = this.newSegment()
-    const begun = { segment: own, descriptor, confState, appliedIndex, appliedTerm }
-    return ShardMachine.empty(begun, this.caches)
+    const segmentId = this.newSegment()
+    const initial = { segment: segmentId, descriptor, confState, appliedIndex, appliedTerm }
+    return ShardMachine.empty(initial, this.caches)
   }
 
-  private ownReplica({ descriptor }: ShardMachine): ReplicaId {
-    const place = replicaOn(descriptor, this.options.self)
-    assert(place !== undefined, () => `shard ${descriptor.shard} has no replica on this node`)
-    return place.replica
+  private localReplicaId({ descriptor }: ShardMachine): ReplicaId {
+    const member = replicaOn(descriptor, this.options.self)
+    assert(member !== undefined, () => `shard ${descriptor.shard} has no replica on this node`)
+    return member.replica
   }
 
   private startLog(machine: ShardMachine, replica: ReplicaId): Promise<void> {
@@ -491,20 +491,20 @@ export class Births {
     const core = newRaftCore(this.options, { id, log, applied, existed })
     const replica = this.newReplica(core, machine)
     driver.add(replica)
-    for (const message of this.early.take(shard, id)) driver.step(shard, message)
+    for (const message of this.earlyMessages.take(shard, id)) driver.step(shard, message)
     return replica
   }
 
   private newReplica(core: RawNode, machine: ShardMachine): KvReplica {
     const replica = new KvReplica(core, machine, this.environment)
     this.replicas.set(replica)
-    this.environment.tell({ kind: 'staged', shard: replica.shard })
+    this.environment.emit({ kind: 'staged', shard: replica.shard })
     return replica
   }
 
-  private campaign({ shard, node }: KvReplica): void {
+  private campaign({ shard, raft }: KvReplica): void {
     const { driver, monotonic } = this.options
-    node.campaign(monotonic.monotonicMs())
+    raft.campaign(monotonic.monotonicMs())
     driver.touch(shard)
   }
 }
@@ -519,6 +519,6 @@ function logStart(machine: ShardMachine, replica: ReplicaId): LogItem {
  * Whether the shard is unchanged since bootstrap, so that its replicas can start without a
  * snapshot.
  */
-function isFounding({ epoch }: Descriptor): boolean {
+function isInitial({ epoch }: Descriptor): boolean {
   return epoch.config === 1 && epoch.range === 1
 }

@@ -9,25 +9,25 @@ import { replicaOn } from '../../shard/descriptor.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-import { mayGo } from './replica-removal.ts'
+import { mayDestroy } from './replica-removal.ts'
 
-type HeldReplica = KvReplica | PlacementReplica
+type LocalReplica = KvReplica | PlacementReplica
 
-export interface DeparturesOptions {
+export interface ReplicaGcOptions {
   readonly self: NodeId
   readonly cluster: Pick<ClusterState, 'view'>
   /** Looks up the local replica of any shard, including the placement group. */
-  readonly replica: (shard: ShardId) => HeldReplica | undefined
+  readonly replica: (shard: ShardId) => LocalReplica | undefined
   /** Destroys the replica. Returns false, and does nothing, if it is still needed locally. */
-  readonly remove: (replica: HeldReplica) => boolean
+  readonly remove: (replica: LocalReplica) => boolean
 }
 
-export class Departures {
-  private readonly options: DeparturesOptions
+export class ReplicaGc {
+  private readonly options: ReplicaGcOptions
   /** Shards whose local replica the map no longer lists. */
   private readonly due = new Set<ShardId>()
 
-  constructor(options: DeparturesOptions) {
+  constructor(options: ReplicaGcOptions) {
     this.options = options
   }
 
@@ -37,26 +37,26 @@ export class Departures {
   }
 
   mapChanged({ descriptors, placement }: MapDelta): void {
-    if (placement !== undefined && this.isGone(PLACEMENT_SHARD)) this.due.add(PLACEMENT_SHARD)
-    for (const { shard } of descriptors) if (this.isGone(shard)) this.due.add(shard)
+    if (placement !== undefined && this.isRemoved(PLACEMENT_SHARD)) this.due.add(PLACEMENT_SHARD)
+    for (const { shard } of descriptors) if (this.isRemoved(shard)) this.due.add(shard)
   }
 
   /** Call once a second. */
   tick(): void {
     const { cluster, replica, remove } = this.options
     for (const shard of this.due) {
-      const here = replica(shard)
+      const local = replica(shard)
       const onMap = cluster.view.descriptorOf(shard)
-      if (here === undefined || onMap === undefined || !this.isGone(shard)) this.due.delete(shard)
-      else if (mayGo(here, onMap) && remove(here)) this.due.delete(shard)
+      if (local === undefined || onMap === undefined || !this.isRemoved(shard)) this.due.delete(shard)
+      else if (mayDestroy(local, onMap) && remove(local)) this.due.delete(shard)
     }
   }
 
-  private isGone(shard: ShardId): boolean {
+  private isRemoved(shard: ShardId): boolean {
     const { self, cluster, replica } = this.options
-    const here = replica(shard)
+    const local = replica(shard)
     const onMap = cluster.view.descriptorOf(shard)
-    if (here === undefined || onMap === undefined) return false
-    return replicaOn(onMap, self)?.replica !== here.replica
+    if (local === undefined || onMap === undefined) return false
+    return replicaOn(onMap, self)?.replica !== local.id
   }
 }

@@ -11,7 +11,7 @@ import type { MapDelta } from '../../placement/view.ts'
 import { epochSupersedes, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 
-export interface DescriptorNewsOptions {
+export interface DescriptorReporterOptions {
   readonly self: NodeId
   readonly cluster: ClusterState
   /** Proposes a command to the placement group; rejects if the group is unreachable. */
@@ -20,16 +20,16 @@ export interface DescriptorNewsOptions {
   readonly replicas: () => Iterable<{ readonly descriptor: Descriptor }>
 }
 
-export class DescriptorNews {
-  private readonly options: DescriptorNewsOptions
+export class DescriptorReporter {
+  private readonly options: DescriptorReporterOptions
   /** Descriptors that placement's map does not have yet, as far as this node knows. */
-  private readonly news = new Map<ShardId, Descriptor>()
+  private readonly pending = new Map<ShardId, Descriptor>()
   /** The splits that this node has applied to its local map, in order. */
-  private learnt: (readonly Descriptor[])[] = []
-  private telling = false
+  private localSplits: (readonly Descriptor[])[] = []
+  private isReporting = false
   private compared = false
 
-  constructor(options: DescriptorNewsOptions) {
+  constructor(options: DescriptorReporterOptions) {
     this.options = options
   }
 
@@ -38,19 +38,19 @@ export class DescriptorNews {
    * the next tick, unless the map has both halves by then.
    */
   split(halves: readonly Descriptor[], urgent: boolean): void {
-    for (const half of halves) this.note(half)
-    if (halves.some(({ shard }) => this.news.has(shard))) this.learnt.push(halves)
+    for (const half of halves) this.compareIfMember(half)
+    if (halves.some(({ shard }) => this.pending.has(shard))) this.localSplits.push(halves)
     this.options.cluster.learn(halves)
-    if (urgent) this.tell()
+    if (urgent) this.report()
   }
 
   /**
    * Records that a shard's membership has changed or been finalized. `urgent` is as for `split`.
    */
   membersChanged(descriptor: Descriptor, urgent: boolean): void {
-    this.note(descriptor)
+    this.compareIfMember(descriptor)
     this.options.cluster.learn([descriptor])
-    if (urgent) this.tell()
+    if (urgent) this.report()
   }
 
   /** Drops the pending descriptors that placement's map now has. */
@@ -60,10 +60,10 @@ export class DescriptorNews {
     if (full) this.compared = false
     // The halves of a split may since have moved apart, so that no node has replicas of both.
     for (const descriptor of this.options.cluster.formerShards) this.compare(descriptor)
-    for (const { shard, isReplaced } of lostShards ?? []) if (isReplaced) this.news.delete(shard)
+    for (const { shard, isReplaced } of lostShards ?? []) if (isReplaced) this.pending.delete(shard)
     for (const { shard, epoch } of descriptors) {
-      const told = this.news.get(shard)
-      if (told !== undefined && !epochSupersedes(told.epoch, epoch)) this.news.delete(shard)
+      const unreported = this.pending.get(shard)
+      if (unreported !== undefined && !epochSupersedes(unreported.epoch, epoch)) this.pending.delete(shard)
     }
   }
 
@@ -73,16 +73,16 @@ export class DescriptorNews {
     if (!this.compared && cluster.view.version > 0) {
       // An earlier process run may have ended before it reported a change.
       this.compared = true
-      for (const { descriptor } of replicas()) this.note(descriptor)
+      for (const { descriptor } of replicas()) this.compareIfMember(descriptor)
     }
-    if (this.news.size === 0) return
+    if (this.pending.size === 0) return
     // A full map overwrites the splits that were applied locally, so apply them again.
-    this.learnt = this.learnt.filter((halves) => halves.some(({ shard }) => this.news.has(shard)))
-    for (const halves of this.learnt) cluster.learn(halves)
-    this.tell()
+    this.localSplits = this.localSplits.filter((halves) => halves.some(({ shard }) => this.pending.has(shard)))
+    for (const halves of this.localSplits) cluster.learn(halves)
+    this.report()
   }
 
-  private note(descriptor: Descriptor): void {
+  private compareIfMember(descriptor: Descriptor): void {
     if (replicaOn(descriptor, this.options.self) !== undefined) this.compare(descriptor)
   }
 
@@ -91,19 +91,19 @@ export class DescriptorNews {
     if (cluster.view.lostShard(descriptor.shard)?.isReplaced === true) return
     const known = cluster.view.shards.byShard(descriptor.shard)?.epoch
     if (known === undefined || epochSupersedes(descriptor.epoch, known)) {
-      this.news.set(descriptor.shard, descriptor)
+      this.pending.set(descriptor.shard, descriptor)
     }
   }
 
-  private tell(): void {
-    if (this.telling || this.news.size === 0) return
-    this.telling = true
-    const descriptors = [...this.news.values()]
+  private report(): void {
+    if (this.isReporting || this.pending.size === 0) return
+    this.isReporting = true
+    const descriptors = [...this.pending.values()]
     this.options
       .propose({ kind: 'update-descriptor', descriptors })
       .catch(() => undefined)
       .finally(() => {
-        this.telling = false
+        this.isReporting = false
       })
   }
 }

@@ -11,52 +11,52 @@ import type { Message } from '../../raft/index.ts'
 
 const SHARDS_MAX = 64
 const MESSAGES_MAX = 8
-const KEPT_MS = 1_000
+const TTL_MS = 1_000
 /** Maximum total size of a buffered message's entries, in bytes. */
 const BYTES_MAX = 4_096
 
-interface Kept {
+interface BufferedMessage {
   readonly message: Message
   readonly sinceMs: number
 }
 
 export class EarlyMessages {
   private readonly clock: Clock
-  private readonly byShard = new Map<ShardId, Kept[]>()
+  private readonly byShard = new Map<ShardId, BufferedMessage[]>()
 
   constructor(clock: Clock) {
     this.clock = clock
   }
 
-  keep({ shard, message }: RaftEnvelope): void {
+  add({ shard, message }: RaftEnvelope): void {
     const bytes = message.entries.reduce((sum, { data }) => sum + data.length, 0)
     if (bytes > BYTES_MAX) return
-    let kept = this.byShard.get(shard)
-    if (kept === undefined) {
+    let buffered = this.byShard.get(shard)
+    if (buffered === undefined) {
       if (this.byShard.size >= SHARDS_MAX) this.dropOld()
       if (this.byShard.size >= SHARDS_MAX) return
-      this.byShard.set(shard, (kept = []))
+      this.byShard.set(shard, (buffered = []))
     }
-    kept.push({ message, sinceMs: this.clock.monotonicMs() })
-    if (kept.length > MESSAGES_MAX) kept.shift()
+    buffered.push({ message, sinceMs: this.clock.monotonicMs() })
+    if (buffered.length > MESSAGES_MAX) buffered.shift()
   }
 
   /** Removes and returns the buffered messages for a replica that has now been created. */
   take(shard: ShardId, replica: ReplicaId): readonly Message[] {
-    const kept = this.byShard.get(shard) ?? []
+    const buffered = this.byShard.get(shard) ?? []
     this.byShard.delete(shard)
-    return kept
-      .filter((one) => this.isFresh(one) && one.message.to === replica)
+    return buffered
+      .filter((each) => this.isFresh(each) && each.message.to === replica)
       .map(({ message }) => message)
   }
 
-  private isFresh({ sinceMs }: Kept): boolean {
-    return this.clock.monotonicMs() - sinceMs <= KEPT_MS
+  private isFresh({ sinceMs }: BufferedMessage): boolean {
+    return this.clock.monotonicMs() - sinceMs <= TTL_MS
   }
 
   private dropOld(): void {
-    for (const [shard, kept] of this.byShard) {
-      if (!kept.some((one) => this.isFresh(one))) this.byShard.delete(shard)
+    for (const [shard, buffered] of this.byShard) {
+      if (!buffered.some((each) => this.isFresh(each))) this.byShard.delete(shard)
     }
   }
 }

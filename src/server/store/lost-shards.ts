@@ -32,7 +32,7 @@ export interface LostShardsOptions {
    * Creates the replacement shard from the replica's state. Returns false if the caller must retry
    * later.
    */
-  readonly inherit: (replica: KvReplica, heir: Descriptor, at: Timestamp) => boolean
+  readonly createReplacement: (replica: KvReplica, replacement: Descriptor, at: Timestamp) => boolean
   /** Destroys the replica. Returns false if the caller must retry later. */
   readonly remove: (replica: KvReplica) => boolean
 }
@@ -40,9 +40,9 @@ export interface LostShardsOptions {
 export class LostShards {
   private readonly options: LostShardsOptions
   /** Shards with a `replace-lost-shard` command in flight. */
-  private readonly telling = new Set<ShardId>()
+  private readonly reporting = new Set<ShardId>()
   /** Replicas whose replacement shard is being created. */
-  private readonly inheriting = new Set<KvReplica>()
+  private readonly replacing = new Set<KvReplica>()
 
   constructor(options: LostShardsOptions) {
     this.options = options
@@ -56,46 +56,46 @@ export class LostShards {
   tick(): void {
     for (const lost of this.options.cluster.view.lostShards) {
       const replica = this.options.replica(lost.shard)
-      if (replica !== undefined && !this.inheriting.has(replica)) this.look(lost, replica)
+      if (replica !== undefined && !this.replacing.has(replica)) this.advance(lost, replica)
     }
   }
 
-  private look(lost: LostShard, replica: KvReplica): void {
-    const { self, cluster, touch, inherit, remove } = this.options
-    const { node, shard } = replica
-    if (!node.isRetired) {
-      node.retire()
+  private advance(lost: LostShard, replica: KvReplica): void {
+    const { self, cluster, touch, createReplacement, remove } = this.options
+    const { raft, shard } = replica
+    if (!raft.isRetired) {
+      raft.retire()
       touch(shard)
     }
-    const heir = cluster.view.shards.byShard(lost.heir)
-    if (lost.node === self && lost.replica === replica.replica) {
+    const replacement = cluster.view.shards.byShard(lost.heir)
+    if (lost.node === self && lost.replica === replica.id) {
       if (!lost.isReplaced) this.finish(replica)
-      else if (heir !== undefined && inherit(replica, heir, lost.at)) this.inheriting.add(replica)
-    } else if (lost.isReplaced && (heir === undefined || heir.epoch.config > 1)) remove(replica)
+      else if (replacement !== undefined && createReplacement(replica, replacement, lost.at)) this.replacing.add(replica)
+    } else if (lost.isReplaced && (replacement === undefined || replacement.epoch.config > 1)) remove(replica)
   }
 
   /** Makes the replica apply its whole log, and then reports that to placement. */
   private finish(replica: KvReplica): void {
     const { clock, touch, propose } = this.options
-    const { node, shard, machine } = replica
-    if (replica.appliedIndex < node.lastIndex) {
-      node.commitAll()
+    const { raft, shard, machine } = replica
+    if (replica.appliedIndex < raft.lastIndex) {
+      raft.commitAll()
       touch(shard)
       return
     }
-    if (this.telling.has(shard)) return
-    this.telling.add(shard)
+    if (this.reporting.has(shard)) return
+    this.reporting.add(shard)
     const { lastTimestamp, maxCommitTimestamp, readBound, descriptor } = machine
     clock.merge(timestamp(Math.max(lastTimestamp, maxCommitTimestamp, readBound)))
     void propose({
       kind: 'replace-lost-shard',
       at: clock.now(),
       shard,
-      replica: replica.replica,
+      replica: replica.id,
       rangeEpoch: descriptor.epoch.range,
     })
       .catch(() => undefined)
-      .finally(() => this.telling.delete(shard))
+      .finally(() => this.reporting.delete(shard))
   }
 }
 
@@ -104,13 +104,13 @@ export class LostShards {
  * lost.
  */
 export function survivorOf(survivor: KvReplica): Survivor {
-  const { node, replica, machine, environment } = survivor
+  const { raft, id, machine, environment } = survivor
   const { closedUpTo: completeUpTo, appliedIndex: applied, descriptor } = machine
-  const { lastTerm, lastIndex, commit: committed } = node
+  const { lastTerm, lastIndex, commit: committed } = raft
   const log = { lastTerm, lastIndex, committed, applied }
   const isJoint = isJointMembership(descriptor)
   const undecided = survivor.serving ? undecidedIn(machine) : []
-  return { node: environment.self, replica, ...log, isJoint, completeUpTo, undecided }
+  return { node: environment.self, replica: id, ...log, isJoint, completeUpTo, undecided }
 }
 
 function undecidedIn(machine: ShardMachine): UndecidedTransaction[] {
@@ -119,7 +119,7 @@ function undecidedIn(machine: ShardMachine): UndecidedTransaction[] {
     .filter(({ inherited }) => inherited === true)
     .map(({ id, prepareTimestamp, participants, intents }) => ({
       ...{ shard, id, preparedAt: prepareTimestamp },
-      token: participants.find((one) => rangeContains(descriptor.range, one.token))!.token,
+      token: participants.find((participant) => rangeContains(descriptor.range, participant.token))!.token,
       keys: intents.slice(0, KEYS_SHOWN).map(({ key }) => key),
       keyCount: intents.length,
     }))

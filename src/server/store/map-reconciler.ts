@@ -12,15 +12,15 @@ import type { NodeContext } from '../context/node-context.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-import { Departures } from './departures.ts'
-import { DescriptorNews } from './descriptor-news.ts'
+import { ReplicaGc } from './departures.ts'
+import { DescriptorReporter } from './descriptor-news.ts'
 import { LostShards } from './lost-shards.ts'
 import type { Replicas } from './replicas.ts'
 
 /** The part of the store that the reconciler acts on. */
 interface ReconciledStore extends Pick<Replicas, 'placement' | 'replica' | 'replicas'> {
   remove(replica: KvReplica | PlacementReplica): boolean
-  inherit(replica: KvReplica, replacement: Descriptor, at: Timestamp): boolean
+  createReplacement(replica: KvReplica, replacement: Descriptor, at: Timestamp): boolean
 }
 
 export interface MapReconcilerOptions {
@@ -32,15 +32,15 @@ export interface MapReconcilerOptions {
 }
 
 export class MapReconciler {
-  readonly descriptorReports: DescriptorNews
-  private readonly replicaGc: Departures
+  readonly descriptorReports: DescriptorReporter
+  private readonly replicaGc: ReplicaGc
   private readonly lostShards: LostShards
 
   constructor({ self, cluster }: NodeContext, options: MapReconcilerOptions) {
     const { store, driver, clock, propose } = options
     const replicas = (): Iterable<KvReplica> => store.replicas()
-    this.descriptorReports = new DescriptorNews({ self, cluster, propose, replicas })
-    this.replicaGc = new Departures({
+    this.descriptorReports = new DescriptorReporter({ self, cluster, propose, replicas })
+    this.replicaGc = new ReplicaGc({
       self,
       cluster,
       replica: (shard) => (shard === PLACEMENT_SHARD ? store.placement : store.replica(shard)),
@@ -50,7 +50,7 @@ export class MapReconciler {
       ...{ self, clock, cluster, propose },
       replica: (shard: ShardId) => store.replica(shard),
       touch: (shard) => driver.touch(shard),
-      inherit: (replica, replacement, at) => store.inherit(replica, replacement, at),
+      createReplacement: (replica, replacement, at) => store.createReplacement(replica, replacement, at),
       remove: (replica) => store.remove(replica),
     })
   }

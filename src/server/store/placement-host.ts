@@ -29,21 +29,21 @@ import type { ShardLog } from '../../storage/shard-log.ts'
 import type { LogPosition } from '../../storage/wal-records.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { PlacementReplica } from '../control/placement-replica.ts'
-import { replicaOfNewEra } from './placement-recovery.ts'
+import { recoveredReplicaId } from './placement-recovery.ts'
 import { decodePlacementRow, type PlacementRow } from '../control/placement-row.ts'
 import { checkShardLog, logOfShardMissing } from '../multiraft/log-check.ts'
-import type { LogKeeper } from '../multiraft/log-keeper.ts'
+import type { LogTruncator } from '../multiraft/log-keeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
-import type { Conditions } from '../replica/conditions.ts'
+import type { NodeConditions } from '../replica/conditions.ts'
 import { EarlyMessages } from './early-messages.ts'
-import { BEGINNINGS, FOUNDING_POSITION } from './births.ts'
+import { CREATING_MESSAGE_TYPES, INITIAL_POSITION } from './births.ts'
 import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
 import type { ReplicaRemoval } from './replica-removal.ts'
 import type { Replicas } from './replicas.ts'
 
 const EMPTY_POSITION: LogPosition = { index: 0, term: 0 }
 
-export interface PlacementHostOptions extends RaftCoreOptions {
+export interface PlacementLifecycleOptions extends RaftCoreOptions {
   readonly config: NodeConfig
   readonly self: NodeId
   /** The id of the data directory. */
@@ -53,7 +53,7 @@ export interface PlacementHostOptions extends RaftCoreOptions {
   readonly raftLog: RaftLog
   readonly driver: RaftDriver
   readonly cluster: ClusterState
-  readonly conditions: Pick<Conditions, 'isTimeKnown' | 'lives' | 'mayLead'>
+  readonly conditions: Pick<NodeConditions, 'isTimeKnown' | 'isLive' | 'mayLead'>
   readonly placementChanged: (delta: MapDelta) => void
   /** This software's release, with the cluster versions that it supports. */
   readonly release: Release
@@ -61,27 +61,27 @@ export interface PlacementHostOptions extends RaftCoreOptions {
   readonly fatal: (error: unknown) => void
 }
 
-export class PlacementHost {
-  private readonly options: PlacementHostOptions
+export class PlacementLifecycle {
+  private readonly options: PlacementLifecycleOptions
   private readonly replicas: Replicas
-  private readonly keeper: LogKeeper
+  private readonly logTruncator: LogTruncator
   private readonly removal: ReplicaRemoval
   /** Messages for a replica that does not exist yet. */
-  private readonly early: EarlyMessages
+  private readonly earlyMessages: EarlyMessages
   /** True while a replica is being created. */
-  private isBeginning = false
+  private isCreating = false
 
   constructor(
-    options: PlacementHostOptions,
+    options: PlacementLifecycleOptions,
     replicas: Replicas,
-    keeper: LogKeeper,
+    logTruncator: LogTruncator,
     removal: ReplicaRemoval,
   ) {
     this.options = options
     this.replicas = replicas
-    this.keeper = keeper
+    this.logTruncator = logTruncator
     this.removal = removal
-    this.early = new EarlyMessages(options.monotonic)
+    this.earlyMessages = new EarlyMessages(options.monotonic)
   }
 
   /**
@@ -101,11 +101,11 @@ export class PlacementHost {
     const log = raftLog.findShard(PLACEMENT_SHARD)
     const row = stored === undefined ? undefined : decodePlacementRow(stored)
     if (log !== undefined) {
-      if (row !== undefined) await this.followEra(row, log)
+      if (row !== undefined) await this.completeRecovery(row, log)
       // An uninitialized replica is not restored; the next message from the group creates it again.
       if (row !== undefined || log.firstIndex() > EMPTY_POSITION.index + 1) this.start(row, true)
     } else if (row !== undefined) {
-      if (this.isOfPresentReplica(row)) {
+      if (this.belongsToCurrentReplica(row)) {
         throw logOfShardMissing(raftLog, PLACEMENT_SHARD, row.appliedIndex)
       }
       await this.removal.deletePlacementRows()
@@ -116,12 +116,12 @@ export class PlacementHost {
    * Completes an offline `kvd placement-recover`: the state is of a new recovery epoch, but the log
    * is still of the old one.
    */
-  private async followEra({ snapshot, ...applied }: PlacementRow, log: ShardLog): Promise<void> {
-    const { self, raftLog, log: tell } = this.options
-    const replica = replicaOfNewEra(PlacementMachine.fromSnapshot(snapshot), self, log)
+  private async completeRecovery({ snapshot, ...applied }: PlacementRow, log: ShardLog): Promise<void> {
+    const { self, raftLog, log: logInfo } = this.options
+    const replica = recoveredReplicaId(PlacementMachine.fromSnapshot(snapshot), self, log)
     if (replica === undefined) return
     const { appliedIndex: index, appliedTerm: term } = applied
-    tell('the placement group restarts from the recovered state of this node', { replica })
+    logInfo('the placement group restarts from the recovered state of this node', { replica })
     const start = { index, term, replica, replaces: true }
     const hardState = { term, vote: NONE, commit: index }
     await raftLog.append([{ shard: PLACEMENT_SHARD, start, hardState }])
@@ -131,33 +131,33 @@ export class PlacementHost {
    * Whether the row belongs to a current replica, and is not left over from a crash during a
    * removal.
    */
-  private isOfPresentReplica({ snapshot }: PlacementRow): boolean {
+  private belongsToCurrentReplica({ snapshot }: PlacementRow): boolean {
     const { self, raftLog } = this.options
-    const group = PlacementMachine.fromSnapshot(snapshot).view.placement ?? this.foundingGroup()
-    const place = replicaOn(group, self)
-    return place !== undefined && raftLog.minReplicaId(PLACEMENT_SHARD) <= place.replica
+    const group = PlacementMachine.fromSnapshot(snapshot).view.placement ?? this.initialDescriptor()
+    const member = replicaOn(group, self)
+    return member !== undefined && raftLog.minReplicaId(PLACEMENT_SHARD) <= member.replica
   }
 
   /**
    * Creates an initial member's first replica. membership/bootstrapper.ts decides when that is
    * safe.
    */
-  async found(): Promise<void> {
-    const place = replicaOn(this.foundingGroup(), this.options.self)
-    if (place === undefined || this.isHere) return
+  async bootstrap(): Promise<void> {
+    const member = replicaOn(this.initialDescriptor(), this.options.self)
+    if (member === undefined || this.hasReplica) return
     assert(
       !this.hasLeft,
       'an initial member that has left the placement group must not bootstrap it again',
     )
-    this.isBeginning = true
-    await this.startLog(place.replica, FOUNDING_POSITION)
-    this.isBeginning = false
-    const { node } = this.start(undefined, false)
+    this.isCreating = true
+    await this.startLog(member.replica, INITIAL_POSITION)
+    this.isCreating = false
+    const { raft } = this.start(undefined, false)
     const { driver, monotonic, self } = this.options
     // One initial member campaigns at once, so that the group does not wait for an election
     // timeout.
-    if (this.foundingGroup().replicas[0]?.node !== self) return
-    node.campaign(monotonic.monotonicMs())
+    if (this.initialDescriptor().replicas[0]?.node !== self) return
+    raft.campaign(monotonic.monotonicMs())
     driver.touch(PLACEMENT_SHARD)
   }
 
@@ -167,27 +167,27 @@ export class PlacementHost {
    */
   unknownReplica(envelope: RaftEnvelope): void {
     const { message } = envelope
-    if (message.type !== 'MsgSnap') this.early.keep(envelope)
+    if (message.type !== 'MsgSnap') this.earlyMessages.add(envelope)
     const { cluster, self, identity, raftLog, log, fatal } = this.options
     const group = cluster.view.placement
     const replica = group && replicaOn(group, self)?.replica
-    if (!BEGINNINGS.has(message.type) || replica !== message.to || this.isHere) return
+    if (!CREATING_MESSAGE_TYPES.has(message.type) || replica !== message.to || this.hasReplica) return
     // An initial member's first replica is created only by `bootstrap`.
-    if (replica === replicaOn(this.foundingGroup(), self)?.replica) return
+    if (replica === replicaOn(this.initialDescriptor(), self)?.replica) return
     if (cluster.view.node(self)?.identity !== identity) return
     if (raftLog.minReplicaId(PLACEMENT_SHARD) > replica) return
     log('created an empty placement replica, which waits for a snapshot', { replica })
-    this.beginEmpty(replica).catch(fatal)
+    this.createUninitialized(replica).catch(fatal)
   }
 
-  private async beginEmpty(replica: ReplicaId): Promise<void> {
+  private async createUninitialized(replica: ReplicaId): Promise<void> {
     const { raftLog } = this.options
     const known = raftLog.findShard(PLACEMENT_SHARD)?.replica
-    this.isBeginning = true
+    this.isCreating = true
     // An earlier replica here was never initialized, so none of its votes counted.
     if (known !== undefined && known !== replica) await raftLog.drop(PLACEMENT_SHARD, replica)
     if (known !== replica) await this.startLog(replica, EMPTY_POSITION)
-    this.isBeginning = false
+    this.isCreating = false
     this.start(undefined, known === replica)
   }
 
@@ -195,15 +195,15 @@ export class PlacementHost {
    * Handles the recovery epoch that a peer reports. If it is newer, the local replica belongs to an
    * abandoned group: it retires from Raft, and is destroyed once the new map arrives.
    */
-  eraHeard(era: number): void {
+  observeRecoveryEpoch(recoveryEpoch: number): void {
     const { placement } = this.replicas
-    if (placement === undefined || era <= recoveryEpochOf(placement.descriptor)) return
-    if (placement.node.isRetired) return
-    placement.node.retire()
+    if (placement === undefined || recoveryEpoch <= recoveryEpochOf(placement.descriptor)) return
+    if (placement.raft.isRetired) return
+    placement.raft.retire()
     this.options.driver.touch(PLACEMENT_SHARD)
     this.options.log(
       'the placement group was recovered on another node; the local replica retires',
-      { era },
+      { era: recoveryEpoch },
     )
   }
 
@@ -214,10 +214,10 @@ export class PlacementHost {
     return this.newReplica(core, machine, { index: row.appliedIndex, term: row.appliedTerm })
   }
 
-  private get isHere(): boolean {
+  private get hasReplica(): boolean {
     const { replicas } = this
     return (
-      this.isBeginning || replicas.placement !== undefined || replicas.isLeaving(PLACEMENT_SHARD)
+      this.isCreating || replicas.placement !== undefined || replicas.isBeingRemoved(PLACEMENT_SHARD)
     )
   }
 
@@ -234,9 +234,9 @@ export class PlacementHost {
     const machine =
       row === undefined ? new PlacementMachine() : PlacementMachine.fromSnapshot(row.snapshot)
     const isEmpty = row === undefined && log.firstIndex() === EMPTY_POSITION.index + 1
-    const begins = isEmpty ? EMPTY_POSITION : FOUNDING_POSITION
-    const applied = row === undefined ? begins : { index: row.appliedIndex, term: row.appliedTerm }
-    const group = machine.view.placement ?? this.foundingGroup()
+    const initialPosition = isEmpty ? EMPTY_POSITION : INITIAL_POSITION
+    const applied = row === undefined ? initialPosition : { index: row.appliedIndex, term: row.appliedTerm }
+    const group = machine.view.placement ?? this.initialDescriptor()
     log.setConfState(isEmpty ? NO_MEMBERS : confStateOf(group))
     checkShardLog(raftLog, PLACEMENT_SHARD, applied)
     const core = newRaftCore(this.options, {
@@ -245,7 +245,7 @@ export class PlacementHost {
     })
     const replica = this.newReplica(core, machine, applied)
     driver.add(replica)
-    for (const message of this.early.take(PLACEMENT_SHARD, log.replica)) {
+    for (const message of this.earlyMessages.take(PLACEMENT_SHARD, log.replica)) {
       driver.step(PLACEMENT_SHARD, message)
     }
     if (machine.version > 0) this.options.placementChanged(machine.deltaSince(0))
@@ -253,33 +253,33 @@ export class PlacementHost {
   }
 
   private newReplica(
-    node: RawNode,
+    raft: RawNode,
     machine: PlacementMachine,
     applied: LogPosition,
   ): PlacementReplica {
     const { driver, cluster, conditions, placementChanged, release } = this.options
     const replica: PlacementReplica = new PlacementReplica({
-      ...{ node, machine, appliedIndex: applied.index, appliedTerm: applied.term },
-      begunWith: applied.index === 0 ? cluster.view.placement! : this.foundingGroup(),
-      lives: (place) => conditions.lives(place),
-      mayLead: (place) => conditions.mayLead(place),
+      ...{ raft, machine, appliedIndex: applied.index, appliedTerm: applied.term },
+      initialDescriptor: applied.index === 0 ? cluster.view.placement! : this.initialDescriptor(),
+      isLive: (node) => conditions.isLive(node),
+      mayLead: (node) => conditions.mayLead(node),
       timeKnown: () => conditions.isTimeKnown,
       wake: () => driver.touch(PLACEMENT_SHARD),
-      durablyApplied: (index) => this.keeper.durablyApplied(replica, index),
+      durablyApplied: (index) => this.logTruncator.durablyApplied(replica, index),
       changed: placementChanged,
-      newestSpoken: release.supported.newest,
+      maxSupportedVersion: release.supported.newest,
     })
     this.replicas.placement = replica
     return replica
   }
 
-  private foundingGroup(): Descriptor {
+  private initialDescriptor(): Descriptor {
     const { config } = this.options
-    return initialGroup(config.clusterId, foundingNodes(config))
+    return initialGroup(config.clusterId, initialPlacementNodes(config))
   }
 }
 
 /** The initial members of a new cluster's placement group; empty on a node that joined later. */
-export function foundingNodes({ members }: Pick<NodeConfig, 'members'>): readonly NodeId[] {
+export function initialPlacementNodes({ members }: Pick<NodeConfig, 'members'>): readonly NodeId[] {
   return initialVotersOf(members).map(({ node }) => nodeId(node))
 }

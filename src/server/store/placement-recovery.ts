@@ -31,7 +31,7 @@ import {
 const PAGE_BYTES = 2 ** 20
 
 /** The placement state that survives on one node, with its whole log applied. */
-export interface PlacementLeft {
+export interface SurvivingPlacement {
   readonly node: NodeId
   readonly clusterId: string
   /** The nodes of the placement group, including this one. */
@@ -45,7 +45,7 @@ export interface PlacementLeft {
   readonly epoch: number
 }
 
-type Remains = Pick<PlacementLeft, 'lastTerm' | 'lastIndex' | 'committed'> & {
+type ReplayedState = Pick<SurvivingPlacement, 'lastTerm' | 'lastIndex' | 'committed'> & {
   readonly machine: PlacementMachine
   readonly group: Descriptor
 }
@@ -60,17 +60,17 @@ export async function recoverPlacementIn(
   directory: DataDirectory,
   path: string,
   apply: boolean,
-): Promise<PlacementLeft> {
+): Promise<SurvivingPlacement> {
   const { membership, engine, contacts } = directory
-  const founders = initialVotersOf(membership?.founding?.members ?? []).map(({ node }) => nodeId(node))
-  const founding = initialGroup(membership?.clusterId ?? '', founders)
-  const remains = membership && (await placementRemains(directory, founding))
-  if (membership === undefined || remains === undefined) {
+  const initialMembers = initialVotersOf(membership?.founding?.members ?? []).map(({ node }) => nodeId(node))
+  const initial = initialGroup(membership?.clusterId ?? '', initialMembers)
+  const replayed = membership && (await replayPlacement(directory, initial))
+  if (membership === undefined || replayed === undefined) {
     const members = contacts.placement.length === 0 ? '' : `: ${contacts.placement.join(', ')}`
     const message = `${path} holds no placement state: use the data directory of a member of the placement group${members}`
     throw new FatalError('data-directory-unusable', message)
   }
-  const { group, machine, ...log } = remains
+  const { group, machine, ...log } = replayed
   const { nodeId: node, clusterId } = membership
   const members = placementNodesOf(group)
   if (members.length === 1) {
@@ -82,25 +82,25 @@ export async function recoverPlacementIn(
     const message = `placement was recovered too often: its epoch would be ${epoch}, and the limit is ${EPOCH_MAX}`
     throw new FatalError('data-directory-unusable', message)
   }
-  if (apply) await beginAnew(engine, node, remains)
+  if (apply) await forceNewGroup(engine, node, replayed)
   return { ...log, node, clusterId, members, epoch, view: machine.view }
 }
 
 /** Returns undefined if the directory has no placement replica, or an uninitialized one. */
-async function placementRemains(
+async function replayPlacement(
   { engine, raftLog }: Pick<DataDirectory, 'engine' | 'raftLog'>,
-  founding: Descriptor,
-): Promise<Remains | undefined> {
+  initial: Descriptor,
+): Promise<ReplayedState | undefined> {
   await checkLogEnd(engine, raftLog)
   const log = raftLog.findShard(PLACEMENT_SHARD)
   const machine = await storedMachine(engine, log)
   if (log === undefined || machine === undefined) return undefined
-  await applyRest(machine, log, founding)
+  await applyRemainingLog(machine, log, initial)
   if (machine.cluster === undefined) return undefined
   const lastIndex = Math.max(log.lastIndex(), machine.appliedIndex)
   const { term, commit: committed } = log.hardState()
   const lastTerm = log.term(lastIndex)
-  const group = machine.view.placement ?? founding
+  const group = machine.view.placement ?? initial
   return {
     ...{ machine, group, lastIndex, committed },
     lastTerm: typeof lastTerm === 'number' ? lastTerm : term,
@@ -108,10 +108,10 @@ async function placementRemains(
 }
 
 /** Starts a new recovery epoch with `node` as the only member. Resolves when that is durable. */
-async function beginAnew(
+async function forceNewGroup(
   engine: Engine,
   node: NodeId,
-  { machine, lastIndex, lastTerm }: Remains,
+  { machine, lastIndex, lastTerm }: ReplayedState,
 ): Promise<void> {
   machine.startRecoveryEpoch(lastIndex, node)
   const row = encodePlacementRow({
@@ -143,10 +143,10 @@ async function storedMachine(
   return log !== undefined && log.firstIndex() > 1 ? new PlacementMachine() : undefined
 }
 
-async function applyRest(
+async function applyRemainingLog(
   machine: PlacementMachine,
   log: ShardLog,
-  founding: Descriptor,
+  initial: Descriptor,
 ): Promise<void> {
   const last = log.lastIndex()
   let next = Math.max(machine.appliedIndex + 1, log.firstIndex())
@@ -156,17 +156,17 @@ async function applyRest(
       typeof entries === 'object',
       () => `cannot load entry ${next} of the placement log: ${entries as string}`,
     )
-    for (const entry of entries) applyEntry(machine, entry, founding)
+    for (const entry of entries) applyEntry(machine, entry, initial)
     next += entries.length
   }
 }
 
-function applyEntry(machine: PlacementMachine, entry: Entry, founding: Descriptor): void {
+function applyEntry(machine: PlacementMachine, entry: Entry, initial: Descriptor): void {
   if (entry.type === 'normal') {
     if (entry.data.length > 0) machine.apply(entry.index, decodeCommand(entry.data))
     return
   }
-  const group = machine.view.placement ?? founding
+  const group = machine.view.placement ?? initial
   const changed = descriptorAfter(group, decodeConfChange(entry.data))
   if (changed !== undefined) machine.changeMembers(entry.index, changed)
 }
@@ -175,11 +175,11 @@ function applyEntry(machine: PlacementMachine, entry: Entry, founding: Descripto
  * This node's replica id in the state, if it is newer than the one in the log. That is the case
  * after a recovery.
  */
-export function replicaOfNewEra(
+export function recoveredReplicaId(
   { view: { placement } }: PlacementMachine,
   node: NodeId,
   log: ShardLog,
 ): ReplicaId | undefined {
-  const place = placement && replicaOn(placement, node)
-  return place !== undefined && place.replica > log.replica ? place.replica : undefined
+  const member = placement && replicaOn(placement, node)
+  return member !== undefined && member.replica > log.replica ? member.replica : undefined
 }

@@ -53,18 +53,18 @@ export class ReplicaRemoval {
   }
 
   private async destroy(
-    { shard, replica }: Pick<KvReplica, 'shard' | 'replica'>,
+    { shard, id }: Pick<KvReplica, 'shard' | 'id'>,
     deleteRows: () => Promise<void>,
   ): Promise<void> {
     const { driver, raftLog, log } = this.options
-    log('destroying a replica that was removed from its shard', { shard, replica })
+    log('destroying a replica that was removed from its shard', { shard, replica: id })
     driver.remove(shard)
-    this.replicas.beginLeaving(shard)
-    await raftLog.drop(shard, replicaId(replica + 1))
+    this.replicas.beginRemoval(shard)
+    await raftLog.drop(shard, replicaId(id + 1))
     // An engine batch with some of its rows may be in flight.
     await driver.pump.caughtUp()
     await deleteRows()
-    this.replicas.left(shard)
+    this.replicas.endRemoval(shard)
   }
 
   /** Deletes the rows of a destroyed replica, given its `meta` row. */
@@ -83,8 +83,8 @@ export class ReplicaRemoval {
 }
 
 /** Whether the map's descriptor proves that the replica has been removed permanently. */
-export function mayGo(
-  { replica, descriptor }: Pick<KvReplica, 'replica' | 'descriptor'>,
+export function mayDestroy(
+  { id, descriptor }: Pick<KvReplica, 'id' | 'descriptor'>,
   onMap: Descriptor,
 ): boolean {
   return (
@@ -92,6 +92,6 @@ export function mayGo(
     onMap.incarnation === descriptor.incarnation &&
     onMap.epoch.config >= descriptor.epoch.config &&
     onMap.epoch.range >= descriptor.epoch.range &&
-    !onMap.replicas.some((place) => place.replica === replica)
+    !onMap.replicas.some((member) => member.replica === id)
   )
 }

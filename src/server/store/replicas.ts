@@ -1,13 +1,13 @@
 /** The registry of this node's replicas. It also dispatches the router's requests to them. */
 import { PLACEMENT_SHARD, timestamp, type ShardId, type Timestamp } from '../../base/ids.ts'
-import { refused, type CommandCall, type ReadCall, type Refused } from '../calls/calls.ts'
+import { rejected, type CommandCall, type ReadCall, type CallRejection } from '../calls/calls.ts'
 import { NONE } from '../../raft/index.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { Survivor } from '../../net/peer/survivor-codec.ts'
 import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
-import { NOT_LED, type KvReplica } from '../replica/kv-replica.ts'
+import { NOT_LEADER_RESPONSE, type KvReplica } from '../replica/kv-replica.ts'
 import type { LocalShards } from '../routing/local-shards.ts'
 import { survivorOf } from './lost-shards.ts'
 
@@ -15,7 +15,7 @@ export class Replicas implements LocalShards {
   placement: PlacementReplica | undefined
   private readonly shards = new Map<ShardId, KvReplica>()
   /** Shards whose replica is being destroyed. */
-  private readonly leaving = new Set<ShardId>()
+  private readonly removing = new Set<ShardId>()
   private readonly driver: Pick<RaftDriver, 'touch'>
 
   constructor(driver: Pick<RaftDriver, 'touch'>) {
@@ -42,8 +42,8 @@ export class Replicas implements LocalShards {
   /** Number of replicas that know no leader. */
   get leaderlessCount(): number {
     let count = 0
-    for (const { node } of this.shards.values()) {
-      if (node.leader === NONE && !node.isRetired) count++
+    for (const { raft } of this.shards.values()) {
+      if (raft.leader === NONE && !raft.isRetired) count++
     }
     return count
   }
@@ -52,18 +52,18 @@ export class Replicas implements LocalShards {
    * Unregisters a replica that is being destroyed. No replica of its shard may be created until
    * `endRemoval`.
    */
-  beginLeaving(shard: ShardId): void {
+  beginRemoval(shard: ShardId): void {
     if (shard === PLACEMENT_SHARD) this.placement = undefined
     else this.shards.delete(shard)
-    this.leaving.add(shard)
+    this.removing.add(shard)
   }
 
-  left(shard: ShardId): void {
-    this.leaving.delete(shard)
+  endRemoval(shard: ShardId): void {
+    this.removing.delete(shard)
   }
 
-  isLeaving(shard: ShardId): boolean {
-    return this.leaving.has(shard)
+  isBeingRemoved(shard: ShardId): boolean {
+    return this.removing.has(shard)
   }
 
   /**
@@ -72,14 +72,14 @@ export class Replicas implements LocalShards {
    */
   survivor(shard: ShardId): Survivor | undefined {
     const replica = this.shards.get(shard)
-    return replica === undefined || replica.node.lastIndex === 0 ? undefined : survivorOf(replica)
+    return replica === undefined || replica.raft.lastIndex === 0 ? undefined : survivorOf(replica)
   }
 
   /** Executes one step of a membership change, if the local replica is the leader. */
   changeMembers(request: MembersRequest): MembersResponse {
     const { shard } = request
     const replica = shard === PLACEMENT_SHARD ? this.placement : this.shards.get(shard)
-    return replica?.changeMembers(request) ?? NOT_LED
+    return replica?.changeMembers(request) ?? NOT_LEADER_RESPONSE
   }
 
   // ---- LocalShards
@@ -90,13 +90,13 @@ export class Replicas implements LocalShards {
 
   submit(shard: ShardId, call: CommandCall): void {
     const replica = this.shards.get(shard)
-    if (replica === undefined) call.answered(notHere(shard))
+    if (replica === undefined) call.onOutcome(noReplica(shard))
     else replica.submit(call)
   }
 
   read(shard: ShardId, call: ReadCall): void {
     const replica = this.shards.get(shard)
-    if (replica === undefined) call.readAnswered(notHere(shard))
+    if (replica === undefined) call.onReadOutcome(noReplica(shard))
     else replica.read(call)
   }
 
@@ -108,11 +108,11 @@ export class Replicas implements LocalShards {
     return this.shards.get(shard)?.knownLeader
   }
 
-  doubtLeader(shard: ShardId): void {
+  suspectLeader(shard: ShardId): void {
     if (this.shards.get(shard)?.serving === false) this.driver.touch(shard)
   }
 }
 
-function notHere(shard: ShardId): Refused {
-  return refused('NOT_LEADER', `shard ${shard} has no replica on this node`)
+function noReplica(shard: ShardId): CallRejection {
+  return rejected('NOT_LEADER', `shard ${shard} has no replica on this node`)
 }

@@ -25,51 +25,51 @@ import type { NodeContext } from '../context/node-context.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
 import { checkLogEnd } from '../multiraft/log-check.ts'
-import { LogKeeper } from '../multiraft/log-keeper.ts'
-import { CommitLine } from '../calls/commit-line.ts'
+import { LogTruncator } from '../multiraft/log-keeper.ts'
+import { CommitBacklog } from '../calls/commit-line.ts'
 import type { ReplicaOwner } from '../multiraft/multiraft.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Replica } from '../multiraft/raft-group.ts'
 import type { Peers } from '../peers/peers.ts'
-import type { Conditions } from '../replica/conditions.ts'
+import type { NodeConditions } from '../replica/conditions.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
-import type { ReplicaNews } from '../replica/news.ts'
+import type { ReplicaEvent } from '../replica/news.ts'
 import { WatchedShards } from '../replica/watched-shards.ts'
 import { SnapshotReceiver } from '../snapshot/receiver.ts'
 import { SnapshotSender } from '../snapshot/sender.ts'
-import { Births, type BirthsOptions } from './births.ts'
+import { ReplicaLifecycle, type ReplicaLifecycleOptions } from './births.ts'
 import { MapReconciler } from './map-reconciler.ts'
-import { PlacementHost, type PlacementHostOptions } from './placement-host.ts'
+import { PlacementLifecycle, type PlacementLifecycleOptions } from './placement-host.ts'
 import { ReplicaRemoval } from './replica-removal.ts'
 import { Replicas } from './replicas.ts'
 
 export interface StoreDependencies {
   readonly peers: Pick<Peers, 'clock' | 'isLive' | 'isUnresponsive'>
   readonly driver: RaftDriver
-  readonly conditions: Conditions
+  readonly conditions: NodeConditions
   /** Receives the events of all replicas. */
-  readonly notify: (event: ReplicaNews) => void
+  readonly notify: (event: ReplicaEvent) => void
   /** Proposes a command to the placement group; rejects if the group is unreachable. */
   readonly propose: (command: PlacementCommand) => Promise<unknown>
 }
 
 export class Store extends Replicas implements ReplicaOwner {
-  readonly commits = new CommitLine()
+  readonly commits = new CommitBacklog()
   readonly snapshots: SnapshotSender
   readonly reconciler: MapReconciler
-  private readonly options: BirthsOptions & PlacementHostOptions
+  private readonly options: ReplicaLifecycleOptions & PlacementLifecycleOptions
   private readonly caches: HeadCacheBudget
-  private readonly keeper: LogKeeper
+  private readonly logTruncator: LogTruncator
   private readonly receiver: SnapshotReceiver
   private readonly watched = new WatchedShards()
   private closed = false
   private readonly removal: ReplicaRemoval
-  private readonly births: Births
-  private readonly placementHost: PlacementHost
+  private readonly lifecycle: ReplicaLifecycle
+  private readonly placementLifecycle: PlacementLifecycle
   private restored = false
 
   constructor(context: NodeContext, dependencies: StoreDependencies) {
-    const { self, config, cluster, engine, transport, lateness } = context
+    const { self, config, cluster, engine, transport, eventLoopLag } = context
     const { identity, clock: monotonic, scheduler, random, raftLog } = context.environment
     const { release, fatal } = context.environment
     const { peers, driver, conditions, notify, propose } = dependencies
@@ -83,28 +83,28 @@ export class Store extends Replicas implements ReplicaOwner {
     }
     this.options = options
     this.caches = new HeadCacheBudget(config.cacheHeads)
-    this.keeper = new LogKeeper(raftLog)
+    this.logTruncator = new LogTruncator(raftLog)
     this.receiver = new SnapshotReceiver({
       ...{ engine, scheduler, transport },
       clock: monotonic,
       random: random.fork(),
       isUnresponsive: (node) => peers.isUnresponsive(node),
-      newSegment: () => this.births.newSegment(),
+      newSegment: () => this.lifecycle.newSegment(),
       step: (shard, message) => driver.step(shard, message),
       log: options.log,
     })
     const environment = {
-      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, tell: notify },
-      ...{ keeper: this.keeper, watched: this.watched, commits: this.commits },
+      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, emit: notify },
+      ...{ logTruncator: this.logTruncator, watched: this.watched, commitBacklog: this.commits },
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: featuresAt(release, release.supported.newest).evaluation,
       wake: (shard: ShardId) => driver.touch(shard),
-      splitOff: (...split: Parameters<Births['splitOff']>) => this.births.splitOff(...split),
+      splitOff: (...split: Parameters<ReplicaLifecycle['splitOff']>) => this.lifecycle.splitOff(...split),
     }
     this.removal = new ReplicaRemoval(options, this)
-    this.births = new Births(options, this, environment, this.caches, this.removal)
-    this.placementHost = new PlacementHost(options, this, this.keeper, this.removal)
+    this.lifecycle = new ReplicaLifecycle(options, this, environment, this.caches, this.removal)
+    this.placementLifecycle = new PlacementLifecycle(options, this, this.logTruncator, this.removal)
     this.snapshots = new SnapshotSender({
       ...{ self, driver, peers, scheduler },
       // Rows are sent as they are stored, so this is the raw engine.
@@ -112,7 +112,7 @@ export class Store extends Replicas implements ReplicaOwner {
       clock: monotonic,
       concurrentMax: config.snapshotConcurrent,
       bytesPerSecond: config.snapshotRate,
-      lateMs: () => lateness.take(),
+      lateMs: () => eventLoopLag.takeMax(),
       replica: (shard) => this.replica(shard),
       firstIndexOf: (shard) => raftLog.shard(shard).firstIndex(),
     })
@@ -131,7 +131,7 @@ export class Store extends Replicas implements ReplicaOwner {
     raftLog.setOwner({
       snapshotOf: (shard) => this.snapshotOf(shard),
       entriesFetched: (shard) => {
-        driver.replica(shard)?.node.entriesFetched()
+        driver.replica(shard)?.raft.entriesFetched()
         driver.touch(shard)
       },
     })
@@ -141,8 +141,8 @@ export class Store extends Replicas implements ReplicaOwner {
     for await (const page of scanPages(engine, { ...metaBounds(), limit: 1000 })) rows.push(...page)
     const placementRow = rows.find(({ key }) => key.equals(PLACEMENT_ROW_KEY))
     const metas = rows.filter((row) => row !== placementRow)
-    await this.births.restore(metas.map(({ value }) => value))
-    await this.placementHost.restore(placementRow?.value)
+    await this.lifecycle.restore(metas.map(({ value }) => value))
+    await this.placementLifecycle.restore(placementRow?.value)
     this.restored = true
   }
 
@@ -150,12 +150,12 @@ export class Store extends Replicas implements ReplicaOwner {
   tick(): void {
     this.snapshots.tick()
     this.reconciler.tick()
-    this.keeper.enforceBudget()
+    this.logTruncator.enforceBudget()
   }
 
   /** Cluster time has become known, so replicas may serve. */
   timeKnown(): void {
-    for (const replica of this.replicas()) replica.timeIsKnown()
+    for (const replica of this.replicas()) replica.onTimeKnown()
   }
 
   /** The key-value replicas that have changed since this was last iterated. */
@@ -167,34 +167,34 @@ export class Store extends Replicas implements ReplicaOwner {
 
   /** Alarms for local replicas that have lost their state. */
   alarms(): ReplicaAlarm[] {
-    return this.births.alarms()
+    return this.lifecycle.alarms()
   }
 
   /** Creates the missing replicas of initial shards that the map assigns to this node. */
   createMissing(): void {
-    this.births.createMissing().catch(this.options.fatal)
+    this.lifecycle.createMissing().catch(this.options.fatal)
   }
 
   /** Creates an initial member's first replica of the placement group. */
-  foundPlacement(): Promise<void> {
-    return this.placementHost.found()
+  bootstrapPlacement(): Promise<void> {
+    return this.placementLifecycle.bootstrap()
   }
 
   /** Whether this node had a placement replica that was destroyed. */
   get hasLeftPlacement(): boolean {
-    return this.placementHost.hasLeft
+    return this.placementLifecycle.hasLeft
   }
 
   /** Handles the placement group's recovery epoch, as a peer reports it. */
-  eraHeard(era: number): void {
-    this.placementHost.eraHeard(era)
+  observeRecoveryEpoch(recoveryEpoch: number): void {
+    this.placementLifecycle.observeRecoveryEpoch(recoveryEpoch)
   }
 
   /** Handles a message for a replica that this node does not have. */
   unknownReplica(envelope: RaftEnvelope): void {
     if (!this.restored || this.closed) return
-    if (envelope.shard === PLACEMENT_SHARD) this.placementHost.unknownReplica(envelope)
-    else this.births.unknownReplica(envelope)
+    if (envelope.shard === PLACEMENT_SHARD) this.placementLifecycle.unknownReplica(envelope)
+    else this.lifecycle.unknownReplica(envelope)
   }
 
   /**
@@ -204,9 +204,9 @@ export class Store extends Replicas implements ReplicaOwner {
   remove(replica: KvReplica | PlacementReplica): boolean {
     if (this.closed || this.receiver.isBusy(replica.shard)) return false
     if (replica instanceof KvReplica) {
-      if (replica.owesRows || replica.machine.garbage.isRetainedForSplit) return false
+      if (replica.hasChildRows || replica.machine.garbage.isRetainedForSplit) return false
       // It will never copy its parents' garbage lists now.
-      this.births.releaseLists(replica.machine)
+      this.lifecycle.releaseLists(replica.machine)
     }
     const removed =
       replica instanceof KvReplica
@@ -222,11 +222,11 @@ export class Store extends Replicas implements ReplicaOwner {
    * Creates the replacement of a lost shard from the replica's state. Returns false while the
    * replica is still needed, as in `remove`.
    */
-  inherit(replica: KvReplica, heir: Descriptor, at: Timestamp): boolean {
+  createReplacement(replica: KvReplica, replacement: Descriptor, at: Timestamp): boolean {
     const { machine, shard } = replica
-    const isBusy = replica.owesRows || machine.garbage.isRetainedForSplit || machine.inherits.length > 0
+    const isBusy = replica.hasChildRows || machine.garbage.isRetainedForSplit || machine.inherits.length > 0
     if (isBusy || this.receiver.isBusy(shard) || this.closed) return false
-    this.births.inherit(replica, heir, at).catch((error: unknown) => {
+    this.lifecycle.createReplacement(replica, replacement, at).catch((error: unknown) => {
       if (!this.closed) this.options.fatal(error)
     })
     return true
@@ -235,7 +235,7 @@ export class Store extends Replicas implements ReplicaOwner {
   /** Stops creating and destroying replicas, because the node is shutting down. */
   stop(): void {
     this.closed = true
-    this.births.close()
+    this.lifecycle.close()
   }
 
   // ---- housekeeping
@@ -277,14 +277,14 @@ export class Store extends Replicas implements ReplicaOwner {
 
   /** Activates a snapshot whose mark is durable, and returns a replica with its state. */
   async installSnapshot(replica: Replica, snapshot: Snapshot): Promise<Replica> {
-    const { shard, node } = replica
+    const { shard, raft } = replica
     const before = replica instanceof KvReplica ? replica.machine : undefined
     const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)
-    if (before !== undefined) this.births.releaseLists(before)
+    if (before !== undefined) this.lifecycle.releaseLists(before)
     this.options.raftLog.clearSnapshotMark(shard, snapshot.index)
     replica.close()
-    if (before !== undefined) return this.births.install(node, meta)
-    return this.placementHost.install(node, decodePlacementRow(meta))
+    if (before !== undefined) return this.lifecycle.install(raft, meta)
+    return this.placementLifecycle.install(raft, decodePlacementRow(meta))
   }
 
   /** The snapshot for a follower whose next entry has been truncated from the log. */

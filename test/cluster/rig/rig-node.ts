@@ -15,10 +15,10 @@ import { RELEASE } from '../../../src/base/release.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { tokenOf } from '../../../src/base/token.ts'
 import type { Config } from '../../../src/config/config.ts'
-import { admit } from '../../../src/server/membership/admission.ts'
+import { joinCluster } from '../../../src/server/membership/admission.ts'
 import {
   recoverPlacementIn,
-  type PlacementLeft,
+  type SurvivingPlacement,
 } from '../../../src/server/store/placement-recovery.ts'
 import { Node } from '../../../src/server/node/node.ts'
 import type { Secrets } from '../../../src/security/secrets.ts'
@@ -124,14 +124,14 @@ export class RigNode {
     this.lives++
     const directory = await this.open(time)
     const bootId = `${directory.directoryId.slice(0, 8)}.${this.lives}`
-    const config = await admit({
+    const config = await joinCluster({
       config: this.config,
       directory,
       bootId,
       release: this.release,
       scheduler: time,
       newClusterId: () => this.randomHex(),
-      ask: (address, request) => {
+      requestJoin: (address, request) => {
         return this.network.callAt(address, time, (handlers) => handlers.join(request))
       },
       ...(this.listen === undefined ? {} : { listen: this.listen }),
@@ -150,9 +150,9 @@ export class RigNode {
       bootId,
       bootCounter: directory.bootCounter,
       contacts: directory.contacts,
-      keepContacts: (contacts) => directory.saveContacts(contacts),
+      saveContacts: (contacts) => directory.saveContacts(contacts),
       release: this.release,
-      keepVersion: (version) => directory.saveVersion(version),
+      saveVersion: (version) => directory.saveVersion(version),
       identity: directory.directoryId,
       gatewayId: this.randomHex(),
       secrets: this.config.tlsCa === undefined ? undefined : this.secrets,
@@ -195,7 +195,7 @@ export class RigNode {
   /**
    * Does what `kvd placement-recover` does. The node must be down. Needs simulated time to advance.
    */
-  async recoverPlacement(apply: boolean): Promise<PlacementLeft> {
+  async recoverPlacement(apply: boolean): Promise<SurvivingPlacement> {
     assert(this.life === undefined, `node ${this.id} runs`)
     const time = new NodeTime(this.rigTime)
     this.time = time

@@ -13,7 +13,7 @@ import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/
 import { serveSession } from '../../../src/net/session/session-server.ts'
 import { readCredentials } from '../../../src/security/credentials.ts'
 import { DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
-import { guestsOf } from '../../../src/server/process/guests.ts'
+import { clientLimitsOf } from '../../../src/server/process/guests.ts'
 import { planOpenFiles } from '../../../src/server/process/open-files.ts'
 import { CertificateRoom, DAY_MS } from '../../security/support.ts'
 
@@ -51,7 +51,7 @@ describe('the connection limiter with TLS', () => {
   /** Returns its port. */
   async function start(): Promise<number> {
     const config = configSchema.parse({ data: 'unused', insecure: true })
-    const { guard, limiter, serverOptions } = guestsOf(
+    const { guard, limiter, serverOptions } = clientLimitsOf(
       { ...config, nodeId: 1, clusterId: 'test' },
       ignore,
       { secure: true, revocations: new Revocations(systemScheduler) },

@@ -27,7 +27,7 @@ describe('failed logins', () => {
   /** Whether the password is correct, or the retry delay in milliseconds. */
   function attempt(user: string, from: string, password: string): Promise<boolean | number> {
     return passwords
-      .isRight(password, { salt: '', hash: RIGHT.repeat(32) }, { user, from })
+      .isCorrect(password, { salt: '', hash: RIGHT.repeat(32) }, { user, from })
       .catch((error: unknown) => {
         assert(error instanceof RingKvError)
         assert.equal(error.code, 'OVERLOADED')

@@ -26,7 +26,7 @@ describe('a login', () => {
     const known = { salt: 'ab', hash: '00'.repeat(32) }
     const said = codes.get(from) ?? []
     codes.set(from, said)
-    passwords.isRight('a password', known, { user: 'ada', from }).then(
+    passwords.isCorrect('a password', known, { user: 'ada', from }).then(
       (isRight) => said.push(String(isRight)),
       (error: unknown) => said.push((error as RingKvError).code),
     )
@@ -63,8 +63,8 @@ describe('a login', () => {
         fails ? Promise.reject(new Error('no memory')) : Promise.resolve('11'.repeat(32)),
     }
     const other = new Passwords(secrets, new LoginLimiter(() => 0))
-    await assert.rejects(other.isRight('one', undefined, { user: 'ada', from: 'a' }), /no memory/)
+    await assert.rejects(other.isCorrect('one', undefined, { user: 'ada', from: 'a' }), /no memory/)
     fails = false
-    assert.equal(await other.isRight('two', undefined, { user: 'ada', from: 'a' }), false)
+    assert.equal(await other.isCorrect('two', undefined, { user: 'ada', from: 'a' }), false)
   })
 })

@@ -19,18 +19,18 @@ import {
 } from '../../../src/placement/access.ts'
 import { UserPermissions } from '../../../src/placement/rights.ts'
 import type { ClusterView } from '../../../src/placement/view.ts'
-import { ADMIN_RIGHTS } from '../../../src/server/access/admin-rights.ts'
-import { Demand } from '../../../src/server/access/demand.ts'
-import { REQUEST_RIGHTS } from '../../../src/server/access/request-rights.ts'
+import { ADMIN_PERMISSIONS } from '../../../src/server/access/admin-rights.ts'
+import { Authorizer } from '../../../src/server/access/demand.ts'
+import { REQUEST_PERMISSIONS } from '../../../src/server/access/request-rights.ts'
 
 type Body = Omit<wire.Request.$Properties, 'id'>
 type Needs = readonly KeyPermission[]
 
 const PROTO = join(import.meta.dirname, '../../../proto/ringkv/v1')
 
-function userWith(grants: readonly Grant[], roles = ['some']): Demand {
+function userWith(grants: readonly Grant[], roles = ['some']): Authorizer {
   const user = { name: 'ada', roles, password: undefined, since: 1 }
-  return new Demand(new UserPermissions(user, { roles: [{ name: 'some', grants }] }))
+  return new Authorizer(new UserPermissions(user, { roles: [{ name: 'some', grants }] }))
 }
 
 /** The error that the check throws; undefined if it passes. */
@@ -45,10 +45,10 @@ function refusal(check: () => void): RingKvError | undefined {
   }
 }
 
-function isAllowed(may: Demand, body: Body): boolean {
+function isAllowed(may: Authorizer, body: Body): boolean {
   const request = wire.Request.decode(encodeMessage(wire.Request, { ...body, id: 1 }))
   const kind = request.body!
-  const check = REQUEST_RIGHTS[kind] as (may: Demand, body: unknown) => void
+  const check = REQUEST_PERMISSIONS[kind] as (may: Authorizer, body: unknown) => void
   return refusal(() => check(may, request[kind])) === undefined
 }
 
@@ -127,7 +127,7 @@ describe('permissions of client requests', () => {
     const kinds = [...oneof!.matchAll(/\w+ (\w+) = \d+;/g)]
       .map(([, name]) => name!.replaceAll(/_(\w)/g, (_all, letter: string) => letter.toUpperCase()))
       .sort()
-    assert.deepEqual(Object.keys(REQUEST_RIGHTS).sort(), kinds)
+    assert.deepEqual(Object.keys(REQUEST_PERMISSIONS).sort(), kinds)
     const bodies = [...OF_KEY.map(([, of]) => of('x')), ...OF_RANGE.map(([, of]) => of({}))]
     const tested = bodies.map((body) => Object.keys(body)[0])
     const all = new Set([...tested, 'begin', 'resolve'])
@@ -197,7 +197,7 @@ describe('permissions of client requests', () => {
 
   it('of an operation with several kinds at once are those of all kinds', () => {
     const operation = { get: FREE, put: at('secret') }
-    const { transact, commit } = REQUEST_RIGHTS
+    const { transact, commit } = REQUEST_PERMISSIONS
     const may = userWith(ON_FREE)
     const refusals = [
       refusal(() => transact(may, new wire.TransactRequest({ then: [operation] }))),
@@ -225,7 +225,7 @@ describe('permissions of client requests', () => {
   })
 
   it('that are missing are named in the error, which reveals nothing else', () => {
-    const error = refusal(() => REQUEST_RIGHTS.get(userWith([]), new wire.GetRequest(at('a:1'))))
+    const error = refusal(() => REQUEST_PERMISSIONS.get(userWith([]), new wire.GetRequest(at('a:1'))))
     assert.equal(
       error?.message,
       'user "ada" lacks the permission "read" on key "a:1" of keyspace "users"',
@@ -254,14 +254,14 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterPermission | 'ad
 }
 
 describe('permissions of Admin RPCs', () => {
-  type Check = (may: Demand, request: unknown, view: ClusterView) => void
+  type Check = (may: Authorizer, request: unknown, view: ClusterView) => void
   const HOLD = 7
   const withHold = {
     protectedTimestamps: [{ id: HOLD, keyspace: 1 }],
     keyspace: () => ({ name: KEYSPACE }),
   } as unknown as ClusterView
-  const allows = (may: Demand, name: keyof typeof ADMIN, request: object): boolean => {
-    const check = ADMIN_RIGHTS[name].check as Check | undefined
+  const allows = (may: Authorizer, name: keyof typeof ADMIN, request: object): boolean => {
+    const check = ADMIN_PERMISSIONS[name].check as Check | undefined
     return check === undefined || refusal(() => check(may, request, withHold)) === undefined
   }
   const on = (keyspace: string, prefix: string): Grant => ({ right: 'admin', keyspace, prefix })
@@ -276,7 +276,7 @@ describe('permissions of Admin RPCs', () => {
 
   it('are defined for every RPC', () => {
     assert.deepEqual(Object.keys(ADMIN).sort(), rpcsIn('admin.proto'))
-    assert.deepEqual(Object.keys(ADMIN_RIGHTS).sort(), rpcsIn('admin.proto'))
+    assert.deepEqual(Object.keys(ADMIN_PERMISSIONS).sort(), rpcsIn('admin.proto'))
   })
 
   it("are not needed to change one's own password with the old one", () => {

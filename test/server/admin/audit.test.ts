@@ -145,7 +145,7 @@ describe('the audit log file', () => {
 
   it('is accessible only to its owner, rotates by size, and deletes the oldest files', () => {
     const path = join(directory, 'audit.log')
-    const file = new AuditFile({ path, bytesMax: 4, kept: 2 })
+    const file = new AuditFile({ path, bytesMax: 4, filesMax: 2 })
     for (const line of ['one\n', 'two\n', 'three\n', 'four\n']) file.append(line)
     const names = readdirSync(directory).sort()
     assert.deepEqual(names, ['audit.log', 'audit.log.1', 'audit.log.2'])
@@ -158,7 +158,7 @@ describe('the audit log file', () => {
     const path = join(directory, 'pipe')
     execFileSync('mkfifo', [path])
     const reader = openSync(path, constants.O_RDWR | constants.O_NONBLOCK)
-    const file = new AuditFile({ path, bytesMax: 1 << 20, kept: 1 })
+    const file = new AuditFile({ path, bytesMax: 1 << 20, filesMax: 1 })
     const buffer = Buffer.alloc(4 << 20)
     assert.throws(() => file.append(`${'x'.repeat(buffer.length)}\n`), { code: 'EAGAIN' })
     readSync(reader, buffer)
@@ -170,7 +170,7 @@ describe('the audit log file', () => {
   it('throws if it cannot be written', () => {
     const path = join(directory, 'taken')
     mkdirSync(path)
-    const file = new AuditFile({ path, bytesMax: 1 << 20, kept: 1 })
+    const file = new AuditFile({ path, bytesMax: 1 << 20, filesMax: 1 })
     assert.throws(() => file.append('one\n'), { code: 'EISDIR' })
   })
 })

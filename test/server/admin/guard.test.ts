@@ -95,7 +95,7 @@ describe('the guard of the Admin service', () => {
     const { node } = cluster.node(1)
     const lines: string[] = []
     const audit = auditInto(lines)
-    node.requests.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
+    node.requests.access.denials.listen(({ user: subject, address, action, reason: target }) => {
       audit.denied({ subject, address, action, target })
     })
     const failure = { code: 16, metadata: new Metadata() }
@@ -118,7 +118,7 @@ describe('the guard of the Admin service', () => {
     const { node } = cluster.node(1)
     const lines: string[] = []
     const audit = auditInto(lines)
-    node.requests.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
+    node.requests.access.denials.listen(({ user: subject, address, action, reason: target }) => {
       audit.denied({ subject, address, action, target })
     })
     const limited = statusOfError(encodeError(new RingKvError('OVERLOADED', 'too many')))

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
-import { Lateness } from '../../../src/server/context/lateness.ts'
+import { EventLoopLag } from '../../../src/server/context/lateness.ts'
 
 describe('lateness', () => {
   it('returns the largest lag since the last call', () => {
-    const lateness = new Lateness()
-    for (const lateMs of [0, 32, 11]) lateness.note(lateMs)
-    assert.equal(lateness.take(), 32)
-    assert.equal(lateness.take(), 0)
+    const lateness = new EventLoopLag()
+    for (const lateMs of [0, 32, 11]) lateness.record(lateMs)
+    assert.equal(lateness.takeMax(), 32)
+    assert.equal(lateness.takeMax(), 0)
   })
 
   it('reports the lag of every tick to its listeners', () => {
-    const lateness = new Lateness()
+    const lateness = new EventLoopLag()
     const heard: number[] = []
     lateness.onTick((lateMs) => heard.push(lateMs))
-    for (const lateMs of [0, 32, 11]) lateness.note(lateMs)
+    for (const lateMs of [0, 32, 11]) lateness.record(lateMs)
     assert.deepEqual(heard, [0, 32, 11])
   })
 })

@@ -19,8 +19,8 @@ describe('the ticker', () => {
     late = []
     ticker = new Ticker({
       ...{ clock: time, scheduler: time, tickMs: TICK_MS },
-      atOnce: () => (isCalm ? 6 : 1),
-      late: (lateMs) => late.push(lateMs),
+      ticksPerWakeup: () => (isCalm ? 6 : 1),
+      onLag: (lateMs) => late.push(lateMs),
     })
     ticker.start((count) => counts.push(count))
   })
@@ -54,7 +54,7 @@ describe('the ticker', () => {
     await time.pass(2 * TICK_MS)
     ticker.catchUp()
     isCalm = false
-    ticker.hurry()
+    ticker.expedite()
     await time.pass(2 * TICK_MS)
     assert.deepEqual(counts, [1, 1, 1, 1])
   })
@@ -63,7 +63,7 @@ describe('the ticker', () => {
     isCalm = false
     await time.pass(2.5 * TICK_MS)
     isCalm = true
-    ticker.relax()
+    ticker.extendWait()
     await time.pass(6 * TICK_MS)
     assert.deepEqual(counts, [1, 1, 6])
   })
@@ -72,7 +72,7 @@ describe('the ticker', () => {
     await time.pass(TICK_MS)
     await time.pass(3.5 * TICK_MS)
     isCalm = false
-    ticker.hurry()
+    ticker.expedite()
     await time.pass(1.5 * TICK_MS)
     assert.deepEqual(counts, [1, 4, 1])
   })
@@ -81,7 +81,7 @@ describe('the ticker', () => {
     ticker.stop()
     ticker.start((count) => {
       counts.push(count)
-      ticker.hurry()
+      ticker.expedite()
       ticker.catchUp()
       isCalm = false
     })
@@ -115,7 +115,7 @@ describe('the ticker', () => {
     ticker.start((count) => counts.push(count))
     ticker.stop()
     ticker.catchUp()
-    ticker.hurry()
+    ticker.expedite()
     await time.pass(10 * TICK_MS)
     assert.deepEqual(counts, [])
   })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { HybridClock } from '../../../src/base/hybrid-clock.ts'
 import type { PlacementCommand } from '../../../src/placement/command.ts'
-import { AccessCare } from '../../../src/server/control/access-care.ts'
+import { AccessReconciler } from '../../../src/server/control/access-care.ts'
 import type { PlacementReplica } from '../../../src/server/control/placement-replica.ts'
 import { started } from '../../placement/commands.ts'
 
@@ -20,7 +20,7 @@ describe('token signing keys', () => {
     const propose = (command: PlacementCommand) => {
       return Promise.resolve(machine.apply(machine.appliedIndex + 1, command).reply)
     }
-    const care = new AccessCare(clock, secrets)
+    const care = new AccessReconciler(clock, secrets)
     const madeAt: number[][] = []
     for (; hours <= 50; hours++) {
       care.tick({ machine, propose } as unknown as PlacementReplica)

@@ -3,9 +3,9 @@ import sinon from 'sinon'
 import { HybridClock } from '../../../src/base/hybrid-clock.ts'
 import { nodeId, type NodeId } from '../../../src/base/ids.ts'
 import type { StatusReport } from '../../../src/net/peer/transport.ts'
-import { Decisions } from '../../../src/server/control/decisions.ts'
+import { SchedulingLoop } from '../../../src/server/control/decisions.ts'
 import type { PlacementReplica } from '../../../src/server/control/placement-replica.ts'
-import { WELL } from '../../../src/server/peers/peer-standings.ts'
+import { HEALTHY } from '../../../src/server/peers/peer-standings.ts'
 import { started } from '../../placement/commands.ts'
 
 describe('the scheduling loop', () => {
@@ -15,13 +15,13 @@ describe('the scheduling loop', () => {
     const replica = { machine, appliedIndex: 1 }
     const nodes = new Map<NodeId, StatusReport>()
     const report = (node: number, isWell = true): void => {
-      const standing = { ...WELL, stopping: !isWell }
+      const standing = { ...HEALTHY, stopping: !isWell }
       nodes.set(nodeId(node), { healthFlags: standing, alarms: [] } as unknown as StatusReport)
     }
     let version = 1
     let nowMs = 0
     const time = { monotonicMs: () => nowMs, wallMicros: () => nowMs * 1000 }
-    const decisions = new Decisions({
+    const decisions = new SchedulingLoop({
       clock: new HybridClock(time),
       monotonic: time,
       reports: {

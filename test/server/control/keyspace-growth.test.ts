@@ -17,16 +17,16 @@ describe("a keyspace's write rate", () => {
   })
 
   it('counts new and overwritten keys, regardless of garbage collection in between', () => {
-    meter.note([], use(100, 0), 1_000)
-    meter.note(use(100, 0), use(100, 50), 2_000)
-    meter.note(use(100, 50), use(100, 0), 3_000)
-    meter.note(use(100, 0), use(120, 10), 4_000)
+    meter.record([], use(100, 0), 1_000)
+    meter.record(use(100, 0), use(100, 50), 2_000)
+    meter.record(use(100, 50), use(100, 0), 3_000)
+    meter.record(use(100, 0), use(120, 10), 4_000)
     assert.deepEqual(meter.growth(MINUTE_MS), [{ keyspace: KEYSPACE, bytes: 180, seconds: 60 }])
   })
 
   it('covers the last ten to twenty minutes', () => {
-    meter.note([], use(1_000, 0), MINUTE_MS)
-    meter.note(use(1_000, 0), use(1_010, 0), 11 * MINUTE_MS)
+    meter.record([], use(1_000, 0), MINUTE_MS)
+    meter.record(use(1_000, 0), use(1_010, 0), 11 * MINUTE_MS)
     const at = (minute: number) => meter.growth(minute * MINUTE_MS)[0]
     assert.deepEqual(at(19), { keyspace: KEYSPACE, bytes: 1_010, seconds: 19 * 60 })
     assert.equal(at(21)?.bytes, 10)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { NOTHING_OBSERVED, type ShardReport } from '../../../src/placement/decide/observations.ts'
-import { LeaderSpread } from '../../../src/server/control/leader-spread.ts'
+import { LeaderBalancer } from '../../../src/server/control/leader-spread.ts'
 import { started } from '../../placement/commands.ts'
 
 /** Each shard's leader after a few minutes. A transfer succeeds unless `rejects` returns true. */
@@ -14,7 +14,7 @@ async function leadersAfter(
   const machine = started()
   const leaders = new Map<ShardId, NodeId>(loads.map((_, at) => [shardId(at + 1), nodeId(1)]))
   let moves = 0
-  const spread = new LeaderSpread((from, { shard, step }) => {
+  const spread = new LeaderBalancer((from, { shard, step }) => {
     assert.equal(leaders.get(shard), from)
     const { replicas } = machine.view.shards.byShard(shard)!
     const heir = replicas.find(({ replica }) => step.kind === 'lead' && replica === step.replica)!

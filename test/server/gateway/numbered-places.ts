@@ -15,9 +15,9 @@ import {
   type Token,
 } from '../../../src/base/ids.ts'
 import { ShardMap } from '../../../src/placement/map.ts'
-import type { Places } from '../../../src/server/gateway/parts.ts'
+import type { KeyLocator } from '../../../src/server/gateway/parts.ts'
 
-export class NumberedPlaces implements Places {
+export class NumberedPlaces implements KeyLocator {
   readonly shards = new ShardMap()
   /** Whether all keyspaces count as dropped. */
   dropped = false

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { timestamp, token, type Key } from '../../../src/base/ids.ts'
-import { areTogether, participantsOf, partsOf } from '../../../src/server/gateway/parts.ts'
+import { isSingleShard, participantsOf, groupByShard } from '../../../src/server/gateway/parts.ts'
 import { KEYSPACE, put, readCheck } from '../../shard/replica.ts'
 import { NumberedPlaces } from './numbered-places.ts'
 
@@ -12,7 +12,7 @@ describe('grouping a transaction by shard', () => {
       ...{ rows: [], readAt: timestamp(1) },
     }
     const writes = [put('120', 'a'), put('30', 'b'), put('130', 'c')]
-    const parts = partsOf(places, [readCheck('20', 5, 6)], [range], writes)
+    const parts = groupByShard(places, [readCheck('20', 5, 6)], [range], writes)
     const found = parts.map(({ participant, tokens, reads, ranges, positions }) => ({
       ...{ shard: participant.shard, tokens, positions },
       ...{ reads: reads.length, ranges: ranges.length },
@@ -26,9 +26,9 @@ describe('grouping a transaction by shard', () => {
   it('reports a single shard until a split separates the tokens', () => {
     const places = new NumberedPlaces(100)
     const tokens = [token(20), token(30)]
-    assert.equal(areTogether(places.shards, tokens), true)
+    assert.equal(isSingleShard(places.shards, tokens), true)
     places.cut(25, 100)
-    assert.equal(areTogether(places.shards, tokens), false)
+    assert.equal(isSingleShard(places.shards, tokens), false)
     const shards = participantsOf(places.shards, [...tokens, token(21)])
     assert.deepEqual(shards, [
       { shard: 1, token: 20 },

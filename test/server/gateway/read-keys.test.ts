@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, keyText, timestamp } from '../../../src/base/ids.ts'
 import type { GatewayContext } from '../../../src/server/gateway/context.ts'
-import { readKeys, type FoundKeys } from '../../../src/server/gateway/read-keys.ts'
+import { readKeys, type ReadKeysResult } from '../../../src/server/gateway/read-keys.ts'
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import { KEYSPACE } from '../../shard/replica.ts'
 import { NumberedPlaces } from './numbered-places.ts'
@@ -9,7 +9,7 @@ import { NumberedPlaces } from './numbered-places.ts'
 describe('a multi-key read across shards', () => {
   let places: NumberedPlaces
   let asked: RoutedRequest[]
-  let answers: FoundKeys[]
+  let answers: ReadKeysResult[]
 
   beforeEach(() => {
     places = new NumberedPlaces(100)
@@ -58,7 +58,7 @@ describe('a multi-key read across shards', () => {
     read('1', '50', '101')
     places.dropped = true
     places.cut(25, 100)
-    assert.equal(asked[0]!.whole?.(), false)
+    assert.equal(asked[0]!.isSingleShard?.(), false)
     asked[0]!.done({ kind: 'spans-shards', maybeLogged: false })
     assert.equal(asked.length, 4)
     for (const request of asked.slice(1)) answer(request, 5)

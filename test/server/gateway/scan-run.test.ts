@@ -21,7 +21,7 @@ import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Requester } from '../../../src/net/session/request-handler.ts'
 import { ClusterState } from '../../../src/server/cluster/cluster-state.ts'
 import type { GatewayContext } from '../../../src/server/gateway/context.ts'
-import { ScanRun } from '../../../src/server/gateway/scan-run.ts'
+import { ScanCoordinator } from '../../../src/server/gateway/scan-run.ts'
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import type { Read, ReadReply } from '../../../src/shard/messages/request.ts'
 
@@ -85,7 +85,7 @@ class ScannedRing {
       ...(cursor === undefined ? {} : { cursor }),
     })
     const from = { respond: (_id: number, response: Response) => respond(response) } as Requester
-    new ScanRun(context, from, wire.Request.decode(new Uint8Array()), page).start()
+    new ScanCoordinator(context, from, wire.Request.decode(new Uint8Array()), page).start()
   }
 
   /** Responds to the request as the shard that currently owns its token. */

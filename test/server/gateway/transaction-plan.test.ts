@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText, keyText, timestamp, type Timestamp } from '../../../src/base/ids.ts'
-import { locatedKey, tokensOf } from '../../../src/server/gateway/parts.ts'
+import { qualifiedKey, tokensOf } from '../../../src/server/gateway/parts.ts'
 import {
   planBranch,
   planConfirmation,
@@ -29,7 +29,7 @@ function found(versions: Readonly<Record<string, number>>) {
   const rows = new Map<string, ReadRow>()
   for (const [name, at] of Object.entries(versions)) {
     const key = keyOfText(name)
-    rows.set(locatedKey(KEYSPACE, key), {
+    rows.set(qualifiedKey(KEYSPACE, key), {
       ...{ key, timestamp: timestamp(at), value: at === 0 ? undefined : text('old') },
       ...{ expiry: timestamp(0), author: '', context: new Uint8Array(0) },
     })
@@ -67,7 +67,7 @@ describe('the plan of a transaction', () => {
     const plan = planTransaction(places, asked, tokens, false)
     assert(plan.kind === 'multi-shard')
     assert.deepEqual(
-      plan.parts.map(({ reads, writes }) => [reads.length, writes.length]),
+      plan.fragments.map(({ reads, writes }) => [reads.length, writes.length]),
       [
         [1, 0],
         [0, 1],
@@ -77,7 +77,7 @@ describe('the plan of a transaction', () => {
 
   it('validates a read-only transaction at the greatest timestamp of its reads', () => {
     const reads = [readCheck('1', 5, 60), readCheck('101', 70, 8)]
-    assert.equal(planConfirmation(places, reads, []).answer.timestamp, 70)
+    assert.equal(planConfirmation(places, reads, []).outcome.timestamp, 70)
   })
 })
 
@@ -99,8 +99,8 @@ describe('the plan of a branch', () => {
     const asked = transaction({ compares, then: [put('101', 'a')] })
     const plan = planBranch(places, asked, found({ 1: 7 }))
     assert(plan.kind === 'multi-shard')
-    assert.equal(plan.witness, 0)
-    assert.equal(plan.parts[0]!.participant.shard, 1)
+    assert.equal(plan.anchor, 0)
+    assert.equal(plan.fragments[0]!.participant.shard, 1)
   })
 
   it('prepares a read-only branch if the other branch writes', () => {

@@ -54,20 +54,20 @@ describe('shard sizes', () => {
 
   function note(shard: number, leads = true): void {
     serving.set(shard, leads)
-    sizes.note(replica(shard))
+    sizes.enqueue(replica(shard))
   }
 
-  const news = (): number[] => sizes.takeNews().map(({ shard }) => shard)
+  const news = (): number[] => sizes.takeChanged().map(({ shard }) => shard)
 
   it('need no engine call for an empty shard', async () => {
     keys = bytes = 0
     for (let shard = 1; shard <= 100; shard++) note(shard)
-    await sizes.look()
+    await sizes.measureNext()
     assert.equal(asked, 0)
     keys = 1
     bytes = MIB
     note(1)
-    await sizes.look()
+    await sizes.measureNext()
     assert.equal(sizes.bytesOf(shardId(1)), MIB)
     assert.deepEqual(news(), [1])
   })
@@ -90,8 +90,8 @@ describe('shard sizes', () => {
     )
     serving.set(1, true)
     keys = 10_000
-    large.note(replica(1))
-    await large.look()
+    large.enqueue(replica(1))
+    await large.measureNext()
     const middle = (from + to) / 2
     assert.ok(
       Math.abs(large.middleOf(shardId(1)) - middle) < 2 ** 22,
@@ -103,36 +103,36 @@ describe('shard sizes', () => {
     const ofRows = new ShardSizes({ iterate, approximateSize: () => Promise.resolve(MIB) }, replica)
     bytes = 900 * MIB
     serving.set(1, true)
-    ofRows.note(replica(1))
-    await ofRows.look()
+    ofRows.enqueue(replica(1))
+    await ofRows.measureNext()
     assert.deepEqual([ofRows.bytesOf(shardId(1)), ofRows.middleOf(shardId(1))], [bytes, 2 ** 31])
     end = 2 ** 31
-    ofRows.note(replica(1))
-    await ofRows.look()
+    ofRows.enqueue(replica(1))
+    await ofRows.measureNext()
     assert.equal(ofRows.middleOf(shardId(1)), 2 ** 30, 'after a split that left it the counts')
   })
 
   it('are measured once per active shard, and reported once', async () => {
     note(1)
     note(1)
-    await sizes.look()
+    await sizes.measureNext()
     assert.equal(sizes.bytesOf(shardId(1)), MIB)
     assert.deepEqual(news(), [1])
-    await sizes.look()
+    await sizes.measureNext()
     assert.deepEqual([asked, news()], [3, []])
   })
 
   it('are not reported after a small change', async () => {
     note(1)
-    await sizes.look()
+    await sizes.measureNext()
     news()
     bytes += 2 ** 15
     note(1)
-    await sizes.look()
+    await sizes.measureNext()
     assert.deepEqual(news(), [])
     bytes *= 2
     note(1)
-    await sizes.look()
+    await sizes.measureNext()
     assert.deepEqual(news(), [1])
   })
 
@@ -140,7 +140,7 @@ describe('shard sizes', () => {
     for (let shard = 1; shard <= 40; shard++) note(shard)
     const rounds: number[] = []
     for (let round = 0; round < 4; round++) {
-      await sizes.look()
+      await sizes.measureNext()
       rounds.push(news().length)
     }
     assert.deepEqual(rounds, [16, 16, 8, 0])
@@ -148,13 +148,13 @@ describe('shard sizes', () => {
 
   it('are measured only on the leader, and dropped with the replica', async () => {
     note(1)
-    await sizes.look()
+    await sizes.measureNext()
     note(2, false)
-    await sizes.look()
+    await sizes.measureNext()
     assert.deepEqual(news(), [1])
-    sizes.note(replica(1))
+    sizes.enqueue(replica(1))
     serving.delete(1)
-    await sizes.look()
+    await sizes.measureNext()
     assert.equal(sizes.bytesOf(shardId(1)), 0)
   })
 
@@ -164,8 +164,8 @@ describe('shard sizes', () => {
       replica,
     )
     note(1)
-    failing.note(replica(1))
-    await failing.look()
+    failing.enqueue(replica(1))
+    await failing.measureNext()
     assert.equal(failing.bytesOf(shardId(1)), 0)
   })
 })

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { MapTrust } from '../../../src/server/membership/map-trust.ts'
+import { MapFreshness } from '../../../src/server/membership/map-trust.ts'
 
 const DOWN_AFTER_MS = 300_000
 const NOW_MS = 1_700_000_000_000
@@ -16,32 +16,32 @@ describe('map freshness', () => {
   })
 
   /** A process that starts `awayMs` after the map was last known to be current. */
-  function begun(awayMs: number | undefined): MapTrust {
+  function begun(awayMs: number | undefined): MapFreshness {
     const trust = started(awayMs)
-    trust.begin()
+    trust.checkAtStartup()
     return trust
   }
 
   /** The same, for a node without replicas from an earlier run. */
-  function started(awayMs: number | undefined): MapTrust {
-    return new MapTrust({
+  function started(awayMs: number | undefined): MapFreshness {
+    return new MapFreshness({
       clock: {
         monotonicMs: () => nowMs,
         wallMicros: () => (NOW_MS + nowMs) * 1000,
       },
       downAfterMs: DOWN_AFTER_MS,
-      keptMs: awayMs === undefined ? undefined : NOW_MS + nowMs - awayMs,
-      keep: (atMs) => kept.push(atMs),
+      savedMs: awayMs === undefined ? undefined : NOW_MS + nowMs - awayMs,
+      save: (atMs) => kept.push(atMs),
       changed: (trusted) => changes.push(trusted),
     })
   }
 
   it('holds at a first start, even while placement keeps having a newer map', () => {
     const trust = started(undefined)
-    trust.heard(false, 0)
+    trust.recordResponse(false, 0)
     assert.deepEqual(changes, [])
     nowMs += DOWN_AFTER_MS
-    trust.heard(false, 0)
+    trust.recordResponse(false, 0)
     assert.deepEqual(changes, [false])
   })
 
@@ -59,9 +59,9 @@ describe('map freshness', () => {
     it(`is lost after ${what}, until the map is current`, () => {
       const trust = begun(awayMs)
       assert.deepEqual(changes, [false])
-      trust.heard(false, 0)
+      trust.recordResponse(false, 0)
       assert.deepEqual(changes, [false])
-      trust.heard(true, 0)
+      trust.recordResponse(true, 0)
       assert.deepEqual(changes, [false, true])
     })
   }
@@ -70,15 +70,15 @@ describe('map freshness', () => {
     const trust = begun(0)
     nowMs += DOWN_AFTER_MS
     trust.tick()
-    trust.heard(true, DOWN_AFTER_MS)
+    trust.recordResponse(true, DOWN_AFTER_MS)
     assert.deepEqual(changes, [false])
-    trust.heard(true, 1)
+    trust.recordResponse(true, 1)
     assert.deepEqual(changes, [false, true])
   })
 
   it('is lost after a pause that other nodes may count as longer than it was', () => {
     const trust = begun(0)
-    trust.heard(true, 0)
+    trust.recordResponse(true, 0)
     // The next status report was almost due, and other nodes count from the previous one.
     nowMs += 900
     trust.tick()
@@ -89,11 +89,11 @@ describe('map freshness', () => {
 
   it('is persisted periodically, with the time of the request and not of the response', () => {
     const trust = begun(0)
-    trust.heard(true, 7)
+    trust.recordResponse(true, 7)
     nowMs += 1_000
-    trust.heard(true, 7)
+    trust.recordResponse(true, 7)
     nowMs += 60_000
-    trust.heard(true, 9)
+    trust.recordResponse(true, 9)
     assert.deepEqual(kept, [NOW_MS + 1_000 - 7, NOW_MS + 62_000 - 9])
   })
 
@@ -104,7 +104,7 @@ describe('map freshness', () => {
       trust.tick()
     }
     assert.deepEqual(changes, [])
-    trust.heard(false, 0)
+    trust.recordResponse(false, 0)
     assert.deepEqual(changes, [false])
   })
 })

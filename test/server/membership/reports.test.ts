@@ -11,7 +11,7 @@ import {
   type StatusReportResponse,
   type StatusReport,
 } from '../../../src/net/peer/transport.ts'
-import { Heartbeats } from '../../../src/server/membership/reports.ts'
+import { StatusReporter } from '../../../src/server/membership/reports.ts'
 import type { KvReplica } from '../../../src/server/replica/kv-replica.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 
@@ -39,7 +39,7 @@ const replicaOf = ({ shard, serving, term, keys }: Shown): KvReplica =>
     shard: shardId(shard),
     serving,
     appliedIndex: 1,
-    node: { term },
+    raft: { term },
     descriptor: { epoch: { config: 1, range: 1 } },
     machine: {
       liveUsage: () => ({
@@ -55,7 +55,7 @@ describe('the status reporter', () => {
   let changed: Shown[]
   let sent: { to: NodeId; heartbeat: StatusReport }[]
   let answer: (to: NodeId) => Promise<StatusReportResponse>
-  let heartbeats: Heartbeats
+  let heartbeats: StatusReporter
   let refusals: (string | undefined)[]
   /** Shards that had a load. */
   let busy: ShardId[]
@@ -75,7 +75,7 @@ describe('the status reporter', () => {
     known = undefined
     isFounded = true
     answer = () => Promise.resolve(KNOWN)
-    heartbeats = new Heartbeats({
+    heartbeats = new StatusReporter({
       self: SELF,
       clock: time,
       scheduler: time,
@@ -87,15 +87,15 @@ describe('the status reporter', () => {
       },
       nextCandidate: () => nodeId(1 + (probes++ % 2)),
       knownLeader: () => known,
-      ownAnswer: () => assert.fail('it does not lead placement'),
+      handleLocally: () => assert.fail('it does not lead placement'),
       replicas: () => shown.map(replicaOf),
       now: () => 0,
       changedReplicas: () => changed.splice(0).map(replicaOf),
-      isFounded: () => isFounded,
+      isBootstrapped: () => isFounded,
       sizes: {
-        note: () => undefined,
-        look: () => Promise.resolve(),
-        takeNews: () => [],
+        enqueue: () => undefined,
+        measureNext: () => Promise.resolve(),
+        takeChanged: () => [],
         bytesOf: () => 0,
         middleOf: () => 0,
       },
@@ -107,8 +107,8 @@ describe('the status reporter', () => {
         measure: () => ({ load: 0, loadMiddle: 0 }),
       },
       describe: () => ({}) as Omit<StatusReport, 'shards' | 'full'>,
-      heard: () => undefined,
-      refused: (refusal) => refusals.push(refusal?.message),
+      onResponse: () => undefined,
+      onVerdict: (refusal) => refusals.push(refusal?.message),
     })
   })
 
@@ -276,8 +276,8 @@ describe('the status reporter', () => {
     await time.pass(200)
     shown[0]!.serving = true
     changed.push(shown[0]!)
-    heartbeats.hurry()
-    heartbeats.hurry()
+    heartbeats.expedite()
+    heartbeats.expedite()
     await time.pass(250)
     assert.deepEqual(told().slice(4), [[1]])
     await time.pass(900)

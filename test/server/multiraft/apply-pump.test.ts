@@ -27,7 +27,7 @@ describe('the apply pump', () => {
     pump.enqueue(one, entries(1, 'a', 'b'), [])
     pump.run()
     assert.deepEqual(one.state.applied, ['1', '2'])
-    sinon.assert.callOrder(one.entryApplied, one.handOutApplied)
+    sinon.assert.callOrder(one.entryApplied, one.batchApplied)
     assert.equal(slow.writes.length, 0)
     await rig.gathered()
     assert.equal(slow.writes.length, 1)
@@ -42,20 +42,20 @@ describe('the apply pump', () => {
     pump.run()
     assert.deepEqual(one.state.applied, ['1'])
     assert.deepEqual(two.state.applied, ['1', '2'])
-    sinon.assert.notCalled(one.handOutApplied)
+    sinon.assert.notCalled(one.batchApplied)
     slow.gets[0]!.done.resolve()
     await promisesSettle()
     sinon.assert.called(wake)
     pump.run()
     assert.deepEqual(one.state.applied, ['1', '2', '3', '4'])
-    sinon.assert.calledTwice(one.handOutApplied)
+    sinon.assert.calledTwice(one.batchApplied)
   })
 
   it('reads the missing rows of several shards in one batch, and later requests in the next', async () => {
     pump.enqueue(one, entries(1, 'needs x'), [])
     pump.run()
     pump.enqueue(two, entries(1, 'needs y'), [])
-    pump.foresee(one, entries(2, 'needs z'))
+    pump.prefetch(one, entries(2, 'needs z'))
     pump.run()
     assert.deepEqual(
       slow.gets.map(({ keys }) => keys),
@@ -68,7 +68,7 @@ describe('the apply pump', () => {
 
   it('does not read rows again that are already being prefetched', async () => {
     const needy = entries(1, 'needs x')
-    pump.foresee(one, needy)
+    pump.prefetch(one, needy)
     pump.enqueue(one, needy, [])
     pump.run()
     slow.gets[0]!.done.resolve()
@@ -82,8 +82,8 @@ describe('the apply pump', () => {
     const STRIDE_MS = 50
 
     beforeEach(() => {
-      one.state.mayLag = true
-      two.state.mayLag = true
+      one.state.mayDeferApply = true
+      two.state.mayDeferApply = true
     })
 
     it('defers entries, and then applies those of all shards in order', async () => {
@@ -98,7 +98,7 @@ describe('the apply pump', () => {
       pump.run()
       assert.deepEqual(one.state.applied, ['1', '2'])
       assert.deepEqual(two.state.applied, ['1'])
-      sinon.assert.calledTwice(one.handOutApplied)
+      sinon.assert.calledTwice(one.batchApplied)
       pump.enqueue(one, entries(3, 'c'), [])
       pump.run()
       assert.deepEqual(one.state.applied, ['1', '2'])
@@ -116,20 +116,20 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['1'])
       sinon.assert.calledOnce(one.applyConfChange)
       // The replica becomes leader.
-      two.state.mayLag = false
+      two.state.mayDeferApply = false
       pump.enqueue(two, entries(2, 'b'), [])
       pump.run()
       assert.deepEqual(two.state.applied, ['1', '2'])
     })
 
     it('applies deferred entries when expedited, and those that arrive in the same turn', () => {
-      pump.hurry()
+      pump.expedite()
       sinon.assert.notCalled(wake)
       pump.enqueue(two, entries(1, 'a'), [])
       pump.run()
       assert.deepEqual(two.state.applied, ['1'])
       pump.enqueue(one, entries(1, 'a'), [])
-      pump.hurry()
+      pump.expedite()
       sinon.assert.calledOnce(wake)
       pump.run()
       assert.deepEqual(one.state.applied, ['1'])
@@ -167,12 +167,12 @@ describe('the apply pump', () => {
 
     it('applies no deferred entries of a state that a snapshot replaces', async () => {
       pump.enqueue(one, entries(1, 'a'), [])
-      pump.hold(one)
-      sinon.assert.calledOnce(one.handOutApplied)
+      pump.pause(one)
+      sinon.assert.calledOnce(one.batchApplied)
       await time.pass(STRIDE_MS)
       pump.run()
       assert.deepEqual(one.state.applied, [])
-      sinon.assert.calledOnce(one.handOutApplied)
+      sinon.assert.calledOnce(one.batchApplied)
       one.state.appliedIndex = 7
       pump.resume(one)
       pump.enqueue(one, entries(8, 'h'), [])
@@ -184,7 +184,7 @@ describe('the apply pump', () => {
     it('prefetches the missing rows of all deferred entries together', async () => {
       pump.enqueue(one, entries(1, 'a', 'needs x', 'b', 'needs y'), [])
       // The replica becomes leader.
-      one.state.mayLag = false
+      one.state.mayDeferApply = false
       pump.enqueue(one, entries(5, 'needs z'), [])
       pump.run()
       assert.deepEqual(
@@ -249,13 +249,13 @@ describe('the apply pump', () => {
     it('applies nothing, and acknowledges the dropped entries to the Raft core', async () => {
       pump.enqueue(one, entries(1, 'needs x'), [])
       pump.run()
-      pump.hold(one)
-      sinon.assert.calledOnce(one.handOutApplied)
+      pump.pause(one)
+      sinon.assert.calledOnce(one.batchApplied)
       pump.enqueue(one, entries(11, 'k'), [])
       pump.run()
       assert.deepEqual(one.state.applied, [])
       one.state = new RowState('one')
-      one.state.appliedIndex = one.state.sealedIndex = 10
+      one.state.appliedIndex = one.state.stagedIndex = 10
       pump.resume(one)
       slow.gets[0]!.done.resolve()
       await promisesSettle()
@@ -269,7 +269,7 @@ describe('the apply pump', () => {
       await rig.gathered()
       pump.enqueue(one, entries(1, 'a'), [])
       pump.run()
-      pump.hold(one)
+      pump.pause(one)
       await rig.written(0)
       assert.deepEqual(
         slow.writes.slice(1).flatMap(({ rows }) => rows),
@@ -283,8 +283,8 @@ describe('the apply pump', () => {
       await rig.gathered()
       pump.enqueue(one, entries(1, 'a'), [])
       pump.run()
-      one.state.owesRows = true
-      pump.hold(one)
+      one.state.hasChildRows = true
+      pump.pause(one)
       const caughtUp = sinon.fake()
       void pump.caughtUp().then(caughtUp)
       await rig.written(0)
@@ -298,7 +298,7 @@ describe('the apply pump', () => {
       pump.enqueue(one, entries(1, 'a'), [])
       pump.run()
       await rig.gathered()
-      pump.hold(one)
+      pump.pause(one)
       const caughtUp = sinon.fake()
       void pump.caughtUp().then(caughtUp)
       await promisesSettle()
@@ -319,7 +319,7 @@ describe('the apply pump with a failing engine', () => {
         scheduler: time,
         writeDelayMs: DELAY_MS,
         writeBytes: 50,
-        maxUnsealedBytes: 100,
+        maxPendingBytes: 100,
         checkpointBytes: 1,
         fatal,
         wake: () => undefined,

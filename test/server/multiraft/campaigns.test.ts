@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { nodeId } from '../../../src/base/ids.ts'
 import { MANY_REPLICAS } from '../../../src/server/multiraft/absences.ts'
-import { Campaigns, CAMPAIGNS_MAX } from '../../../src/server/multiraft/campaigns.ts'
+import { ElectionThrottle, CAMPAIGNS_MAX } from '../../../src/server/multiraft/campaigns.ts'
 import { ELECTION_TICKS } from '../../raft/test-replica.ts'
 import { onTheirWay, SleepyCluster } from './sleepy-node.ts'
 
@@ -10,7 +10,7 @@ function line(hearsQuorum: (place: number) => boolean = () => true, admitted = C
   const groups = Array.from({ length: CAMPAIGNS_MAX + 2 }, (_, place) => {
     return { place, replica: { node: { isTimedOut: true, isCampaigning: false } } }
   })
-  const campaigns = new Campaigns<(typeof groups)[number]>(({ place }) => hearsQuorum(place))
+  const campaigns = new ElectionThrottle<(typeof groups)[number]>(({ place }) => hearsQuorum(place))
   for (const group of groups) campaigns.timedOut(group)
   const admit = (): number[] =>
     campaigns.admit().map(({ place, replica }) => {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
-import { DiskWatch } from '../../../src/server/multiraft/disk-watch.ts'
+import { DiskStallDetector } from '../../../src/server/multiraft/disk-watch.ts'
 import { keysOfShards, RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
 const TICKS = 5
 
 describe('the disk stall detector', () => {
-  let disk: DiskWatch
+  let disk: DiskStallDetector
 
   beforeEach(() => {
-    disk = new DiskWatch(TICKS)
+    disk = new DiskStallDetector(TICKS)
   })
 
   const tick = (count = 1): void => {
@@ -19,7 +19,7 @@ describe('the disk stall detector', () => {
     tick(3 * TICKS)
     assert.equal(disk.isStalled, false)
     for (let i = 0; i < 3 * TICKS; i++) {
-      disk.writeBegun()
+      disk.writeStarted()
       if (i > 0) disk.writeDone()
       tick()
     }
@@ -27,7 +27,7 @@ describe('the disk stall detector', () => {
   })
 
   it('reports a stall when a write is pending for too long, until it completes', () => {
-    disk.writeBegun()
+    disk.writeStarted()
     tick(TICKS - 1)
     assert.equal(disk.isStalled, false)
     tick(2)

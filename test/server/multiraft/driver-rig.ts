@@ -20,7 +20,7 @@ import {
   type MessageType,
   type Snapshot,
 } from '../../../src/raft/messages.ts'
-import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
+import { LeaderAnnouncer } from '../../../src/server/peers/leader-news.ts'
 import { PeerHeartbeats } from '../../../src/server/peers/peer-heartbeats.ts'
 import { RaftDriver } from '../../../src/server/multiraft/raft-driver.ts'
 import type { Replica } from '../../../src/server/multiraft/raft-group.ts'
@@ -77,12 +77,12 @@ export class ScriptedCore {
 
 class CountingState implements ReplicatedState {
   appliedIndex = 1
-  sealedIndex = 1
-  readonly unsealedRows = 1
-  readonly unsealedBytes = 0
-  mayLag = false
+  stagedIndex = 1
+  readonly pendingRows = 1
+  readonly pendingBytes = 0
+  mayDeferApply = false
 
-  foresee(): undefined {
+  prefetch(): undefined {
     return undefined
   }
 
@@ -90,8 +90,8 @@ class CountingState implements ReplicatedState {
     this.appliedIndex = entry.index
   }
 
-  seal(): void {
-    this.sealedIndex = this.appliedIndex
+  stage(): void {
+    this.stagedIndex = this.appliedIndex
   }
 
   written(): void {
@@ -106,20 +106,20 @@ class CountingState implements ReplicatedState {
 export function replicaOf(shard: ShardId, core: ScriptedCore) {
   return {
     shard,
-    replica: SELF,
-    node: core as unknown as RawNode,
+    id: SELF,
+    raft: core as unknown as RawNode,
     state: new CountingState(),
     nodeOf: (replica: number) => nodeId(replica),
-    heardFrom: sinon.fake(),
+    recordSender: sinon.fake(),
     closeBatch: sinon.fake(),
     roleChanged: sinon.fake(),
     readsConfirmed: sinon.fake(),
     applied: sinon.fake(),
     applyConfChange: sinon.fake(),
     tick: sinon.fake(),
-    mayRest: () => true,
-    closesUpTo: () => 0,
-    leaderClosed: sinon.fake(),
+    canHibernate: () => true,
+    closeTimestamp: () => 0,
+    receiveClosedTimestamp: sinon.fake(),
     durablyApplied: sinon.fake(),
     close: sinon.fake(),
   } satisfies Replica
@@ -182,7 +182,7 @@ export class DriverRig {
   }
 
   driverOver(raftLog: RaftLog): RaftDriver {
-    const ticker = { catchUp: () => undefined, hurry: () => undefined, relax: () => undefined }
+    const ticker = { catchUp: () => undefined, expedite: () => undefined, extendWait: () => undefined }
     return new RaftDriver({
       clock: this.time,
       scheduler: this.time,
@@ -200,13 +200,13 @@ export class DriverRig {
         peers: new Set(),
         heartbeatTicks: 2,
         electionTicks: 10,
-        clockSync: { stampFor: () => assert.fail('there is no peer'), heard: () => undefined },
-        announcements: new LeaderNews({ bootId: 'boot', told: () => undefined }),
+        clockSync: { sampleFor: () => assert.fail('there is no peer'), receiveSample: () => undefined },
+        announcements: new LeaderAnnouncer({ bootId: 'boot', onAnnouncement: () => undefined }),
         recoveryEpoch: () => 0,
       }),
       electionTicks: 10,
       hibernateAfterIntervals: 0,
-      maxUnsealedBytes: 1 << 20,
+      maxPendingBytes: 1 << 20,
       engineWriteDelayMs: 10,
       checkpointBytes: 1 << 20,
       unknownReplica: this.unknownReplica,

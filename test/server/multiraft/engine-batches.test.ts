@@ -251,7 +251,7 @@ describe('the writer of engine batches', () => {
   ] as const) {
     it(`writes each of ${shards} busy shards once per delay, with ${rows} rows per step`, async () => {
       const [steps, delays] = [32, 6]
-      rig = new PumpRig({ writeDelayMs: steps, writeBytes: Infinity, maxUnsealedBytes: Infinity })
+      rig = new PumpRig({ writeDelayMs: steps, writeBytes: Infinity, maxPendingBytes: Infinity })
       ;({ pump, time, slow } = rig)
       const targets = Array.from({ length: shards }, (_, i) => new Target(`shard-${i}`))
       for (const target of targets) {

@@ -3,8 +3,8 @@ import sinon from 'sinon'
 import { nodeId, PLACEMENT_SHARD, replicaId, shardId } from '../../../src/base/ids.ts'
 import type { HeartbeatColumns, PeerHeartbeat } from '../../../src/net/peer/transport.ts'
 import { message } from '../../../src/raft/index.ts'
-import { FAR_PAUSE } from '../../../src/server/peers/near-peers.ts'
-import { WELL } from '../../../src/server/peers/peer-standings.ts'
+import { IDLE_PERIOD_MIN } from '../../../src/server/peers/near-peers.ts'
+import { HEALTHY } from '../../../src/server/peers/peer-standings.ts'
 import { ELECTION_TICKS } from '../../raft/test-replica.ts'
 import { HEARTBEAT_TICKS, onTheirWay, SLEEP_AFTER_BEATS, SleepyCluster } from './sleepy-node.ts'
 import type { SentBeat } from './sleepy-node.ts'
@@ -43,7 +43,7 @@ const one = (
 
 const beat = (bootId: string, parts: Partial<PeerHeartbeat>): PeerHeartbeat => ({
   bootId,
-  healthFlags: WELL,
+  healthFlags: HEALTHY,
   heartbeats: NOTHING,
   heartbeatResponses: NOTHING,
   announcements: undefined,
@@ -77,10 +77,10 @@ describe('coalesced Raft heartbeats', () => {
     const cluster = sleeping()
     const { peerHeartbeats } = cluster.node(1)
     cluster.run(ELECTION_TICKS)
-    for (let before = 0; before < FAR_PAUSE * HEARTBEAT_TICKS; before++) {
+    for (let before = 0; before < IDLE_PERIOD_MIN * HEARTBEAT_TICKS; before++) {
       cluster.run(before)
       const beats: number[] = []
-      for (let ticks = peerHeartbeats.ticksAtOnce; ticks > 0; ticks--) {
+      for (let ticks = peerHeartbeats.ticksPerWakeup; ticks > 0; ticks--) {
         cluster.tick()
         beats.push(cluster.beats.length)
       }
@@ -93,7 +93,7 @@ describe('coalesced Raft heartbeats', () => {
       cluster.exchange()
     }
     cluster.node(1).touch()
-    assert.equal(peerHeartbeats.ticksAtOnce, 1)
+    assert.equal(peerHeartbeats.ticksPerWakeup, 1)
   })
 
   it("of an idle node are aligned with the placement leader's, to save a wakeup", () => {
@@ -102,11 +102,11 @@ describe('coalesced Raft heartbeats', () => {
     const { peerHeartbeats } = cluster.node(2)
     const { term, commit } = cluster.node(1).group().raft.node
     const asks = one(1, 2, term, 1_000, true, commit)
-    for (let before = 0; before < FAR_PAUSE * HEARTBEAT_TICKS; before++) {
+    for (let before = 0; before < IDLE_PERIOD_MIN * HEARTBEAT_TICKS; before++) {
       cluster.run(before)
       cluster.deliver({
         ...{ from: nodeId(1), to: nodeId(2) },
-        beat: beat('1.1', { heartbeats: asks, pause: FAR_PAUSE }),
+        beat: beat('1.1', { heartbeats: asks, pause: IDLE_PERIOD_MIN }),
       })
       const [toLeader, toOther, ...more] = cluster.beats.splice(0)
       assert.equal(toLeader!.to, 1)
@@ -115,11 +115,11 @@ describe('coalesced Raft heartbeats', () => {
         1,
         'the same heartbeat carries the response',
       )
-      assert.deepEqual([toLeader!.beat.pause, toOther!.beat.pause], [FAR_PAUSE, FAR_PAUSE])
+      assert.deepEqual([toLeader!.beat.pause, toOther!.beat.pause], [IDLE_PERIOD_MIN, IDLE_PERIOD_MIN])
       assert.deepEqual(more, [])
       assert.equal(
-        peerHeartbeats.ticksAtOnce,
-        FAR_PAUSE * HEARTBEAT_TICKS + 1,
+        peerHeartbeats.ticksPerWakeup,
+        IDLE_PERIOD_MIN * HEARTBEAT_TICKS + 1,
         'after the next one',
       )
     }
@@ -130,12 +130,12 @@ describe('coalesced Raft heartbeats', () => {
     cluster.run(ELECTION_TICKS)
     const { groups, peerHeartbeats } = cluster.node(1)
     groups.set(PLACEMENT_SHARD, groups.get(shardId(1))!)
-    const before = peerHeartbeats.ticksAtOnce
+    const before = peerHeartbeats.ticksPerWakeup
     cluster.deliver({
       ...{ from: nodeId(2), to: nodeId(1) },
-      beat: beat('2.1', { heartbeats: one(2, 1, 0, 1_000, true), pause: FAR_PAUSE }),
+      beat: beat('2.1', { heartbeats: one(2, 1, 0, 1_000, true), pause: IDLE_PERIOD_MIN }),
     })
-    assert.ok(peerHeartbeats.ticksAtOnce <= before)
+    assert.ok(peerHeartbeats.ticksPerWakeup <= before)
   })
 
   it('report a leader that has lost its quorum once, whether it hibernates or not', () => {
@@ -189,7 +189,7 @@ describe('coalesced Raft heartbeats', () => {
 
   it('reach every known peer, with or without shared shards', () => {
     const cluster = new SleepyCluster(0)
-    for (let ticks = 0; ticks < FAR_PAUSE * HEARTBEAT_TICKS; ticks++) cluster.tick()
+    for (let ticks = 0; ticks < IDLE_PERIOD_MIN * HEARTBEAT_TICKS; ticks++) cluster.tick()
     const ways = cluster.beats.map(({ from, to }) => `${from} to ${to}`).sort()
     assert.deepEqual(ways, ['1 to 2', '1 to 3', '2 to 1', '2 to 3', '3 to 1', '3 to 2'])
   })
@@ -263,7 +263,7 @@ describe('coalesced Raft heartbeats', () => {
     const leader = [2, 3].find((id) => cluster.node(id).group().raft.node.isLeader)!
     cluster.deaf.delete(nodeId(1))
     // The new leader hibernates until the old leader's node is live again.
-    cluster.run((FAR_PAUSE + 2) * HEARTBEAT_TICKS)
+    cluster.run((IDLE_PERIOD_MIN + 2) * HEARTBEAT_TICKS)
     assert.equal(cluster.node(1).group().raft.node.leader, leader)
     assert.ok(next.raft.node.term > 1)
   })

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { shardId } from '../../../src/base/ids.ts'
 import type { RawNode } from '../../../src/raft/index.ts'
-import { LogKeeper } from '../../../src/server/multiraft/log-keeper.ts'
+import { LogTruncator } from '../../../src/server/multiraft/log-keeper.ts'
 import { RaftLog } from '../../../src/storage/raft-log.ts'
 
 describe('the log truncator', () => {
   let raftLog: sinon.SinonStubbedInstance<RaftLog>
-  let keeper: LogKeeper
+  let keeper: LogTruncator
   let overBudget: number
 
   beforeEach(() => {
     raftLog = sinon.createStubInstance(RaftLog)
     overBudget = 0
     sinon.stub(raftLog, 'bytesOverBudget').get(() => overBudget)
-    keeper = new LogKeeper(raftLog)
+    keeper = new LogTruncator(raftLog)
   })
 
   /**
@@ -24,7 +24,7 @@ describe('the log truncator', () => {
   function durable(shard: number, index: number, ...matches: number[]): void {
     const progress = new Map(matches.map((match, at) => [at, { match }]))
     const node = { isLeader: matches.length > 0, progress } as unknown as RawNode
-    keeper.durablyApplied({ shard: shardId(shard), node }, index)
+    keeper.durablyApplied({ shard: shardId(shard), raft: node }, index)
   }
 
   const compacted = (): number[][] => raftLog.compact.args.map(([shard, index]) => [shard, index])

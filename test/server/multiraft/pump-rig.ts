@@ -26,13 +26,13 @@ export const DELAY_MS = 10
  */
 export class RowState implements ReplicatedState {
   appliedIndex = 0
-  sealedIndex = 0
+  stagedIndex = 0
   versionsPerEntry = 1
   bytesPerVersion = 0
   readonly applied: string[] = []
   readonly shard: string
-  owesRows = false
-  mayLag = false
+  hasChildRows = false
+  mayDeferApply = false
   readonly writtenUpTo = sinon.fake<[number], unknown>()
   readonly beforeCheckpoint = sinon.fake<[], unknown>()
   private readonly known = new Set<string>()
@@ -41,15 +41,15 @@ export class RowState implements ReplicatedState {
     this.shard = shard
   }
 
-  get unsealedRows(): number {
-    return (this.appliedIndex - this.sealedIndex) * this.versionsPerEntry
+  get pendingRows(): number {
+    return (this.appliedIndex - this.stagedIndex) * this.versionsPerEntry
   }
 
-  get unsealedBytes(): number {
-    return this.unsealedRows * this.bytesPerVersion
+  get pendingBytes(): number {
+    return this.pendingRows * this.bytesPerVersion
   }
 
-  foresee(entry: Entry): PendingRows | undefined {
+  prefetch(entry: Entry): PendingRows | undefined {
     return this.missing(entry)
   }
 
@@ -62,8 +62,8 @@ export class RowState implements ReplicatedState {
     return undefined
   }
 
-  seal(_sequence: number, batch: WriteBatch): void {
-    this.sealedIndex = this.appliedIndex
+  stage(_sequence: number, batch: WriteBatch): void {
+    this.stagedIndex = this.appliedIndex
     batch.put(Buffer.from(this.shard), Buffer.from(`${this.appliedIndex}`))
   }
 
@@ -86,7 +86,7 @@ export class RowState implements ReplicatedState {
 
 export class Target implements ApplyTarget {
   state: RowState
-  readonly handOutApplied = sinon.fake()
+  readonly batchApplied = sinon.fake()
   readonly durablyApplied = sinon.fake<[number], unknown>()
   readonly entryApplied = sinon.fake()
   readonly applyConfChange = sinon.fake()
@@ -162,7 +162,7 @@ export class PumpRig {
       scheduler: this.time,
       writeDelayMs: DELAY_MS,
       writeBytes: 50,
-      maxUnsealedBytes: 100,
+      maxPendingBytes: 100,
       checkpointBytes: 1 << 20,
       fatal: this.fatal,
       wake: this.wake,

@@ -62,7 +62,7 @@ describe('the Raft driver', () => {
   })
 
   it('applies deferred entries when a message arrives for a replica that a split may create', async () => {
-    replica.state.mayLag = true
+    replica.state.mayDeferApply = true
     core.work(applied(2))
     driver.touch(shard)
     await time.settle()

@@ -42,7 +42,7 @@ describe('the row reader', () => {
     multiGet.restore()
     sinon.replace(engine, 'multiGet', () => new Promise(() => undefined))
     sinon.replace(engine, 'iterate', () => Promise.reject(new Error('the disk is gone')))
-    reader.want(wanted(['a'], [range('a', 'c')]), () => undefined)
+    reader.request(wanted(['a'], [range('a', 'c')]), () => undefined)
     reader.start()
     // A promise that rejects before it is awaited would end the process.
     await promisesSettle()
@@ -53,7 +53,7 @@ describe('the row reader', () => {
     const first = wanted(['b', 'nothing'], [range('a', 'c')])
     const second = wanted(['c', 'a'], [range('c', 'z'), range('x', 'y')])
     const third = wanted([], [range('b', 'c')])
-    for (const rows of [first, second, third]) reader.want(rows, () => undefined)
+    for (const rows of [first, second, third]) reader.request(rows, () => undefined)
     reader.start()
     await promisesSettle()
     sinon.assert.calledOnce(multiGet)
@@ -78,12 +78,12 @@ describe('the row reader', () => {
   it('reads only after start, and one batch at a time', async () => {
     const rows = ['a', 'b', 'c'].map((key) => wanted([key]))
     const done = sinon.fake()
-    reader.want(rows[0]!, done)
+    reader.request(rows[0]!, done)
     await promisesSettle()
     sinon.assert.notCalled(multiGet)
     reader.start()
-    reader.want(rows[1]!, done)
-    reader.want(rows[2]!, done)
+    reader.request(rows[1]!, done)
+    reader.request(rows[2]!, done)
     reader.start()
     sinon.assert.calledOnce(multiGet)
     await promisesSettle()
@@ -94,7 +94,7 @@ describe('the row reader', () => {
 
   it('splits many requests into batches, so that none waits for all of them', async () => {
     const many = Array.from({ length: 1500 }, (_, i) => `key-${i}`)
-    for (let i = 0; i < 3; i++) reader.want(wanted(many), () => undefined)
+    for (let i = 0; i < 3; i++) reader.request(wanted(many), () => undefined)
     reader.start()
     await promisesSettle()
     assert.deepEqual(
@@ -108,7 +108,7 @@ describe('the row reader', () => {
     const done = sinon.fake()
     multiGet.restore()
     sinon.stub(engine, 'multiGet').rejects(new Error('EIO'))
-    reader.want(rows, done)
+    reader.request(rows, done)
     reader.start()
     await promisesSettle()
     sinon.assert.calledOnce(fatal)

@@ -12,7 +12,7 @@ import {
 } from '../../../src/base/ids.ts'
 import type { PeerHeartbeat, RaftEnvelope } from '../../../src/net/peer/transport.ts'
 import type { Message, RaftConfig } from '../../../src/raft/index.ts'
-import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
+import { LeaderAnnouncer } from '../../../src/server/peers/leader-news.ts'
 import type { Replica } from '../../../src/server/multiraft/raft-group.ts'
 import { GroupTicker } from '../../../src/server/multiraft/group-ticker.ts'
 import {
@@ -70,7 +70,7 @@ export class SleepyNode {
   readonly unheard: ShardId[] = []
   /** Shards whose local replica has lost acknowledged entries. */
   readonly outdated: ShardId[] = []
-  readonly news: LeaderNews
+  readonly news: LeaderAnnouncer
   /** The leader announcements received: leader, shard and term. */
   readonly told: [NodeId, ShardId, number][] = []
   private readonly heartbeats: RaftHeartbeats<SleepyGroup>
@@ -85,9 +85,9 @@ export class SleepyNode {
     const told = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
       shards.forEach((shard, at) => this.told.push([by, shard, terms[at]!]))
     }
-    this.news = new LeaderNews({ bootId, told })
+    this.news = new LeaderAnnouncer({ bootId, onAnnouncement: told })
     const { groups, id: self } = this
-    const ticker = { catchUp: () => undefined, hurry: () => undefined, relax: () => undefined }
+    const ticker = { catchUp: () => undefined, expedite: () => undefined, extendWait: () => undefined }
     const ready = (group: SleepyGroup): void => this.drain(group)
     const peerHeartbeats = new PeerHeartbeats({
       transport: { sendPeerHeartbeat: (to, beat) => cluster.beats.push({ from: self, to, beat }) },
@@ -97,7 +97,7 @@ export class SleepyNode {
       heartbeatTicks: HEARTBEAT_TICKS,
       electionTicks: ELECTION_TICKS,
       clockSync: {
-        stampFor: () => ({
+        sampleFor: () => ({
           wallMicros: 0,
           agreedMicros: 0,
           confirmed: false,
@@ -105,7 +105,7 @@ export class SleepyNode {
           echoMicros: 0,
           heldMicros: 0,
         }),
-        heard: () => undefined,
+        receiveSample: () => undefined,
       },
       announcements: this.news,
       recoveryEpoch: () => 0,
@@ -157,15 +157,15 @@ export class SleepyNode {
 
   receive(from: NodeId, { shard, message }: RaftEnvelope): void {
     const group = this.groups.get(shard)!
-    this.peerHeartbeats.failureDetector.heard(from)
-    this.hibernation.noteActivity(group, message.from)
+    this.peerHeartbeats.failureDetector.recordMessage(from)
+    this.hibernation.recordActivity(group, message.from)
     group.raft.node.step(message, this.cluster.nowMs)
     this.drain(group)
   }
 
   /** Simulates a local request to the shard. */
   touch(shard = 1): void {
-    this.hibernation.noteActivity(this.group(shard))
+    this.hibernation.recordActivity(this.group(shard))
     this.drain(this.group(shard))
   }
 
@@ -200,13 +200,13 @@ export class SleepyNode {
       closed,
       replica: {
         shard,
-        replica: raft.id,
-        node: raft.node,
+        id: raft.id,
+        raft: raft.node,
         nodeOf: (replica: ReplicaId) => nodeId(replica),
         tick: ticked,
-        mayRest: () => group.mayRest,
-        closesUpTo: () => group.closes,
-        leaderClosed: closed,
+        canHibernate: () => group.mayRest,
+        closeTimestamp: () => group.closes,
+        receiveClosedTimestamp: closed,
       } as unknown as Replica,
     }
     this.groups.set(shard, group)

@@ -28,7 +28,7 @@ describe('the snapshot installer', () => {
   /** Makes the next installation wait until `installed` is resolved, and return `next`. */
   function slowInstall() {
     const next = replicaOf(shard, core)
-    next.state.appliedIndex = next.state.sealedIndex = 50
+    next.state.appliedIndex = next.state.stagedIndex = 50
     const installed = deferred()
     installSnapshot.callsFake(async () => {
       await installed.promise

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
-import { WriteTimes } from '../../../src/server/multiraft/write-times.ts'
+import { WriteLatency } from '../../../src/server/multiraft/write-times.ts'
 
 describe('log write latency', () => {
-  let times: WriteTimes
+  let times: WriteLatency
 
   beforeEach(() => {
-    times = new WriteTimes()
+    times = new WriteLatency()
   })
 
   function second(...writesMs: number[]): number {
-    for (const ms of writesMs) times.took(ms)
+    for (const ms of writesMs) times.record(ms)
     return times.takeSlowness()
   }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { nodeId, type NodeId } from '../../../src/base/ids.ts'
-import { AgreedClock } from '../../../src/server/peers/agreed-clock.ts'
+import { ClusterClock } from '../../../src/server/peers/agreed-clock.ts'
 
 const BOUND = 500_000
 const SECOND = 1_000_000
@@ -15,7 +15,7 @@ interface Machine {
   readonly id: NodeId
   /** The offset of the machine's wall clock. */
   offMicros: number
-  clock: AgreedClock
+  clock: ClusterClock
   /** The start of the current process run, which is the origin of its monotonic clock. */
   readonly startedMs: number
 }
@@ -41,7 +41,7 @@ class Machines {
       id: nodeId(id),
       offMicros,
       startedMs,
-      clock: new AgreedClock({
+      clock: new ClusterClock({
         clock: {
           // Each process has a different origin for its monotonic clock.
           monotonicMs: () => this.nowMs - startedMs + id,
@@ -49,14 +49,14 @@ class Machines {
         },
         self: nodeId(id),
         others: () => ids.filter((other) => other !== id),
-        boundMicros: () => BOUND,
+        maxOffsetMicros: () => BOUND,
         shiftMicros: () => 0,
         aloneAfterMs: () => Infinity,
         changed: () => this.changes++,
       }),
     }
     this.up.set(id, machine)
-    machine.clock.judge()
+    machine.clock.update()
     return machine
   }
 
@@ -88,12 +88,12 @@ class Machines {
 
   private beat(): void {
     for (const { id, clock } of this.up.values()) {
-      clock.judge()
+      clock.update()
       for (let to = 1; to <= this.size; to++) {
         if (to === id) continue
-        const stamp = clock.stampFor(nodeId(to))
+        const stamp = clock.sampleFor(nodeId(to))
         const atMs = this.nowMs + this.delayMs(id, to)
-        this.flights.push({ atMs, land: () => this.up.get(to)?.clock.heard(id, stamp) })
+        this.flights.push({ atMs, land: () => this.up.get(to)?.clock.receiveSample(id, stamp) })
       }
     }
   }
@@ -129,7 +129,7 @@ describe('cluster time', () => {
     machines.up.get(1)!.offMicros = HOUR
     machines.pass(200)
     near(machines.off(1), HOUR)
-    assert.ok(!machines.up.get(1)!.clock.wrong)
+    assert.ok(!machines.up.get(1)!.clock.isSkewed)
   })
 
   for (const jump of [HOUR, -HOUR, 30 * 24 * HOUR]) {
@@ -142,13 +142,13 @@ describe('cluster time', () => {
         machines.pass(7)
         for (const id of [1, 2, 3]) near(machines.off(id))
       }
-      assert.deepEqual([...machines.up.get(2)!.clock.wrongNodes()], [2])
-      assert.deepEqual([...machines.up.get(1)!.clock.wrongNodes()], [2])
+      assert.deepEqual([...machines.up.get(2)!.clock.skewedNodes()], [2])
+      assert.deepEqual([...machines.up.get(1)!.clock.skewedNodes()], [2])
       assert.ok(Math.abs(machines.up.get(1)!.clock.aheadOf(nodeId(2))! - jump) < 5_000)
       machines.up.get(2)!.offMicros = 0
       machines.pass(1_000)
-      assert.equal(machines.up.get(1)!.clock.wrongNodes().size, 0)
-      assert.equal(machines.up.get(2)!.clock.wrongNodes().size, 0)
+      assert.equal(machines.up.get(1)!.clock.skewedNodes().size, 0)
+      assert.equal(machines.up.get(2)!.clock.skewedNodes().size, 0)
     })
   }
 
@@ -160,7 +160,7 @@ describe('cluster time', () => {
     machines.up.get(2)!.offMicros = HOUR
     machines.pass(20_000)
     near(machines.off(2))
-    assert.ok(machines.up.get(2)!.clock.wrong)
+    assert.ok(machines.up.get(2)!.clock.isSkewed)
   })
 
   it('is adopted by a starting node from a peer that has seen a majority, if there is none now', () => {
@@ -218,7 +218,7 @@ describe('cluster time', () => {
     for (const id of [1, 2]) machines.up.get(id)!.offMicros = 600 * SECOND
     machines.pass(1_000)
     for (const id of [1, 2, 3]) near(machines.off(id), 600 * SECOND)
-    assert.deepEqual([...machines.up.get(1)!.clock.wrongNodes()], [3])
+    assert.deepEqual([...machines.up.get(1)!.clock.skewedNodes()], [3])
   })
 
   it('does not mistake a slow or asymmetric link for a skewed clock', () => {
@@ -229,7 +229,7 @@ describe('cluster time', () => {
     machines.pass(30_000)
     for (const id of [1, 2, 3]) {
       near(machines.off(id))
-      assert.equal(machines.up.get(id)!.clock.wrongNodes().size, 0)
+      assert.equal(machines.up.get(id)!.clock.skewedNodes().size, 0)
     }
   })
 
@@ -250,7 +250,7 @@ describe('cluster time', () => {
     machines.start(2)
     for (let i = 0; i < 20; i++) {
       machines.pass(50)
-      assert.equal(machines.up.get(2)!.clock.wrongNodes().size, 0)
+      assert.equal(machines.up.get(2)!.clock.skewedNodes().size, 0)
     }
     near(machines.off(2))
   })

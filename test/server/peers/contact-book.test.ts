@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { Contacts, NodeAddress } from '../../../src/base/contacts.ts'
 import { nodeId } from '../../../src/base/ids.ts'
-import { ContactBook } from '../../../src/server/peers/contact-book.ts'
+import { AddressBook } from '../../../src/server/peers/contact-book.ts'
 
 const at = (node: number, address: string, bootCounter: number): NodeAddress => {
   return { node: nodeId(node), address, bootCounter }
@@ -11,20 +11,20 @@ describe('the address book', () => {
   let kept: Contacts[]
   let found: string[]
   let isDiskFull: boolean
-  let book: ContactBook
+  let book: AddressBook
 
   beforeEach(() => {
     kept = []
     found = []
     isDiskFull = false
-    book = new ContactBook({
+    book = new AddressBook({
       self: at(1, 'a:1', 7),
       stored: { placement: [], nodes: [at(1, 'old:1', 6), at(2, 'a:2', 3)] },
-      keep: (contacts) => {
+      persist: (contacts) => {
         kept.push(contacts)
         return isDiskFull ? Promise.reject(new Error('full')) : Promise.resolve()
       },
-      found: (node, address) => found.push(`${node} ${address}`),
+      onAddress: (node, address) => found.push(`${node} ${address}`),
       isRemoved: (node) => node === 9,
     })
   })
@@ -74,7 +74,7 @@ describe('the address book', () => {
   it("accepts a peer's list of placement nodes only until there is a map", () => {
     book.learn({ placement: [nodeId(5)], nodes: [] })
     assert.deepEqual(book.contacts.placement, [5])
-    book.placementIs([nodeId(1), nodeId(2)])
+    book.setPlacementNodes([nodeId(1), nodeId(2)])
     book.learn({ placement: [nodeId(5)], nodes: [] })
     assert.deepEqual(book.contacts.placement, [1, 2])
   })

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
 import type { LeaderAnnouncements } from '../../../src/net/peer/transport.ts'
-import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
+import { LeaderAnnouncer } from '../../../src/server/peers/leader-news.ts'
 
 const ONE = nodeId(1)
 const TWO = nodeId(2)
 
 class Teller {
-  readonly news: LeaderNews
+  readonly news: LeaderAnnouncer
   readonly bootId: string
   readonly told: string[] = []
 
@@ -16,15 +16,15 @@ class Teller {
     const told = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
       shards.forEach((shard, at) => this.told.push(`${shard} by ${by} in ${terms[at]!}`))
     }
-    this.news = new LeaderNews({ bootId, told })
+    this.news = new LeaderAnnouncer({ bootId, onAnnouncement: told })
   }
 
   serves(shard: number, term: number): void {
-    this.news.serves(shardId(shard), term)
+    this.news.setLeading(shardId(shard), term)
   }
 
   hears(from: NodeId, { bootId }: Teller, news: LeaderAnnouncements | undefined): boolean {
-    return this.news.received(from, { bootId, announcements: news })
+    return this.news.receive(from, { bootId, announcements: news })
   }
 }
 
@@ -41,8 +41,8 @@ describe('leader announcements', () => {
 
   /** One heartbeat in each direction. */
   function exchange(): void {
-    two.hears(ONE, one, one.news.to(TWO))
-    one.hears(TWO, two, two.news.to(ONE))
+    two.hears(ONE, one, one.news.pendingFor(TWO))
+    one.hears(TWO, two, two.news.pendingFor(ONE))
   }
 
   it('are sent once to each node, and acknowledged', () => {
@@ -50,7 +50,7 @@ describe('leader announcements', () => {
     one.serves(8, 4)
     exchange()
     assert.deepEqual(two.told, ['7 by 1 in 3', '8 by 1 in 4'])
-    assert.equal(one.news.to(TWO), undefined)
+    assert.equal(one.news.pendingFor(TWO), undefined)
     one.serves(9, 1)
     exchange()
     assert.deepEqual(two.told.slice(2), ['9 by 1 in 1'])
@@ -58,19 +58,19 @@ describe('leader announcements', () => {
 
   it('are repeated until they are acknowledged', () => {
     one.serves(7, 3)
-    one.news.to(TWO)
+    one.news.pendingFor(TWO)
     exchange()
     assert.deepEqual(two.told, ['7 by 1 in 3'])
-    assert.equal(one.news.to(TWO), undefined)
+    assert.equal(one.news.pendingFor(TWO), undefined)
   })
 
   it('are repeated if the acknowledgment is lost', () => {
     one.serves(7, 3)
-    two.hears(ONE, one, one.news.to(TWO))
-    two.news.to(ONE)
+    two.hears(ONE, one, one.news.pendingFor(TWO))
+    two.news.pendingFor(ONE)
     exchange()
     assert.equal(two.told.length, 2)
-    assert.equal(one.news.to(TWO), undefined)
+    assert.equal(one.news.pendingFor(TWO), undefined)
   })
 
   it('omit shards that the node no longer leads', () => {
@@ -81,7 +81,7 @@ describe('leader announcements', () => {
     assert.deepEqual(two.told, ['8 by 1 in 3'])
     one.serves(9, 3)
     one.serves(9, 0)
-    assert.equal(one.news.to(TWO), undefined)
+    assert.equal(one.news.pendingFor(TWO), undefined)
   })
 
   it('are all sent to a restarted peer, whatever it acknowledged before', () => {
@@ -92,14 +92,14 @@ describe('leader announcements', () => {
     one.hears(TWO, two, undefined)
     one.hears(TWO, old, undefined)
     one.hears(TWO, two, undefined)
-    two.hears(ONE, one, one.news.to(TWO))
+    two.hears(ONE, one, one.news.pendingFor(TWO))
     assert.deepEqual(two.told, ['7 by 1 in 3'])
   })
 
   it('ignore an acknowledgment meant for an earlier process run', () => {
     one.serves(7, 3)
-    two.hears(ONE, one, one.news.to(TWO))
-    const late = two.news.to(ONE)
+    two.hears(ONE, one, one.news.pendingFor(TWO))
+    const late = two.news.pendingFor(ONE)
     one = new Teller('one again')
     one.serves(8, 9)
     one.hears(TWO, two, late)
@@ -114,11 +114,11 @@ describe('leader announcements', () => {
     exchange()
     exchange()
     assert.equal(two.told.length, 10_000)
-    assert.equal(one.news.to(TWO), undefined)
+    assert.equal(one.news.pendingFor(TWO), undefined)
   })
 
   it('are not sent to a node that has never sent a heartbeat', () => {
     one.serves(7, 3)
-    assert.equal(one.news.to(nodeId(3)), undefined)
+    assert.equal(one.news.pendingFor(nodeId(3)), undefined)
   })
 })

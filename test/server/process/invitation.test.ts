@@ -70,7 +70,7 @@ describe('a machine with a join token', () => {
       ...{ config, fileSystem, scheduler, directoryId: 'aa', log: () => undefined },
       clock: { monotonicMs: () => nowMs, wallMicros: () => 0 },
       cancelled: cancelled.signal,
-      ask: (address, claim) => {
+      requestInvitation: (address, claim) => {
         claims.push({ ...claim, address })
         const answered = answer(address, claims.length)
         return answered instanceof Uint8Array ? Promise.resolve(answered) : Promise.reject(answered)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { Config } from '../../../src/config/config.ts'
-import { openLinks } from '../../../src/server/process/links.ts'
+import { openTransportSecurity } from '../../../src/server/process/links.ts'
 import { CertificateRoom, DAY_MS } from '../../security/support.ts'
 
 describe('the certificate of a node', () => {
@@ -13,7 +13,7 @@ describe('the certificate of a node', () => {
     const { ca, certificate, key } = room.files(`node-${host}`)
     const said: string[] = []
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
-    openLinks(config, (level, message) => said.push(`${level}: ${message}`)).close()
+    openTransportSecurity(config, (level, message) => said.push(`${level}: ${message}`)).close()
     return said
   }
 
@@ -27,12 +27,12 @@ describe('the certificate of a node', () => {
     await room.store().create({ hosts: ['d.example'] }, 20 * DAY_MS)
     const { ca, certificate, key } = room.files('node-d.example')
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
-    const links = openLinks(config, () => undefined)
+    const links = openTransportSecurity(config, () => undefined)
     assert.deepEqual(
       links.alarms().map(({ kind }) => kind),
       ['certificate'],
     )
-    const lives = links.lives().map(({ of, secondsLeft }) => [of, Math.round(secondsLeft / 86_400)])
+    const lives = links.validities().map(({ of, secondsLeft }) => [of, Math.round(secondsLeft / 86_400)])
     assert.deepEqual(lives[0], ['certificate', 20])
     assert.match(String(lives[1]![0]), /^ca: /)
     links.close()
@@ -41,7 +41,7 @@ describe('the certificate of a node', () => {
   it('fails the start, naming the file, when that is missing', () => {
     const { ca, certificate, key } = room.files('node-c.example')
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
-    assert.throws(() => openLinks(config, () => undefined), {
+    assert.throws(() => openTransportSecurity(config, () => undefined), {
       ...{ name: 'FatalError', kind: 'bad-configuration' },
       message: `the certificate is missing: ${certificate} does not exist`,
     })

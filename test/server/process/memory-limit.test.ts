@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
-import { MemoryWatch } from '../../../src/server/process/memory-limit.ts'
+import { MemoryLimiter } from '../../../src/server/process/memory-limit.ts'
 
 const LIMIT = 1000
 
 function watched() {
   const shares = { cache: 1, requests: 1 }
-  const watch = new MemoryWatch(
+  const watch = new MemoryLimiter(
     LIMIT,
     [{ limitTo: (share) => (shares.cache = share) }],
     [{ limitTo: (share) => (shares.requests = share) }],
   )
   const look = (bytes: number, times = 1): void => {
-    for (let n = 0; n < times; n++) watch.look(bytes)
+    for (let n = 0; n < times; n++) watch.update(bytes)
   }
   return { shares, watch, look }
 }
@@ -21,7 +21,7 @@ describe('the memory limiter', () => {
     const { shares, watch, look } = watched()
     look(LIMIT, 100)
     assert.deepEqual(shares, { cache: 1, requests: 1 })
-    assert(!watch.isTight)
+    assert(!watch.isUnderPressure)
   })
 
   it('halves the caches first, then the admission budget', () => {
@@ -45,7 +45,7 @@ describe('the memory limiter', () => {
     const { shares, watch, look } = watched()
     look(LIMIT * 10, 1000)
     assert.deepEqual(shares, { cache: 1 / 8, requests: 1 / 8 })
-    assert(watch.isTight)
+    assert(watch.isUnderPressure)
   })
 
   it('undoes one step after a period of low usage, the admission budget first', () => {
@@ -57,7 +57,7 @@ describe('the memory limiter', () => {
     assert.deepEqual(shares, { cache: 1 / 8, requests: 1 })
     look(LIMIT * 0.8, 18)
     assert.deepEqual(shares, { cache: 1, requests: 1 })
-    assert(!watch.isTight)
+    assert(!watch.isUnderPressure)
   })
 
   it('changes nothing between the two thresholds', () => {

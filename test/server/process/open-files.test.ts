@@ -4,7 +4,7 @@ import sinon from 'sinon'
 import { ConnectionSlots } from '../../../src/net/grpc/connection-slots.ts'
 import { ALARM_MS, DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
 import { OPEN_FILES_MIN, planOpenFiles } from '../../../src/server/process/open-files.ts'
-import { MeasuredResources } from '../../../src/server/process/resources.ts'
+import { ResourceMonitor } from '../../../src/server/process/resources.ts'
 import { RETRY_FOR_MS } from '../../../src/storage/descriptor-retry.ts'
 import { nodeFileSystem } from '../../../src/storage/node-files.ts'
 import { FakeTime } from '../../client/fake-time.ts'
@@ -119,12 +119,12 @@ describe('a shortage of file descriptors', () => {
   })
 
   it('leaves the last measurement of memory in place', async () => {
-    const resources = new MeasuredResources('.')
+    const resources = new ResourceMonitor('.')
     resources.close()
-    await resources.look()
-    const { memoryBytes } = resources.now
+    await resources.measure()
+    const { memoryBytes } = resources.latest
     sinon.stub(process.memoryUsage, 'rss').throws(systemError('EMFILE'))
-    await resources.look()
-    assert.equal(resources.now.memoryBytes, memoryBytes)
+    await resources.measure()
+    assert.equal(resources.latest.memoryBytes, memoryBytes)
   })
 })

@@ -26,35 +26,35 @@ describe('the heap of an idle node', () => {
 
   it('is not collected under load, or while it has hardly grown', async () => {
     mib = 90
-    await heap.look(QUIET)
+    await heap.check(QUIET)
     mib = 300
-    await heap.look(BUSY)
+    await heap.check(BUSY)
     assert.equal(collections, 0)
   })
 
   it('is collected while that frees enough, and then not until it has grown again', async () => {
     mib = 300
     gains = [2, 60, 20, 3]
-    await heap.look(QUIET)
-    await heap.look(QUIET)
+    await heap.check(QUIET)
+    await heap.check(QUIET)
     assert.deepEqual([collections, mib], [4, 215])
     mib = 300
-    await heap.look(QUIET)
+    await heap.check(QUIET)
     assert.equal(collections, 6)
   })
 
   it('has one collection at a time', async () => {
     mib = 300
-    await Promise.all([heap.look(QUIET), heap.look(QUIET)])
+    await Promise.all([heap.check(QUIET), heap.check(QUIET)])
     assert.equal(collections, 2)
   })
 
   it('stops shrinking when load arrives, and continues in the next idle period', async () => {
     mib = 300
     gains = [50, 50]
-    await Promise.all([heap.look(QUIET), heap.look(BUSY)])
+    await Promise.all([heap.check(QUIET), heap.check(BUSY)])
     assert.equal(mib, 250)
-    await heap.look(QUIET)
+    await heap.check(QUIET)
     assert.equal(mib, 200)
   })
 })

@@ -23,7 +23,7 @@ describe('the list of revoked certificates', () => {
   it('is read at the next start in its latest state, without expired certificates', async () => {
     assert.deepEqual(await read(), [])
     const file = new RevokedFile(nodeFileSystem, time, data, (error) => assert.ifError(error))
-    for (const each of [revoked('AB01'), revoked('AB01', 'AB02')]) file.keep(each)
+    for (const each of [revoked('AB01'), revoked('AB01', 'AB02')]) file.save(each)
     await file.close()
     assert.deepEqual(await read(), revoked('AB01', 'AB02'))
     assert.deepEqual(await read(100), revoked('AB01', 'AB02').slice(1))
@@ -34,7 +34,7 @@ describe('the list of revoked certificates', () => {
   it('preserves the fingerprint of a revocation', async () => {
     const exact = [{ serial: 'AB01', fingerprint: 'f'.repeat(64), until: timestamp(100) }]
     const file = new RevokedFile(nodeFileSystem, time, data, (error) => assert.ifError(error))
-    file.keep(exact)
+    file.save(exact)
     await file.close()
     assert.deepEqual(await read(), exact)
   })
@@ -47,7 +47,7 @@ describe('the list of revoked certificates', () => {
       full.exists = () => Promise.resolve(false)
       full.open = () => Promise.reject(new Error('no space left'))
       const file = new RevokedFile(full, time, data, () => failures++)
-      file.keep(revoked('AB01'))
+      file.save(revoked('AB01'))
       await time.pass(60_000)
       assert.equal(failures, 1)
       full.open = (...all) => nodeFileSystem.open(...all)
@@ -64,15 +64,15 @@ describe('the list of revoked certificates', () => {
     const failures: unknown[] = []
     const full = Object.create(nodeFileSystem) as FileSystem
     const file = new RevokedFile(full, time, data, (error) => failures.push(error))
-    file.keep(revoked('AB01'))
+    file.save(revoked('AB01'))
     await file.close()
     full.open = () => Promise.reject(new Error('no space left'))
-    file.keep(revoked('AB02'))
+    file.save(revoked('AB02'))
     await file.close()
     assert.equal(failures.length, 1)
     assert.deepEqual(await read(), revoked('AB01'))
     full.open = (...all) => nodeFileSystem.open(...all)
-    file.keep(revoked('AB03'))
+    file.save(revoked('AB03'))
     await file.close()
     assert.deepEqual(await read(), revoked('AB03'))
   })

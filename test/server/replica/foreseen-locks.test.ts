@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { ForeseenLocks } from '../../../src/server/replica/foreseen-locks.ts'
+import { ProjectedLocks } from '../../../src/server/replica/foreseen-locks.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
 import {
   abort,
@@ -22,7 +22,7 @@ const on = (sequence: number, key: string): Command =>
 
 describe('projected locks', () => {
   let shard: TestShard
-  let locks: ForeseenLocks
+  let locks: ProjectedLocks
 
   beforeEach(() => {
     shard = new TestShard()
@@ -32,7 +32,7 @@ describe('projected locks', () => {
       evaluationVersion: 1,
       wasDropped: () => false,
     }
-    locks = new ForeseenLocks(shard.replica.machine, { settings })
+    locks = new ProjectedLocks(shard.replica.machine, { settings })
   })
 
   function blockerOf(command: Command): number | undefined {
@@ -51,7 +51,7 @@ describe('projected locks', () => {
     assert.equal(blockerOf(on(2, 'a')), 1)
     assert.equal(blockerOf(write(operationId(3), put('a', 'x'))), 1)
     assert.equal(blockerOf(on(2, 'b')), undefined)
-    locks.settled(on(1, 'a'))
+    locks.completed(on(1, 'a'))
     assert.equal(blockerOf(on(2, 'a')), undefined)
   })
 
@@ -69,7 +69,7 @@ describe('projected locks', () => {
     locks.proposed(on(2, 'a'))
     assert.equal(blockerOf(on(3, 'a')), 2)
     // The commit never reached the log.
-    locks.settled(commit(operationId(1), stamp))
+    locks.completed(commit(operationId(1), stamp))
     assert.equal(blockerOf(on(3, 'a')), 1)
   })
 
@@ -86,7 +86,7 @@ describe('projected locks', () => {
     assert.equal(blockerOf(on(1, 'a')), undefined)
     locks.proposed(on(1, 'a'))
     assert.equal(blockerOf(on(2, 'a')), 1)
-    locks.settled(on(1, 'a'))
+    locks.completed(on(1, 'a'))
     shard.one(on(1, 'a'))
     assert.equal(blockerOf(on(1, 'a')), undefined)
   })

@@ -30,12 +30,12 @@ import type { RigNode } from '../../cluster/rig/rig-node.ts'
 
 const EXPIRY = T0 + 300 * SECOND
 
-type OpenCommand = Omit<CommandCall, 'answered'> & {
-  readonly answered: sinon.SinonSpy<[CommandOutcome], unknown>
+type OpenCommand = Omit<CommandCall, 'onOutcome'> & {
+  readonly onOutcome: sinon.SinonSpy<[CommandOutcome], unknown>
 }
 
-type OpenRead = Omit<ReadCall, 'readAnswered'> & {
-  readonly readAnswered: sinon.SinonSpy<[ReadOutcome], unknown>
+type OpenRead = Omit<ReadCall, 'onReadOutcome'> & {
+  readonly onReadOutcome: sinon.SinonSpy<[ReadOutcome], unknown>
 }
 
 function id(sequence: number): OperationId {
@@ -46,10 +46,10 @@ function putOf(sequence: number, key: string, value = `${sequence}`): Command {
   return write(id(sequence), put(key, value))
 }
 
-function summary({ answered }: OpenCommand): string {
-  if (!answered.called) return 'open'
-  sinon.assert.calledOnce(answered)
-  const [outcome] = answered.firstCall.args
+function summary({ onOutcome }: OpenCommand): string {
+  if (!onOutcome.called) return 'open'
+  sinon.assert.calledOnce(onOutcome)
+  const [outcome] = onOutcome.firstCall.args
   if (outcome.kind === 'refused') {
     return `${outcome.code}${outcome.maybeLogged ? ', perhaps logged' : ''}`
   }
@@ -79,10 +79,10 @@ describe('a replica of a shard', () => {
     return {
       command,
       bytes: encodeCommand(command),
-      log: false,
+      mustLog: false,
       rangeEpoch: 1,
       deadlineMs,
-      answered: sinon.fake<[CommandOutcome], unknown>(),
+      onOutcome: sinon.fake<[CommandOutcome], unknown>(),
     }
   }
 
@@ -98,22 +98,22 @@ describe('a replica of a shard', () => {
       read: { ...get, ...fields } as Read,
       rangeEpoch: 1,
       deadlineMs: Infinity,
-      readAnswered: sinon.fake<[ReadOutcome], unknown>(),
+      onReadOutcome: sinon.fake<[ReadOutcome], unknown>(),
     }
     replica.read(call)
     return call
   }
 
-  function valueOf({ readAnswered }: OpenRead): unknown {
-    sinon.assert.calledOnce(readAnswered)
-    const [outcome] = readAnswered.firstCall.args
+  function valueOf({ onReadOutcome }: OpenRead): unknown {
+    sinon.assert.calledOnce(onReadOutcome)
+    const [outcome] = onReadOutcome.firstCall.args
     if (outcome.kind === 'refused') return outcome.code
     assert(outcome.reply.kind === 'rows')
     return outcome.reply.rows[0]?.value?.value
   }
 
   async function done(call: OpenCommand): Promise<string> {
-    await cluster.time.until(() => call.answered.called, operationKey(id(0)))
+    await cluster.time.until(() => call.onOutcome.called, operationKey(id(0)))
     return summary(call)
   }
 
@@ -128,7 +128,7 @@ describe('a replica of a shard', () => {
     for (const other of others()) {
       const call = submit(putOf(1, 'k'), Infinity, other.node.host.replica(leader.shard))
       assert.equal(summary(call), 'NOT_LEADER')
-      const [outcome] = call.answered.firstCall.args
+      const [outcome] = call.onOutcome.firstCall.args
       assert(outcome.kind === 'refused' && outcome.leader === node.id)
     }
   })
@@ -184,7 +184,7 @@ describe('a replica of a shard', () => {
       assert.equal(summary(calls[0]!), 'NOT_LEADER, perhaps logged')
       cluster.network.heal()
       await cluster.time.pass(3_000)
-      for (const { answered } of calls) sinon.assert.calledOnce(answered)
+      for (const { onOutcome } of calls) sinon.assert.calledOnce(onOutcome)
     })
 
     it('redirects lock waiters to the next leader as never logged', async () => {
@@ -210,7 +210,7 @@ describe('a replica of a shard', () => {
       // message.
       const stale = read()
       node.time.resume()
-      await cluster.time.until(() => stale.readAnswered.called, 'a response')
+      await cluster.time.until(() => stale.onReadOutcome.called, 'a response')
       assert.equal(valueOf(stale), 'NOT_LEADER')
     })
   })
@@ -225,7 +225,7 @@ describe('a replica of a shard', () => {
     const next = await otherLeader()
     const call = submit(putOf(2, 'k', 'second'), Infinity, next)
     assert.equal(await done(call), 'written')
-    const [outcome] = call.answered.firstCall.args
+    const [outcome] = call.onOutcome.firstCall.args
     assert(outcome.kind === 'reply' && outcome.reply.kind === 'written')
     assert(outcome.reply.result.timestamp > ceilingBefore)
     cluster.network.heal()
@@ -238,10 +238,10 @@ describe('a replica of a shard', () => {
       beats.some(({ heartbeatResponses }) => heartbeatResponses.shards.length > 0) ? 'hold' : 'pass'
     const call = read()
     await cluster.time.pass(50)
-    sinon.assert.notCalled(call.readAnswered)
+    sinon.assert.notCalled(call.onReadOutcome)
     cluster.network.tap = () => 'pass'
     cluster.network.release()
-    await cluster.time.until(() => call.readAnswered.called, 'a response')
+    await cluster.time.until(() => call.onReadOutcome.called, 'a response')
     assert.equal(valueOf(call), 'value')
   })
 
@@ -274,7 +274,7 @@ describe('a replica of a shard', () => {
     beforeEach(async () => {
       const held = submit(prepare(id(1), [put('k', 'held')], { age: T0 + 5 }))
       assert.equal(await done(held), 'prepared')
-      const [outcome] = held.answered.firstCall.args
+      const [outcome] = held.onOutcome.firstCall.args
       assert(outcome.kind === 'reply')
       stamp = stampOf(outcome.reply)
     })
@@ -283,12 +283,12 @@ describe('a replica of a shard', () => {
       const order: string[] = []
       const calls = [2, 3, 4].map((sequence) => {
         const call = callOf(putOf(sequence, 'k'))
-        const { answered } = call
+        const { onOutcome } = call
         leader.submit({
           ...call,
-          answered: (outcome) => {
+          onOutcome: (outcome) => {
             order.push(`${sequence}`)
-            answered(outcome)
+            onOutcome(outcome)
           },
         })
         return call
@@ -317,13 +317,13 @@ describe('a replica of a shard', () => {
     })
 
     it('piggybacks the commit on the next command, or proposes it at the next tick', async () => {
-      const { lastIndex } = leader.node
+      const { lastIndex } = leader.raft
       const end = submit(commit(id(1), stamp))
       await cluster.time.pass(1)
-      assert.equal(leader.node.lastIndex, lastIndex)
+      assert.equal(leader.raft.lastIndex, lastIndex)
       assert.equal(await done(submit(putOf(2, 'free'))), 'written')
       assert.equal(summary(end), 'done')
-      assert.equal(leader.node.lastIndex, lastIndex + 1)
+      assert.equal(leader.raft.lastIndex, lastIndex + 1)
     })
 
     it('responds to a duplicate commit immediately, since the shard may hibernate', async () => {
@@ -336,12 +336,12 @@ describe('a replica of a shard', () => {
     })
 
     it('proposes the commit immediately if a read is waiting for it', async () => {
-      const { lastIndex } = leader.node
+      const { lastIndex } = leader.raft
       submit(commit(id(1), stamp))
       const reading = read()
       await cluster.time.pass(0)
-      assert.equal(leader.node.lastIndex, lastIndex + 1)
-      await cluster.time.until(() => reading.readAnswered.called, 'a response')
+      assert.equal(leader.raft.lastIndex, lastIndex + 1)
+      await cluster.time.until(() => reading.onReadOutcome.called, 'a response')
       assert.equal(valueOf(reading), 'held')
     })
 
@@ -392,7 +392,7 @@ describe('a replica of a shard', () => {
       assert.equal(summary(call), 'DEADLINE')
       submit(commit(id(1), stamp))
       await cluster.time.pass(100)
-      sinon.assert.calledOnce(call.answered)
+      sinon.assert.calledOnce(call.onOutcome)
     })
 
     it('keeps the lock on the next leader until the sweep recovers the abandoned transaction', async () => {
@@ -408,10 +408,10 @@ describe('a replica of a shard', () => {
     it('serves reads below the prepare timestamp without waiting', async () => {
       const call = read(leader, { at: timestamp(stamp - 1) })
       await cluster.time.pass(300)
-      sinon.assert.calledOnce(call.readAnswered)
+      sinon.assert.calledOnce(call.onReadOutcome)
       const at = read(leader, { at: timestamp(stamp) })
       await cluster.time.pass(300)
-      sinon.assert.notCalled(at.readAnswered)
+      sinon.assert.notCalled(at.onReadOutcome)
     })
   })
 })

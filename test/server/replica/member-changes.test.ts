@@ -4,7 +4,7 @@ import { nodeId, replicaId, type NodeId, type ReplicaId } from '../../../src/bas
 import type { MembersRequest } from '../../../src/net/peer/transport.ts'
 import type { ProgressView } from '../../../src/raft/index.ts'
 import type { CommandCall } from '../../../src/server/calls/calls.ts'
-import { changingShard, MemberChanges } from '../../../src/server/replica/member-changes.ts'
+import { reconfigurableShard, MemberChanges } from '../../../src/server/replica/member-changes.ts'
 import type { Descriptor, ReplicaRole } from '../../../src/shard/descriptor.ts'
 import { TestLedReplica } from './test-leader.ts'
 
@@ -15,13 +15,13 @@ describe('a leader that receives a membership request', () => {
   let submitted: string[]
 
   beforeEach(() => {
-    led = new TestLedReplica({ conditions: { lives: () => true, mayLead: () => true } })
+    led = new TestLedReplica({ conditions: { isLive: () => true, mayLead: () => true } })
     submitted = []
     const proposals = {
-      splitUnderWay: false,
+      isSplitInFlight: false,
       submit: ({ command }: CommandCall) => submitted.push(command.kind),
     }
-    members = new MemberChanges(changingShard(led, proposals))
+    members = new MemberChanges(reconfigurableShard(led, proposals))
     become(['voter', 'voter', 'voter', 'learner'])
   })
 
@@ -40,16 +40,16 @@ describe('a leader that receives a membership request', () => {
 
   function progress(id: ReplicaId, changes: Partial<ProgressView>): void {
     const view = { id, match: 0, state: 'replicate', recentlyActive: true, ...changes }
-    led.node.progress.set(id, view as ProgressView)
+    led.raft.progress.set(id, view as ProgressView)
   }
 
   const ask = (step: MembersRequest['step'], epoch = led.machine.descriptor.epoch) =>
-    members.take({ shard: led.shard, epoch, step })
+    members.executeStep({ shard: led.shard, epoch, step })
 
   const swap = (add: number, remove: number) =>
     ask({ kind: 'swap', add: replicaId(add), remove: replicaId(remove) })
 
-  const changes = () => led.node.changes.map(({ changes: some }) => some)
+  const changes = () => led.raft.changes.map(({ changes: some }) => some)
 
   it('ignores a request with a stale epoch', () => {
     const step = { kind: 'add-learner', node: nodeId(9) } as const
@@ -66,10 +66,10 @@ describe('a leader that receives a membership request', () => {
 
   it('reports a replica as caught up after two consecutive up-to-date polls', () => {
     const look = () => ask({ kind: 'catch-up', replica: replicaId(4) }).done
-    led.node.lastIndex = 100
+    led.raft.lastIndex = 100
     progress(replicaId(4), { match: 90 })
     assert.deepEqual([look(), look()], [false, false])
-    led.node.lastIndex = 120
+    led.raft.lastIndex = 120
     progress(replicaId(4), { match: 100 })
     assert.equal(look(), false)
     progress(replicaId(4), { match: 120 })
@@ -88,7 +88,7 @@ describe('a leader that receives a membership request', () => {
 
   it('does not swap while the remaining voters lack a quorum without the new one', () => {
     progress(replicaId(3), { recentlyActive: false })
-    led.conditions.lives = (node) => node !== 3
+    led.conditions.isLive = (node) => node !== 3
     assert.match(swap(4, 2).note, /1 of the other replicas are responsive, but 2 are required/)
     assert.equal(swap(4, 3).note, '', 'removing the unresponsive voter is allowed')
   })
@@ -111,10 +111,10 @@ describe('a leader that receives a membership request', () => {
     progress(replicaId(2), { match: 5 })
     progress(replicaId(3), { match: 6 })
     assert.match(swap(4, 1).note, /transferred to another replica first/)
-    assert.deepEqual(led.node.transferLeader.args, [[3]])
+    assert.deepEqual(led.raft.transferLeader.args, [[3]])
     led.conditions.mayLead = (node: NodeId) => node !== 3
     swap(4, 1)
-    assert.deepEqual(led.node.transferLeader.lastCall.args, [2])
+    assert.deepEqual(led.raft.transferLeader.lastCall.args, [2])
     assert.deepEqual(changes(), [])
   })
 

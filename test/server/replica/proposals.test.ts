@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { keyspaceId, timestamp } from '../../../src/base/ids.ts'
 import type { CommandCall } from '../../../src/server/calls/calls.ts'
-import { ledElsewhere } from '../../../src/server/replica/led-replica.ts'
+import { leadershipLost } from '../../../src/server/replica/led-replica.ts'
 import { Proposals } from '../../../src/server/replica/proposals.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
 import {
@@ -41,7 +41,7 @@ describe('a leader’s proposals', () => {
 
   /** Applies the oldest in-flight entry. */
   function settle(): void {
-    const { index, term } = led.node.entries.shift()!
+    const { index, term } = led.raft.entries.shift()!
     proposals.take(index, term)
   }
 
@@ -52,7 +52,7 @@ describe('a leader’s proposals', () => {
     submit(write(operationId(3), put('c', 'v')))
     settle()
     proposals.closeBatch()
-    const [first, second] = led.node.batches
+    const [first, second] = led.raft.batches
     assert.equal(first?.commands.length, 2)
     assert.equal(first.rangeEpoch, 1)
     assert(second!.writeTimestamp > first.writeTimestamp + 1, 'timestamps increase across all commands')
@@ -64,13 +64,13 @@ describe('a leader’s proposals', () => {
     assert(led.clock.peek() < led.machine.lastTimestamp)
     submit({ kind: 'settle', config: 1 })
     proposals.closeBatch()
-    assert(led.node.batches[0]!.writeTimestamp > led.machine.lastTimestamp)
+    assert(led.raft.batches[0]!.writeTimestamp > led.machine.lastTimestamp)
   })
 
   it('carry all inputs of evaluation in the entry', () => {
     submit()
     proposals.closeBatch()
-    const [{ keyspaces, limits, rangeEpoch } = assert.fail()] = led.node.batches
+    const [{ keyspaces, limits, rangeEpoch } = assert.fail()] = led.raft.batches
     assert.deepEqual([keyspaces, limits, rangeEpoch], [[RULES], LIMITS, 1])
   })
 
@@ -79,10 +79,10 @@ describe('a leader’s proposals', () => {
     led.conditions.settings = { ...settings, evaluationVersion: 4 }
     submit()
     proposals.closeBatch()
-    assert.equal(led.node.batches[0]?.evaluationVersion, 4)
+    assert.equal(led.raft.batches[0]?.evaluationVersion, 4)
     led.conditions.settings = { ...settings, evaluationVersion: 0 }
     const early = submit()
-    sinon.assert.calledOnceWithMatch(early.answered, { code: 'UNIMPLEMENTED', maybeLogged: false })
+    sinon.assert.calledOnceWithMatch(early.onOutcome, { code: 'UNIMPLEMENTED', maybeLogged: false })
     sinon.assert.calledOnceWithExactly(dropped, early)
   })
 
@@ -90,15 +90,15 @@ describe('a leader’s proposals', () => {
     const early = submit(write(operationId(1), { ...put('a', 'v'), keyspace: keyspaceId(9) }))
     submit(write(operationId(2), put('b', 'v')))
     proposals.closeBatch()
-    assert.equal(led.node.batches[0]?.commands.length, 1)
-    sinon.assert.calledOnceWithMatch(early.answered, { code: 'STALE_EPOCH', maybeLogged: false })
+    assert.equal(led.raft.batches[0]?.commands.length, 1)
+    sinon.assert.calledOnceWithMatch(early.onOutcome, { code: 'STALE_EPOCH', maybeLogged: false })
     sinon.assert.calledOnceWithExactly(dropped, early)
   })
 
   it('for a dropped keyspace are logged without its rules, so that apply rejects them permanently', () => {
     submit(write(operationId(1), { ...put('a', 'v'), keyspace: DROPPED }))
     proposals.closeBatch()
-    const [{ commands, keyspaces } = assert.fail()] = led.node.batches
+    const [{ commands, keyspaces } = assert.fail()] = led.raft.batches
     assert.deepEqual([commands.length, keyspaces], [1, []])
   })
 
@@ -106,7 +106,7 @@ describe('a leader’s proposals', () => {
     const committedAt = led.clock.peek() + 5 * SECOND
     submit(commit(operationId(1), committedAt))
     proposals.closeBatch()
-    assert(led.node.batches[0]!.writeTimestamp > committedAt)
+    assert(led.raft.batches[0]!.writeTimestamp > committedAt)
   })
 
   it('get increasing timestamps when the wall clock goes backwards', () => {
@@ -117,20 +117,20 @@ describe('a leader’s proposals', () => {
     sinon.stub(led.time, 'wallMicros').returns(fallen)
     submit()
     proposals.closeBatch()
-    assert(led.node.batches[1]!.writeTimestamp > led.node.batches[0]!.writeTimestamp)
+    assert(led.raft.batches[1]!.writeTimestamp > led.raft.batches[0]!.writeTimestamp)
   })
 
   it('set a read-timestamp bound beyond their timestamps and at least as high as a reader needs', () => {
     submit()
     proposals.closeBatch()
     settle()
-    const [{ readBound, writeTimestamp } = assert.fail()] = led.node.batches
+    const [{ readBound, writeTimestamp } = assert.fail()] = led.raft.batches
     assert.equal(readBound, writeTimestamp + 1 + 100_000)
     const wanted = timestamp(led.clock.peek() + 5 * SECOND)
-    proposals.raiseCeiling(wanted)
+    proposals.raiseReadBound(wanted)
     submit()
     proposals.closeBatch()
-    assert.equal(led.node.batches[1]!.readBound, wanted)
+    assert.equal(led.raft.batches[1]!.readBound, wanted)
   })
 
   it('are divided in order when they exceed one entry', () => {
@@ -141,19 +141,19 @@ describe('a leader’s proposals', () => {
     proposals.closeBatch()
     settle()
     proposals.closeBatch()
-    const ids = led.node.batches.flatMap(({ commands }) =>
+    const ids = led.raft.batches.flatMap(({ commands }) =>
       commands.map((command) => 'id' in command && command.id.sequence),
     )
     assert.deepEqual(ids, [1, 2, 3, 4])
     assert.deepEqual(
-      led.node.batches.map(({ commands }) => commands.length),
+      led.raft.batches.map(({ commands }) => commands.length),
       [2, 2],
     )
-    for (const { answered } of calls) sinon.assert.notCalled(answered)
+    for (const { onOutcome } of calls) sinon.assert.notCalled(onOutcome)
   })
 
   describe('that include a split', () => {
-    const kinds = () => led.node.batches.map(({ commands }) => commands.map(({ kind }) => kind))
+    const kinds = () => led.raft.batches.map(({ commands }) => commands.map(({ kind }) => kind))
 
     it('end the entry with the split, and pause the shard until it is applied', () => {
       submit(write(operationId(1), put('a', 'v')))
@@ -161,9 +161,9 @@ describe('a leader’s proposals', () => {
       submit(write(operationId(2), put('b', 'v')))
       proposals.closeBatch()
       assert.deepEqual(kinds(), [['write', 'split']])
-      assert.equal(proposals.splitUnderWay, true)
+      assert.equal(proposals.isSplitInFlight, true)
       settle()
-      assert.equal(proposals.splitUnderWay, false)
+      assert.equal(proposals.isSplitInFlight, false)
     })
 
     it('also pause for a duplicate split, because the first may have had no effect', () => {
@@ -173,7 +173,7 @@ describe('a leader’s proposals', () => {
       proposals.closeBatch()
       settle()
       proposals.closeBatch()
-      assert.equal(proposals.splitUnderWay, true)
+      assert.equal(proposals.isSplitInFlight, true)
       assert.deepEqual(kinds(), [['split'], ['split']])
     })
 
@@ -194,35 +194,35 @@ describe('a leader’s proposals', () => {
   it('find the calls of an entry by index and term', () => {
     const call = submit()
     proposals.closeBatch()
-    const [{ index, term } = assert.fail()] = led.node.entries
+    const [{ index, term } = assert.fail()] = led.raft.entries
     assert.equal(proposals.take(index - 1, term), undefined)
     assert.equal(proposals.peek(index, term)?.commands.length, 1)
     assert.equal(proposals.peek(index, term + 1), undefined)
     assert.deepEqual(proposals.take(index, term)?.calls, [call])
-    sinon.assert.notCalled(call.answered)
+    sinon.assert.notCalled(call.onOutcome)
   })
 
   it('are rejected as not logged when another leader’s entry replaces theirs', () => {
     const call = submit()
     proposals.closeBatch()
-    const [{ index, term } = assert.fail()] = led.node.entries
+    const [{ index, term } = assert.fail()] = led.raft.entries
     assert.equal(proposals.take(index, term + 1), undefined)
     const expected = { code: 'NOT_LEADER', maybeLogged: false } as const
-    sinon.assert.calledOnceWithMatch(call.answered, expected)
+    sinon.assert.calledOnceWithMatch(call.onOutcome, expected)
   })
 
   it('are all rejected once on loss of leadership: in-flight ones as possibly logged, open ones as not logged', () => {
     const logged = submit()
     proposals.closeBatch()
     const open = submit()
-    proposals.end(ledElsewhere(led))
-    proposals.end(ledElsewhere(led))
+    proposals.end(leadershipLost(led))
+    proposals.end(leadershipLost(led))
     settle()
     proposals.closeBatch()
     const code = 'NOT_LEADER'
-    sinon.assert.calledOnceWithMatch(logged.answered, { code, maybeLogged: true })
-    sinon.assert.calledOnceWithMatch(open.answered, { code, maybeLogged: false })
-    assert.equal(led.node.batches.length, 1)
+    sinon.assert.calledOnceWithMatch(logged.onOutcome, { code, maybeLogged: true })
+    sinon.assert.calledOnceWithMatch(open.onOutcome, { code, maybeLogged: false })
+    assert.equal(led.raft.batches.length, 1)
   })
 
   it('are rejected, and the lock queues notified, when the Raft core does not accept them', () => {
@@ -230,10 +230,10 @@ describe('a leader’s proposals', () => {
       ['uncommitted-limit', 'OVERLOADED'],
       ['not-leader', 'NOT_LEADER'],
     ] as const) {
-      led.node.refusal = refusal
+      led.raft.refusal = refusal
       const call = submit()
       proposals.closeBatch()
-      sinon.assert.calledOnceWithMatch(call.answered, { code, maybeLogged: false })
+      sinon.assert.calledOnceWithMatch(call.onOutcome, { code, maybeLogged: false })
       sinon.assert.calledWith(dropped, call)
     }
   })
@@ -243,7 +243,7 @@ describe('a leader’s proposals', () => {
     assert.equal(answerTo(submit()), 'OVERLOADED')
     submit(commit(operationId(3), T0))
     proposals.closeBatch()
-    const kinds = led.node.batches[0]?.commands.map(({ kind }) => kind)
+    const kinds = led.raft.batches[0]?.commands.map(({ kind }) => kind)
     assert.deepEqual(kinds, ['raise-ceiling', 'commit'])
   })
 
@@ -254,16 +254,16 @@ describe('a leader’s proposals', () => {
     submit(commit(operationId(3), T0))
     submit({ kind: 'raise-ceiling' })
     proposals.closeBatch()
-    assert.equal(led.node.batches[0]?.commands.length, 3)
+    assert.equal(led.raft.batches[0]?.commands.length, 3)
   })
 
   it('are admitted on a full disk if they may already be logged and enough of the reserve is left', () => {
     led.conditions.isAnyDiskShort = true
-    proposals.submit(callOf(write(operationId(1), put('k', 'v')), { log: true }))
+    proposals.submit(callOf(write(operationId(1), put('k', 'v')), { mustLog: true }))
     proposals.closeBatch()
-    assert.equal(led.node.batches[0]?.commands.length, 1)
+    assert.equal(led.raft.batches[0]?.commands.length, 1)
     led.conditions.isDiskNearlyOut = true
-    const call = callOf(write(operationId(2), put('k', 'v')), { log: true })
+    const call = callOf(write(operationId(2), put('k', 'v')), { mustLog: true })
     proposals.submit(call)
     assert.equal(answerTo(call), 'DISK_FULL')
   })

@@ -56,7 +56,7 @@ describe('reads on a leader', () => {
       const { readBound } = led.machine
       const calls = [led.read(), led.read({ at: readBound })]
       assert.deepEqual(calls.map(answerTo), ['open', 'open'])
-      assert.equal(led.leader.mayRest(), false)
+      assert.equal(led.leader.canHibernate(), false)
       led.commit()
       assert.deepEqual(calls.map(answerTo), ['rows', 'rows'])
     })
@@ -84,7 +84,7 @@ describe('reads on a leader', () => {
   describe('of the newest versions', () => {
     it('check the lease after the value was read', () => {
       const getNewest = sinon.spy(led.machine, 'getNewest')
-      const hasLease = sinon.spy(led.node, 'hasLease')
+      const hasLease = sinon.spy(led.raft, 'hasLease')
       assert.equal(answerTo(led.read()), 'rows')
       sinon.assert.callOrder(getNewest, hasLease)
     })
@@ -92,7 +92,7 @@ describe('reads on a leader', () => {
     it('return no stale data if the process pauses between the read and the lease check', () => {
       // Simulates the pause: the lease has expired by the time the value is read.
       sinon.stub(led.machine, 'getNewest').callsFake(() => {
-        led.node.isLeased = false
+        led.raft.isLeased = false
         return { kind: 'rows', rows: [rowOf()] }
       })
       led.wake.resetHistory()
@@ -100,16 +100,16 @@ describe('reads on a leader', () => {
       assert.equal(answerTo(call), 'open')
       sinon.assert.called(led.wake)
       led.turn()
-      assert.equal(led.node.rounds.length, 1)
+      assert.equal(led.raft.rounds.length, 1)
     })
 
     it('also check the lease after loading rows from the engine', async () => {
       const getNewest = sinon.spy(led.machine, 'getNewest')
       const fill = sinon.spy(led.machine, 'fill')
-      const hasLease = sinon.spy(led.node, 'hasLease')
+      const hasLease = sinon.spy(led.raft, 'hasLease')
       const call = led.read({ keys: [keyOfText('not cached')] })
       sinon.assert.notCalled(hasLease)
-      led.node.isLeased = false
+      led.raft.isLeased = false
       await promisesSettle()
       assert.equal(answerTo(call), 'open')
       sinon.assert.callOrder(getNewest, fill, getNewest, hasLease)
@@ -137,15 +137,15 @@ describe('reads on a leader', () => {
     })
 
     it('share one ReadIndex round per turn without a lease, and are evaluated again once it is confirmed and applied', () => {
-      led.node.isLeased = false
+      led.raft.isLeased = false
       const calls = [led.read(), led.read()]
       led.turn()
       led.turn()
-      assert.equal(led.node.rounds.length, 1)
+      assert.equal(led.raft.rounds.length, 1)
       const getNewest = sinon.spy(led.machine, 'getNewest')
       led.submit(write(operationId(2), put('a', 'x')))
       led.turn()
-      led.confirmRound(led.node.lastIndex)
+      led.confirmRound(led.raft.lastIndex)
       assert.deepEqual(calls.map(answerTo), ['open', 'open'])
       sinon.assert.notCalled(getNewest)
       led.commit()
@@ -154,19 +154,19 @@ describe('reads on a leader', () => {
     })
 
     it('are not confirmed by a round that started before they arrived', () => {
-      led.node.isLeased = false
+      led.raft.isLeased = false
       led.read()
       led.turn()
       const late = led.read()
       led.confirmRound()
       assert.equal(answerTo(late), 'open')
       led.turn()
-      assert.equal(led.node.rounds.length, 2)
+      assert.equal(led.raft.rounds.length, 2)
     })
 
     it('need no clock in read-index mode', () => {
       led = new TestLeader({ readMode: 'read-index' })
-      const hasLease = sinon.spy(led.node, 'hasLease')
+      const hasLease = sinon.spy(led.raft, 'hasLease')
       const call = led.read()
       assert.equal(answerTo(call), 'open')
       led.turn()
@@ -176,7 +176,7 @@ describe('reads on a leader', () => {
     })
 
     it('are redirected if the Raft core does not start a round', () => {
-      led.node.isLeased = led.node.takesRounds = false
+      led.raft.isLeased = led.raft.takesRounds = false
       const call = led.read()
       led.turn()
       assert.equal(answerTo(call), 'NOT_LEADER')
@@ -218,7 +218,7 @@ describe('reads on a leader', () => {
       await led.time.pass(200)
       led.leader.tick(led.time.monotonicMs())
       led.turn()
-      assert.equal(led.node.entries.length, 0, 'nothing is proposed until the timestamp is near')
+      assert.equal(led.raft.entries.length, 0, 'nothing is proposed until the timestamp is near')
       await led.time.pass(200)
       led.leader.tick(led.time.monotonicMs())
       led.turn()
@@ -231,7 +231,7 @@ describe('reads on a leader', () => {
       const call = led.read({ at })
       assert.equal(answerTo(call), 'open')
       led.turn()
-      assert(led.node.batches.at(-1)!.readBound >= at)
+      assert(led.raft.batches.at(-1)!.readBound >= at)
       led.commit()
       assert.equal(answerTo(call), 'rows')
     })
@@ -241,7 +241,7 @@ describe('reads on a leader', () => {
       led.turn()
       const call = led.read({ at: led.machine.readBound })
       assert.equal(answerTo(call), 'open')
-      led.node.lastIndex++
+      led.raft.lastIndex++
       led.commit()
       assert.equal(answerTo(call), 'rows')
     })
@@ -264,7 +264,7 @@ describe('reads on a leader', () => {
     })
 
     it('need no lease, because the rows can no longer change', () => {
-      led.node.isLeased = false
+      led.raft.isLeased = false
       assert.equal(answerTo(led.read({ at: led.machine.readBound })), 'rows')
     })
 
@@ -291,7 +291,7 @@ describe('reads on a leader', () => {
     })
 
     it('of the latest versions check leadership after the page is read', async () => {
-      led.node.isLeased = false
+      led.raft.isLeased = false
       const planScan = sinon.spy(led.machine, 'planScan')
       const call = led.read(scanOf())
       led.turn()
@@ -306,7 +306,7 @@ describe('reads on a leader', () => {
     })
 
     it('at a timestamp need no leadership check', async () => {
-      led.node.isLeased = false
+      led.raft.isLeased = false
       const call = led.read(scanOf({ at: led.machine.readBound }))
       await promisesSettle()
       assert.equal(answerTo(call), 'page')
@@ -338,9 +338,9 @@ describe('reads on a leader', () => {
         at: timestamp(at),
       }) as const
 
-    const changedOf = ({ readAnswered }: TestRead) => {
-      sinon.assert.calledOnce(readAnswered)
-      const [outcome] = readAnswered.firstCall.args
+    const changedOf = ({ onReadOutcome }: TestRead) => {
+      sinon.assert.calledOnce(onReadOutcome)
+      const [outcome] = onReadOutcome.firstCall.args
       assert(outcome.kind === 'read' && outcome.reply.kind === 'confirmed')
       return outcome.reply.changed
     }
@@ -351,12 +351,12 @@ describe('reads on a leader', () => {
       const call = led.read(confirmOf(at))
       assert(led.clock.peek() >= at, 'later timestamps are above the reads')
       led.turn()
-      assert(led.node.batches.at(-1)!.readBound >= at)
-      led.node.lastIndex++
+      assert(led.raft.batches.at(-1)!.readBound >= at)
+      led.raft.lastIndex++
       led.commit()
       sinon.assert.notCalled(confirm)
-      led.node.lastIndex--
-      led.node.propose(led.state.entry({ kind: 'raise-ceiling' }))
+      led.raft.lastIndex--
+      led.raft.propose(led.state.entry({ kind: 'raise-ceiling' }))
       led.commit()
       sinon.assert.calledOnce(confirm)
       assert(confirm.firstCall.args[3] >= at, 'expiry is evaluated again at that time or later')
@@ -377,7 +377,7 @@ describe('reads on a leader', () => {
 
     it('check the lease last, and validate again after a ReadIndex round', () => {
       const confirm = sinon.stub(led.machine, 'confirm').returns({ kind: 'unchanged' })
-      const hasLease = sinon.stub(led.node, 'hasLease').returns(false)
+      const hasLease = sinon.stub(led.raft, 'hasLease').returns(false)
       const call = led.read(confirmOf(led.machine.readBound))
       assert.equal(answerTo(call), 'open')
       sinon.assert.callOrder(confirm, hasLease)
@@ -403,16 +403,16 @@ describe('reads on a leader', () => {
   it('are all rejected once on loss of leadership, whatever they are waiting for', async () => {
     const release = led.lock()
     const forLock = led.read()
-    led.node.isLeased = false
+    led.raft.isLeased = false
     const inRound = led.read({ keys: [keyOfText('free')] })
     await promisesSettle()
     led.turn()
     const unconfirmed = led.read({ keys: [keyOfText('free')] })
     const { readBound } = led.machine
     const forCeiling = led.read({ at: timestamp(readBound + 1) })
-    led.node.lastIndex++
+    led.raft.lastIndex++
     const forIndex = led.read({ at: readBound })
-    led.node.lastIndex--
+    led.raft.lastIndex--
     const forRows = led.read({ keys: [keyOfText('not cached')] })
     const calls = [inRound, unconfirmed, forCeiling, forIndex, forLock, forRows]
     assert.deepEqual(new Set(calls.map(answerTo)), new Set(['open']))
@@ -421,7 +421,7 @@ describe('reads on a leader', () => {
     assert.deepEqual(new Set(calls.map(answerTo)), new Set(['NOT_LEADER']))
     led.confirmRound()
     release()
-    for (const { readAnswered } of calls) sinon.assert.calledOnce(readAnswered)
+    for (const { onReadOutcome } of calls) sinon.assert.calledOnce(onReadOutcome)
   })
 
   it('that wait for a lock fail at their deadline, and no earlier', () => {
@@ -438,22 +438,22 @@ describe('reads on a leader', () => {
   it('wait for their own log index, independently of other reads', () => {
     led.submit(write(operationId(2), put('k', 'x')))
     led.turn()
-    led.node.lastIndex++
+    led.raft.lastIndex++
     const stuck = led.read({ at: led.machine.readBound })
-    led.node.isLeased = false
+    led.raft.isLeased = false
     const confirmed = led.read()
     led.turn()
-    led.confirmRound(led.node.lastIndex - 1)
+    led.confirmRound(led.raft.lastIndex - 1)
     assert.equal(answerTo(confirmed), 'open')
     led.commit()
     assert.deepEqual([stuck, confirmed].map(answerTo), ['open', 'rows'])
   })
 
   it('include a leader hint when they are redirected', () => {
-    led.node.isLeased = false
+    led.raft.isLeased = false
     const call = led.read()
     led.depose()
-    const [outcome] = call.readAnswered.firstCall.args
+    const [outcome] = call.onReadOutcome.firstCall.args
     assert(outcome.kind === 'refused' && outcome.leader === nodeId(2))
   })
 })

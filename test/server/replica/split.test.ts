@@ -21,8 +21,8 @@ describe('a leader that receives a split request', () => {
     return call
   }
 
-  const kinds = ({ node }: TestLeader) =>
-    node.entries.map(({ batch }) => batch.commands.map(({ kind }) => kind))
+  const kinds = ({ raft }: TestLeader) =>
+    raft.entries.map(({ batch }) => batch.commands.map(({ kind }) => kind))
 
   it('proposes it with shares from the engine’s size estimates, or else from the token range', async () => {
     for (const bytes of [1_000, 0]) {
@@ -32,7 +32,7 @@ describe('a leader that receives a split request', () => {
         .stub(led.engine, 'approximateSize')
         .callsFake((gte) => Promise.resolve(gte.readUInt32BE(9) === TOKEN ? bytes : 3 * bytes))
       await ask(led)
-      const [command] = led.node.batches.at(-1)!.commands
+      const [command] = led.raft.batches.at(-1)!.commands
       assert(command?.kind === 'split')
       assert.deepEqual(
         command.shares.map(({ millionths }) => millionths),

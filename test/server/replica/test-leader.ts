@@ -21,12 +21,12 @@ import type {
   ReadCall,
   ReadOutcome,
 } from '../../../src/server/calls/calls.ts'
-import { CommitLine } from '../../../src/server/calls/commit-line.ts'
-import type { Conditions } from '../../../src/server/replica/conditions.ts'
+import { CommitBacklog } from '../../../src/server/calls/commit-line.ts'
+import type { NodeConditions } from '../../../src/server/replica/conditions.ts'
 import type { ReplicaEnvironment } from '../../../src/server/replica/environment.ts'
 import { ShardLeader } from '../../../src/server/replica/leader.ts'
-import type { LeaderCore, LedReplica } from '../../../src/server/replica/led-replica.ts'
-import type { ReplicaNews } from '../../../src/server/replica/news.ts'
+import type { LeaderCore, ReplicaContext } from '../../../src/server/replica/led-replica.ts'
+import type { ReplicaEvent } from '../../../src/server/replica/news.ts'
 import { WatchedShards } from '../../../src/server/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../src/shard/machine.ts'
 import { decodeBatch, encodeCommand } from '../../../src/shard/entries/command-codec.ts'
@@ -55,7 +55,7 @@ import {
   write,
 } from '../../shard/replica.ts'
 
-type Settings = Conditions['settings']
+type Settings = NodeConditions['settings']
 
 export const SETTINGS: Settings = {
   limits: LIMITS,
@@ -128,20 +128,20 @@ export class TestCore implements LeaderCore {
 }
 
 type Parts = Partial<Pick<ReplicaEnvironment, 'readMode' | 'batchBytesMax'>> & {
-  readonly conditions?: Partial<Conditions>
+  readonly conditions?: Partial<NodeConditions>
 }
 
 /** A replica of `SHARD` on node 1. */
-export class TestLedReplica implements LedReplica {
+export class TestLedReplica implements ReplicaContext {
   readonly shard = SHARD
-  readonly node = new TestCore()
+  readonly raft = new TestCore()
   readonly state = new TestShard()
   readonly time = new FakeTime()
   readonly clock = new HybridClock(this.time)
   readonly engine = new MemoryStore().open()
-  readonly conditions: { -readonly [Name in keyof Conditions]: Conditions[Name] }
+  readonly conditions: { -readonly [Name in keyof NodeConditions]: NodeConditions[Name] }
   readonly environment: ReplicaEnvironment
-  readonly told: ReplicaNews[] = []
+  readonly told: ReplicaEvent[] = []
   readonly wake = sinon.fake<[ShardId], unknown>()
   readonly fatal = sinon.fake<[unknown], unknown>()
   leaderNode: NodeId | undefined = nodeId(2)
@@ -157,7 +157,7 @@ export class TestLedReplica implements LedReplica {
       isDiskShort: () => this.conditions.isAnyDiskShort,
       clockStepMs: () => -Infinity,
       isResuming: () => false,
-      lives: () => false,
+      isLive: () => false,
       mayLead: () => false,
       ...conditions,
     }
@@ -170,18 +170,18 @@ export class TestLedReplica implements LedReplica {
       batchBytesMax: 1_000,
       newestEvaluation: EVALUATION_VERSION,
       conditions: this.conditions,
-      keeper: { durablyApplied: () => undefined },
+      logTruncator: { durablyApplied: () => undefined },
       watched: new WatchedShards(),
-      commits: new CommitLine(),
+      commitBacklog: new CommitBacklog(),
       wake: this.wake,
-      tell: (news) => this.told.push(news),
+      emit: (news) => this.told.push(news),
       splitOff: () => false,
       fatal: this.fatal,
       ...parts,
     }
     // The no-op entry of the leader's term.
-    this.state.replica.apply(undefined, this.node.term)
-    this.node.lastIndex = this.machine.appliedIndex
+    this.state.replica.apply(undefined, this.raft.term)
+    this.raft.lastIndex = this.machine.appliedIndex
   }
 
   get machine(): ShardMachine {
@@ -193,23 +193,23 @@ export class TestLedReplica implements LedReplica {
   }
 }
 
-export type TestCall = Omit<CommandCall, 'answered'> & {
-  readonly answered: sinon.SinonSpy<[CommandOutcome], unknown>
+export type TestCall = Omit<CommandCall, 'onOutcome'> & {
+  readonly onOutcome: sinon.SinonSpy<[CommandOutcome], unknown>
 }
 
-export type TestRead = Omit<ReadCall, 'readAnswered'> & {
-  readonly readAnswered: sinon.SinonSpy<[ReadOutcome], unknown>
+export type TestRead = Omit<ReadCall, 'onReadOutcome'> & {
+  readonly onReadOutcome: sinon.SinonSpy<[ReadOutcome], unknown>
 }
 
 export function callOf(command: Command, parts: Partial<CommandCall> = {}): TestCall {
   return {
     command,
     bytes: encodeCommand(command),
-    log: false,
+    mustLog: false,
     rangeEpoch: 1,
     deadlineMs: Infinity,
     ...parts,
-    answered: sinon.fake<[CommandOutcome], unknown>(),
+    onOutcome: sinon.fake<[CommandOutcome], unknown>(),
   }
 }
 
@@ -220,13 +220,13 @@ export function readOf(read: Partial<Read> = {}, deadlineMs = Infinity): TestRea
     read: { ...get, ...read } as Read,
     rangeEpoch: 1,
     deadlineMs,
-    readAnswered: sinon.fake<[ReadOutcome], unknown>(),
+    onReadOutcome: sinon.fake<[ReadOutcome], unknown>(),
   }
 }
 
 /** A one-word summary of a call's only outcome; `open` until there is one. */
 export function answerTo(call: TestCall | TestRead): string {
-  const answered = 'answered' in call ? call.answered : call.readAnswered
+  const answered = 'onOutcome' in call ? call.onOutcome : call.onReadOutcome
   if (!answered.called) return 'open'
   sinon.assert.calledOnce(answered)
   const [outcome] = answered.firstCall.args
@@ -266,13 +266,13 @@ export class TestLeader extends TestLedReplica {
 
   /** Commits and applies all proposed entries, or only the first `count`. */
   commit(count = Infinity): void {
-    const { entries } = this.node
+    const { entries } = this.raft
     for (const { index, term, data } of entries.splice(0, count)) {
       const { replica } = this.state
       const replies = replica.apply(data, term)
       assert.equal(this.machine.appliedIndex, index)
-      this.leader.answer(index, term, replies, replica.released)
-      if (replica.child !== undefined) this.leader.wasSplit()
+      this.leader.completeEntry(index, term, replies, replica.released)
+      if (replica.child !== undefined) this.leader.onSplit()
       this.leader.applied(replica.released.length > 0)
     }
   }
@@ -286,7 +286,7 @@ export class TestLeader extends TestLedReplica {
     const call = this.submit(prepare(id, writes))
     this.turn()
     this.commit()
-    const [outcome] = call.answered.firstCall.args
+    const [outcome] = call.onOutcome.firstCall.args
     assert(outcome.kind === 'reply')
     const at = stampOf(outcome.reply)
     return () => {
@@ -298,12 +298,12 @@ export class TestLeader extends TestLedReplica {
 
   /** Confirms the last ReadIndex round at the given log index. */
   confirmRound(index = this.machine.appliedIndex): void {
-    this.leader.readsConfirmed([{ context: this.node.rounds.at(-1)!, index }])
+    this.leader.readsConfirmed([{ context: this.raft.rounds.at(-1)!, index }])
   }
 
   /** Makes this replica step down. */
   depose(): void {
-    this.node.isLeader = false
+    this.raft.isLeader = false
     this.leader.end()
   }
 }

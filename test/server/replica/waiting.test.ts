@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp } from '../../../src/base/ids.ts'
 import type { CommandCall, CommandOutcome } from '../../../src/server/calls/calls.ts'
-import { WaitingCommands } from '../../../src/server/replica/waiting.ts'
+import { LockWaiters } from '../../../src/server/replica/waiting.ts'
 import { encodeCommand } from '../../../src/shard/entries/command-codec.ts'
 import { KEYSPACE, operationId, put, write } from '../../shard/replica.ts'
 
@@ -13,14 +13,14 @@ describe('commands that wait for a lock', () => {
   let wentOn: CommandCall[]
   let outcomes: CommandOutcome[]
   let isKnown: boolean
-  let waiting: WaitingCommands
+  let waiting: LockWaiters
   let call: CommandCall
 
   beforeEach(() => {
     wentOn = []
     outcomes = []
     isKnown = false
-    waiting = new WaitingCommands(
+    waiting = new LockWaiters(
       (command) => wentOn.push(command),
       () => isKnown,
     )
@@ -28,16 +28,16 @@ describe('commands that wait for a lock', () => {
     call = {
       command,
       bytes: encodeCommand(command),
-      log: false,
+      mustLog: false,
       rangeEpoch: 1,
       deadlineMs: DEADLINE_MS,
-      answered: (outcome) => outcomes.push(outcome),
+      onOutcome: (outcome) => outcomes.push(outcome),
     }
   })
 
   it('resume only once if their gateway resubmitted them while searching for the leader', () => {
     waiting.wait(call, obstacle)
-    assert.equal(waiting.joinLine(call), true)
+    assert.equal(waiting.joinQueue(call), true)
     waiting.wait(call, obstacle)
     waiting.released(holder)
     assert.deepEqual(wentOn, [call])

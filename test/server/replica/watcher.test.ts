@@ -80,7 +80,7 @@ describe('a watcher of a shard', () => {
     change(live, 'b', 200, 1_000)
     change(live, 'c', 201, 1_000)
     assert.equal(live.live, false)
-    assert.equal(live.searches, 1)
+    assert.equal(live.searchGeneration, 1)
     assert.equal(live.hasChanges, false)
     assert.equal(live.resolved, FROM)
     assert.equal(budget.usedBytes, 0)

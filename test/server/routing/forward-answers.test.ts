@@ -6,7 +6,7 @@ import { keyOfText, keyspaceId, nodeId, shardId, timestamp } from '../../../src/
 import type { ForwardResponse, ForwardRequest } from '../../../src/net/peer/transport.ts'
 import type { CommandCall, ReadCall } from '../../../src/server/calls/calls.ts'
 import type { KnownLeader } from '../../../src/server/cluster/leader-table.ts'
-import { ForwardAnswers } from '../../../src/server/routing/forward-answers.ts'
+import { ForwardHandler } from '../../../src/server/routing/forward-answers.ts'
 import { encodeCommand } from '../../../src/shard/entries/command-codec.ts'
 import { encodeRead } from '../../../src/shard/messages/request-codec.ts'
 
@@ -17,7 +17,7 @@ describe('the handler for forwarded requests', () => {
   let clock: sinon.SinonFakeTimers
   let calls: (CommandCall | ReadCall)[]
   let answers: ForwardResponse[]
-  let answering: ForwardAnswers
+  let answering: ForwardHandler
   let leader: KnownLeader | undefined
   let passedOn: { readonly to: number; readonly request: ForwardRequest }[]
 
@@ -28,13 +28,13 @@ describe('the handler for forwarded requests', () => {
     leader = undefined
     passedOn = []
     const hold = (_shard: number, call: CommandCall | ReadCall) => void calls.push(call)
-    answering = new ForwardAnswers({
+    answering = new ForwardHandler({
       self: nodeId(1),
       shards: { submit: hold, read: hold },
       clock: systemClock,
       scheduler: systemScheduler,
       leaderOf: () => leader,
-      reaches: (node) => node !== UNREACHED,
+      isReachable: (node) => node !== UNREACHED,
       transport: {
         forward: (to, request, done) => {
           passedOn.push({ to, request })
@@ -51,7 +51,7 @@ describe('the handler for forwarded requests', () => {
   function ask(parts: Pick<ForwardRequest, 'command' | 'read'>, relay = false): void {
     const shard = shardId(1)
     const request = { shard, rangeEpoch: 1, timeoutMs: TIMEOUT_MS, log: false, relay, ...parts }
-    answering.answer(request, (answer) => answers.push(answer))
+    answering.handle(request, (answer) => answers.push(answer))
   }
 
   const read = encodeRead({
@@ -108,10 +108,10 @@ describe('the handler for forwarded requests', () => {
   it('responds once, drops a late reply from the shard and leaves nothing pending', () => {
     ask({ command, read: undefined })
     const [call] = calls
-    assert.ok(call && 'answered' in call)
-    call.answered({ kind: 'reply', reply: { kind: 'done' } })
+    assert.ok(call && 'onOutcome' in call)
+    call.onOutcome({ kind: 'reply', reply: { kind: 'done' } })
     clock.tick(2 * TIMEOUT_MS)
-    call.answered({ kind: 'reply', reply: { kind: 'stale-epoch' } })
+    call.onOutcome({ kind: 'reply', reply: { kind: 'stale-epoch' } })
     assert.deepEqual(
       answers.map(({ kind }) => kind),
       ['reply'],

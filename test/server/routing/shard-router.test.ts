@@ -14,7 +14,7 @@ import {
   type Timestamp,
 } from '../../../src/base/ids.ts'
 import type { ForwardResponse, ForwardRequest } from '../../../src/net/peer/transport.ts'
-import { refused, type CommandCall, type ReadCall } from '../../../src/server/calls/calls.ts'
+import { rejected, type CommandCall, type ReadCall } from '../../../src/server/calls/calls.ts'
 import { ClusterState } from '../../../src/server/cluster/cluster-state.ts'
 import type { KnownLeader } from '../../../src/server/cluster/leader-table.ts'
 import type { LocalShards } from '../../../src/server/routing/local-shards.ts'
@@ -62,7 +62,7 @@ describe('the shard router', () => {
       read: sinon.stub<[typeof SHARD, ReadCall]>(),
       closedUpTo: sinon.stub<[typeof SHARD], Timestamp>().returns(timestamp(0)),
       leaderOf: sinon.stub<[typeof SHARD], KnownLeader | undefined>().returns(undefined),
-      doubtLeader: sinon.stub<[typeof SHARD]>(),
+      suspectLeader: sinon.stub<[typeof SHARD]>(),
     }
     forwarded = []
     leaderChanged = sinon.fake()
@@ -75,7 +75,7 @@ describe('the shard router', () => {
       local,
       self: SELF,
       leaderChanged,
-      reaches: (node) => !unreached.has(node),
+      isReachable: (node) => !unreached.has(node),
     })
   })
 
@@ -122,7 +122,7 @@ describe('the shard router', () => {
       read: undefined,
       deadlineMs: time.monotonicMs() + timeoutMs,
       resent: false,
-      step: false,
+      isCommitStep: false,
       ...fields,
       done,
     })
@@ -171,7 +171,7 @@ describe('the shard router', () => {
     it('hands requests to the local leader without encoding them', () => {
       placeOn(9, 2, 3)
       local.leads.returns(true)
-      local.submit.callsFake((_, call) => call.answered({ kind: 'reply', reply: DONE }))
+      local.submit.callsFake((_, call) => call.onOutcome({ kind: 'reply', reply: DONE }))
       assert.deepEqual(send().result, { kind: 'reply', reply: DONE })
       assert.equal(forwarded.length, 0)
     })
@@ -182,7 +182,7 @@ describe('the shard router', () => {
       send()
       assert.equal(last().to, 2)
       refuse('NOT_LEADER')
-      assert.deepEqual(local.doubtLeader.args, [[SHARD]])
+      assert.deepEqual(local.suspectLeader.args, [[SHARD]])
     })
 
     it('follows a leader hint and caches it', async () => {
@@ -299,7 +299,7 @@ describe('the shard router', () => {
       })
 
       it('does not let stuck commit protocol messages slow down a client request', async () => {
-        crowd({ step: true })
+        crowd({ isCommitStep: true })
         await nobodyLeadsFor(3_000)
         const command = write(operationId(2), put('key', 'of a client'))
         const bytes = Buffer.from(encodeCommand(command))
@@ -448,7 +448,7 @@ describe('the shard router', () => {
     it('also resends a commit protocol message to the new leader', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(1), 1)
-      send({ step: true })
+      send({ isCommitStep: true })
       router.leaderFound(SHARD, nodeId(2), 2)
       await time.pass(1)
       assert.deepEqual(asked(), [1, 2])
@@ -621,12 +621,12 @@ describe('the shard router', () => {
 
     it('report every rejection to the commit protocol, which treats it as a hint', async () => {
       placeOn(1)
-      const sent = send({ step: true })
+      const sent = send({ isCommitStep: true })
       refuse('NOT_LEADER', { maybeLogged: true })
       await time.pass(30)
       refuse('RETRY')
       assert.equal(sent.code, 'RETRY')
-      const stale = send({ step: true })
+      const stale = send({ isCommitStep: true })
       reply({ kind: 'stale-epoch' })
       assert.deepEqual(stale.result, { kind: 'reply', reply: { kind: 'stale-epoch' } })
     })
@@ -635,7 +635,7 @@ describe('the shard router', () => {
       placeOn(9, 2)
       local.leads.onFirstCall().returns(true)
       local.submit.callsFake((_, call) =>
-        call.answered(refused('NOT_LEADER', 'lost it', { leader: nodeId(2), maybeLogged: true })),
+        call.onOutcome(rejected('NOT_LEADER', 'lost it', { leader: nodeId(2), maybeLogged: true })),
       )
       send()
       await time.pass(1)

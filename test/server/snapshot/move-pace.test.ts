@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
-import { MovePace } from '../../../src/server/snapshot/move-pace.ts'
+import { SnapshotThrottle } from '../../../src/server/snapshot/move-pace.ts'
 
 const QUIET = [5, 1] as const
 const LATE = [30, 1] as const
 const SLOW = [5, 4] as const
 
 describe('the snapshot throttle', () => {
-  const after = (...seconds: (readonly [number, number])[]): MovePace => {
-    const pace = new MovePace()
-    for (const second of seconds) pace.look(...second)
+  const after = (...seconds: (readonly [number, number])[]): SnapshotThrottle => {
+    const pace = new SnapshotThrottle()
+    for (const second of seconds) pace.update(...second)
     return pace
   }
 
@@ -27,7 +27,7 @@ describe('the snapshot throttle', () => {
   it('restores the rate gradually', () => {
     const pace = after(LATE, QUIET)
     assert.ok(pace.shareOf(false) > 0.5 && pace.shareOf(false) < 0.6)
-    for (let i = 0; i < 10; i++) pace.look(...QUIET)
+    for (let i = 0; i < 10; i++) pace.update(...QUIET)
     assert.equal(pace.shareOf(false), 1)
   })
 })

@@ -32,7 +32,7 @@ async function offering() {
   }
   const driver = {
     pump: { caughtUp: () => Promise.resolve() },
-    replica: () => ({ node }),
+    replica: () => ({ raft: node }),
     touch: () => undefined,
     takeSlowness: () => 1,
   }

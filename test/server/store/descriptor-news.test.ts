@@ -5,7 +5,7 @@ import { nodeId, replicaId, shardId } from '../../../src/base/ids.ts'
 import type { PlacementCommand } from '../../../src/placement/command.ts'
 import type { MapDelta } from '../../../src/placement/view.ts'
 import { ClusterState } from '../../../src/server/cluster/cluster-state.ts'
-import { DescriptorNews } from '../../../src/server/store/descriptor-news.ts'
+import { DescriptorReporter } from '../../../src/server/store/descriptor-news.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
 import { promisesSettle } from '../deferred.ts'
 
@@ -28,7 +28,7 @@ const HALVES = [shard(1, 0, 50, 2), shard(2, 50, 100, 2)]
 describe('splits', () => {
   let cluster: ClusterState
   let propose: sinon.SinonStub<[PlacementCommand], Promise<unknown>>
-  let news: DescriptorNews
+  let news: DescriptorReporter
   let local: Descriptor[]
 
   beforeEach(() => {
@@ -36,7 +36,7 @@ describe('splits', () => {
     propose = sinon.stub<[PlacementCommand], Promise<unknown>>().resolves()
     local = []
     const replicas = () => local.map((descriptor) => ({ descriptor }))
-    news = new DescriptorNews({ self: SELF, cluster, propose, replicas })
+    news = new DescriptorReporter({ self: SELF, cluster, propose, replicas })
     cluster.onChange((delta) => news.mapChanged(delta))
     hear(1, [shard(1, 0, 100)])
   })

@@ -25,41 +25,41 @@ describe('messages for a replica that does not exist yet', () => {
   const terms = (shard = CHILD): number[] => early.take(shard, OWN).map(({ term }) => term)
 
   it('are returned once, in order, when it is created', () => {
-    early.keep(vote(1))
-    early.keep(vote(2))
+    early.add(vote(1))
+    early.add(vote(2))
     assert.deepEqual(terms(), [1, 2])
     assert.deepEqual(terms(), [])
   })
 
   it('are not returned to another replica of the shard', () => {
-    early.keep(vote(1, CHILD, replicaId(3)))
-    early.keep(vote(2))
+    early.add(vote(1, CHILD, replicaId(3)))
+    early.add(vote(2))
     assert.deepEqual(terms(), [2])
   })
 
   it('are limited to the latest few, and expire', async () => {
-    for (let term = 1; term <= 100; term++) early.keep(vote(term))
+    for (let term = 1; term <= 100; term++) early.add(vote(term))
     assert.deepEqual(terms(), [93, 94, 95, 96, 97, 98, 99, 100])
-    early.keep(vote(1))
+    early.add(vote(1))
     await time.pass(2_000)
-    early.keep(vote(2))
+    early.add(vote(2))
     assert.deepEqual(terms(), [2])
   })
 
   it('are dropped if large, because the replica may never be created', () => {
     const entries = [{ index: 1, term: 1, type: 'normal' as const, data: new Uint8Array(10_000) }]
-    early.keep({ shard: CHILD, message: message('MsgApp', { term: 1, to: OWN, entries }) })
-    early.keep(vote(2))
+    early.add({ shard: CHILD, message: message('MsgApp', { term: 1, to: OWN, entries }) })
+    early.add(vote(2))
     assert.deepEqual(terms(), [2])
   })
 
   it('are buffered for a bounded number of shards, evicting expired ones', async () => {
-    for (let id = 1; id <= 1_000; id++) early.keep(vote(1, shardId(id)))
+    for (let id = 1; id <= 1_000; id++) early.add(vote(1, shardId(id)))
     assert.deepEqual(terms(shardId(1)), [1])
     assert.deepEqual(terms(shardId(1_000)), [])
     await time.pass(2_000)
-    early.keep(vote(7, shardId(1_000)))
-    early.keep(vote(7, shardId(1_001)))
+    early.add(vote(7, shardId(1_000)))
+    early.add(vote(7, shardId(1_001)))
     assert.deepEqual(terms(shardId(1_001)), [7])
   })
 })

@@ -1,7 +1,7 @@
 /** Tests when a replica that was removed from its shard may be destroyed. */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId, shardId } from '../../../src/base/ids.ts'
-import { mayGo } from '../../../src/server/store/replica-removal.ts'
+import { mayDestroy } from '../../../src/server/store/replica-removal.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
 
 const place = (id: number) => ({ replica: replicaId(id), node: nodeId(id), role: 'voter' }) as const
@@ -16,11 +16,11 @@ const ON_MAP: Descriptor = {
   settled: true,
 }
 
-const HERE = { replica: replicaId(1), descriptor: { ...ON_MAP, epoch: { config: 3, range: 2 } } }
+const HERE = { id: replicaId(1), descriptor: { ...ON_MAP, epoch: { config: 3, range: 2 } } }
 
 describe('a replica that was removed from its shard', () => {
   it('may be destroyed when the map shows a finalized membership without it', () => {
-    assert.ok(mayGo(HERE, ON_MAP))
+    assert.ok(mayDestroy(HERE, ON_MAP))
   })
 
   const notYet: readonly (readonly [string, Partial<Descriptor>])[] = [
@@ -31,6 +31,6 @@ describe('a replica that was removed from its shard', () => {
     ['the map shows another incarnation of the shard', { incarnation: 'two' }],
   ]
   for (const [why, changes] of notYet) {
-    it(`is retained while ${why}`, () => assert.ok(!mayGo(HERE, { ...ON_MAP, ...changes })))
+    it(`is retained while ${why}`, () => assert.ok(!mayDestroy(HERE, { ...ON_MAP, ...changes })))
   }
 })
