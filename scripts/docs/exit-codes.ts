@@ -7,7 +7,7 @@ import {
   EXIT_NOT_FOUND,
   EXIT_OK,
   EXIT_UNAVAILABLE,
-  EXIT_UNWELL,
+  EXIT_UNHEALTHY,
   EXIT_USAGE,
 } from '../../src/cli/kvctl/exit.ts'
 import { code, table } from './markdown.ts'
@@ -24,7 +24,7 @@ const CLIENT_CODES: readonly (readonly [number, string])[] = [
   ],
   [EXIT_UNAVAILABLE, 'No node responded or could serve the request. A later retry may succeed.'],
   [
-    EXIT_UNWELL,
+    EXIT_UNHEALTHY,
     'The cluster is unhealthy (`status`, `doctor`), a host failed `ringkv-deploy check`, or a ' +
       'rolling operation stopped.',
   ],

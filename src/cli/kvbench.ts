@@ -15,7 +15,7 @@ import { fillKeys } from './kvbench/runner.ts'
 import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
 import { CliError, EXIT_FAILED } from './kvctl/exit.ts'
-import { endWith } from './kvctl/failure.ts'
+import { reportFailure } from './kvctl/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/progress.ts'
 
 async function fill(plan: BenchPlan): Promise<void> {
@@ -23,11 +23,11 @@ async function fill(plan: BenchPlan): Promise<void> {
   const line = new ProgressLine(process.stderr, (elapsedMs) => {
     return `loading keys ${renderProgress({ rows, fraction: rows / plan.keys }, elapsedMs)}`
   })
-  line.note(`loading ${plan.keys.toLocaleString('en-US')} keys to read; use --no-fill to skip this`)
+  line.printAbove(`loading ${plan.keys.toLocaleString('en-US')} keys to read; use --no-fill to skip this`)
   try {
     await fillKeys(plan, () => rows++)
   } catch (error) {
-    line.note(`nothing was measured: only ${rows} of ${plan.keys} keys could be loaded`)
+    line.printAbove(`nothing was measured: only ${rows} of ${plan.keys} keys could be loaded`)
     throw error
   } finally {
     line.end()
@@ -77,6 +77,6 @@ else {
   try {
     await main()
   } catch (error) {
-    await endWith(error)
+    await reportFailure(error)
   }
 }

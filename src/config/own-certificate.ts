@@ -28,8 +28,8 @@ export function settingsOfDirectory(sources: readonly Source[]): Source | undefi
   const { data } = path.safeParse(given('data')?.settings['data'])
   const isInsecure =
     yesOrNo.safeParse(given('insecure')?.settings['insecure'] ?? false).data !== false
-  const isSaid = isInsecure || FILES.some((key) => given(key) !== undefined)
-  if (data === undefined || isSaid) return undefined
+  const isExplicit = isInsecure || FILES.some((key) => given(key) !== undefined)
+  if (data === undefined || isExplicit) return undefined
   const settings = ownCertificate(data)
   if (!existsSync(settings.tlsCert)) return undefined
   return { settings, nameOf: (keys) => keys.join('.'), placeOf: () => join(data, 'tls') }

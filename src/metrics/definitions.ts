@@ -175,7 +175,7 @@ export class Metrics {
   }
 
   /** Records the delay of one tick, in milliseconds. */
-  noteLateness(lateMs: number): void {
+  recordLateness(lateMs: number): void {
     this.lateness.observe(lateMs / 1000)
     this.lag.record(lateMs)
   }

@@ -15,7 +15,7 @@ export interface TokenClaims {
 }
 
 /** The claims of a verified token. */
-export interface ProvenClaims extends TokenClaims {
+export interface VerifiedClaims extends TokenClaims {
   /** The id of the signing key. */
   readonly key: string
 }
@@ -42,21 +42,21 @@ export function readToken(
   keys: readonly SigningKey[],
   cluster: string,
   nowMs: number,
-): ProvenClaims {
+): VerifiedClaims {
   const [format, body, signature, ...rest] = token.slice(0, TOKEN_CHARS_MAX).split('.')
   if (format !== FORMAT || body === undefined || signature === undefined || rest.length > 0) {
-    throw refused('not a RingKV token')
+    throw unauthenticated('not a RingKV token')
   }
   const [of, user, since, untilMs, keyId] = fieldsOf(body)
-  if (of !== cluster) throw refused('the token belongs to another cluster')
+  if (of !== cluster) throw unauthenticated('the token belongs to another cluster')
   const key = keys.find(({ id }) => id === keyId)
-  if (key === undefined) throw refused('the token is too old, or was not issued by this cluster')
-  const right = signatureOf(`${FORMAT}.${body}`, key)
-  const shown = Buffer.from(signature, 'base64url')
-  if (shown.length !== right.length || !timingSafeEqual(shown, right)) {
-    throw refused('the token has an invalid signature')
+  if (key === undefined) throw unauthenticated('the token is too old, or was not issued by this cluster')
+  const expected = signatureOf(`${FORMAT}.${body}`, key)
+  const presented = Buffer.from(signature, 'base64url')
+  if (presented.length !== expected.length || !timingSafeEqual(presented, expected)) {
+    throw unauthenticated('the token has an invalid signature')
   }
-  if (Number(untilMs) <= nowMs) throw refused('the token has expired: log in again')
+  if (Number(untilMs) <= nowMs) throw unauthenticated('the token has expired: log in again')
   const claims = { user: String(user), since: Number(since), untilMs: Number(untilMs) }
   return { cluster, ...claims, key: key.id }
 }
@@ -68,13 +68,13 @@ function fieldsOf(body: string): readonly unknown[] {
   } catch {
     // Handled like any other body that is not an array.
   }
-  throw refused('not a RingKV token')
+  throw unauthenticated('not a RingKV token')
 }
 
 function signatureOf(signed: string, { secret }: SigningKey): Buffer {
   return createHmac('sha256', Buffer.from(secret, 'hex')).update(signed).digest()
 }
 
-function refused(message: string): RingKvError {
+function unauthenticated(message: string): RingKvError {
   return new RingKvError('UNAUTHENTICATED', message)
 }

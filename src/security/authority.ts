@@ -20,7 +20,7 @@ export interface Pair {
 export type Subject = { readonly hosts: readonly string[] } | { readonly user: string }
 
 /** The start and the length of a certificate's validity period, in milliseconds. */
-export interface Life {
+export interface ValidityPeriod {
   readonly nowMs: number
   readonly forMs: number
 }
@@ -33,11 +33,11 @@ const HOST_NAME =
   /^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/i
 
 /** Creates a CA: a key and a self-signed certificate. */
-export async function createAuthority(name: string, life: Life): Promise<Pair> {
+export async function createAuthority(name: string, period: ValidityPeriod): Promise<Pair> {
   const keys = await newKeys()
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: [{ CN: [name] }],
-    ...validity(life),
+    ...validity(period),
     keys,
     signingAlgorithm: ALGORITHM,
     extensions: [
@@ -57,10 +57,10 @@ export async function createAuthority(name: string, life: Life): Promise<Pair> {
  * Creates a key and a certificate signed by `authority`, which expires no later than the CA. Throws
  * `INVALID_ARGUMENT` for an invalid name.
  */
-export async function issue(authority: Pair, subject: Subject, life: Life): Promise<Pair> {
+export async function issue(authority: Pair, subject: Subject, period: ValidityPeriod): Promise<Pair> {
   const issuer = new x509.X509Certificate(authority.certificate)
   const keys = await newKeys()
-  const { notBefore, notAfter } = validity(life)
+  const { notBefore, notAfter } = validity(period)
   const certificate = await x509.X509CertificateGenerator.create({
     subject: [{ CN: [commonName(subject)] }],
     issuer: issuer.subjectName,
@@ -122,7 +122,7 @@ function alternativeName(host: string): x509.JsonGeneralName {
   )
 }
 
-function validity({ nowMs, forMs }: Life): { notBefore: Date; notAfter: Date } {
+function validity({ nowMs, forMs }: ValidityPeriod): { notBefore: Date; notAfter: Date } {
   return { notBefore: new Date(nowMs - BACKDATED_MS), notAfter: new Date(nowMs + forMs) }
 }
 

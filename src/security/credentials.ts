@@ -53,12 +53,12 @@ export function readCredentials(files: CredentialFiles, nowMs: number): Credenti
   const trusted = certificatesIn(ca, files.ca)
   const [own] = certificatesIn(certificate, files.certificate)
   if (!own!.checkPrivateKey(parseKey(key, files.key))) {
-    throw wrong(`${files.key} is not the key of the certificate ${files.certificate}`)
+    throw invalid(`${files.key} is not the key of the certificate ${files.certificate}`)
   }
   checkTime(own!, files.certificate, nowMs)
   const issuer = trusted.find((each) => isIssuedBy(own!, each))
   if (issuer === undefined) {
-    throw wrong(`the certificate ${files.certificate} is not signed by a CA in ${files.ca}`)
+    throw invalid(`the certificate ${files.certificate} is not signed by a CA in ${files.ca}`)
   }
   checkTime(issuer, files.ca, nowMs)
   const expiry = new Date(own!.validTo)
@@ -79,7 +79,7 @@ export function readCredentials(files: CredentialFiles, nowMs: number): Credenti
 export function readNodeCredentials(files: CredentialFiles, nowMs: number): Credentials {
   const credentials = readCredentials(files, nowMs)
   if (credentials.name === NODE_NAME) return credentials
-  throw wrong(
+  throw invalid(
     `the certificate ${files.certificate} belongs to the user "${credentials.name}"; ` +
       'a node needs one from kvctl cert create-node',
   )
@@ -91,11 +91,11 @@ export function readNodeCredentials(files: CredentialFiles, nowMs: number): Cred
  */
 export function certificatesIn(pem: string, path: string): X509Certificate[] {
   const blocks = pem.match(BLOCK) ?? []
-  if (blocks.length === 0) throw wrong(`${path} contains no certificate (PEM is expected)`)
+  if (blocks.length === 0) throw invalid(`${path} contains no certificate (PEM is expected)`)
   try {
     return blocks.map((block) => new X509Certificate(block))
   } catch {
-    throw wrong(`${path} contains a corrupt certificate`)
+    throw invalid(`${path} contains a corrupt certificate`)
   }
 }
 
@@ -114,21 +114,21 @@ export function parseKey(pem: string, path: string): KeyObject {
   try {
     return createPrivateKey(pem)
   } catch {
-    throw wrong(`${path} contains no readable private key (unencrypted PEM is expected)`)
+    throw invalid(`${path} contains no readable private key (unencrypted PEM is expected)`)
   }
 }
 
 function checkTime({ validFrom, validTo }: X509Certificate, path: string, nowMs: number): void {
   if (Date.parse(validTo) <= nowMs) {
-    throw wrong(`the certificate ${path} expired on ${validTo}; renew it with kvctl cert renew`)
+    throw invalid(`the certificate ${path} expired on ${validTo}; renew it with kvctl cert renew`)
   }
   if (Date.parse(validFrom) > nowMs) {
-    throw wrong(
+    throw invalid(
       `the certificate ${path} is not valid before ${validFrom}; check this machine's clock`,
     )
   }
 }
 
-function wrong(message: string): RingKvError {
+function invalid(message: string): RingKvError {
   return new RingKvError('INVALID_ARGUMENT', message)
 }

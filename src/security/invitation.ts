@@ -37,39 +37,39 @@ export function hashOfSecret(secret: Secret): string {
 
 /** Encodes the secret, with a checksum, as the token that the user copies. */
 export function encodeToken(secret: Secret): string {
-  return PREFIX + Buffer.concat([secret, checkOf(secret)]).toString('base64url')
+  return PREFIX + Buffer.concat([secret, checksumOf(secret)]).toString('base64url')
 }
 
 /** Throws `INVALID_ARGUMENT`. The message never includes the token. */
 export function decodeToken(token: string): Secret {
   const text = token.trim()
   if (!text.startsWith(PREFIX)) {
-    throw wrong(
+    throw invalid(
       `not a join token: tokens start with ${PREFIX} and are created by kvctl node invite`,
     )
   }
   const bytes = Buffer.from(text.slice(PREFIX.length), 'base64url')
   const secret = bytes.subarray(0, SECRET_BYTES)
-  const isWhole =
+  const isValid =
     bytes.length === SECRET_BYTES + CHECK_BYTES &&
-    checkOf(secret).equals(bytes.subarray(SECRET_BYTES)) &&
+    checksumOf(secret).equals(bytes.subarray(SECRET_BYTES)) &&
     encodeToken(secret) === text
-  if (isWhole) return secret
-  throw wrong('the join token is mistyped or incomplete; copy it again')
+  if (isValid) return secret
+  throw invalid('the join token is mistyped or incomplete; copy it again')
 }
 
-export function sealPacket(packet: Packet, secret: Secret): Buffer {
+export function encryptPacket(packet: Packet, secret: Secret): Buffer {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv(CIPHER, secret, nonce)
   const { ca, certificate, key } = packet
   const text = JSON.stringify({ ca, certificate, key })
-  const sealed = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
-  return Buffer.concat([Buffer.from([FORMAT]), nonce, cipher.getAuthTag(), sealed])
+  const ciphertext = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
+  return Buffer.concat([Buffer.from([FORMAT]), nonce, cipher.getAuthTag(), ciphertext])
 }
 
 /** Throws `INVALID_ARGUMENT` for anything that was not encrypted with this secret. */
-export function decodePacket(sealed: Uint8Array, secret: Secret): Packet {
-  const bytes = Buffer.from(sealed)
+export function decodePacket(ciphertext: Uint8Array, secret: Secret): Packet {
+  const bytes = Buffer.from(ciphertext)
   if (bytes.length <= HEADER_BYTES || bytes[0] !== FORMAT) throw forged()
   const nonce = bytes.subarray(1, 1 + NONCE_BYTES)
   const decipher = createDecipheriv(CIPHER, secret, nonce, { authTagLength: TAG_BYTES })
@@ -86,17 +86,17 @@ export function decodePacket(sealed: Uint8Array, secret: Secret): Packet {
 }
 
 /** A checksum that detects typos. It provides no authentication. */
-function checkOf(secret: Uint8Array): Buffer {
+function checksumOf(secret: Uint8Array): Buffer {
   return createHash('sha256').update(PREFIX).update(secret).digest().subarray(0, CHECK_BYTES)
 }
 
 function forged(): RingKvError {
-  return wrong(
+  return invalid(
     'the response was not encrypted with this join token: it came from another server, ' +
       'or was modified in transit',
   )
 }
 
-function wrong(message: string): RingKvError {
+function invalid(message: string): RingKvError {
   return new RingKvError('INVALID_ARGUMENT', message)
 }

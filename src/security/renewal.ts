@@ -13,17 +13,17 @@ export interface RenewalOptions {
   readonly read: (files: CredentialFiles) => Credentials
   readonly onRenewed: (credentials: Credentials) => void
   /** Called when the changed files are invalid. The last valid credentials stay in use. */
-  readonly onRefused: (reason: string) => void
+  readonly onRejected: (reason: string) => void
 }
 
 /** The polling interval in milliseconds. File system events would miss replaced symbolic links. */
-const LOOK_EVERY_MS = 2_000
+const POLL_INTERVAL_MS = 2_000
 
 export class RenewedCredentials {
   private readonly options: RenewalOptions
   private latest: Credentials
-  private refused = ''
-  private readonly changed = (): void => this.look()
+  private lastRejection = ''
+  private readonly changed = (): void => this.reload()
 
   /** Throws like `read` if the initial files are invalid. */
   constructor(options: RenewalOptions) {
@@ -39,22 +39,22 @@ export class RenewedCredentials {
   /** Starts polling the files. Does not keep the process alive. */
   watch(): void {
     for (const path of this.paths) {
-      watchFile(path, { interval: LOOK_EVERY_MS, persistent: false }, this.changed)
+      watchFile(path, { interval: POLL_INTERVAL_MS, persistent: false }, this.changed)
     }
   }
 
   /** Reads the files again, whether or not they have changed. */
-  look(): void {
+  reload(): void {
     let read: Credentials
     try {
       read = this.options.read(this.options.files)
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error)
-      if (reason !== this.refused) this.options.onRefused(reason)
-      this.refused = reason
+      if (reason !== this.lastRejection) this.options.onRejected(reason)
+      this.lastRejection = reason
       return
     }
-    this.refused = ''
+    this.lastRejection = ''
     const { ca, certificate, key } = this.latest
     if (read.ca === ca && read.certificate === certificate && read.key === key) return
     this.latest = read

@@ -19,7 +19,7 @@ export interface StoreOptions {
 }
 
 /** A certificate in the directory. */
-export interface Stored {
+export interface StoredCertificate {
   readonly file: string
   readonly kind: 'CA' | 'node' | 'client'
   /** The user, the hosts of a node, or the name of the CA. */
@@ -53,7 +53,7 @@ export class CertificateStore {
    * Creates a CA. If the directory already has one, both are trusted, so that existing certificates
    * work until they are renewed. Throws `ALREADY_EXISTS` if the key file exists.
    */
-  async createAuthority(name: string, forMs: number): Promise<Stored> {
+  async createAuthority(name: string, forMs: number): Promise<StoredCertificate> {
     const { authorityKey, nowMs } = this.options
     if (existsSync(authorityKey)) {
       throw new RingKvError(
@@ -73,7 +73,7 @@ export class CertificateStore {
    * Creates a certificate and its key, in files named after the user or the first host. Throws
    * `ALREADY_EXISTS`, `INVALID_ARGUMENT`, or `NOT_FOUND` if there is no CA.
    */
-  async create(subject: Subject, forMs: number): Promise<Stored> {
+  async create(subject: Subject, forMs: number): Promise<StoredCertificate> {
     const file = fileOf(subject)
     if (existsSync(join(this.options.directory, file))) {
       throw new RingKvError(
@@ -109,7 +109,7 @@ export class CertificateStore {
   }
 
   /** Lists all certificates, CAs first. */
-  list(): Stored[] {
+  list(): StoredCertificate[] {
     const { directory } = this.options
     if (!existsSync(directory)) return []
     const files = readdirSync(directory).filter((file) => file.endsWith('.crt'))
@@ -122,7 +122,7 @@ export class CertificateStore {
    * Issues new keys and certificates under the same file names; an empty `files` renews all. Throws
    * `NOT_FOUND`.
    */
-  async renew(files: readonly string[], forMs: number): Promise<Stored[]> {
+  async renew(files: readonly string[], forMs: number): Promise<StoredCertificate[]> {
     const known = this.list().filter(({ kind }) => kind !== 'CA')
     const unknown = files.find((file) => !known.some((each) => each.file === file))
     if (unknown !== undefined) {
@@ -131,7 +131,7 @@ export class CertificateStore {
         `certificate ${unknown} not found in ${this.options.directory}; see kvctl cert list`,
       )
     }
-    const renewed: Stored[] = []
+    const renewed: StoredCertificate[] = []
     for (const { file } of known) {
       if (files.length > 0 && !files.includes(file)) continue
       renewed.push(await this.write(file, subjectOf(this.certificates(file)[0]!), forMs))
@@ -159,7 +159,7 @@ export class CertificateStore {
     return join(this.options.directory, AUTHORITY_FILE)
   }
 
-  private async write(file: string, subject: Subject, forMs: number): Promise<Stored> {
+  private async write(file: string, subject: Subject, forMs: number): Promise<StoredCertificate> {
     const { directory, nowMs } = this.options
     const { certificate, key } = await issue(this.authority(), subject, { nowMs, forMs })
     replaceFile(join(directory, keyFileOf(file)), key, PRIVATE_MODE)
@@ -208,7 +208,7 @@ export class CertificateStore {
     return certificatesIn(readPublic(path, 'the certificate'), path)
   }
 
-  private described(file: string): Stored[] {
+  private described(file: string): StoredCertificate[] {
     return this.certificates(file).map((certificate) => ({
       file,
       ...kindAndName(certificate),
@@ -221,7 +221,7 @@ export class CertificateStore {
 /**
  * Describes the certificate's subject. Throws `INVALID_ARGUMENT` if it is not a CA, node or user.
  */
-export function kindAndName(certificate: X509Certificate): Pick<Stored, 'kind' | 'name'> {
+export function kindAndName(certificate: X509Certificate): Pick<StoredCertificate, 'kind' | 'name'> {
   if (certificate.ca) return { kind: 'CA', name: certificate.subject.replace(/^CN=/, '') }
   const subject = subjectOf(certificate)
   if ('user' in subject) return { kind: 'client', name: subject.user }

@@ -36,7 +36,7 @@ KEYS.push(Buffer.of(0x2d, 0xff, 0xc3))
 const ID = { client: 'ab'.repeat(16), sequence: 7, expiry: timestamp(99) }
 const ENVIRONMENT = {
   ...{ variables: {}, isTerminal: false, isColored: false, user: '' },
-  ...{ write: () => undefined, tell: () => undefined, ask: () => Promise.resolve(undefined) },
+  ...{ write: () => undefined, notify: () => undefined, ask: () => Promise.resolve(undefined) },
 }
 
 /** Splits a line into words with a real POSIX shell. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { tellServiceManager } from '../../src/cli/kvd/service-manager.ts'
+import { notifyServiceManager } from '../../src/cli/kvd/service-manager.ts'
 import { FakeTime } from '../client/fake-time.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 
@@ -31,7 +31,7 @@ describe('systemd notifications', () => {
   it('extend the start timeout, report readiness promptly, and ping the watchdog', async () => {
     const time = new FakeTime()
     let reason: string | undefined = '3 shards here have\nno leader yet'
-    const manager = tellServiceManager(environment, time, () => reason, unexpected)
+    const manager = notifyServiceManager(environment, time, () => reason, unexpected)
     await time.pass(25_000)
     reason = undefined
     await time.pass(200)
@@ -53,7 +53,7 @@ describe('systemd notifications', () => {
     const time = new FakeTime()
     const failures: string[] = []
     const broken = { ...environment, NOTIFY_SOCKET: '/run/nobody', PATH: '/nowhere' }
-    const manager = tellServiceManager(
+    const manager = notifyServiceManager(
       broken,
       time,
       () => undefined,
@@ -67,7 +67,7 @@ describe('systemd notifications', () => {
 
   it('are not sent if systemd did not start the node', async () => {
     const time = new FakeTime()
-    tellServiceManager({ PATH: environment.PATH }, time, () => undefined, unexpected).stopping()
+    notifyServiceManager({ PATH: environment.PATH }, time, () => undefined, unexpected).stopping()
     await time.pass(60_000)
     assert.equal(time.planned, 0)
   })

@@ -26,7 +26,7 @@ describe('the certificates of a cluster on hosts', () => {
     hosts = new Hosts()
     used = new Map()
     stuck = new Set()
-    await folder.complete(TOPOLOGY)
+    await folder.createMissing(TOPOLOGY)
     await distribute((host) => folder.of(host))
   })
 
@@ -66,7 +66,7 @@ describe('the certificates of a cluster on hosts', () => {
 
   it('are created once, with keys that only their owner can read', async () => {
     const before = folder.of(TOPOLOGY.hosts[0]!)
-    await folder.complete(TOPOLOGY)
+    await folder.createMissing(TOPOLOGY)
     assert.deepEqual(folder.of(TOPOLOGY.hosts[0]!), before)
     for (const file of [folder.authorityKey, folder.userFiles.key, folder.fileOf('node-a.key')]) {
       assert.equal(statSync(file).mode & 0o777, 0o600)
@@ -77,7 +77,7 @@ describe('the certificates of a cluster on hosts', () => {
     const [first, ...others] = TOPOLOGY.hosts
     const renamed = { ...TOPOLOGY, hosts: [{ ...first!, names: ['db.example'] }, ...others] }
     const untouched = folder.of(others[0]!)
-    await folder.complete(renamed)
+    await folder.createMissing(renamed)
     const { subjectAltName } = new X509Certificate(folder.of(first!)!.certificate)
     assert.equal(subjectAltName, 'DNS:a, DNS:db.example')
     assert.deepEqual(folder.of(others[0]!), untouched)

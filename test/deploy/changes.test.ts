@@ -4,10 +4,10 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { planDeploy, planSettling } from '../../src/deploy/plan/deploy-plan.ts'
+import { planDeploy, planJoinConfiguration } from '../../src/deploy/plan/deploy-plan.ts'
 import { differences } from '../../src/deploy/plan/differences.ts'
 import { planErasure } from '../../src/deploy/plan/erase-plan.ts'
-import { planMending } from '../../src/deploy/plan/mend-plan.ts'
+import { planFixes } from '../../src/deploy/plan/mend-plan.ts'
 import { planReplacement } from '../../src/deploy/plan/replacement.ts'
 import { hostScript } from '../../src/deploy/remote/script.ts'
 import type { Topology } from '../../src/deploy/topology/topology.ts'
@@ -31,7 +31,7 @@ describe('changes to a deployed cluster', () => {
   beforeEach(async () => {
     hosts = new Hosts()
     await hosts.carryOut(hosts.planDeploy(THREE))
-    await hosts.carryOut(planSettling(THREE, THREE.hosts, hosts.states(THREE)))
+    await hosts.carryOut(planJoinConfiguration(THREE, THREE.hosts, hosts.states(THREE)))
   })
 
   const settingsOff = (topology: Topology, host: number) => {
@@ -43,7 +43,7 @@ describe('changes to a deployed cluster', () => {
     const added = FOUR.hosts.slice(3)
     const plan = () =>
       planDeploy({
-        ...{ topology: FOUR, hosts: added, program: PACKAGE, isFounded: true },
+        ...{ topology: FOUR, hosts: added, program: PACKAGE, isBootstrapped: true },
         states: hosts.states({ ...FOUR, hosts: added }),
         certificateOf: hosts.certificateOf,
       })
@@ -93,7 +93,7 @@ describe('changes to a deployed cluster', () => {
     const found = (host: string, check: string, verdict: 'pass' | 'warn' | 'fail') => {
       return { host, check, verdict, text: '' }
     }
-    const plan = planMending(THREE.hosts, [
+    const plan = planFixes(THREE.hosts, [
       found('a', 'libatomic', 'fail'),
       found('a', 'huge pages', 'warn'),
       found('b', 'libatomic', 'pass'),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { Facts } from '../../src/deploy/check/facts.ts'
-import { judgeHost, judgeReach } from '../../src/deploy/check/judge.ts'
+import { evaluateHost, evaluateReachability } from '../../src/deploy/check/judge.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
 
 const TOPOLOGY = readTopology(
@@ -29,7 +29,7 @@ mount /data ext4 rw,relatime
 sync /data 310 1200`
 
 function verdicts(text: string, offsetMs: number | undefined = 3): readonly string[] {
-  const findings = judgeHost(TOPOLOGY, TOPOLOGY.hosts[0]!, new Facts(text), offsetMs)
+  const findings = evaluateHost(TOPOLOGY, TOPOLOGY.hosts[0]!, new Facts(text), offsetMs)
   return findings.flatMap(({ check, verdict }) =>
     verdict === 'pass' ? [] : `${check}: ${verdict}`,
   )
@@ -66,7 +66,7 @@ describe('the preflight check of a host', () => {
   })
 
   it('names the host from which a node cannot be reached', () => {
-    const [finding] = judgeReach(TOPOLOGY, new Map([['b', new Facts('reach a:7400 no')]]))
+    const [finding] = evaluateReachability(TOPOLOGY, new Map([['b', new Facts('reach a:7400 no')]]))
     assert.equal(finding!.verdict, 'fail')
     assert.match(finding!.text, /a:7400 from b/)
   })

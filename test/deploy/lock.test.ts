@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { LeftLock } from '../../src/cli/deploy/left-lock.ts'
+import { SavedLockToken } from '../../src/cli/deploy/left-lock.ts'
 import { HostLock, type LockOptions } from '../../src/deploy/remote/lock.ts'
 import { hostScript } from '../../src/deploy/remote/script.ts'
 import type { Remote } from '../../src/deploy/remote/ssh.ts'
@@ -107,9 +107,9 @@ describe('the deployment lock', () => {
     dead.clear()
     await assert.rejects(HostLock.take(options(), BOB), /ada@desk has held the lock on b/)
     const topology = join(folder, 'cluster.yaml')
-    new LeftLock(topology).leave(ada.token)
-    const token = new LeftLock(topology).take()
-    assert.equal(new LeftLock(topology).take(), undefined, 'for one command only')
+    new SavedLockToken(topology).save(ada.token)
+    const token = new SavedLockToken(topology).take()
+    assert.equal(new SavedLockToken(topology).take(), undefined, 'for one command only')
     const next = await HostLock.take({ ...options(), token }, ADA)
     await assert.rejects(HostLock.take(options(), BOB), /ada@desk has held the lock on a/)
     assert.equal(await next.release(), true)

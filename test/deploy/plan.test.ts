@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { planSettling } from '../../src/deploy/plan/deploy-plan.ts'
+import { planJoinConfiguration } from '../../src/deploy/plan/deploy-plan.ts'
 import { encoded, Hosts, titles, topologyOf } from './support.ts'
 
 const TOPOLOGY = topologyOf(['a', 'b', 'c'])
@@ -8,7 +8,7 @@ const TOPOLOGY = topologyOf(['a', 'b', 'c'])
 async function deployed(): Promise<Hosts> {
   const hosts = new Hosts()
   await hosts.carryOut(hosts.planDeploy(TOPOLOGY))
-  await hosts.carryOut(planSettling(TOPOLOGY, TOPOLOGY.hosts, hosts.states(TOPOLOGY)))
+  await hosts.carryOut(planJoinConfiguration(TOPOLOGY, TOPOLOGY.hosts, hosts.states(TOPOLOGY)))
   return hosts
 }
 
@@ -25,7 +25,7 @@ describe('the plan of a deployment', () => {
   it('has nothing to do the second time', async () => {
     const hosts = await deployed()
     assert.deepEqual(hosts.planDeploy(TOPOLOGY), [])
-    assert.deepEqual(planSettling(TOPOLOGY, TOPOLOGY.hosts, hosts.states(TOPOLOGY)), [])
+    assert.deepEqual(planJoinConfiguration(TOPOLOGY, TOPOLOGY.hosts, hosts.states(TOPOLOGY)), [])
   })
 
   it('starts no node when a host could not be configured', async () => {

@@ -1,7 +1,7 @@
 /** Rolling restarts against an in-memory cluster that checks the safety invariants. */
 import assert from 'node:assert/strict'
 import type { Cluster, ClusterView, Member } from '../../src/deploy/rolling/cluster.ts'
-import { beginning, type Progress } from '../../src/deploy/rolling/progress.ts'
+import { supersede, type Progress } from '../../src/deploy/rolling/progress.ts'
 import { roll, type RollOptions, type UnitState } from '../../src/deploy/rolling/roll.ts'
 import { FakeTime } from '../client/fake-time.ts'
 
@@ -87,13 +87,13 @@ class World {
   }
 
   private readonly cluster: Cluster = {
-    look: () => this.acting(() => this.view),
-    rest: (node, forMs) =>
+    view: () => this.acting(() => this.view),
+    evictLeaders: (node, forMs) =>
       this.acting(() => {
         this.units.get(`n${node}`)!.rests = forMs > 0
         this.lead()
       }),
-    lead: (node, shard) =>
+    transferLeader: (node, shard) =>
       this.acting(() => {
         assert(this.mayLead(node))
         this.leaders.set(shard, node)
@@ -152,16 +152,16 @@ class World {
     return {
       cluster: this.cluster,
       time: this.time,
-      backWithinMs: 30_000,
+      recoveryTimeoutMs: 30_000,
       restart: (address, version) => onHost(address, () => this.restart(address, version)),
       unitState: (address) => onHost(address, () => this.units.get(address)!.state),
-      lastWords: (address) => onHost(address, () => 'the disk is full'),
+      logTail: (address) => onHost(address, () => 'the disk is full'),
       save: (progress) => {
         this.step()
         this.saved = progress
       },
-      tell: (line) => this.told.push(line),
-      assertMayGoOn: () => {
+      notify: (line) => this.told.push(line),
+      throwIfAborted: () => {
         if (this.isInterrupted()) throw new Error('interrupted')
       },
     }
@@ -243,7 +243,7 @@ describe('a rolling restart', () => {
     await world.begin({ version: '2' })
     world.broken.clear()
     const back = { command: 'upgrade 1', since: 'later', version: '1', left: ['n2'] }
-    assert.equal(await world.run(beginning(back, world.saved)), true)
+    assert.equal(await world.run(supersede(back, world.saved)), true)
     assert.equal(world.units.get('n2')!.version, '1')
     world.assertWell()
   })

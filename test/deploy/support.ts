@@ -1,7 +1,7 @@
 /** In-memory hosts that simulate the effects of the scripts in `deploy/host/`. */
 import { parse } from 'yaml'
 import type { HostCertificate } from '../../src/deploy/certificates/folder.ts'
-import { isFounded, planDeploy } from '../../src/deploy/plan/deploy-plan.ts'
+import { isBootstrapped, planDeploy } from '../../src/deploy/plan/deploy-plan.ts'
 import { execute } from '../../src/deploy/plan/execute.ts'
 import { readHostState, type States } from '../../src/deploy/plan/host-state.ts'
 import type { Plan } from '../../src/deploy/plan/step.ts'
@@ -81,7 +81,7 @@ export class Hosts {
     const { certificateOf } = this
     const { hosts } = topology
     const known = { topology, hosts, states, program: PACKAGE, certificateOf }
-    return planDeploy({ ...known, isFounded: isFounded(states) })
+    return planDeploy({ ...known, isBootstrapped: isBootstrapped(states) })
   }
 
   async carryOut(plan: Plan): Promise<void> {

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { RingKvError } from '../../src/base/errors.ts'
-import { EXIT_UNWELL } from '../../src/cli/kvctl/exit.ts'
+import { EXIT_UNHEALTHY } from '../../src/cli/kvctl/exit.ts'
 import { Cluster } from './harness/cluster.ts'
 import { eventually } from './harness/eventually.ts'
 
@@ -67,7 +67,7 @@ describe('nodes whose disks are nearly full', function () {
     })
     await eventually('status reports the full disk', async () => {
       const { exit, stdout } = await current().kvctl(['status'])
-      return exit.code === EXIT_UNWELL && /the disk of node 1 is nearly full/.test(stdout)
+      return exit.code === EXIT_UNHEALTHY && /the disk of node 1 is nearly full/.test(stdout)
     })
     const { stdout } = await current().kvctl(['status', '-o', 'json'])
     const { healthy, causes } = JSON.parse(stdout) as { healthy: boolean; causes: object[] }

@@ -59,7 +59,7 @@ describe('metrics', () => {
   })
 
   it('report event-loop delay without a monitor that wakes the process', async () => {
-    for (const lateMs of [0, 3, 30]) metrics.noteLateness(lateMs)
+    for (const lateMs of [0, 3, 30]) metrics.recordLateness(lateMs)
     const text = await metrics.text()
     assert.match(text, /^ringkv_event_loop_late_seconds_bucket\{le="0.005"\} 2$/m)
     assert.match(text, /^ringkv_event_loop_late_seconds_count 3$/m)

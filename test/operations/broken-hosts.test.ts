@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { VERSION } from '../../src/base/version.ts'
-import { EXIT_CONFLICT, EXIT_FAILED, EXIT_UNWELL } from '../../src/cli/kvctl/exit.ts'
+import { EXIT_CONFLICT, EXIT_FAILED, EXIT_UNHEALTHY } from '../../src/cli/kvctl/exit.ts'
 import { RingKv, type RingKvClient } from '../../src/client/index.ts'
 import type { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
@@ -61,7 +61,7 @@ describe('a broken host', function () {
     await child.says(text)
     hosts.kill(id)
     const { code } = await child.exit()
-    assert([EXIT_FAILED, EXIT_UNWELL].includes(code!), `${child.stdout}${child.stderr}`)
+    assert([EXIT_FAILED, EXIT_UNHEALTHY].includes(code!), `${child.stdout}${child.stderr}`)
     load?.assertWell()
     return child
   }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { VERSION } from '../../src/base/version.ts'
-import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK, EXIT_UNWELL } from '../../src/cli/kvctl/exit.ts'
+import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK, EXIT_UNHEALTHY } from '../../src/cli/kvctl/exit.ts'
 import { RingKv, type RingKvClient } from '../../src/client/index.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { Hosts, hostsAllowed } from '../e2e/harness/hosts.ts'
@@ -50,7 +50,7 @@ describe('a cluster on hosts', function () {
     administrator.write([1, 2, 3])
     hosts.run(2, 'sed -i "1i Port 22\\nPort 7500" /etc/ssh/sshd_config; kill -HUP 1')
     await hosts.ready()
-    const { stdout } = await administrator.ends(EXIT_UNWELL, 'check', '-o', 'json')
+    const { stdout } = await administrator.ends(EXIT_UNHEALTHY, 'check', '-o', 'json')
     const found = JSON.parse(stdout) as { host: string; check: string; verdict: string }[]
     const failed = found.filter(({ verdict }) => verdict === 'fail')
     assert.deepEqual(
@@ -143,7 +143,7 @@ describe('a cluster on hosts', function () {
 
   it('replaces a dead host', async () => {
     hosts.kill(2)
-    assert.match((await administrator.ends(EXIT_UNWELL, 'status')).stdout, /unreachable/)
+    assert.match((await administrator.ends(EXIT_UNHEALTHY, 'status')).stdout, /unreachable/)
     administrator.write([1, 3, 4, 5])
     await administrator.deploy('replace', hosts.addressOf(2))
     load.assertWell()

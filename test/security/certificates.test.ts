@@ -134,23 +134,23 @@ describe('certificates', () => {
       files: room.files(NODE),
       read: (files) => readNodeCredentials(files, NOW_MS),
       onRenewed: () => said.push('renewed'),
-      onRefused: (reason) => said.push(reason),
+      onRejected: (reason) => said.push(reason),
     })
     const before = credentials.current
-    credentials.look()
+    credentials.reload()
     assert.deepEqual(said, [])
     const { key } = room.files(NODE)
     const oldKey = readFileSync(key)
     await room.store('ca', NOW_MS).renew([`${NODE}.crt`], 30 * DAY_MS)
     const newKey = readFileSync(key)
     writeFileSync(key, oldKey)
-    credentials.look()
-    credentials.look()
+    credentials.reload()
+    credentials.reload()
     assert.equal(said.length, 1, 'the same reason is said once')
     assert.match(said[0]!, /is not the key of the certificate/)
     assert.equal(credentials.current, before)
     writeFileSync(key, newKey)
-    credentials.look()
+    credentials.reload()
     assert.equal(said[1], 'renewed')
     assert.equal(credentials.current.expiresMs, NOW_MS + 30 * DAY_MS)
   })

@@ -5,7 +5,7 @@ import {
   encodeToken,
   hashOfSecret,
   newSecret,
-  sealPacket,
+  encryptPacket,
 } from '../../src/security/invitation.ts'
 
 const PACKET = { ca: 'the CA', certificate: 'a certificate', key: 'its key' }
@@ -15,7 +15,7 @@ describe('a join token', () => {
   const token = encodeToken(secret)
 
   it('decrypts its packet, and no other secret does', () => {
-    const sealed = sealPacket(PACKET, secret)
+    const sealed = encryptPacket(PACKET, secret)
     assert.deepEqual(decodePacket(sealed, decodeToken(`${token}\n`)), PACKET)
     assert.equal(sealed.includes(PACKET.key), false)
     assert.throws(() => decodePacket(sealed, newSecret()), /not encrypted with this join token/)

@@ -17,7 +17,7 @@ export class Audit {
   }
 
   /** Appends synchronously, so that the log also covers interrupted commands. */
-  note(entry: Readonly<Record<string, unknown>>): void {
+  record(entry: Readonly<Record<string, unknown>>): void {
     const line = { time: new Date().toISOString(), user: this.user, ...entry }
     appendFileSync(this.file, `${JSON.stringify(line)}\n`, { mode: 0o640 })
   }

@@ -1,8 +1,8 @@
 /** `ringkv-deploy certs`: lists, renews and rotates mTLS certificates without restarting nodes. */
 import type { Command } from 'commander'
-import { awaitShown } from '../../deploy/certificates/shown.ts'
+import { awaitPresented } from '../../deploy/certificates/shown.ts'
 import { planCertificates, type CertificateOf } from '../../deploy/plan/certificate-plan.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
 import { nextStep, rotateAuthority, type RotationStep } from '../../deploy/plan/rotate-authority.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
@@ -16,7 +16,7 @@ import {
   type Environment,
 } from './session.ts'
 
-const TAKEN_WITHIN_MS = 30_000
+const RELOAD_TIMEOUT_MS = 30_000
 
 /** What the administrator must do after each rotation step. */
 const ADVICE: Readonly<Record<RotationStep, string>> = {
@@ -59,11 +59,11 @@ function addRenew(certs: Command, environment: Environment): void {
         const due = new Set((await certificates.due(which)).map(({ file }) => file))
         const certificateOf: CertificateOf = (host) =>
           due.has(`node-${host.address}.crt`) ? undefined : certificates.of(host)
-        session.showPlan([planOf(session, await look(session), certificateOf)])
+        session.showPlan([planOf(session, await inspect(session), certificateOf)])
         return
       }
       if (which === 'ending' && (await certificates.due(which)).length === 0) {
-        session.tell('no certificate expires within 30 days; use --all to renew them anyway')
+        session.notify('no certificate expires within 30 days; use --all to renew them anyway')
       }
       await session.audited('certs renew', async () => {
         await certificates.renew(which)
@@ -88,7 +88,7 @@ interrupted step is repeated by the next run.`,
       const { topology, certificates, output } = session
       if (session.isLimited)
         throw usageError('--limit cannot be used: the CA must be rotated on all hosts together')
-      const step = nextStep(topology, certificates, await look(session))
+      const step = nextStep(topology, certificates, await inspect(session))
       if (session.isDryRun) {
         const title = `step ${step} of 3: install new certificate files`
         session.showPlan([topology.hosts.map((host) => ({ host, title }))])
@@ -113,7 +113,7 @@ function withSecure(
   return withSession(command, environment, async (session) => {
     if (!session.isSecure)
       throw usageError('the cluster has no certificates: the topology sets "security: insecure"')
-    session.certificates.demand()
+    session.certificates.assertExists()
     await work(session)
   })
 }
@@ -123,8 +123,8 @@ async function show({ certificates, output }: DeploySession): Promise<void> {
   output.list({ ...certificatesAt(Date.now()), rows })
 }
 
-function look({ remote, topology, parallel }: DeploySession): Promise<States> {
-  return lookAtHosts(remote, topology.hosts, parallel)
+function inspect({ remote, topology, parallel }: DeploySession): Promise<States> {
+  return inspectHosts(remote, topology.hosts, parallel)
 }
 
 function planOf({ topology, hosts }: DeploySession, states: States, certificateOf: CertificateOf) {
@@ -134,7 +134,7 @@ function planOf({ topology, hosts }: DeploySession, states: States, certificateO
 /** Installs the certificates on the hosts and waits until every running node presents them. */
 async function distribute(session: DeploySession, certificateOf: CertificateOf): Promise<void> {
   const { remote, hosts, parallel, certificates } = session
-  const states = await lookAtHosts(remote, hosts, parallel)
+  const states = await inspectHosts(remote, hosts, parallel)
   await session.execute([planOf(session, states, certificateOf)])
   const running = hosts.flatMap((host) =>
     host.nodes
@@ -142,7 +142,7 @@ async function distribute(session: DeploySession, certificateOf: CertificateOf):
       .map((node) => ({ node, certificate: certificateOf(host)!.certificate })),
   )
   const results = await inParallel(running, parallel, ({ node, certificate }) =>
-    awaitShown(node, certificate, certificates.userFiles, TAKEN_WITHIN_MS),
+    awaitPresented(node, certificate, certificates.userFiles, RELOAD_TIMEOUT_MS),
   )
   const failures = results.flatMap((result) =>
     result.status === 'rejected' ? [(result.reason as Error).message] : [],

@@ -1,8 +1,8 @@
 /** `ringkv-deploy check`: preflight checks of the hosts. */
 import type { Command } from 'commander'
 import { checkHosts } from '../../deploy/check/run.ts'
-import { planMending } from '../../deploy/plan/mend-plan.ts'
-import { CliError, EXIT_UNWELL } from '../kvctl/exit.ts'
+import { planFixes } from '../../deploy/plan/mend-plan.ts'
+import { CliError, EXIT_UNHEALTHY } from '../kvctl/exit.ts'
 import { FINDINGS } from './kinds.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
@@ -19,7 +19,7 @@ export function addCheckCommand(program: Command, environment: Environment): voi
     .addHelpText(
       'after',
       `
-Exits with code ${EXIT_UNWELL} if any check fails. Warnings do not affect the exit code.`,
+Exits with code ${EXIT_UNHEALTHY} if any check fails. Warnings do not affect the exit code.`,
     )
   check.action(() =>
     withSession(check, environment, (session) => run(session, check.opts<Flags>())),
@@ -27,10 +27,10 @@ Exits with code ${EXIT_UNWELL} if any check fails. Warnings do not affect the ex
 }
 
 async function run(session: DeploySession, { all = false, apply = false }: Flags): Promise<void> {
-  const { remote, topology, hosts, parallel, output, tell } = session
+  const { remote, topology, hosts, parallel, output, notify } = session
   let findings = await checkHosts(remote, topology, hosts, parallel)
   if (apply) {
-    const plan = planMending(hosts, findings)
+    const plan = planFixes(hosts, findings)
     if (session.isDryRun) {
       session.showPlan(plan)
       return
@@ -41,9 +41,9 @@ async function run(session: DeploySession, { all = false, apply = false }: Flags
     }
   }
   const count = (wanted: string) => findings.filter(({ verdict }) => verdict === wanted).length
-  const isWhole = all || output.structured
-  const rows = findings.filter(({ verdict }) => isWhole || verdict !== 'pass')
-  if (rows.length > 0 || isWhole) output.list({ ...FINDINGS, rows })
-  tell(`${count('pass')} passed, ${count('warn')} warnings, ${count('fail')} failed`)
-  if (count('fail') > 0) throw new CliError(EXIT_UNWELL, '')
+  const showsAll = all || output.structured
+  const rows = findings.filter(({ verdict }) => showsAll || verdict !== 'pass')
+  if (rows.length > 0 || showsAll) output.list({ ...FINDINGS, rows })
+  notify(`${count('pass')} passed, ${count('warn')} warnings, ${count('fail')} failed`)
+  if (count('fail') > 0) throw new CliError(EXIT_UNHEALTHY, '')
 }

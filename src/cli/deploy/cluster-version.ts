@@ -4,18 +4,18 @@
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin.ts'
-import { patiently } from '../../deploy/cluster/admin.ts'
+import { withRetries } from '../../deploy/cluster/admin.ts'
 import { until } from '../../deploy/cluster/waiting.ts'
 import type { DeploySession } from './session.ts'
 
 /** Time for all nodes to report their supported versions. Status reports arrive every second. */
-const HEARD_WITHIN_MS = 30_000
+const REPORT_TIMEOUT_MS = 30_000
 
 /** Pins the cluster version, so that nodes can roll back to the previous release. */
-export async function holdVersion(session: DeploySession): Promise<void> {
+export async function pinVersion(session: DeploySession): Promise<void> {
   await withAdmin(session, async (admin) => {
     try {
-      await patiently(() => admin.finalizeVersion({ hold: true }))
+      await withRetries(() => admin.finalizeVersion({ hold: true }))
     } catch (error) {
       // A cluster without version support cannot raise its version, so there is nothing to pin.
       if (!(error instanceof RingKvError) || error.code !== 'UNIMPLEMENTED') throw error
@@ -27,19 +27,19 @@ export async function holdVersion(session: DeploySession): Promise<void> {
 export async function endUpgrade(session: DeploySession, finalize: boolean): Promise<void> {
   await withAdmin(session, async (admin) => {
     if (finalize) {
-      const giveUpAt = systemClock.monotonicMs() + HEARD_WITHIN_MS
+      const giveUpAt = systemClock.monotonicMs() + REPORT_TIMEOUT_MS
       await until(session, async () => {
-        const { holders } = await patiently(() => admin.showVersion())
+        const { holders } = await withRetries(() => admin.showVersion())
         const isOver = holders.length === 0 || systemClock.monotonicMs() > giveUpAt
         return isOver ? '' : 'waiting for nodes to report their supported versions'
       })
-      const { version } = await patiently(() => admin.finalizeVersion({ hold: false }))
-      session.tell(`cluster version ${version} is finalized`)
+      const { version } = await withRetries(() => admin.finalizeVersion({ hold: false }))
+      session.notify(`cluster version ${version} is finalized`)
       return
     }
-    const { version, held } = await patiently(() => admin.showVersion())
+    const { version, held } = await withRetries(() => admin.showVersion())
     if (!held) return
-    session.tell(
+    session.notify(
       `the cluster version stays at ${version}, so rollback is still possible; ` +
         `after verifying the upgrade, run "${session.kvctlHints.command('cluster finalize')}"`,
     )

@@ -1,14 +1,14 @@
 /** `ringkv-deploy config`: applies the topology's node settings with a rolling restart. */
 import type { Command } from 'commander'
-import { birthOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
+import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
 import { differences } from '../../deploy/plan/differences.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning } from '../../deploy/plan/host-state.ts'
 import type { Step } from '../../deploy/plan/step.ts'
 import { parseDuration } from '../kvctl/units.ts'
 import { CHANGED_SETTINGS, type ChangedSetting } from './kinds.ts'
-import { carryOn } from './rolling.ts'
-import { BACK_OPTION } from './rolling-restart-command.ts'
+import { runRollingRestart } from './rolling.ts'
+import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
 export function addConfigCommand(program: Command, environment: Environment): void {
@@ -16,7 +16,7 @@ export function addConfigCommand(program: Command, environment: Environment): vo
     .description(
       'show node settings that differ from the topology and apply them one node at a time',
     )
-    .option(...BACK_OPTION)
+    .option(...RESTART_WAIT_OPTION)
     .addHelpText(
       'after',
       `
@@ -33,7 +33,7 @@ differences. To change cluster-wide settings, use "kvctl config set".`,
 
 async function run(session: DeploySession, backWithinMs: number): Promise<void> {
   const { topology, hosts, remote, parallel, output } = session
-  const states = await lookAtHosts(remote, hosts, parallel)
+  const states = await inspectHosts(remote, hosts, parallel)
   const changed: ChangedSetting[] = []
   const idle: Step[] = []
   const running: string[] = []
@@ -54,7 +54,7 @@ async function run(session: DeploySession, backWithinMs: number): Promise<void> 
       if (isRunning(state)) running.push(node.address)
       else
         idle.push(
-          configureStep(topology, host, node, birthOf({ topology, isFounded: true }, state)),
+          configureStep(topology, host, node, startModeOf({ topology, isBootstrapped: true }, state)),
         )
     }
   }
@@ -62,5 +62,5 @@ async function run(session: DeploySession, backWithinMs: number): Promise<void> 
   if (session.isDryRun || changed.length === 0) return
   const since = new Date().toISOString()
   const progress = { command: 'config', settings: true, since, left: running }
-  await carryOn(session, progress, backWithinMs, idle.length === 0 ? [] : [idle])
+  await runRollingRestart(session, progress, backWithinMs, idle.length === 0 ? [] : [idle])
 }

@@ -1,21 +1,21 @@
 /** `ringkv-deploy deploy`: installs and bootstraps a cluster. The command is idempotent. */
 import type { Command } from 'commander'
-import { isFounded, planDeploy, planSettling, type Package } from '../../deploy/plan/deploy-plan.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { isBootstrapped, planDeploy, planJoinConfiguration, type Package } from '../../deploy/plan/deploy-plan.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { awaitServing } from '../../deploy/plan/serving.ts'
 import { usageError } from '../kvctl/exit.ts'
 import { parseDuration } from '../kvctl/units.ts'
 import { printEnvironment } from './environment.ts'
-import { demandFit, withFitness, type FitnessFlags } from './fitness.ts'
+import { runPreflight, withPreflight, type PreflightFlags } from './fitness.ts'
 import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
-interface Flags extends PackageFlags, FitnessFlags {
+interface Flags extends PackageFlags, PreflightFlags {
   readonly wait: string
 }
 
 export function addDeployCommand(program: Command, environment: Environment): void {
-  const deploy = withFitness(withPackage(withChanges(program.command('deploy'))))
+  const deploy = withPreflight(withPackage(withChanges(program.command('deploy'))))
     .description('install, configure and start all nodes, and wait until the cluster is available')
     .option('--wait <duration>', 'maximum time to wait for the cluster to become available', '2m')
     .addHelpText(
@@ -40,37 +40,37 @@ async function run(
   session: DeploySession,
   program: Package,
   waitMs: number,
-  flags: FitnessFlags,
+  flags: PreflightFlags,
 ): Promise<void> {
   const { topology, hosts, remote, parallel, certificates, endpoints } = session
-  const look = () => lookAtHosts(remote, topology.hosts, parallel)
-  const states = await look()
-  if (session.isLimited && !isFounded(states)) {
+  const inspect = () => inspectHosts(remote, topology.hosts, parallel)
+  const states = await inspect()
+  if (session.isLimited && !isBootstrapped(states)) {
     throw usageError('--limit cannot be used: the first deployment needs all hosts of the topology')
   }
   const certificateOf = certificates.of.bind(certificates)
   const deployment = { topology, hosts, states, program, certificateOf }
-  const plan = () => planDeploy({ ...deployment, isFounded: isFounded(states) })
+  const plan = () => planDeploy({ ...deployment, isBootstrapped: isBootstrapped(states) })
   // Plan first: planning rejects unsafe deployments before anything is changed.
   const first = plan()
   if (session.isDryRun) {
     session.showPlan(first)
     return
   }
-  await demandFit(session, hosts, flags)
+  await runPreflight(session, hosts, flags)
   await session.audited('deploy', async () => {
-    if (session.isSecure) await certificates.complete(topology)
+    if (session.isSecure) await certificates.createMissing(topology)
     await session.execute(plan())
-    session.tell('waiting for the cluster to become available')
+    session.notify('waiting for the cluster to become available')
     const wanted = session.isLimited ? 0 : endpoints.length
     await awaitServing(endpoints, wanted, waitMs, session.tls)
-    await session.execute(planSettling(topology, hosts, await look()))
+    await session.execute(planJoinConfiguration(topology, hosts, await inspect()))
   })
-  const waiting = [...(await look()).values()].flatMap(({ nodes }) => {
+  const waiting = [...(await inspect()).values()].flatMap(({ nodes }) => {
     return [...nodes.values()].filter(({ needsRestart }) => needsRestart)
   })
   if (waiting.length > 0) {
-    session.tell(
+    session.notify(
       `${waiting.length} nodes are running with outdated settings; ` +
         'run "ringkv-deploy config" to restart them one at a time',
     )

@@ -1,8 +1,8 @@
 /** `ringkv-deploy destroy`: removes a cluster and all its data. */
 import type { Command } from 'commander'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
-import { ask } from '../kvctl/ask.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
+import { prompt } from '../kvctl/ask.ts'
 import { CliError, EXIT_CONFLICT } from '../kvctl/exit.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
@@ -22,16 +22,16 @@ export function addDestroyCommand(program: Command, environment: Environment): v
 async function run(session: DeploySession, yes: string | undefined): Promise<void> {
   const { topology, hosts, remote, parallel, certificates, output } = session
   const { name } = topology.cluster
-  const states = await lookAtHosts(remote, hosts, parallel)
+  const states = await inspectHosts(remote, hosts, parallel)
   const plan = planErasure(topology, hosts, states)
   if (session.isDryRun) {
     session.showPlan(plan)
     return
   }
   const question = `This deletes all data of cluster ${name} on ${hosts.length} hosts. Type its name to confirm: `
-  const answer = yes ?? (await ask(question))
-  if (answer?.trim() !== name) {
-    const advice = answer === undefined ? `; pass --yes ${name}` : ''
+  const confirmation = yes ?? (await prompt(question))
+  if (confirmation?.trim() !== name) {
+    const advice = confirmation === undefined ? `; pass --yes ${name}` : ''
     throw new CliError(
       EXIT_CONFLICT,
       `nothing was deleted: the cluster name ${name} was not confirmed${advice}`,

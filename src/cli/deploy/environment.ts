@@ -5,7 +5,7 @@ import type { DeploySession } from './session.ts'
 /**
  * Prints only shell commands to standard output, so that `eval "$(ringkv-deploy deploy)"` works.
  */
-export function printEnvironment({ endpoints, tls, output, tell }: DeploySession): void {
+export function printEnvironment({ endpoints, tls, output, notify }: DeploySession): void {
   const variables = {
     RINGKV_ENDPOINTS: endpoints.join(','),
     ...(tls === undefined
@@ -20,7 +20,7 @@ export function printEnvironment({ endpoints, tls, output, tell }: DeploySession
     output.data({ endpoints, environment: variables })
     return
   }
-  tell('the cluster is available; set these variables for "kvctl status" and other clients:')
+  notify('the cluster is available; set these variables for "kvctl status" and other clients:')
   for (const [name, value] of Object.entries(variables)) {
     output.line(`export ${name}=${quotedWord(value)}`)
   }

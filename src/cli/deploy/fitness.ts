@@ -2,20 +2,20 @@
 import type { Command } from 'commander'
 import { checkHosts } from '../../deploy/check/run.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import type { DeploySession } from './session.ts'
 
-export interface FitnessFlags {
+export interface PreflightFlags {
   readonly check: boolean
 }
 
 /** One probe write shows that the disk is writable; `ringkv-deploy check` also measures latency. */
 const WRITES = 1
 
-export function withFitness(command: Command): Command {
+export function withPreflight(command: Command): Command {
   return command.option(
     '--no-check',
     'continue even if the checks of "ringkv-deploy check" fail for a new node',
@@ -27,13 +27,13 @@ export function withFitness(command: Command): Command {
  * @param hosts the hosts, each with only the nodes that are to be started
  * @throws PlanError with one line per failure: host, problem and remedy
  */
-export async function demandFit(
+export async function runPreflight(
   { remote, topology, parallel }: DeploySession,
   hosts: readonly Host[],
-  flags: FitnessFlags,
+  flags: PreflightFlags,
 ): Promise<void> {
   if (!flags.check || hosts.length === 0) return
-  const states = [...(await lookAtHosts(remote, hosts, parallel))].flatMap(([host, { nodes }]) =>
+  const states = [...(await inspectHosts(remote, hosts, parallel))].flatMap(([host, { nodes }]) =>
     [...nodes].map(([port, state]) => [`${host}:${port}`, state] as const),
   )
   const running = new Set<string>(states.flatMap(([node, state]) => (isRunning(state) ? node : [])))

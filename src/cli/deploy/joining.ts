@@ -5,12 +5,12 @@ import { membersOf, type Member } from '../../deploy/cluster/members.ts'
 import {
   PlanError,
   planDeploy,
-  planSettling,
+  planJoinConfiguration,
   type Deployment,
   type Package,
 } from '../../deploy/plan/deploy-plan.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
-import { lookScript, readHostState, type HostState } from '../../deploy/plan/host-state.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
+import { inspectScript, readHostState, type HostState } from '../../deploy/plan/host-state.ts'
 import type { Plan } from '../../deploy/plan/step.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
@@ -43,8 +43,8 @@ export async function planJoining(
     hosts.some((each) => each.address === address),
   )
   const deployment: Deployment = {
-    ...{ topology, hosts, program, isFounded: true },
-    states: await lookAtHosts(remote, whole, parallel),
+    ...{ topology, hosts, program, isBootstrapped: true },
+    states: await inspectHosts(remote, whole, parallel),
     certificateOf: certificates.of.bind(certificates),
   }
   return planDeploy(deployment)
@@ -63,12 +63,12 @@ export async function join(
 ): Promise<void> {
   if (hosts.length === 0) return
   if (session.isSecure) {
-    session.certificates.demand()
-    await session.certificates.complete(session.topology)
+    session.certificates.assertExists()
+    await session.certificates.createMissing(session.topology)
   }
   await session.execute(await planJoining(session, hosts, program))
   const addresses = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
-  session.tell(`waiting for nodes to join: ${addresses.join(', ')}`)
+  session.notify(`waiting for nodes to join: ${addresses.join(', ')}`)
   await awaitUp(admin, addresses, gone, session, waitMs)
 }
 
@@ -76,15 +76,15 @@ export async function join(
  * Writes the current peer addresses into every node's configuration, so that a node can rejoin
  * after losing its disk. Unreachable hosts are skipped; the next `deploy` updates them.
  */
-export async function settle(session: DeploySession): Promise<void> {
+export async function updateJoinAddresses(session: DeploySession): Promise<void> {
   const { topology, remote, parallel } = session
   const results = await inParallel(topology.hosts, parallel, async (host) =>
-    readHostState(await remote.run(host, lookScript(host)), host),
+    readHostState(await remote.run(host, inspectScript(host)), host),
   )
   const states = new Map<string, HostState>()
   for (const [index, result] of results.entries()) {
     if (result.status === 'fulfilled') states.set(topology.hosts[index]!.address, result.value)
   }
   const hosts = topology.hosts.filter(({ address }) => states.has(address))
-  await session.execute(planSettling(topology, hosts, states))
+  await session.execute(planJoinConfiguration(topology, hosts, states))
 }

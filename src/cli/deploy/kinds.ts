@@ -2,9 +2,9 @@
 import type { Finding } from '../../deploy/check/judge.ts'
 import type { Difference } from '../../deploy/plan/differences.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
-import type { Kind } from '../kvctl/output.ts'
+import type { Layout } from '../kvctl/output.ts'
 
-export const FINDINGS: Kind<Finding> = {
+export const FINDINGS: Layout<Finding> = {
   columns: [
     { title: 'host', text: ({ host }) => host },
     { title: 'check', text: ({ check }) => check },
@@ -28,7 +28,7 @@ export interface NumberedStep {
   readonly step: ShownStep
 }
 
-export const STEPS: Kind<NumberedStep> = {
+export const STEPS: Layout<NumberedStep> = {
   columns: [
     { title: 'stage', text: ({ stage }) => `${stage}`, right: true },
     { title: 'host', text: ({ step }) => step.host.address },
@@ -44,7 +44,7 @@ export interface ChangedSetting extends Difference {
   readonly node: string
 }
 
-export const CHANGED_SETTINGS: Kind<ChangedSetting> = {
+export const CHANGED_SETTINGS: Layout<ChangedSetting> = {
   columns: [
     { title: 'node', text: ({ node }) => node },
     { title: 'setting', text: ({ setting }) => setting },
@@ -74,7 +74,7 @@ export interface NodeStatus {
   readonly version: string
 }
 
-export const NODE_STATES: Kind<NodeStatus> = {
+export const NODE_STATES: Layout<NodeStatus> = {
   columns: [
     { title: 'node', text: ({ node }) => node },
     { title: 'id', text: ({ id }) => `${id ?? ''}`, right: true },

@@ -1,5 +1,5 @@
 /** Decommissions nodes. Shared by `scale-in` and `replace`. */
-import { patiently, type ClusterAdmin } from '../../deploy/cluster/admin.ts'
+import { withRetries, type ClusterAdmin } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
 import { awaitTask } from '../../deploy/cluster/waiting.ts'
 import type { DeploySession } from './session.ts'
@@ -19,8 +19,8 @@ export async function leave(
   for (const { id, address } of members) {
     const request = { node: id, remove: true, lost, by: session.user }
     // Safe to retry: a repeated request returns the task that is already running.
-    const { task } = await patiently(() => admin.drainNode(request))
-    session.tell(`${address}: node ${id} ${lost ? 'is declared lost' : 'is draining'}`)
+    const { task } = await withRetries(() => admin.drainNode(request))
+    session.notify(`${address}: node ${id} ${lost ? 'is declared lost' : 'is draining'}`)
     if (task?.id != null) tasks.push(task.id)
   }
   for (const task of tasks) await awaitTask(admin, task, session)

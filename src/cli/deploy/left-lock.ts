@@ -5,7 +5,7 @@
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 
-export class LeftLock {
+export class SavedLockToken {
   private readonly path: string
 
   /**
@@ -31,7 +31,7 @@ export class LeftLock {
     return token
   }
 
-  leave(token: string): void {
+  save(token: string): void {
     writeFileSync(this.path, token, { mode: 0o640 })
   }
 }

@@ -36,9 +36,9 @@ export async function packageIn(file: string): Promise<Package> {
   const hash = createHash('sha256')
   await pipeline(createReadStream(file), hash)
   const sha256 = hash.digest('hex')
-  const note = `${file}.sha256`
-  if (existsSync(note) && !readFileSync(note, 'utf8').startsWith(sha256)) {
-    throw usageError(`${file} is corrupt: its checksum does not match ${note}; download it again`)
+  const checksumFile = `${file}.sha256`
+  if (existsSync(checksumFile) && !readFileSync(checksumFile, 'utf8').startsWith(sha256)) {
+    throw usageError(`${file} is corrupt: its checksum does not match ${checksumFile}; download it again`)
   }
   return { file, sha256 }
 }

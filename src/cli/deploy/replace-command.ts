@@ -2,24 +2,24 @@
 import type { Command } from 'commander'
 import { quoted } from '../../base/printable.ts'
 import { isKnown } from '../../deploy/cluster/members.ts'
-import { awaitSilent, awaitWhole } from '../../deploy/cluster/waiting.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { awaitNotLive, awaitFullyReplicated } from '../../deploy/cluster/waiting.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import type { HostState } from '../../deploy/plan/host-state.ts'
 import { planReplacement } from '../../deploy/plan/replacement.ts'
 import { CliError, EXIT_NOT_FOUND } from '../kvctl/exit.ts'
 import { parseDuration } from '../kvctl/units.ts'
-import { join, planJoining, servingMembers, settle } from './joining.ts'
+import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
 import { leave } from './leaving.ts'
-import { demandFit, withFitness, type FitnessFlags } from './fitness.ts'
+import { runPreflight, withPreflight, type PreflightFlags } from './fitness.ts'
 import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
-interface Flags extends PackageFlags, FitnessFlags {
+interface Flags extends PackageFlags, PreflightFlags {
   readonly wait: string
 }
 
 export function addReplaceCommand(program: Command, environment: Environment): void {
-  const replace = withFitness(withPackage(withChanges(program.command('replace <host>'))))
+  const replace = withPreflight(withPackage(withChanges(program.command('replace <host>'))))
     .description(
       'replace a failed machine with a new one and wait until all shards are fully replicated',
     )
@@ -59,15 +59,15 @@ async function run(session: DeploySession, name: string, flags: Flags): Promise<
       session.showPlan([...joining, lost].filter((stage) => stage.length > 0))
       return
     }
-    await demandFit(session, hosts, flags)
+    await runPreflight(session, hosts, flags)
     await session.audited(`replace ${name}`, async () => {
       const gone = dead.map(({ id }) => id)
-      await awaitSilent(admin, gone, session)
+      await awaitNotLive(admin, gone, session)
       if (program !== undefined) await join(session, admin, hosts, program, gone, waitMs)
       await leave(session, admin, dead, true)
-      session.tell('waiting for all shards to be fully replicated')
-      await awaitWhole(admin, session)
-      await settle(session)
+      session.notify('waiting for all shards to be fully replicated')
+      await awaitFullyReplicated(admin, session)
+      await updateJoinAddresses(session)
     })
     const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
     if (output.structured) output.data({ lost: dead.map(({ id }) => id), added })
@@ -83,5 +83,5 @@ async function run(session: DeploySession, name: string, flags: Flags): Promise<
 async function stateOf(session: DeploySession, name: string): Promise<HostState | undefined> {
   const { topology, remote, parallel } = session
   const same = topology.hosts.filter(({ address }) => address === name)
-  return (await lookAtHosts(remote, same, parallel)).get(name)
+  return (await inspectHosts(remote, same, parallel)).get(name)
 }

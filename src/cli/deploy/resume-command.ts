@@ -3,28 +3,28 @@ import type { Command } from 'commander'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { parseDuration } from '../kvctl/units.ts'
-import { carryOn, printRestarted } from './rolling.ts'
-import { BACK_OPTION } from './rolling-restart-command.ts'
+import { runRollingRestart, printRestarted } from './rolling.ts'
+import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
 
 export function addResumeCommand(program: Command, environment: Environment): void {
   const command = withChanges(program.command('resume'))
     .description('continue an interrupted rolling restart or upgrade')
-    .option(...BACK_OPTION)
+    .option(...RESTART_WAIT_OPTION)
   command.action(() =>
     withSession(command, environment, async (session) => {
       const progress = new ProgressFile(session.file).read()
       if (progress === undefined) {
-        session.tell('nothing to resume')
+        session.notify('nothing to resume')
         printRestarted(session, { left: [] })
         return
       }
-      session.tell(`resuming "${progress.command}", started at ${progress.since}`)
+      session.notify(`resuming "${progress.command}", started at ${progress.since}`)
       // The topology may have changed since the interruption.
       const known = new Set(nodesOf(session.topology).map(({ address }) => address))
       const left = progress.left.filter((address) => known.has(address))
       const { wait } = command.opts<{ wait: string }>()
-      await carryOn(session, { ...progress, left }, parseDuration(wait))
+      await runRollingRestart(session, { ...progress, left }, parseDuration(wait))
       printRestarted(session, { left })
     }),
   )

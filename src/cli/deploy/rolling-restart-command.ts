@@ -3,10 +3,10 @@
  */
 import type { Command } from 'commander'
 import { parseDuration } from '../kvctl/units.ts'
-import { carryOn, printRestarted } from './rolling.ts'
+import { runRollingRestart, printRestarted } from './rolling.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
 
-export const BACK_OPTION = [
+export const RESTART_WAIT_OPTION = [
   '--wait <duration>',
   'maximum time to wait for each node to become healthy after its restart',
   '5m',
@@ -17,7 +17,7 @@ export function addRollingRestartCommand(program: Command, environment: Environm
     .description(
       'restart nodes one at a time while the cluster stays available (default: all nodes)',
     )
-    .option(...BACK_OPTION)
+    .option(...RESTART_WAIT_OPTION)
     .addHelpText(
       'after',
       `
@@ -32,7 +32,7 @@ after a failure or an interruption.`,
         since: new Date().toISOString(),
         left: session.nodesNamed(names).map(({ address }) => address),
       }
-      await carryOn(session, progress, parseDuration(command.opts<{ wait: string }>().wait))
+      await runRollingRestart(session, progress, parseDuration(command.opts<{ wait: string }>().wait))
       printRestarted(session, progress)
     }),
   )

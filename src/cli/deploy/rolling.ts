@@ -2,19 +2,19 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import type { AdminClient } from '../../client/api/admin.ts'
-import { birthOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type HostState } from '../../deploy/plan/host-state.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
 import { clusterBy, type Cluster } from '../../deploy/rolling/cluster.ts'
 import { orderOf, reasonsAgainst } from '../../deploy/rolling/decide.ts'
-import { installPlan, lastWordsOf, restartStep, unitStateOf } from '../../deploy/rolling/hosts.ts'
-import { beginning, ProgressFile, type Progress } from '../../deploy/rolling/progress.ts'
+import { installPlan, logTailOf, restartStep, unitStateOf } from '../../deploy/rolling/hosts.ts'
+import { supersede, ProgressFile, type Progress } from '../../deploy/rolling/progress.ts'
 import { roll, RollError } from '../../deploy/rolling/roll.ts'
 import { fileWithVersion } from '../../deploy/topology/edit.ts'
 import { nodesOf, type Host, type Node } from '../../deploy/topology/topology.ts'
-import { CliError, EXIT_UNWELL } from '../kvctl/exit.ts'
-import { endUpgrade, holdVersion } from './cluster-version.ts'
+import { CliError, EXIT_UNHEALTHY } from '../kvctl/exit.ts'
+import { endUpgrade, pinVersion } from './cluster-version.ts'
 import { packageIn, packageName } from './package-file.ts'
 import type { DeploySession } from './session.ts'
 
@@ -23,16 +23,16 @@ import type { DeploySession } from './session.ts'
  * so that `resume` can continue after a failure.
  * @param preparation steps to run before the first restart
  */
-export async function carryOn(
+export async function runRollingRestart(
   session: DeploySession,
   progress: Progress,
-  backWithinMs: number,
+  recoveryTimeoutMs: number,
   preparation: Plan = [],
 ): Promise<void> {
   const { topology, remote, parallel } = session
   const nodes = nodesOf(topology).filter(({ address }) => progress.left.includes(address))
   const hosts = topology.hosts.filter((host) => nodes.some((node) => node.host === host.address))
-  const states = await lookAtHosts(remote, hosts, parallel)
+  const states = await inspectHosts(remote, hosts, parallel)
   const idle = nodes.filter(({ host, port }) => !isRunning(states.get(host)!.nodes.get(port)!))
   const stopped = new Set(idle.map(({ address }) => address))
   const before = [...preparation, ...(await installation(hosts, states, progress))]
@@ -46,14 +46,14 @@ export async function carryOn(
     const earlier = file.read()
     const isResumed = earlier?.since === progress.since
     if (earlier !== undefined && !isResumed) {
-      session.tell(`abandoning the interrupted "${earlier.command}", started at ${earlier.since}`)
+      session.notify(`abandoning the interrupted "${earlier.command}", started at ${earlier.since}`)
     }
-    const now = isResumed ? progress : beginning(progress, earlier)
+    const now = isResumed ? progress : supersede(progress, earlier)
     file.write(now)
     await session.execute(before)
-    if (progress.version !== undefined) await holdVersion(session)
-    await rollThrough(session, now, stopped, backWithinMs)
-    if (progress.version !== undefined && (await keepVersion(session, progress.version))) {
+    if (progress.version !== undefined) await pinVersion(session)
+    await rollThrough(session, now, stopped, recoveryTimeoutMs)
+    if (progress.version !== undefined && (await recordVersion(session, progress.version))) {
       await endUpgrade(session, progress.finalize === true)
     }
     file.remove()
@@ -71,10 +71,10 @@ export function printRestarted(
 /** Returns the step that writes the topology's settings to a node. */
 async function configuring(session: DeploySession, host: Host, node: Node): Promise<Step> {
   const { topology, remote, parallel } = session
-  const states = await lookAtHosts(remote, [host], parallel)
+  const states = await inspectHosts(remote, [host], parallel)
   const state = states.get(host.address)!.nodes.get(node.port)!
-  const birth = birthOf({ topology, isFounded: true }, state)
-  return configureStep(topology, host, node, birth, isRunning(state))
+  const startMode = startModeOf({ topology, isBootstrapped: true }, state)
+  return configureStep(topology, host, node, startMode, isRunning(state))
 }
 
 /** Plans the installation of the new version. The plan is empty if all hosts have it. */
@@ -92,9 +92,9 @@ async function rollThrough(
   session: DeploySession,
   progress: Progress,
   stopped: ReadonlySet<string>,
-  backWithinMs: number,
+  recoveryTimeoutMs: number,
 ): Promise<void> {
-  const { topology, remote, tell } = session
+  const { topology, remote, notify } = session
   const file = new ProgressFile(session.file)
   const all = nodesOf(topology)
   const placeOf = (address: string): readonly [Host, Node] => {
@@ -107,7 +107,7 @@ async function rollThrough(
       {
         cluster: clusterOf(session, admin),
         time: { ...systemClock, ...systemScheduler },
-        backWithinMs,
+        recoveryTimeoutMs,
         restart: async (address, version) => {
           const [host, node] = placeOf(address)
           // Write the settings just before the restart, so that bad settings affect only this node.
@@ -116,10 +116,10 @@ async function rollThrough(
           await session.execute([configure, [restartStep(topology, node, version)]])
         },
         unitState: (address) => unitStateOf(remote, ...placeOf(address)),
-        lastWords: (address) => lastWordsOf(remote, ...placeOf(address)),
+        logTail: (address) => logTailOf(remote, ...placeOf(address)),
         save: (now) => file.write(now),
-        tell,
-        assertMayGoOn: () => session.assertMayGoOn(),
+        notify,
+        throwIfAborted: () => session.throwIfAborted(),
       },
       progress,
       stopped,
@@ -127,7 +127,7 @@ async function rollThrough(
   } catch (error) {
     if (!(error instanceof RollError)) throw error
     const advice = 'run "ringkv-deploy resume" to continue'
-    const code = error.cause instanceof CliError ? error.cause.exitCode : EXIT_UNWELL
+    const code = error.cause instanceof CliError ? error.cause.exitCode : EXIT_UNHEALTHY
     throw new CliError(code, `${error.message}\n${advice}`)
   } finally {
     admin.close()
@@ -148,14 +148,14 @@ async function restartsInOrder(
   const admin = session.admin()
   let order: readonly string[] = left
   try {
-    const view = await clusterOf(session, admin).look()
+    const view = await clusterOf(session, admin).view()
     order = orderOf(left, stopped, view)
     const first = view.members.find(({ address }) => address === order[0])
     const reasons =
       first === undefined || stopped.has(first.address) ? [] : reasonsAgainst(view, first)
-    for (const reason of reasons) session.tell(`the restart would not start now: ${reason}`)
+    for (const reason of reasons) session.notify(`the restart would not start now: ${reason}`)
   } catch (error) {
-    session.tell(`the restart would not start now: ${(error as Error).message}`)
+    session.notify(`the restart would not start now: ${(error as Error).message}`)
   } finally {
     admin.close()
   }
@@ -166,11 +166,11 @@ async function restartsInOrder(
 }
 
 /** Writes the version to the topology file if all hosts run it. Returns whether they do. */
-async function keepVersion(session: DeploySession, version: string): Promise<boolean> {
-  const { topology, remote, parallel, file, tell } = session
-  const states = await lookAtHosts(remote, topology.hosts, parallel).catch(() => undefined)
+async function recordVersion(session: DeploySession, version: string): Promise<boolean> {
+  const { topology, remote, parallel, file, notify } = session
+  const states = await inspectHosts(remote, topology.hosts, parallel).catch(() => undefined)
   if (states === undefined || [...states.values()].some(({ current }) => current !== version)) {
-    tell(`${file} still specifies ${topology.cluster.version} because not all hosts run ${version}`)
+    notify(`${file} still specifies ${topology.cluster.version} because not all hosts run ${version}`)
     return false
   }
   if (topology.cluster.version === version) return true

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { membersOf } from '../../deploy/cluster/members.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { leave } from './leaving.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
@@ -53,8 +53,8 @@ async function run(
   const whole = topology.hosts.filter(({ address }) =>
     leaving.some((host) => host.address === address),
   )
-  const look = () => lookAtHosts(remote, whole, parallel)
-  const erasure = async () => (lost ? [] : planErasure(topology, leaving, await look()))
+  const inspect = () => inspectHosts(remote, whole, parallel)
+  const erasure = async () => (lost ? [] : planErasure(topology, leaving, await inspect()))
   const planned = await erasure()
   // Connect to the remaining nodes, which stay available throughout.
   const admin = session.admin(staying.flatMap(({ nodes }) => nodes.map(({ address }) => address)))

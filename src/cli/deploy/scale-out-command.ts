@@ -3,17 +3,17 @@ import type { Command } from 'commander'
 import { awaitBalance } from '../../deploy/cluster/waiting.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { parseDuration } from '../kvctl/units.ts'
-import { join, planJoining, servingMembers, settle } from './joining.ts'
-import { demandFit, withFitness, type FitnessFlags } from './fitness.ts'
+import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
+import { runPreflight, withPreflight, type PreflightFlags } from './fitness.ts'
 import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
-interface Flags extends PackageFlags, FitnessFlags {
+interface Flags extends PackageFlags, PreflightFlags {
   readonly wait: string
 }
 
 export function addScaleOutCommand(program: Command, environment: Environment): void {
-  const scaleOut = withFitness(withPackage(withChanges(program.command('scale-out [file]'))))
+  const scaleOut = withPreflight(withPackage(withChanges(program.command('scale-out [file]'))))
     .description('add the new nodes of the topology file and wait until replicas are balanced')
     .option('--wait <duration>', 'maximum time to wait for the new nodes to join', '2m')
     .addHelpText(
@@ -41,12 +41,12 @@ async function run(session: DeploySession, flags: Flags): Promise<void> {
       session.showPlan(program === undefined ? [] : await planJoining(session, hosts, program))
       return
     }
-    await demandFit(session, hosts, flags)
+    await runPreflight(session, hosts, flags)
     await session.audited('scale-out', async () => {
       if (program !== undefined) await join(session, admin, hosts, program, [], waitMs)
-      session.tell('waiting for replicas to be balanced')
+      session.notify('waiting for replicas to be balanced')
       await awaitBalance(admin, session.user, session)
-      await settle(session)
+      await updateJoinAddresses(session)
     })
     const { output, endpoints } = session
     if (output.structured) output.data({ added, endpoints })

@@ -58,18 +58,18 @@ export function addLogsCommand(program: Command, environment: Environment): void
     withSession(logs, environment, async (session) => {
       const { output } = session
       const count = parseCount(logs.opts<{ lines: string }>().lines, '--lines')
-      const questions = session.nodesNamed(names).map(({ address, host, port }): Question => {
+      const requests = session.nodesNamed(names).map(({ address, host, port }): ScriptRequest => {
         const command = `journalctl --unit ringkv@${port} --lines ${count} --no-pager --output cat`
-        return { about: address, host, script: scriptOf(command) }
+        return { target: address, host, script: scriptOf(command) }
       })
-      const answers = await ask(session, questions)
-      const lines = answers.flatMap(({ about, text = '' }) => {
+      const responses = await runScripts(session, requests)
+      const lines = responses.flatMap(({ target, text = '' }) => {
         const written = text.split('\n').filter((line) => line !== '')
-        return written.map((line) => readLogLine(about, line))
+        return written.map((line) => readLogLine(target, line))
       })
       if (output.structured) output.data(lines)
       else for (const line of lines) output.plain(logLineText(line))
-      demandAll(session, answers)
+      failOnErrors(session, responses)
     }),
   )
 }
@@ -86,37 +86,37 @@ export function addExecCommand(program: Command, environment: Environment): void
         session.showPlan([hosts.map((host) => ({ host, title: command, script }))])
         return
       }
-      await session.noted(`exec ${command}`, async () => {
-        const questions = hosts.map(({ address }) => ({ about: address, host: address, script }))
-        const answers = await ask(session, questions)
+      await session.auditedWithoutLock(`exec ${command}`, async () => {
+        const requests = hosts.map(({ address }) => ({ target: address, host: address, script }))
+        const responses = await runScripts(session, requests)
         if (output.structured) {
           output.data(
-            answers.map(({ about, text, error }) => ({ host: about, output: text, error })),
+            responses.map(({ target, text, error }) => ({ host: target, output: text, error })),
           )
         } else {
-          for (const { about, text } of answers) {
+          for (const { target, text } of responses) {
             if (text === undefined) continue
-            output.line(output.paint('bold', about))
+            output.line(output.paint('bold', target))
             output.plain(text.trimEnd())
           }
         }
-        demandAll(session, answers)
+        failOnErrors(session, responses)
       })
     }),
   )
 }
 
-interface Question {
+interface ScriptRequest {
   /** The host or node that the output belongs to. */
-  readonly about: string
+  readonly target: string
   /** The address of the host that runs the script. */
   readonly host: string
   readonly script: Script
 }
 
 /** Exactly one of `text` and `error` is set. */
-interface Answer {
-  readonly about: string
+interface ScriptResult {
+  readonly target: string
   readonly text?: string
   readonly error?: string
 }
@@ -126,26 +126,26 @@ function scriptOf(command: string): Script {
 }
 
 /** Runs the scripts in parallel and returns their results in request order. */
-async function ask(
+async function runScripts(
   { topology, parallel, remote }: DeploySession,
-  questions: readonly Question[],
-): Promise<readonly Answer[]> {
-  const results = await inParallel(questions, parallel, ({ host, script }) =>
+  requests: readonly ScriptRequest[],
+): Promise<readonly ScriptResult[]> {
+  const results = await inParallel(requests, parallel, ({ host, script }) =>
     remote.run(
       topology.hosts.find(({ address }) => address === host)!,
       script,
     ),
   )
   return results.map((result, index) => {
-    const { about } = questions[index]!
-    if (result.status === 'fulfilled') return { about, text: result.value }
-    return { about, error: (result.reason as Error).message }
+    const { target } = requests[index]!
+    if (result.status === 'fulfilled') return { target, text: result.value }
+    return { target, error: (result.reason as Error).message }
   })
 }
 
 /** Prints every failure, and fails the command if there was one. */
-function demandAll({ tell }: DeploySession, answers: readonly Answer[]): void {
-  const failures = answers.filter(({ error }) => error !== undefined)
-  for (const { about, error } of failures) tell(printableLines(`${about}: ${error}`))
+function failOnErrors({ notify }: DeploySession, responses: readonly ScriptResult[]): void {
+  const failures = responses.filter(({ error }) => error !== undefined)
+  for (const { target, error } of failures) notify(printableLines(`${target}: ${error}`))
   if (failures.length > 0) throw new CliError(EXIT_FAILED, '')
 }

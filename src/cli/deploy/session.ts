@@ -31,15 +31,15 @@ import { FORMATS, Output, parseFormat, type Write } from '../kvctl/output.ts'
 import { parseCount } from '../kvctl/units.ts'
 import { Audit } from './audit.ts'
 import { STEPS, type ShownStep } from './kinds.ts'
-import { LeftLock } from './left-lock.ts'
+import { SavedLockToken } from './left-lock.ts'
 
 /** Every step is idempotent, and therefore every command. */
-const AGAIN = 'completed steps are kept; fix the errors and run the command again'
+const RETRY_ADVICE = 'completed steps are kept; fix the errors and run the command again'
 
 const DEFAULT_FILE = 'cluster.yaml'
 
 /** Timeout of one admin call, across all nodes that it tries. */
-const CALL_WITHIN_MS = 10_000
+const CALL_TIMEOUT_MS = 10_000
 
 /** The process environment of a command. */
 export interface Environment {
@@ -48,7 +48,7 @@ export interface Environment {
   readonly isColored: boolean
   readonly write: Write
   /** Prints a progress message. It does not use standard output, which a script may be parsing. */
-  readonly tell: (line: string) => void
+  readonly notify: (line: string) => void
   /** The user name recorded in the audit log. */
   readonly user: string
 }
@@ -103,16 +103,16 @@ export class DeploySession {
   /** Empty for an insecure cluster. */
   readonly certificates: CertificateFolder
   readonly output: Output
-  readonly tell: Environment['tell']
+  readonly notify: Environment['notify']
   readonly user: string
   private readonly audit: Audit
   private readonly ssh: Ssh
   private readonly takeOver: boolean
-  private readonly leftLock: LeftLock
+  private readonly savedToken: SavedLockToken
   private lock: HostLock | undefined
   private interrupted = false
 
-  constructor(command: Command, { write, isTerminal, isColored, tell, user }: Environment) {
+  constructor(command: Command, { write, isTerminal, isColored, notify, user }: Environment) {
     const options = command.opts<Options>()
     const hints = deployHints(options)
     this.output = new Output(parseFormat(options.output), isTerminal, write, isColored, hints)
@@ -122,21 +122,21 @@ export class DeploySession {
     this.isLimited = options.limit !== undefined
     this.isDryRun = options.dryRun === true
     this.parallel = parseCount(options.parallel, '--parallel')
-    this.tell = (line) => tell(hints.within(line))
+    this.notify = (line) => notify(hints.within(line))
     this.user = user
     this.audit = new Audit(options.file, user)
-    this.leftLock = new LeftLock(options.file)
+    this.savedToken = new SavedLockToken(options.file)
     this.certificates = new CertificateFolder(options.file, this.topology.cluster.name)
     this.takeOver = options.takeOver === true
     const ssh = new Ssh(options.sshConfig)
     this.ssh = ssh
     this.remote = {
       run: async (host, script) => {
-        this.assertMayGoOn()
+        this.throwIfAborted()
         return await ssh.run(host, script)
       },
       send: async (host, file) => {
-        this.assertMayGoOn()
+        this.throwIfAborted()
         return await ssh.send(host, file)
       },
     }
@@ -164,7 +164,7 @@ export class DeploySession {
 
   /** Creates an admin client for these nodes. The caller must close it. */
   admin(addresses = this.endpoints): AdminClient {
-    return new AdminClient(addresses, { timeoutMs: CALL_WITHIN_MS, tls: this.tls })
+    return new AdminClient(addresses, { timeoutMs: CALL_TIMEOUT_MS, tls: this.tls })
   }
 
   /** Selects nodes by node or host address. An empty list selects all nodes. */
@@ -191,8 +191,8 @@ export class DeploySession {
   /** Executes the plan and reports each completed step. */
   execute(plan: Plan): Promise<void> {
     return execute(this.remote, plan, this.parallel, ({ host, title }) => {
-      this.audit.note({ host: host.address, done: title })
-      this.tell(`${host.address}: ${title}`)
+      this.audit.record({ host: host.address, done: title })
+      this.notify(`${host.address}: ${title}`)
     })
   }
 
@@ -204,29 +204,29 @@ export class DeploySession {
     this.lock = await this.takeLock(what)
     const interrupt = (): void => {
       this.interrupted = true
-      this.tell('stopping after this step; press Ctrl-C again to stop immediately')
+      this.notify('stopping after this step; press Ctrl-C again to stop immediately')
     }
     process.once('SIGINT', interrupt)
     this.ssh.isShielded = true
     try {
-      await this.noted(what, work)
+      await this.auditedWithoutLock(what, work)
     } finally {
       process.off('SIGINT', interrupt)
       this.ssh.isShielded = false
-      if (!(await this.lock.release())) this.leftLock.leave(this.lock.token)
+      if (!(await this.lock.release())) this.savedToken.save(this.lock.token)
       this.lock = undefined
     }
   }
 
   /** Like `audited`, but without taking the deployment lock. */
-  async noted(what: string, work: () => Promise<void>): Promise<void> {
-    this.audit.note({ begins: what, hosts: this.hosts.map(({ address }) => address) })
+  async auditedWithoutLock(what: string, work: () => Promise<void>): Promise<void> {
+    this.audit.record({ begins: what, hosts: this.hosts.map(({ address }) => address) })
     try {
       await work()
-      this.audit.note({ ends: what, well: true })
+      this.audit.record({ ends: what, well: true })
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
-      this.audit.note({ ends: what, well: false, error: message })
+      this.audit.record({ ends: what, well: false, error: message })
       throw error
     }
   }
@@ -234,7 +234,7 @@ export class DeploySession {
   /**
    * Throws if the command was interrupted or lost its lock. Call it periodically during long waits.
    */
-  assertMayGoOn(): void {
+  throwIfAborted(): void {
     if (this.interrupted) throw new CliError(EXIT_INTERRUPTED, 'interrupted')
     this.lock?.assertHeld()
   }
@@ -247,14 +247,14 @@ export class DeploySession {
     const { hosts } = this.topology
     const { ssh: remote, parallel, takeOver } = this
     const time = { ...systemClock, ...systemScheduler }
-    const token = this.leftLock.take()
+    const token = this.savedToken.take()
     try {
       return await HostLock.take(
         { remote, hosts, parallel, time, takeOver, token },
         { owner: `${this.user}@${hostname()}`, since: new Date().toISOString(), command },
       )
     } catch (error) {
-      if (token !== undefined) this.leftLock.leave(token)
+      if (token !== undefined) this.savedToken.save(token)
       throw error
     }
   }
@@ -277,7 +277,7 @@ export async function withSession(
     }
     if (error instanceof PlanError) throw new CliError(EXIT_CONFLICT, error.message)
     if (error instanceof ExecutionError) {
-      throw new Error(`the command failed on some hosts\n${error.message}\n${AGAIN}`, {
+      throw new Error(`the command failed on some hosts\n${error.message}\n${RETRY_ADVICE}`, {
         cause: error,
       })
     }

@@ -8,7 +8,7 @@ import { deployHints, type Environment } from './session.ts'
 /** The relative path is the same in the source tree and in an installed package. */
 const TEMPLATE = new URL('../../../deploy/cluster.example.yaml', import.meta.url)
 
-export function addTemplateCommand(program: Command, { write, tell }: Environment): void {
+export function addTemplateCommand(program: Command, { write, notify }: Environment): void {
   program
     .command('template [file]')
     .description('write a commented example topology to a file, or to standard output')
@@ -24,6 +24,6 @@ export function addTemplateCommand(program: Command, { write, tell }: Environmen
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
         throw new CliError(EXIT_CONFLICT, `${file} already exists; choose another file name`)
       }
-      tell(`wrote ${file}; add your hosts, then run "${deployHints({ file }).command('check')}"`)
+      notify(`wrote ${file}; add your hosts, then run "${deployHints({ file }).command('check')}"`)
     })
 }

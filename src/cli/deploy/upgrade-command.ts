@@ -1,15 +1,15 @@
 /** `ringkv-deploy upgrade`: a rolling upgrade or rollback to another release. */
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { lookAtHosts } from '../../deploy/plan/execute.ts'
+import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { nodesWithout } from '../../deploy/rolling/hosts.ts'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { isVersion } from '../../deploy/topology/schema.ts'
 import { usageError } from '../kvctl/exit.ts'
 import { parseDuration } from '../kvctl/units.ts'
 import { packageName, withPackage, type PackageFlags } from './package-file.ts'
-import { carryOn, printRestarted } from './rolling.ts'
-import { BACK_OPTION } from './rolling-restart-command.ts'
+import { runRollingRestart, printRestarted } from './rolling.ts'
+import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
 
 interface Flags extends PackageFlags {
@@ -24,7 +24,7 @@ export function addUpgradeCommand(program: Command, environment: Environment): v
       '--finalize',
       'finalize the cluster version afterwards; rollback is then no longer possible',
     )
-    .option(...BACK_OPTION)
+    .option(...RESTART_WAIT_OPTION)
     .addHelpText(
       'after',
       `
@@ -38,7 +38,7 @@ installed. Rollback is possible until you run "kvctl cluster finalize".`,
         throw usageError(`${version} is not a valid version; expected a version such as 0.2.0`)
       const flags = command.opts<Flags>()
       const { hosts, remote, parallel } = session
-      const nodes = nodesWithout(version, hosts, await lookAtHosts(remote, hosts, parallel))
+      const nodes = nodesWithout(version, hosts, await inspectHosts(remote, hosts, parallel))
       const progress = {
         command: `upgrade ${version}`,
         version,
@@ -52,8 +52,8 @@ installed. Rollback is possible until you run "kvctl cluster finalize".`,
         session.topology.cluster.version === version &&
         new ProgressFile(session.file).read() === undefined
       if (nodes.length === 0 && isEnded && flags.finalize !== true && !session.isDryRun) {
-        session.tell(`nothing to do: all nodes already run ${version}`)
-      } else await carryOn(session, progress, parseDuration(flags.wait))
+        session.notify(`nothing to do: all nodes already run ${version}`)
+      } else await runRollingRestart(session, progress, parseDuration(flags.wait))
       printRestarted(session, progress)
     }),
   )

@@ -47,7 +47,7 @@ interface Lane {
  */
 export async function runWorker(
   plan: BenchPlan,
-  told: (progress: Progress) => void,
+  onProgress: (progress: Progress) => void,
 ): Promise<BenchResult> {
   const clients = await Promise.all(
     Array.from({ length: plan.connections }, () => connectFor(plan)),
@@ -55,7 +55,7 @@ export async function runWorker(
   try {
     const base = plan.workload === 'merge' ? await putMergeBase(clients[0]!) : NO_CONTEXT
     const lanes = clients.map((client, index) => laneOf(plan, client, index, base))
-    return await new Run(plan, lanes).measure(told)
+    return await new Run(plan, lanes).measure(onProgress)
   } finally {
     await Promise.all(clients.map((client) => client.close()))
   }
@@ -138,15 +138,15 @@ class Run {
   private readonly lanes: readonly Lane[]
   private readonly histogram: Histogram = newHistogram()
   /** Latencies since the last progress report. */
-  private readonly lately: Histogram = newHistogram()
+  private readonly recent: Histogram = newHistogram()
   private readonly errors: Record<string, number> = {}
   private firstError: string | undefined
   private operations = 0
   private retries = 0
   private misses = 0
-  private underWay = 0
+  private inFlight = 0
   /** Open loop: operations scheduled before the end are still started, however late. */
-  private hasMoreToBegin = false
+  private hasMoreToStart = false
   private turn = 0
   private recordFromMs = 0
   private endMs = 0
@@ -157,7 +157,7 @@ class Run {
     this.lanes = lanes
   }
 
-  async measure(told: (progress: Progress) => void): Promise<BenchResult> {
+  async measure(onProgress: (progress: Progress) => void): Promise<BenchResult> {
     const ended = new Promise<void>((resolve) => {
       this.finished = resolve
     })
@@ -166,7 +166,7 @@ class Run {
     this.endMs = this.recordFromMs + this.plan.durationMs
     if (this.plan.rate > 0) this.openLoop(startMs)
     else for (let i = 0; i < this.plan.inFlight; i++) new Slot(this, this.nextLane()).start()
-    const timer = setInterval(() => told(this.takeProgress()), PROGRESS_MS)
+    const timer = setInterval(() => onProgress(this.takeProgress()), PROGRESS_MS)
     await ended
     clearInterval(timer)
     return {
@@ -184,15 +184,15 @@ class Run {
     submit(this.plan, lane.dispatcher, task, done, age)
   }
 
-  began(): void {
-    this.underWay++
+  started(): void {
+    this.inFlight++
   }
 
   /** Records the completion of an operation that was scheduled for `dueMs`. */
   ended(dueMs: number, error: RingKvError | undefined): void {
-    this.underWay--
+    this.inFlight--
     const nowMs = performance.now()
-    if (error === undefined) recordMicros(this.lately, (nowMs - dueMs) * 1000)
+    if (error === undefined) recordMicros(this.recent, (nowMs - dueMs) * 1000)
     // A transaction that conflicts after the end is not retried and does not count as failed.
     if (nowMs >= this.recordFromMs && error?.code !== 'RETRY') {
       if (error === undefined) {
@@ -200,10 +200,10 @@ class Run {
         recordMicros(this.histogram, (nowMs - dueMs) * 1000)
       } else this.countError(error.code, error.message)
     }
-    if (nowMs >= this.endMs && this.underWay === 0 && !this.hasMoreToBegin) this.finished()
+    if (nowMs >= this.endMs && this.inFlight === 0 && !this.hasMoreToStart) this.finished()
   }
 
-  answered(response: WireResponse): void {
+  onResponse(response: WireResponse): void {
     if (isMiss(response) && performance.now() >= this.recordFromMs) this.misses++
   }
 
@@ -216,10 +216,10 @@ class Run {
   }
 
   private takeProgress(): Progress {
-    const { lately } = this
-    const operations = lately.totalCount
-    const p99Ms = operations === 0 ? 0 : lately.getValueAtPercentile(99) / 1000
-    lately.reset()
+    const { recent } = this
+    const operations = recent.totalCount
+    const p99Ms = operations === 0 ? 0 : recent.getValueAtPercentile(99) / 1000
+    recent.reset()
     return { operations, p99Ms, leftMs: this.endMs - performance.now() }
   }
 
@@ -230,23 +230,23 @@ class Run {
     const begin = (): void => {
       const nowMs = performance.now()
       const due = Math.floor((Math.min(nowMs, this.endMs) - startMs) / intervalMs)
-      for (let room = STARTS_PER_TURN; started < due && room > 0; started++) {
+      for (let budget = STARTS_PER_TURN; started < due && budget > 0; started++) {
         const dueMs = startMs + started * intervalMs
-        if (this.underWay + due - started <= OPEN_LOOP_MAX) {
+        if (this.inFlight + due - started <= OPEN_LOOP_MAX) {
           const lane = this.nextLane()
           const slot = free.pop() ?? new Slot(this, lane, free)
           slot.startAt(dueMs, lane)
-          room--
+          budget--
         } else if (dueMs >= this.recordFromMs) this.countError('TOO_SLOW', TOO_SLOW)
       }
       if (started < due) setImmediate(begin)
       else if (nowMs < this.endMs) setTimeout(begin, 1)
       else {
-        this.hasMoreToBegin = false
-        if (this.underWay === 0) this.finished()
+        this.hasMoreToStart = false
+        if (this.inFlight === 0) this.finished()
       }
     }
-    this.hasMoreToBegin = true
+    this.hasMoreToStart = true
     begin()
   }
 
@@ -278,7 +278,7 @@ class Slot {
   private readonly again = (): void => this.attempt()
   private readonly done: Done = (error, response) => {
     if (response === undefined) this.ended(error)
-    else this.answered(response)
+    else this.onResponse(response)
   }
 
   constructor(run: Run, lane: Lane, pool?: Slot[]) {
@@ -297,7 +297,7 @@ class Slot {
     this.task = this.lane.next()
     this.losses = 0
     this.age = this.task.kind === 'transaction' ? this.lane.dispatcher.clusterClock.now() : 0
-    this.run.began()
+    this.run.started()
     this.attempt()
   }
 
@@ -306,8 +306,8 @@ class Slot {
     this.run.submit(this.lane, this.task!, this.done, this.age)
   }
 
-  private answered(response: WireResponse): void {
-    this.run.answered(response)
+  private onResponse(response: WireResponse): void {
+    this.run.onResponse(response)
     this.task = this.task!.after?.()
     if (this.task === undefined) this.ended(undefined)
     else this.attempt()

@@ -7,7 +7,7 @@ type Report =
   { readonly result: BenchResult } | { readonly error: string } | { readonly progress: Progress }
 
 /** Called once per second. @param worker the worker's index */
-type Told = (progress: Progress, worker: number) => void
+type ProgressListener = (progress: Progress, worker: number) => void
 
 const WORKER_VARIABLE = 'RINGKV_BENCH_WORKER'
 
@@ -20,15 +20,15 @@ export function isWorkerProcess(): boolean {
 export function serveAsWorker(): void {
   process.once('message', (plan: BenchPlan) => {
     runWorker(plan, (progress) => process.send!({ progress })).then(
-      (result) => sendAndLeave({ result }),
+      (result) => sendAndExit({ result }),
       (error: unknown) => {
-        sendAndLeave({ error: error instanceof Error ? error.message : String(error) })
+        sendAndExit({ error: error instanceof Error ? error.message : String(error) })
       },
     )
   })
 }
 
-function sendAndLeave(report: Report): void {
+function sendAndExit(report: Report): void {
   process.send!(report, () => process.disconnect())
 }
 
@@ -37,9 +37,9 @@ export async function runWorkers(
   plan: BenchPlan,
   count: number,
   script: string,
-  told: Told,
+  onProgress: ProgressListener,
 ): Promise<BenchResult[]> {
-  if (count === 1) return [await runWorker(plan, (progress) => told(progress, 0))]
+  if (count === 1) return [await runWorker(plan, (progress) => onProgress(progress, 0))]
   const parts = Array.from({ length: count }, (_, index) => ({
     ...plan,
     inFlight: share(plan.inFlight, count, index),
@@ -47,7 +47,7 @@ export async function runWorkers(
     seed: plan.seed + index,
   }))
   return Promise.all(
-    parts.map((part, worker) => runInProcess(part, script, (progress) => told(progress, worker))),
+    parts.map((part, worker) => runInProcess(part, script, (progress) => onProgress(progress, worker))),
   )
 }
 
@@ -58,12 +58,12 @@ function share(total: number, count: number, index: number): number {
 function runInProcess(
   plan: BenchPlan,
   script: string,
-  told: (progress: Progress) => void,
+  onProgress: (progress: Progress) => void,
 ): Promise<BenchResult> {
   return new Promise((resolve, reject) => {
     const child = fork(script, [], { env: { ...process.env, [WORKER_VARIABLE]: '1' } })
     child.on('message', (report: Report) => {
-      if ('progress' in report) told(report.progress)
+      if ('progress' in report) onProgress(report.progress)
       else if ('result' in report) resolve(report.result)
       else reject(new Error(report.error))
     })

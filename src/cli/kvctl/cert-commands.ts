@@ -4,13 +4,13 @@
  */
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import type { Stored } from '../../security/store.ts'
+import type { StoredCertificate } from '../../security/store.ts'
 import {
   openStore,
-  OWN_PLACES,
-  placesOf,
-  withPlaces,
-  type Places,
+  DEFAULT_PATHS,
+  certificatePathsOf,
+  withCertificatePaths,
+  type CertificatePaths,
   type StoreFlags,
 } from './certificate-places.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from './exit.ts'
@@ -19,7 +19,7 @@ import { addRevokeCommands } from './revoke-commands.ts'
 import type { CliSession, RunCommand } from './session.ts'
 import { parseDuration } from './units.ts'
 
-interface LifeFlags extends StoreFlags {
+interface ValidityFlags extends StoreFlags {
   readonly for: string
 }
 
@@ -53,18 +53,18 @@ Examples:
   kvctl cert create-ca --ca-key /media/safe/ca.key --for 1825d
   kvctl cert create-ca --ca-key ca-2/ca.key --name 'RingKV CA 2'`,
     )
-    .action((flags: LifeFlags & { readonly name: string }, command: Command) =>
+    .action((flags: ValidityFlags & { readonly name: string }, command: Command) =>
       run(command, async (session) => {
         if (flags.name.trim() === '' || flags.name.length > 64) {
           throw usageError('--name must have 1 to 64 characters')
         }
-        const places = { ...OWN_PLACES, ...flags }
+        const places = { ...DEFAULT_PATHS, ...flags }
         const store = await openStore(places)
-        const made = await store.createAuthority(flags.name, lifeOf(flags))
-        tell(
+        const created = await store.createAuthority(flags.name, validityOf(flags))
+        printCreated(
           session,
           places,
-          [made],
+          [created],
           `the CA key is in ${places.caKey}; do not copy it to the nodes`,
         )
       }),
@@ -83,11 +83,11 @@ Examples:
   kvctl cert create-node db1.example 10.0.0.1
   kvctl cert create-node localhost 127.0.0.1 -o json`,
     )
-    .action((hosts: readonly string[], flags: LifeFlags, command: Command) =>
+    .action((hosts: readonly string[], flags: ValidityFlags, command: Command) =>
       run(command, async (session) => {
-        const places = placesOf(flags)
-        const made = await (await openStore(places)).create({ hosts }, lifeOf(flags))
-        tell(session, places, [made], 'copy the certificate, its key and ca.crt to the node')
+        const places = certificatePathsOf(flags)
+        const created = await (await openStore(places)).create({ hosts }, validityOf(flags))
+        printCreated(session, places, [created], 'copy the certificate, its key and ca.crt to the node')
       }),
     )
 }
@@ -99,17 +99,17 @@ function addCreateClient(cert: Command, run: RunCommand): void {
       'after',
       `\nExamples:\n  kvctl cert create-client ada\n  kvctl cert create-client backup --for 30d`,
     )
-    .action((user: string, flags: LifeFlags, command: Command) =>
+    .action((user: string, flags: ValidityFlags, command: Command) =>
       run(command, async (session) => {
-        const places = placesOf(flags)
-        const made = await (await openStore(places)).create({ user }, lifeOf(flags))
-        tell(session, places, [made], `give the certificate, its key and ca.crt to ${user}`)
+        const places = certificatePathsOf(flags)
+        const created = await (await openStore(places)).create({ user }, validityOf(flags))
+        printCreated(session, places, [created], `give the certificate, its key and ca.crt to ${user}`)
       }),
     )
 }
 
 function addList(cert: Command, run: RunCommand): void {
-  withPlaces(cert.command('list'))
+  withCertificatePaths(cert.command('list'))
     .description('list the certificates in a directory and their expiry dates')
     .addHelpText(
       'after',
@@ -117,7 +117,7 @@ function addList(cert: Command, run: RunCommand): void {
     )
     .action((flags: StoreFlags, command: Command) =>
       run(command, async ({ output }) => {
-        const rows = (await openStore(placesOf(flags))).list()
+        const rows = (await openStore(certificatePathsOf(flags))).list()
         output.list({ ...certificatesAt(Date.now()), rows })
       }),
     )
@@ -141,13 +141,13 @@ Examples:
     .action(
       (
         files: readonly string[],
-        flags: LifeFlags & { readonly retireOtherCas?: boolean },
+        flags: ValidityFlags & { readonly retireOtherCas?: boolean },
         command: Command,
       ) =>
         run(command, async (session) => {
-          const places = placesOf(flags)
+          const places = certificatePathsOf(flags)
           const store = await openStore(places)
-          const renewed = await store.renew(files, lifeOf(flags))
+          const renewed = await store.renew(files, validityOf(flags))
           if (renewed.length === 0) {
             const where = join(places.certs, '/')
             throw new CliError(
@@ -156,28 +156,28 @@ Examples:
             )
           }
           if (flags.retireOtherCas === true) store.retireOtherAuthorities()
-          tell(session, places, renewed, 'copy them to their hosts and users')
+          printCreated(session, places, renewed, 'copy them to their hosts and users')
         }),
     )
 }
 
-function withStore(command: Command, life: string): Command {
-  return withPlaces(command).option('--for <duration>', 'validity period of the certificate', life)
+function withStore(command: Command, validity: string): Command {
+  return withCertificatePaths(command).option('--for <duration>', 'validity period of the certificate', validity)
 }
 
-function lifeOf(flags: LifeFlags): number {
+function validityOf(flags: ValidityFlags): number {
   const forMs = parseDuration(flags.for, DAY_MS)
   if (forMs > 0 && forMs <= parseDuration('36500d')) return forMs
   throw usageError(`--for must be greater than 0 and at most 36500d, got ${flags.for}`)
 }
 
-function tell(
+function printCreated(
   { output }: CliSession,
-  { certs }: Places,
-  made: readonly Stored[],
+  { certs }: CertificatePaths,
+  created: readonly StoredCertificate[],
   advice: string,
 ): void {
-  output.list({ ...certificatesAt(Date.now()), rows: made })
+  output.list({ ...certificatesAt(Date.now()), rows: created })
   if (output.structured || output.format === 'name') return
   output.line(output.paint('dim', `written to ${join(certs, '/')}; ${advice}`))
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Command } from 'commander'
 import type { CertificateStore } from '../../security/store.ts'
-import { devPlaces } from './dev-certificates.ts'
+import { devCertificatePaths } from './dev-certificates.ts'
 import { ENDPOINTS_FILE } from './session.ts'
 
 export interface StoreFlags {
@@ -12,14 +12,14 @@ export interface StoreFlags {
 }
 
 /** Paths of the certificate directory and the CA key. */
-export interface Places {
+export interface CertificatePaths {
   readonly certs: string
   readonly caKey: string
 }
 
-export const OWN_PLACES: Places = { certs: 'certs', caKey: join('ca', 'ca.key') }
+export const DEFAULT_PATHS: CertificatePaths = { certs: 'certs', caKey: join('ca', 'ca.key') }
 
-export function withPlaces(command: Command): Command {
+export function withCertificatePaths(command: Command): Command {
   return command
     .option('--certs <directory>', 'certificate directory (default: certs)')
     .option(
@@ -32,16 +32,16 @@ export function withPlaces(command: Command): Command {
  * Falls back to the files of `kvctl dev --secure` if no path is given and the defaults do not
  * exist.
  */
-export function placesOf(flags: StoreFlags): Places {
+export function certificatePathsOf(flags: StoreFlags): CertificatePaths {
   const isNamed = flags.certs !== undefined || flags.caKey !== undefined
-  const hasOwn = existsSync(OWN_PLACES.certs) || existsSync(OWN_PLACES.caKey)
-  const dev = devPlaces(dirname(ENDPOINTS_FILE))
+  const hasOwn = existsSync(DEFAULT_PATHS.certs) || existsSync(DEFAULT_PATHS.caKey)
+  const dev = devCertificatePaths(dirname(ENDPOINTS_FILE))
   const isDev = !isNamed && !hasOwn && existsSync(dev.caKey)
-  return { ...(isDev ? dev : OWN_PLACES), ...flags }
+  return { ...(isDev ? dev : DEFAULT_PATHS), ...flags }
 }
 
 /** Imports the store lazily, because help and completion also load this file. */
-export async function openStore({ certs, caKey }: Places): Promise<CertificateStore> {
+export async function openStore({ certs, caKey }: CertificatePaths): Promise<CertificateStore> {
   const { CertificateStore } = await import('../../security/store.ts')
   return new CertificateStore({ directory: certs, authorityKey: caKey, nowMs: Date.now() })
 }

@@ -5,7 +5,7 @@ import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { quoted } from '../../base/printable.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { CliError, EXIT_UNWELL, usageError } from './exit.ts'
+import { CliError, EXIT_UNHEALTHY, usageError } from './exit.ts'
 import type { Output } from './output.ts'
 import type { CliSession, RunCommand } from './session.ts'
 import { formatBytes } from './units.ts'
@@ -13,7 +13,7 @@ import { formatBytes } from './units.ts'
 type Report = wire.CheckShardResponse
 type Difference = wire.ReplicaDifference.$Properties
 
-const LOOK_EVERY_MS = 500
+const POLL_INTERVAL_MS = 500
 /** Maximum number of attempts. A split or leader change aborts a check, which is then restarted. */
 const TRIES_MAX = 3
 
@@ -27,7 +27,7 @@ export function addCheckCommand(shard: Command, run: RunCommand): void {
 Each replica scans its data at a limited rate while it serves requests, and the leader compares
 the results. The cluster also runs this check periodically (see the setting replicaCheckEvery);
 "kvctl status" shows what it finds. A replica that differs from the majority is replaced. Exits
-with code ${EXIT_UNWELL} if replicas differ, and ${ERROR_TABLE.NO_QUORUM.exit} if they could not be compared. Example:
+with code ${EXIT_UNHEALTHY} if replicas differ, and ${ERROR_TABLE.NO_QUORUM.exit} if they could not be compared. Example:
   kvctl shard check 7 -o json`,
     )
     .action((id: string, _flags: object, self: Command) =>
@@ -36,7 +36,7 @@ with code ${EXIT_UNWELL} if replicas differ, and ${ERROR_TABLE.NO_QUORUM.exit} i
         const report = await finished(session, Number(id))
         printReport(session.output, report)
         if (report.state !== 'done') throw new RingKvError('NO_QUORUM', notDone(report))
-        if (report.differences.length > 0) throw new CliError(EXIT_UNWELL, '')
+        if (report.differences.length > 0) throw new CliError(EXIT_UNHEALTHY, '')
       }),
     )
 }
@@ -45,11 +45,11 @@ async function finished(session: CliSession, shard: number): Promise<Report> {
   for (let tries = 1; ; tries++) {
     let report = await session.admin().checkShard({ shard })
     while (report.state === 'running') {
-      await pause(LOOK_EVERY_MS)
+      await pause(POLL_INTERVAL_MS)
       report = await session.admin().checkShard({ shard, check: report.check })
     }
     if (report.state === 'done' || tries === TRIES_MAX) return report
-    await pause(LOOK_EVERY_MS)
+    await pause(POLL_INTERVAL_MS)
   }
 }
 
@@ -92,9 +92,9 @@ function printReport(output: Output, report: Report): void {
 
 function differenceText({ first, last, keyspace, nodes }: Difference): string {
   const wrong = (nodes ?? []).join(', ')
-  const who = wrong === '' ? 'no majority agrees' : `node ${wrong} differs`
+  const verdict = wrong === '' ? 'no majority agrees' : `node ${wrong} differs`
   const keys = `${quoted(name(first))} to ${quoted(name(last))}`
-  return `${who}  keyspace ${keyspace ?? 0}, keys ${keys} in token order`
+  return `${verdict}  keyspace ${keyspace ?? 0}, keys ${keys} in token order`
 }
 
 function name(key: Uint8Array | null | undefined): string {

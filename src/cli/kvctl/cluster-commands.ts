@@ -1,7 +1,7 @@
 /** `kvctl cluster`: shows, pins and finalizes the cluster version, which controls feature gates. */
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { VERSION_HOLDERS } from './kinds/version.ts'
+import { VERSION_BLOCKERS } from './kinds/version.ts'
 import type { Output } from './output.ts'
 import type { RunCommand } from './session.ts'
 import { addView } from './view.ts'
@@ -63,13 +63,13 @@ is upgraded. Examples:
         else if (output.format === 'name') output.line(String(version.version))
         else
           output.line(
-            `${plan ? '' : `${output.paint('green', 'OK')} `}${output.hints.within(said(version, plan))}`,
+            `${plan ? '' : `${output.paint('green', 'OK')} `}${output.hints.within(resultText(version, plan))}`,
           )
       }),
     )
 }
 
-function said({ version = 0, held = false }: Version, plan: boolean): string {
+function resultText({ version = 0, held = false }: Version, plan: boolean): string {
   const verb = plan ? 'would be' : 'is'
   const stays = held ? ', pinned until "kvctl cluster finalize"' : ''
   return `the cluster version ${verb} ${version}${stays}`
@@ -96,7 +96,7 @@ function printVersion(output: Output, info: Version): void {
     ['upgradable', unknown ? 'unknown: the placement group is not responding' : outlookOf(info)],
   ])
   const rows = info.holders ?? []
-  if (rows.length > 0) output.list({ ...VERSION_HOLDERS, rows })
+  if (rows.length > 0) output.list({ ...VERSION_BLOCKERS, rows })
 }
 
 function outlookOf({ version, reachable, holders }: Version): string {
@@ -107,6 +107,6 @@ function outlookOf({ version, reachable, holders }: Version): string {
 }
 
 function dataOf({ version, software, held, reachable, holders, unknown }: Version): object {
-  const rows = (holders ?? []).map(VERSION_HOLDERS.data)
+  const rows = (holders ?? []).map(VERSION_BLOCKERS.data)
   return { version, software, held, reachable, holders: rows, known: unknown !== true }
 }

@@ -7,7 +7,7 @@ import { FORMATS } from './output.ts'
 import type { Environment, RunCommand } from './session.ts'
 
 /** Timeout for querying the cluster. It is short because the user is waiting at the prompt. */
-const ASK_FOR = '1s'
+const QUERY_TIMEOUT = '1s'
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const
 type Shell = (typeof SHELLS)[number]
@@ -43,15 +43,15 @@ const VALUES: Readonly<Record<string, string>> = {
 }
 
 /** The completions for a command path. */
-interface Following {
+interface Completions {
   readonly words: readonly string[]
   /** The command that lists further values; `''` if there is none. */
   readonly values: string
 }
 
 /** Words that may follow each command path (`''` = kvctl itself). */
-export function completionWords(program: Command): ReadonlyMap<string, Following> {
-  const found = new Map<string, Following>()
+export function completionWords(program: Command): ReadonlyMap<string, Completions> {
+  const found = new Map<string, Completions>()
   const global = flagsOf(program)
   const visit = (command: Command, path: string): void => {
     const names = command.commands.map((child) => child.name())
@@ -87,8 +87,8 @@ function completionScript(program: Command, shell: Shell): string {
   }
 }
 
-function bashScript(program: Command, words: ReadonlyMap<string, Following>): string {
-  const caseOf = ([path, { words: following, values }]: readonly [string, Following]): string =>
+function bashScript(program: Command, words: ReadonlyMap<string, Completions>): string {
+  const caseOf = ([path, { words: following, values }]: readonly [string, Completions]): string =>
     `"${path}") words="${following.join(' ')}"; values="${values}" ;;`
   const taking = valueFlagsOf(program).join('|')
   const groups = [...words].filter(([path]) => path !== '' && !path.includes(' '))
@@ -112,7 +112,7 @@ ${groups.map((each) => `      ${caseOf(each)}`).join('\n')}
   esac
   case "\${COMP_WORDS[COMP_CWORD]}" in
     -*) ;;
-    *) [ -n "$values" ] && words="$words $(kvctl $values -o name --timeout ${ASK_FOR} 2>/dev/null)" ;;
+    *) [ -n "$values" ] && words="$words $(kvctl $values -o name --timeout ${QUERY_TIMEOUT} 2>/dev/null)" ;;
   esac
   COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
@@ -120,7 +120,7 @@ complete -o default -F _kvctl kvctl
 `
 }
 
-function fishScript(words: ReadonlyMap<string, Following>): string {
+function fishScript(words: ReadonlyMap<string, Completions>): string {
   const lines: string[] = []
   for (const [path, { words: following, values }] of words) {
     const parts = path.split(' ').filter(Boolean)
@@ -131,7 +131,7 @@ function fishScript(words: ReadonlyMap<string, Following>): string {
       lines.push(`complete -c kvctl -f -n '${test}' -a '${names.join(' ')}'`)
     }
     if (values !== '') {
-      const ask = `(kvctl ${values} -o name --timeout ${ASK_FOR} 2>/dev/null)`
+      const ask = `(kvctl ${values} -o name --timeout ${QUERY_TIMEOUT} 2>/dev/null)`
       lines.push(`complete -c kvctl -f -n '${test}' -a '${ask}'`)
     }
     for (const flag of following.filter((word) => word.startsWith('--'))) {

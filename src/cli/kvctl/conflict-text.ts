@@ -17,9 +17,9 @@ export function explainConflict(
   const key = nameOfKey(conflict.keyBytes)
   const keyspace = keyspaceFlag(conflict.keyspace)
   const context = contextText(newestContext)
-  const canGoOn = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
+  const isContextShown = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
   return describeConflict(conflict, {
-    readAgain: canGoOn
+    readAgain: isContextShown
       ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { keyspace, context })}`
       : `Read it again with ${hints.command('get', [key], { keyspace, context: true })}, ` +
         'reapply your change to the current value, and write it with that context.',

@@ -6,14 +6,14 @@ import type { Command } from 'commander'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { usageError } from './exit.ts'
-import type { Kind } from './output.ts'
+import type { Layout } from './output.ts'
 import type { RunCommand } from './session.ts'
 import { formatTimestamp } from './times.ts'
 import { addView } from './view.ts'
 
 type Undecided = wire.UndecidedTransaction.$Properties
 
-const UNDECIDED: Kind<Undecided> = {
+const UNDECIDED: Layout<Undecided> = {
   columns: [
     { title: 'transaction', text: nameOf },
     { title: 'shard', text: ({ shard }) => String(shard), right: true },

@@ -9,7 +9,7 @@ import type { CliSession, RunCommand } from './session.ts'
 import { addOverwriteFlags, overwriteOptions, type OverwriteFlags } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
 
-const IN_PIECES =
+const BATCHED_DELETE_NOTE =
   'a large range is deleted in batches, and resolve reports only on the last batch sent; ' +
   'scan the range, or delete it again'
 
@@ -95,7 +95,7 @@ async function deleteRange(
     })
     .catch((error: unknown) => {
       const isUnknown = error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN'
-      throw isUnknown ? new Failures([error, new Error(IN_PIECES)]) : error
+      throw isUnknown ? new Failures([error, new Error(BATCHED_DELETE_NOTE)]) : error
     })
   const { output } = session
   if (output.structured) output.data(result)

@@ -8,7 +8,7 @@ import { Failures } from './exit.ts'
 import { keyspaceFlag, kvctlHints } from './hints.ts'
 import { nameOfKey } from './key-names.ts'
 
-const RIGHTS_ADVICE =
+const PERMISSION_ADVICE =
   '  "kvctl whoami" shows your permissions; an administrator can add more with "kvctl role grant"'
 
 /**
@@ -26,7 +26,7 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
   }
   if (isConflict(error)) {
     const explained = error.details!.conflicts.map((conflict) => explainConflict(conflict, hints))
-    return [line(error), ...explained].join('\n\n')
+    return [errorLine(error), ...explained].join('\n\n')
   }
   if (isOutcomeUnknown(error)) {
     const { id, keys } = error.details!
@@ -38,14 +38,14 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
   }
   if (error instanceof RingKvError) {
     // Earlier releases call a permission a "right".
-    const isRight =
+    const lacksPermission =
       error.code === 'PERMISSION_DENIED' && /lacks the (permission|right)/.test(error.message)
-    return hints.within(isRight ? `${line(error)}\n${RIGHTS_ADVICE}` : line(error))
+    return hints.within(lacksPermission ? `${errorLine(error)}\n${PERMISSION_ADVICE}` : errorLine(error))
   }
   const message = error instanceof Error ? error.message : String(error)
   return message === '' ? '' : `error: ${hints.within(message)}`
 }
 
-function line(error: RingKvError): string {
+function errorLine(error: RingKvError): string {
   return `error: ${error.message} (${error.code})`
 }

@@ -23,15 +23,15 @@ export function userFiles(data: string): CredentialFiles {
 }
 
 /** Paths of the certificate directory and the CA key within a data directory. */
-export function devPlaces(data: string): { readonly certs: string; readonly caKey: string } {
+export function devCertificatePaths(data: string): { readonly certs: string; readonly caKey: string } {
   return { certs: join(data, 'certs'), caKey: join(data, 'ca', 'ca.key') }
 }
 
 /** Creates missing certificates and renews those that expire soon. */
-export async function makeCertificates(data: string): Promise<void> {
+export async function ensureCertificates(data: string): Promise<void> {
   const { CertificateStore } = await import('../../security/store.ts')
   const nowMs = Date.now()
-  const { certs, caKey: authorityKey } = devPlaces(data)
+  const { certs, caKey: authorityKey } = devCertificatePaths(data)
   const store = new CertificateStore({ directory: certs, authorityKey, nowMs })
   if (!existsSync(authorityKey)) await store.createAuthority('RingKV dev', 3650 * DAY_MS)
   const subjects = [
@@ -50,7 +50,7 @@ export async function makeCertificates(data: string): Promise<void> {
 }
 
 function filesOf(data: string, name: string): CredentialFiles {
-  const { certs } = devPlaces(data)
+  const { certs } = devCertificatePaths(data)
   return {
     ca: join(certs, 'ca.crt'),
     certificate: join(certs, `${name}.crt`),

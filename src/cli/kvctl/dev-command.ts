@@ -10,12 +10,12 @@ import { quotedWord } from '../../base/hints.ts'
 import type { AdminClient } from '../../client/api/admin.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { FATAL_EXIT_CODES } from '../../base/errors.ts'
-import { makeCertificates } from './dev-certificates.ts'
+import { ensureCertificates } from './dev-certificates.ts'
 import { describeExit, DevNode, type NodeExit } from './dev-node.ts'
 import {
   checkPorts,
-  foundCluster,
-  noteRemoved,
+  createDataDirectory,
+  markRemoved,
   planCluster,
   planJoin,
   withoutRunning,
@@ -66,8 +66,8 @@ export function addDevCommand(program: Command, environment: Environment): void 
         secure: flags.secure === true,
       })
       const missing = await withoutRunning(plan)
-      foundCluster(plan)
-      if (plan.tls !== undefined) await makeCertificates(plan.data)
+      createDataDirectory(plan)
+      if (plan.tls !== undefined) await ensureCertificates(plan.data)
       await new DevCluster(missing, outputOf(environment)).run()
     })
   dev
@@ -92,7 +92,7 @@ class DevCluster {
   private ready = false
   private stopping = false
   /** Whether standard input has closed. */
-  private isAlone = false
+  private isInputClosed = false
   /**
    * Set when a node dies during startup, or when all nodes are dead and standard input has closed.
    */
@@ -141,13 +141,13 @@ class DevCluster {
 
   /** Joining nodes start one at a time, so that node ids match the directory names. */
   private async startNodes(): Promise<void> {
-    const newcomers: DevNode[] = []
+    const joining: DevNode[] = []
     for (const node of this.nodes) {
-      if (node.plan.id > this.plan.founded.nodes && !node.isMember) newcomers.push(node)
+      if (node.plan.id > this.plan.bootstrap.nodes && !node.isMember) joining.push(node)
       else node.start()
     }
     const giveUpAt = performance.now() + STUCK_AFTER_MS
-    for (const node of newcomers) {
+    for (const node of joining) {
       if (this.hasFailed()) return
       node.start()
       while (!node.isMember) {
@@ -210,7 +210,7 @@ class DevCluster {
       progress(
         `${nodesUp} of ${nodes} nodes up, ${shardsWithLeader} of ${shards} shards have a leader`,
       )
-      if (!views.every((view) => view.nodesUp >= this.nodes.length && isServed(view))) return false
+      if (!views.every((view) => view.nodesUp >= this.nodes.length && isAvailable(view))) return false
       // After a restart on different ports, every node must advertise the new addresses.
       const lists = await Promise.all(admins.map((admin) => admin.listNodes()))
       return lists.every((list) => {
@@ -280,7 +280,7 @@ class DevCluster {
         this.output.line('r restarts dead nodes, q (or Ctrl-C) stops the cluster')
     })
     keyboard.on('close', () => {
-      this.isAlone = true
+      this.isInputClosed = true
       this.endIfLost()
     })
     return {
@@ -306,15 +306,15 @@ class DevCluster {
       this.removed(node)
       return
     }
-    const words = node.lastWords().map((line) => `    ${line}`)
+    const lines = node.lastOutput().map((line) => `    ${line}`)
     const what = `node ${node.id} died: ${describeExit(exit)}`
     if (!this.ready) {
-      this.failure ??= [`${what}. Last output:`, ...words].join('\n')
+      this.failure ??= [`${what}. Last output:`, ...lines].join('\n')
       return
     }
     const { output } = this
     output.line(output.paint('red', what))
-    for (const line of words) output.line(output.paint('dim', line))
+    for (const line of lines) output.line(output.paint('dim', line))
     const left = this.nodes.filter(({ running }) => running).length
     output.line(
       `  ${left} of ${this.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to restart it`,
@@ -323,13 +323,13 @@ class DevCluster {
   }
 
   private endIfLost(): void {
-    if (this.stopping || !this.isAlone || this.nodes.some(({ running }) => running)) return
+    if (this.stopping || !this.isInputClosed || this.nodes.some(({ running }) => running)) return
     this.failure = 'all nodes have died'
     this.endRun()
   }
 
   private removed(node: DevNode): void {
-    noteRemoved(this.plan, node.plan)
+    markRemoved(this.plan, node.plan)
     this.nodes = this.nodes.filter((other) => other !== node)
     const { data } = node.plan
     this.output.line(`node ${node.id} was removed from the cluster; ${data} can be deleted`)
@@ -355,8 +355,8 @@ class DevCluster {
 }
 
 /** Whether all shards and the placement group have leaders, according to the responding node. */
-function isServed(status: wire.StatusResponse): boolean {
+function isAvailable(status: wire.StatusResponse): boolean {
   const { shards, shardsWithLeader, placementLeader, problems, timeAgreed } = status
-  const hearsPlacement = placementLeader > 0 && !problems.some(({ kind }) => kind === 'no-reports')
-  return shards > 0 && shardsWithLeader >= shards && hearsPlacement && timeAgreed
+  const hasPlacementLeader = placementLeader > 0 && !problems.some(({ kind }) => kind === 'no-reports')
+  return shards > 0 && shardsWithLeader >= shards && hasPlacementLeader && timeAgreed
 }

@@ -41,11 +41,11 @@ function nodeFlags(plan: NodePlan): string[] {
     ...['--log-file', plan.logFile],
     ...['--audit-file', plan.auditFile],
     ...plan.membership,
-    ...protection(plan.tls),
+    ...tlsFlags(plan.tls),
   ]
 }
 
-function protection(tls: CredentialFiles | undefined): string[] {
+function tlsFlags(tls: CredentialFiles | undefined): string[] {
   if (tls === undefined) return ['--insecure']
   return ['--tls-ca', tls.ca, '--tls-cert', tls.certificate, '--tls-key', tls.key]
 }
@@ -136,7 +136,7 @@ export class DevNode {
   }
 
   /** The last lines of its standard error or, if that is empty, of its log. */
-  lastWords(): string[] {
+  lastOutput(): string[] {
     const text = this.stderr.trim() === '' ? tailOf(this.plan.logFile) : this.stderr
     return text.trimEnd().split('\n').slice(-LOG_TAIL_LINES)
   }

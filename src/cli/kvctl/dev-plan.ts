@@ -32,15 +32,15 @@ export interface DevSettings {
   readonly secure: boolean
 }
 
-const some = z.number().int().positive()
-const foundedFile = z.object({ nodes: some, shards: some })
+const positiveInteger = z.number().int().positive()
+const bootstrapFile = z.object({ nodes: positiveInteger, shards: positiveInteger })
 /** The settings with which the cluster in a data directory was bootstrapped. */
-type Founded = Readonly<z.infer<typeof foundedFile>>
+type BootstrapSettings = Readonly<z.infer<typeof bootstrapFile>>
 
 export interface DevPlan {
   readonly clusterId: string
   readonly data: string
-  readonly founded: Founded
+  readonly bootstrap: BootstrapSettings
   /** The nodes to start. */
   readonly nodes: readonly NodePlan[]
   /** The addresses for clients. */
@@ -59,10 +59,10 @@ const PORT_MAX = 65_535
 const REPLICAS = 3
 const SHARDS_MAX = 65_536
 const CLUSTER_ID_FILE = 'cluster-id'
-const FOUNDED_FILE = 'founded.json'
+const BOOTSTRAP_FILE = 'founded.json'
 const ENDPOINTS_FILE = 'endpoints'
 /** A local node that takes longer than this to respond is considered hung. */
-const ANSWER_WITHIN_MS = 1_000
+const RESPONSE_TIMEOUT_MS = 1_000
 
 /**
  * Plans a new cluster, or the restart of an existing one. Writes nothing. Throws a usage error if
@@ -71,7 +71,7 @@ const ANSWER_WITHIN_MS = 1_000
 export function planCluster(settings: DevSettings): DevPlan {
   const { basePort } = settings
   const data = resolve(settings.data)
-  const before = foundedIn(data)
+  const before = readBootstrapSettings(data)
   const present = before === undefined ? [] : nodesIn(data, before)
   const count = settings.nodes ?? (present.length === 0 ? NODES : present.length)
   if (count > NODES_MAX) throw usageError(`--nodes must be at most ${NODES_MAX}, got ${count}`)
@@ -91,26 +91,26 @@ export function planCluster(settings: DevSettings): DevPlan {
         'to shrink it, start all of them and use "kvctl node remove"',
     )
   }
-  const founded = before ?? { nodes: count, shards }
+  const bootstrap = before ?? { nodes: count, shards }
   const clusterId = contentOf(join(data, CLUSTER_ID_FILE)) ?? randomBytes(16).toString('hex')
   const listen = (id: number): string => `${HOST}:${basePort + id}`
-  const founders = Array.from({ length: founded.nodes }, (_, index) => index + 1)
-  const founding = [
+  const initialMembers = Array.from({ length: bootstrap.nodes }, (_, index) => index + 1)
+  const bootstrapFlags = [
     ...['--cluster-id', clusterId],
-    ...['--members', founders.map((id) => `${id}=${listen(id)}`).join(',')],
-    ...['--initial-shards', String(founded.shards)],
-    ...['--replicas', String(Math.min(REPLICAS, founded.nodes))],
+    ...['--members', initialMembers.map((id) => `${id}=${listen(id)}`).join(',')],
+    ...['--initial-shards', String(bootstrap.shards)],
+    ...['--replicas', String(Math.min(REPLICAS, bootstrap.nodes))],
   ]
-  const joining = joiningFlags(clusterId, founders.map(listen))
+  const joining = joiningFlags(clusterId, initialMembers.map(listen))
   const secure = settings.secure || isSecure(data)
   const nodes = ids.map((id) => {
-    const membership = founders.includes(id) ? ['--node-id', String(id), ...founding] : joining
+    const membership = initialMembers.includes(id) ? ['--node-id', String(id), ...bootstrapFlags] : joining
     return nodeIn(data, id, basePort + id, { membership, secure })
   })
   return {
     clusterId,
     data,
-    founded,
+    bootstrap,
     nodes,
     endpoints: ids.map(listen),
     action: before === undefined ? 'bootstrap' : 'start',
@@ -121,13 +121,13 @@ export function planCluster(settings: DevSettings): DevPlan {
 /** Plans one additional node for a running cluster. */
 export function planJoin(directory: string): DevPlan {
   const data = resolve(directory)
-  const founded = foundedIn(data)
+  const bootstrap = readBootstrapSettings(data)
   const clusterId = contentOf(join(data, CLUSTER_ID_FILE))
   const endpoints = contentOf(join(data, ENDPOINTS_FILE))?.split(',')
-  if (founded === undefined || clusterId === undefined || endpoints === undefined) {
+  if (bootstrap === undefined || clusterId === undefined || endpoints === undefined) {
     throw usageError(`no cluster found in ${data}; start one with "kvctl dev", or specify --data`)
   }
-  const present = nodesIn(data, founded)
+  const present = nodesIn(data, bootstrap)
   const id = nextId(data, present)
   if (present.length >= NODES_MAX)
     throw usageError(`a local cluster has at most ${NODES_MAX} nodes`)
@@ -138,7 +138,7 @@ export function planJoin(directory: string): DevPlan {
   })
   const all = [...endpoints, node.listen]
   const tls = isSecure(data) ? userFiles(data) : undefined
-  return { clusterId, data, founded, nodes: [node], endpoints: all, action: 'join', tls }
+  return { clusterId, data, bootstrap, nodes: [node], endpoints: all, action: 'join', tls }
 }
 
 function joiningFlags(clusterId: string, addresses: readonly string[]): readonly string[] {
@@ -164,11 +164,11 @@ function nodeIn(
 }
 
 /** The current nodes: initial and joined ones, without those that were removed. */
-function nodesIn(data: string, founded: Founded): number[] {
-  const ids = Array.from({ length: founded.nodes }, (_, index) => index + 1)
+function nodesIn(data: string, bootstrap: BootstrapSettings): number[] {
+  const ids = Array.from({ length: bootstrap.nodes }, (_, index) => index + 1)
   for (const name of readdirSync(data)) {
     const id = Number(/^node-(\d+)$/.exec(name)?.[1] ?? 0)
-    if (id > founded.nodes) ids.push(id)
+    if (id > bootstrap.nodes) ids.push(id)
   }
   return ids.filter((id) => !existsSync(removedFile(data, id))).sort((a, b) => a - b)
 }
@@ -186,7 +186,7 @@ function removedFile(data: string, id: number): string {
 }
 
 /** Marks a node as removed, so that later starts skip it. */
-export function noteRemoved({ data }: DevPlan, { id }: NodePlan): void {
+export function markRemoved({ data }: DevPlan, { id }: NodePlan): void {
   writeFileSync(removedFile(data, id), '')
 }
 
@@ -217,11 +217,11 @@ export async function checkPorts({ nodes }: Pick<DevPlan, 'nodes'>, advice: stri
 }
 
 /** Creates the data directory of a new cluster. */
-export function foundCluster({ data, clusterId, founded }: DevPlan): void {
+export function createDataDirectory({ data, clusterId, bootstrap }: DevPlan): void {
   try {
     mkdirSync(data, { recursive: true })
-    keepFile(join(data, CLUSTER_ID_FILE), clusterId)
-    keepFile(join(data, FOUNDED_FILE), JSON.stringify(founded))
+    writeIfMissing(join(data, CLUSTER_ID_FILE), clusterId)
+    writeIfMissing(join(data, BOOTSTRAP_FILE), JSON.stringify(bootstrap))
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
     throw new CliError(
@@ -236,12 +236,12 @@ export function writeEndpoints({ data, endpoints }: DevPlan): void {
   writeFileSync(join(data, ENDPOINTS_FILE), `${endpoints.join(',')}\n`)
 }
 
-function foundedIn(data: string): Founded | undefined {
-  const path = join(data, FOUNDED_FILE)
+function readBootstrapSettings(data: string): BootstrapSettings | undefined {
+  const path = join(data, BOOTSTRAP_FILE)
   const text = contentOf(path)
   if (text === undefined) return undefined
   try {
-    return foundedFile.parse(JSON.parse(text))
+    return bootstrapFile.parse(JSON.parse(text))
   } catch {
     throw new CliError(
       EXIT_FAILED,
@@ -259,8 +259,8 @@ async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<stri
   const running = new Map<string, string>()
   if (endpoints.length === 0) return running
   const { AdminClient } = await import('../../client/api/admin.ts')
-  const looks = endpoints.map(async (address) => {
-    const admin = new AdminClient([address], { timeoutMs: ANSWER_WITHIN_MS, tls: before })
+  const probes = endpoints.map(async (address) => {
+    const admin = new AdminClient([address], { timeoutMs: RESPONSE_TIMEOUT_MS, tls: before })
     try {
       const { clusterId: other, nodeId } = await admin.status()
       if (other !== clusterId) return
@@ -273,7 +273,7 @@ async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<stri
       admin.close()
     }
   })
-  await Promise.all(looks)
+  await Promise.all(probes)
   return new Map([...running].sort())
 }
 
@@ -298,7 +298,7 @@ function contentOf(path: string): string | undefined {
   return text === '' ? undefined : text
 }
 
-function keepFile(path: string, content: string): void {
+function writeIfMissing(path: string, content: string): void {
   if (contentOf(path) !== undefined) return
   writeFileSync(`${path}.new`, `${content}\n`, { flush: true })
   renameSync(`${path}.new`, path)

@@ -2,13 +2,13 @@
 import type { Command } from 'commander'
 import { RingKvError } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
-import { EXIT_UNWELL } from './exit.ts'
+import { EXIT_UNHEALTHY } from './exit.ts'
 import { SEVERITIES, type Cluster, type Finding } from './doctor/finding.ts'
 import { nodeFindings } from './doctor/node-findings.ts'
 import { placementFindings } from './doctor/placement-findings.ts'
 import { recoveryFindings } from './doctor/recovery-findings.ts'
 import { versionFindings } from './doctor/version-findings.ts'
-import type { Kind, Output, Paint } from './output.ts'
+import type { Layout, Output, Paint } from './output.ts'
 import type { RunCommand } from './session.ts'
 import { addView } from './view.ts'
 
@@ -19,7 +19,7 @@ export function addDoctorCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-Exits with code ${EXIT_UNWELL} if it finds an error. Warnings and notes do not affect the exit code.
+Exits with code ${EXIT_UNHEALTHY} if it finds an error. Warnings and notes do not affect the exit code.
 
 Examples:
   kvctl doctor
@@ -35,7 +35,7 @@ Examples:
     const found = findingsOf({ status, nodes, shards, version })
     return {
       print: (output) => printFindings(output, found),
-      exitCode: found.some(({ severity }) => severity === 'error') ? EXIT_UNWELL : undefined,
+      exitCode: found.some(({ severity }) => severity === 'error') ? EXIT_UNHEALTHY : undefined,
     }
   })
 }
@@ -59,7 +59,7 @@ export function findingsOf(seen: Cluster): Finding[] {
   return found.sort((left, right) => rank(left) - rank(right))
 }
 
-const FINDINGS: Kind<Finding> = {
+const FINDINGS: Layout<Finding> = {
   columns: [
     { title: 'severity', text: ({ severity }) => severity },
     { title: 'problem', text: ({ problem }) => problem },

@@ -9,7 +9,7 @@ export const EXIT_CONFLICT = 4
 /** No node responded or could serve the request. A later retry may succeed. */
 export const EXIT_UNAVAILABLE = 5
 /** The cluster responds but is unhealthy, as reported by `kvctl status`. */
-export const EXIT_UNWELL = 6
+export const EXIT_UNHEALTHY = 6
 export const EXIT_INTERRUPTED = 130
 
 /** Ends the command with this exit code after printing `message` (unless empty). */

@@ -4,7 +4,7 @@ import type { Hints } from '../../base/hints.ts'
 import { EXIT_OK, EXIT_USAGE, exitCodeOf } from './exit.ts'
 
 /** Prints the error and sets the exit code. The process exits when its pending work is done. */
-export async function endWith(error: unknown, hints?: Hints, user?: string): Promise<void> {
+export async function reportFailure(error: unknown, hints?: Hints, user?: string): Promise<void> {
   if (error instanceof CommanderError) {
     // Commander has already printed the usage error or the requested help.
     process.exitCode = error.exitCode === 0 ? EXIT_OK : EXIT_USAGE

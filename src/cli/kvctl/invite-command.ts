@@ -6,9 +6,9 @@ import { Hints } from '../../base/hints.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import {
   openStore,
-  placesOf,
-  withPlaces,
-  type Places,
+  certificatePathsOf,
+  withCertificatePaths,
+  type CertificatePaths,
   type StoreFlags,
 } from './certificate-places.ts'
 import { usageError } from './exit.ts'
@@ -28,7 +28,7 @@ const DEFAULT_PORT = 7400
 const ADDRESSES_MAX = 3
 
 export function addInviteCommand(node: Command, run: RunCommand): void {
-  withPlaces(node.command('invite [host...]'))
+  withCertificatePaths(node.command('invite [host...]'))
     .description('create a single-use token with which a new machine joins a secure cluster')
     .option('--for <duration>', 'validity period of the token, at most 24h', '1h')
     .option('--list', 'list open and recently used invitations')
@@ -50,8 +50,8 @@ Examples:
     .action((hosts: readonly string[], flags: InviteFlags, self: Command) =>
       run(self, async (session) => {
         const { list = false, withdraw } = flags
-        const isAbout = [hosts.length > 0, list, withdraw !== undefined].filter(Boolean).length
-        if (isAbout !== 1) {
+        const modeCount = [hosts.length > 0, list, withdraw !== undefined].filter(Boolean).length
+        if (modeCount !== 1) {
           throw usageError(
             'specify one of: the host names of the new machine, --list, or --withdraw ID',
           )
@@ -72,14 +72,14 @@ async function invite(
   hosts: readonly string[],
   flags: InviteFlags,
 ): Promise<void> {
-  const lifeMs = Math.round(parseDuration(flags.for))
-  if (lifeMs <= 0 || lifeMs > parseDuration('24h')) {
+  const validityMs = Math.round(parseDuration(flags.for))
+  if (validityMs <= 0 || validityMs > parseDuration('24h')) {
     throw usageError(`--for must be greater than 0 and at most 24h, got ${flags.for}`)
   }
   // Imported lazily, because help and completion also load this file.
-  const { encodeToken, hashOfSecret, newSecret, sealPacket } =
+  const { encodeToken, hashOfSecret, newSecret, encryptPacket } =
     await import('../../security/invitation.ts')
-  const places = placesOf(flags)
+  const places = certificatePathsOf(flags)
   const store = await openStore(places)
   const packet = await store.issueFor(hosts, YEAR_MS)
   await checkAuthority(session, places, packet.certificate)
@@ -87,11 +87,11 @@ async function invite(
   const invitation = await session.admin().inviteNode({
     hosts: [...hosts],
     secretHash: Buffer.from(hashOfSecret(secret), 'hex'),
-    sealed: sealPacket(packet, secret),
-    lifeMs,
+    sealed: encryptPacket(packet, secret),
+    lifeMs: validityMs,
   })
   store.keepWithoutKey(hosts, packet.certificate)
-  tell(session, invitation, encodeToken(secret), await addressesOf(session))
+  printInvitation(session, invitation, encodeToken(secret), await addressesOf(session))
 }
 
 /**
@@ -99,7 +99,7 @@ async function invite(
  */
 async function checkAuthority(
   { trustedCa }: CliSession,
-  { certs }: Places,
+  { certs }: CertificatePaths,
   made: string,
 ): Promise<void> {
   if (trustedCa === undefined) {
@@ -115,7 +115,7 @@ async function checkAuthority(
   )
 }
 
-function tell(
+function printInvitation(
   { output }: CliSession,
   invitation: wire.InvitationInfo,
   token: string,

@@ -167,15 +167,15 @@ The name can be reused immediately; the data is deleted in the background. Examp
 }
 
 async function confirmDrop(session: CliSession, name: string): Promise<void> {
-  const answer = await session.ask(
+  const confirmation = await session.ask(
     `This drops keyspace "${name}" and all its data. Type its name to confirm: `,
   )
-  if (answer === undefined) {
+  if (confirmation === undefined) {
     throw usageError(
       'cannot prompt for confirmation without a terminal; pass --yes to drop the keyspace',
     )
   }
-  if (answer.trim() !== name) throw usageError('the name does not match; nothing was dropped')
+  if (confirmation.trim() !== name) throw usageError('the name does not match; nothing was dropped')
 }
 
 /** Adds `--policy`, `--retention` and `--quota`. */

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { timestamp } from '../../base/ids.ts'
 import type { UnresolvedOperation } from '../../client/wire/errors.ts'
 
-export interface LoadStanding {
+export interface LoadState {
   /** All lines up to and including this one are stored. */
   readonly line: number
   /** Whether earlier lines were rejected, in which case the load must not report success. */
@@ -22,7 +22,7 @@ export interface LoadStanding {
   readonly untilMs: number
 }
 
-const NOTHING: LoadStanding = { line: 0, unresolved: [], untilMs: 0 }
+const NOTHING: LoadState = { line: 0, unresolved: [], untilMs: 0 }
 
 const count = z.number().int().min(0)
 const operation = z
@@ -36,7 +36,7 @@ const operation = z
     const named = keys.map(({ keyspace, key }) => ({ keyspace, key: Buffer.from(key, 'base64') }))
     return { id: { client, sequence, expiry: timestamp(expiry) }, keys: named }
   })
-const standing = z.object({
+const checkpointSchema = z.object({
   size: count,
   modifiedMs: z.number(),
   target: z.string().default(''),
@@ -64,10 +64,10 @@ export class LoadCheckpoint {
   /**
    * Returns line 0 unless the file and target are unchanged. Unresolved puts are always returned.
    */
-  read(): LoadStanding {
+  read(): LoadState {
     let found
     try {
-      found = standing.parse(JSON.parse(readFileSync(this.path, 'utf8')))
+      found = checkpointSchema.parse(JSON.parse(readFileSync(this.path, 'utf8')))
     } catch {
       return NOTHING
     }
@@ -81,7 +81,7 @@ export class LoadCheckpoint {
     }
   }
 
-  save({ line, hadBadLines, unresolved, untilMs }: LoadStanding): void {
+  save({ line, hadBadLines, unresolved, untilMs }: LoadState): void {
     const { size, modifiedMs, target } = this
     const operations = unresolved.map(({ id, keys }) => ({
       ...id,

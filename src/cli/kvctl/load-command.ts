@@ -10,7 +10,7 @@ import type { RingKvClient } from '../../client/index.ts'
 import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, exitCodeOf, usageError } from './exit.ts'
 import { dryRunTarget } from './load/dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from './load/input.ts'
-import { LoadCheckpoint, type LoadStanding } from './load-checkpoint.ts'
+import { LoadCheckpoint, type LoadState } from './load-checkpoint.ts'
 import { Loader, resolveOutcome } from './loader.ts'
 import type { Output } from './output.ts'
 import { ProgressLine, renderProgress } from './progress.ts'
@@ -100,14 +100,14 @@ async function load(
   const checkpoint =
     kv && file !== undefined ? new LoadCheckpoint(file, targetOf(session, kv, flags)) : undefined
   const earlier = checkpoint?.read()
-  if (kv && earlier) await settleEarlier(kv, earlier, output)
+  if (kv && earlier) await resolveEarlierWrites(kv, earlier, output)
   const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
   const loader = new Loader(kv ?? dryRunTarget(output), skip, {
     inFlight,
     errorsMax,
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
     onBadLine: (line, error) => {
-      progress.note(
+      progress.printAbove(
         `line ${line}: ${printable(error instanceof Error ? error.message : String(error))}`,
       )
     },
@@ -116,24 +116,24 @@ async function load(
     const { stored: rows, bytes } = loader.counts
     return renderProgress({ rows, fraction: size ? bytes / size : undefined }, elapsedMs)
   })
-  const keeper = new ProgressKeeper(loader, checkpoint, session.timeoutMs, (text) =>
-    progress.note(text),
+  const checkpointer = new Checkpointer(loader, checkpoint, session.timeoutMs, (text) =>
+    progress.printAbove(text),
   )
   const position = (): string =>
-    kv === undefined ? 'dry run: nothing was stored' : whereItStands(keeper, loader, unit)
-  keeper.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
+    kv === undefined ? 'dry run: nothing was stored' : resumeAdvice(checkpointer, loader, unit)
+  checkpointer.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
   try {
-    await runLoader(loader, keeper, stream, records)
+    await runLoader(loader, checkpointer, stream, records)
   } catch (error) {
-    keeper.ended()
+    checkpointer.ended()
     const message = error instanceof Error ? error.message : String(error)
     throw new CliError(loadExitCode(error), `${message}\n${position()}`)
   } finally {
     progress.end()
   }
-  keeper.drop()
+  checkpointer.drop()
   report(output, loader, progress.elapsedMs, kv === undefined)
-  if (keeper.hadBadLines) {
+  if (checkpointer.hadBadLines) {
     throw new CliError(
       EXIT_FAILED,
       'lines that an earlier run of this load reported as invalid were not stored',
@@ -142,27 +142,27 @@ async function load(
 }
 
 /** Periodically writes the checkpoint of a load. */
-class ProgressKeeper {
+class Checkpointer {
   /** Whether running the same command again resumes this load. */
-  goesOn: boolean
+  isResumable: boolean
   /** Whether an earlier run of this load rejected lines. */
   hadBadLines = false
   private readonly loader: Loader
   private readonly checkpoint: LoadCheckpoint | undefined
   private readonly timeoutMs: number
-  private readonly note: (text: string) => void
+  private readonly warn: (text: string) => void
 
   constructor(
     loader: Loader,
     checkpoint: LoadCheckpoint | undefined,
     timeoutMs: number,
-    note: (text: string) => void,
+    warn: (text: string) => void,
   ) {
     this.loader = loader
     this.checkpoint = checkpoint
     this.timeoutMs = timeoutMs
-    this.note = note
-    this.goesOn = checkpoint !== undefined
+    this.warn = warn
+    this.isResumable = checkpoint !== undefined
   }
 
   /**
@@ -184,15 +184,15 @@ class ProgressKeeper {
   }
 
   private save(untilMs: number): void {
-    if (!this.goesOn) return
+    if (!this.isResumable) return
     const { doneThrough, unresolved } = this.loader
     const hadBadLines = this.hadBadLines || this.loader.counts.bad > 0
     try {
       this.checkpoint!.save({ line: doneThrough, hadBadLines, unresolved, untilMs })
     } catch (error) {
-      this.goesOn = false
+      this.isResumable = false
       const why = error instanceof Error ? error.message : String(error)
-      this.note(`cannot save a checkpoint next to the input file: ${why}`)
+      this.warn(`cannot save a checkpoint next to the input file: ${why}`)
     }
   }
 }
@@ -200,7 +200,7 @@ class ProgressKeeper {
 /** Runs to the end, writing checkpoints. Throws a `CliError` when the user interrupts it. */
 async function runLoader(
   loader: Loader,
-  keeper: ProgressKeeper,
+  checkpointer: Checkpointer,
   stream: Readable,
   records: LoadInput['records'],
 ): Promise<void> {
@@ -214,8 +214,8 @@ async function runLoader(
   process.once('SIGINT', interrupt)
   process.once('SIGTERM', interrupt)
   // Checkpoint before the first put, so that the next run detects a load that was killed early.
-  keeper.running()
-  const timer = setInterval(() => keeper.running(), CHECKPOINT_MS)
+  checkpointer.running()
+  const timer = setInterval(() => checkpointer.running(), CHECKPOINT_MS)
   try {
     await loader.run(records)
   } catch (error) {
@@ -229,9 +229,9 @@ async function runLoader(
 }
 
 /** Waits until no put of an earlier load can be applied, since it could overwrite a newer row. */
-async function settleEarlier(
+async function resolveEarlierWrites(
   kv: RingKvClient,
-  { unresolved, untilMs }: LoadStanding,
+  { unresolved, untilMs }: LoadState,
   output: Output,
 ): Promise<void> {
   const waitMs = Math.min(untilMs - wallMs(), WAIT_MS_MAX)
@@ -268,12 +268,12 @@ function loadExitCode(error: unknown): number {
   return typeof code === 'number' ? code : exitCodeOf(error)
 }
 
-function whereItStands(
-  { goesOn }: ProgressKeeper,
+function resumeAdvice(
+  { isResumable }: Checkpointer,
   { doneThrough: line, unresolved }: Loader,
   unit: LoadInput['unit'],
 ): string {
-  if (goesOn) return `stored through ${unit} ${line}; run the same command again to resume`
+  if (isResumable) return `stored through ${unit} ${line}; run the same command again to resume`
   const doubt =
     unresolved.length === 0
       ? ''

@@ -79,9 +79,9 @@ export class Loader {
   private readonly done = new Set<number>()
   /** By key, the lines queued behind an in-flight put of that key. */
   private readonly waiting = new Map<Key, Line[]>()
-  private lowLine: number
-  private underWay = 0
-  private bytesUnderWay = 0
+  private lastDoneLine: number
+  private inFlight = 0
+  private bytesInFlight = 0
   private failure: unknown = undefined
   private wake: (() => void) | undefined
   private stopping = false
@@ -90,12 +90,12 @@ export class Loader {
   constructor(target: PutTarget, skipLines: number, options: LoaderOptions) {
     this.target = target
     this.options = options
-    this.lowLine = skipLines
+    this.lastDoneLine = skipLines
   }
 
   /** Every line up to this one (counted from 1) is done. */
   get doneThrough(): number {
-    return this.lowLine
+    return this.lastDoneLine
   }
 
   /** Stops reading lines. `run` returns when the in-flight puts have completed. */
@@ -106,7 +106,7 @@ export class Loader {
 
   /** Throws the error of a put that ended the load. */
   async run(records: AsyncIterable<InputRecord>): Promise<void> {
-    const skip = this.lowLine
+    const skip = this.lastDoneLine
     let number = 0
     try {
       for await (const record of records) {
@@ -115,14 +115,14 @@ export class Loader {
           this.counts.bytes += record.size
           continue
         }
-        await this.room()
+        await this.waitForCapacity()
         if (this.mustEnd) break
         this.start(number, record)
       }
     } catch (error) {
       this.failure ??= error
     }
-    while (this.underWay > 0) await this.change()
+    while (this.inFlight > 0) await this.change()
     if (this.failure !== undefined) throw this.failure as Error
   }
 
@@ -145,18 +145,18 @@ export class Loader {
       this.badLine(number, record, error)
       return
     }
-    this.underWay++
-    this.bytesUnderWay += record.size
-    const behind = this.waiting.get(line.key)
-    if (behind === undefined) void this.putLines(line)
-    else behind.push(line)
+    this.inFlight++
+    this.bytesInFlight += record.size
+    const queue = this.waiting.get(line.key)
+    if (queue === undefined) void this.putLines(line)
+    else queue.push(line)
   }
 
   /** Puts the line, and then the lines queued behind it for the same key. */
   private async putLines(first: Line): Promise<void> {
-    const behind: Line[] = []
-    this.waiting.set(first.key, behind)
-    for (let line: Line | undefined = first; line !== undefined; line = behind.shift()) {
+    const queue: Line[] = []
+    this.waiting.set(first.key, queue)
+    for (let line: Line | undefined = first; line !== undefined; line = queue.shift()) {
       // Send nothing after a failure: the failed put may be an earlier one for this key.
       if (this.failure === undefined) await this.putLine(line)
       this.ended(line.record.size)
@@ -172,7 +172,7 @@ export class Loader {
       ...(keyspace === undefined ? {} : { keyspace }),
     }
     try {
-      for (let tries = 1; !(await this.happened(row, options)); tries++) {
+      for (let tries = 1; !(await this.tryPut(row, options)); tries++) {
         if (tries >= TRIES_MAX)
           throw new RingKvError('NO_QUORUM', 'the response was lost repeatedly')
       }
@@ -188,14 +188,14 @@ export class Loader {
   /**
    * Puts the row. Returns false if the put was definitely not applied, so that it is safe to retry.
    */
-  private async happened(row: LoadRow, options: PutOptions): Promise<boolean> {
+  private async tryPut(row: LoadRow, options: PutOptions): Promise<boolean> {
     try {
       await this.target.put(row.key, row.value, options)
       return true
     } catch (error) {
       if (error instanceof RingKvError && error.code === 'OVERLOADED' && !this.mustEnd) {
         await pause(BUSY_PAUSE_MS)
-        return this.happened(row, options)
+        return this.tryPut(row, options)
       }
       if (!isOutcomeUnknown(error)) throw error
       const outcome = await resolveOutcome(this.target, error.details!)
@@ -219,20 +219,20 @@ export class Loader {
   private finish(number: number, size: number): void {
     this.counts.bytes += size
     this.done.add(number)
-    while (this.done.delete(this.lowLine + 1)) this.lowLine++
+    while (this.done.delete(this.lastDoneLine + 1)) this.lastDoneLine++
   }
 
   private ended(size: number): void {
-    this.underWay--
-    this.bytesUnderWay -= size
+    this.inFlight--
+    this.bytesInFlight -= size
     this.wake?.()
   }
 
-  private async room(): Promise<void> {
+  private async waitForCapacity(): Promise<void> {
     while (
       !this.mustEnd &&
-      (this.underWay >= this.options.inFlight ||
-        (this.bytesUnderWay > BYTES_IN_FLIGHT && this.underWay > 0))
+      (this.inFlight >= this.options.inFlight ||
+        (this.bytesInFlight > BYTES_IN_FLIGHT && this.inFlight > 0))
     ) {
       await this.change()
     }

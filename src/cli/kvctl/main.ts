@@ -1,10 +1,10 @@
 /** The entry point of kvctl: runs the requested command, prints errors and sets the exit code. */
 import type { Command } from 'commander'
 import { VERSION } from '../../base/version.ts'
-import { ask } from './ask.ts'
+import { prompt } from './ask.ts'
 import { configuredUser } from './configured-user.ts'
 import { EXIT_FAILED, EXIT_OK } from './exit.ts'
-import { endWith } from './failure.ts'
+import { reportFailure } from './failure.ts'
 import { kvctlHints } from './hints.ts'
 import { buildProgram } from './program.ts'
 import { standardOutput } from './standard-output.ts'
@@ -24,7 +24,7 @@ export async function main(): Promise<void> {
       isTerminal: process.stdout.isTTY,
       isColored: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,
       write: standardOutput(),
-      ask,
+      ask: prompt,
     },
     VERSION,
     process.argv.slice(2),
@@ -35,7 +35,7 @@ export async function main(): Promise<void> {
     checkArguments(process.argv)
     await program.parseAsync()
   } catch (error) {
-    await endWith(
+    await reportFailure(
       error,
       kvctlHints(program.opts()),
       await configuredUser(program.opts(), process.env),

@@ -47,8 +47,8 @@ Run the command again to extend the window. Examples:
         if (forMs === 0) throw usageError('--for must be greater than 0')
         const { plan = false } = flags
         const { nodes } = await session.admin().setMaintenance({ labels, forMs, plan })
-        const repaired = plan ? 'would be suspended' : 'is suspended'
-        printNodes(session.output, nodes, plan, `${repaired} for ${flags.for}`)
+        const suspended = plan ? 'would be suspended' : 'is suspended'
+        printNodes(session.output, nodes, plan, `${suspended} for ${flags.for}`)
       }),
     )
 }

@@ -50,7 +50,7 @@ that another node can lead. Examples:
         const { plan = false, lost = false, for: duration } = flags
         const node = parseCount(id, 'the node id')
         if (duration !== undefined) {
-          await rest(session, node, duration, flags)
+          await evictLeaders(session, node, duration, flags)
           return
         }
         const request = { node, plan, lost, by: session.caller }
@@ -59,7 +59,7 @@ that another node can lead. Examples:
     )
 }
 
-async function rest(
+async function evictLeaders(
   session: CliSession,
   node: number,
   duration: string,

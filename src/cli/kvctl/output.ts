@@ -42,7 +42,7 @@ export interface Column<Row> {
 }
 
 /** How one type of row is shown in each output format. */
-export interface Kind<Row> {
+export interface Layout<Row> {
   readonly columns: readonly Column<Row>[]
   /** All fields, as plain JSON. */
   readonly data: (row: Row) => unknown
@@ -51,12 +51,12 @@ export interface Kind<Row> {
   readonly empty: string
 }
 
-export interface Listing<Row> extends Kind<Row> {
+export interface Listing<Row> extends Layout<Row> {
   readonly rows: readonly Row[]
 }
 
 /** A list nested in one item, with its field name in structured output. */
-export interface Part<Row> extends Listing<Row> {
+export interface NestedListing<Row> extends Listing<Row> {
   readonly field: string
 }
 
@@ -163,7 +163,7 @@ export class Output {
   }
 
   /** Prints one item with a line per column, followed by its nested list. */
-  show<Row, PartRow>(kind: Kind<Row>, row: Row, part: Part<PartRow>): void {
+  show<Row, PartRow>(kind: Layout<Row>, row: Row, part: NestedListing<PartRow>): void {
     if (this.structured) {
       this.data({ ...(kind.data(row) as object), [part.field]: part.rows.map(part.data) })
     } else if (this.format === 'name') this.line(kind.name(row))

@@ -14,10 +14,10 @@ export async function readNewPassword(user: string): Promise<string> {
     if (line === '') throw usageError('standard input has no password in its first line')
     return line
   }
-  const first = await askUnseen(`New password for ${user}: `)
-  const second = await askUnseen('Repeat the password: ')
+  const first = await promptWithoutEcho(`New password for ${user}: `)
+  const second = await promptWithoutEcho('Repeat the password: ')
   if (first !== second) throw usageError('the passwords do not match; nothing was changed')
-  return given(first)
+  return nonEmpty(first)
 }
 
 /**
@@ -28,8 +28,8 @@ export async function readChangedPassword(
   user: string,
 ): Promise<{ readonly old: string; readonly password: string }> {
   if (process.stdin.isTTY) {
-    const old = await askUnseen(`Current password for ${user}: `)
-    return { old: given(old), password: await readNewPassword(user) }
+    const old = await promptWithoutEcho(`Current password for ${user}: `)
+    return { old: nonEmpty(old), password: await readNewPassword(user) }
   }
   const [old = '', password = ''] = await inputLines()
   if (old !== '' && password !== '') return { old, password }
@@ -44,12 +44,12 @@ async function inputLines(): Promise<string[]> {
   throw usageError('standard input is neither UTF-8 nor UTF-16 text: nothing was changed')
 }
 
-function given(password: string): string {
+function nonEmpty(password: string): string {
   if (password !== '') return password
   throw usageError('a password cannot be empty: nothing was changed')
 }
 
-async function askUnseen(question: string): Promise<string> {
+async function promptWithoutEcho(question: string): Promise<string> {
   // Prompt on standard error, because a script may be reading standard output.
   process.stderr.write(question)
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() })

@@ -46,7 +46,7 @@ export class ProgressLine {
   }
 
   /** Prints a message above the progress line. */
-  note(text: string): void {
+  printAbove(text: string): void {
     this.erase()
     this.stream.write(`${printableLines(text)}\n`)
   }

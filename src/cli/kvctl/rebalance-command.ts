@@ -33,10 +33,10 @@ code ${EXIT_CONFLICT}. Examples:
       run(self, async (session) => {
         const { plan = false, apply = '' } = flags
         if (plan === (apply !== '')) throw usageError('specify either --plan or --apply PLAN')
-        const answer = await session.admin().rebalance({ apply, by: session.caller })
-        const planned = answer.planned ?? {}
-        if (answer.changed) {
-          printDifference(session.output, answer)
+        const response = await session.admin().rebalance({ apply, by: session.caller })
+        const planned = response.planned ?? {}
+        if (response.changed) {
+          printDifference(session.output, response)
           const now = planned.plan
             ? `the current plan is ${planned.plan}`
             : 'no replicas need to move now'

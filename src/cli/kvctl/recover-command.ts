@@ -7,7 +7,7 @@ import type { Command } from 'commander'
 import { systemClock } from '../../base/clock.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { CliError, EXIT_CONFLICT, EXIT_FAILED, usageError } from './exit.ts'
-import type { Kind, Output } from './output.ts'
+import type { Layout, Output } from './output.ts'
 import type { CliSession, RunCommand } from './session.ts'
 import { formatTimestamp } from './times.ts'
 import { parseCount } from './units.ts'
@@ -23,7 +23,7 @@ interface RecoverFlags {
 
 /** Time for the surviving replica to apply its log and elect itself. */
 const WAIT_MS = 60_000
-const LOOK_EVERY_MS = 200
+const POLL_INTERVAL_MS = 200
 
 export function addRecoverCommand(shard: Command, run: RunCommand): void {
   shard
@@ -52,15 +52,15 @@ idempotent. Examples:
             'writes may be lost: review the output of --plan, then add --accept-loss',
           )
         }
-        const answer = await session.admin().recoverShard({ shard, plan: !apply })
-        printRecovery(session.output, answer)
+        const response = await session.admin().recoverShard({ shard, plan: !apply })
+        printRecovery(session.output, response)
         if (!apply) {
-          if (answer.refusal !== '') throw new CliError(EXIT_CONFLICT, answer.refusal)
+          if (response.refusal !== '') throw new CliError(EXIT_CONFLICT, response.refusal)
           return
         }
-        await waitFor(session, answer)
+        await waitFor(session, response)
         if (session.output.structured || session.output.format === 'name') return
-        const done = `shard ${answer.heir} has replaced shard ${shard}`
+        const done = `shard ${response.heir} has replaced shard ${shard}`
         session.output.line(`${session.output.paint('green', 'OK')} ${done}`)
       }),
     )
@@ -78,11 +78,11 @@ async function waitFor(session: CliSession, { shard, heir }: Recovery): Promise<
           `check "kvctl shard show ${heir}", or recover shard ${shard} again`,
       )
     }
-    await pause(LOOK_EVERY_MS)
+    await pause(POLL_INTERVAL_MS)
   }
 }
 
-const SURVIVORS: Kind<Survivor> = {
+const SURVIVORS: Layout<Survivor> = {
   columns: [
     { title: 'node', text: ({ node }) => String(node), right: true },
     { title: 'replica', text: ({ replica }) => String(replica), right: true },
@@ -99,9 +99,9 @@ const SURVIVORS: Kind<Survivor> = {
 }
 
 function printRecovery(output: Output, recovery: Recovery): void {
-  const { shard, survivors, lost, refusal, heir, replaced } = recovery
+  const { shard, survivors, lost, refusal: rejection, heir, replaced } = recovery
   if (output.structured) {
-    output.data({ shard, survivors, lost, refusal, heir, replaced })
+    output.data({ shard, survivors, lost, refusal: rejection, heir, replaced })
     return
   }
   if (output.format === 'name') {

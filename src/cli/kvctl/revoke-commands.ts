@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { certificateIdOf, parseSerial } from '../../security/certificate-id.ts'
-import { placesOf, withPlaces, type StoreFlags } from './certificate-places.ts'
+import { certificatePathsOf, withCertificatePaths, type StoreFlags } from './certificate-places.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from './exit.ts'
 import { REVOKED_CERTIFICATES } from './kinds/revoked.ts'
 import type { RunCommand } from './session.ts'
@@ -27,7 +27,7 @@ export function addRevokeCommands(cert: Command, run: RunCommand): void {
 
 function addRevoke(cert: Command, run: RunCommand): void {
   const collect = (value: string, before: readonly string[]) => [...before, value]
-  withPlaces(cert.command('revoke [file...]'))
+  withCertificatePaths(cert.command('revoke [file...]'))
     .description('revoke certificates and close the connections that use them')
     .option(
       '--serial <number>',
@@ -56,7 +56,7 @@ Examples:
     )
     .action((files: readonly string[], flags: RevokeFlags, self: Command) =>
       run(self, async (session) => {
-        const { certs } = placesOf(flags)
+        const { certs } = certificatePathsOf(flags)
         const named = await Promise.all(files.map((file) => certificatesOfFile(file, certs)))
         const certificates = [...named.flat(), ...flags.serial.map(certificateOf)]
         if (certificates.length === 0) throw usageError('specify certificate files or --serial')

@@ -15,7 +15,7 @@ interface PrefixFlags {
 const ON_KEYS = ['read', 'write', 'admin']
 const ON_CLUSTER = ['operate', 'security', 'observe']
 
-const RIGHTS_HELP = `
+const PERMISSIONS_HELP = `
 Permissions on keys apply to --keyspace ('*' for all keyspaces), optionally limited by --prefix:
   read       read and watch keys, including their history and conflicts
   write      put and delete; increments and list edits also need read, as they return the value
@@ -65,8 +65,8 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
         session.output.line(session.output.format === 'name' ? name : `OK dropped ${name}`)
       }),
     )
-  addRightChange(role, run, 'grant', 'grant permissions to a role')
-  addRightChange(
+  addPermissionChange(role, run, 'grant', 'grant permissions to a role')
+  addPermissionChange(
     role,
     run,
     'revoke',
@@ -74,7 +74,7 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
   )
 }
 
-function addRightChange(
+function addPermissionChange(
   role: Command,
   run: RunCommand,
   change: 'grant' | 'revoke',
@@ -88,7 +88,7 @@ function addRightChange(
     .option('--prefix <prefix>', 'limit the permissions to keys with this prefix')
     .addHelpText(
       'after',
-      `${RIGHTS_HELP}
+      `${PERMISSIONS_HELP}
 
 Examples:
   kvctl role ${change} readers read --keyspace users --prefix eu:
@@ -97,8 +97,8 @@ Examples:
     .action((name: string, names: string[], flags: PrefixFlags, self: Command) =>
       run(self, async (session) => {
         const { keyspace } = self.optsWithGlobals<GlobalOptions>()
-        const rights = names.map((right) => rightOf(right, keyspace, flags))
-        const changed = await session.admin().changeRole({ name, [change]: rights })
+        const permissions = names.map((permission) => permissionOf(permission, keyspace, flags))
+        const changed = await session.admin().changeRole({ name, [change]: permissions })
         printRole(session.output, changed)
         for (const warning of changed.warnings) {
           process.stderr.write(`warning: ${printable(warning)}\n`)
@@ -107,7 +107,7 @@ Examples:
     )
 }
 
-function rightOf(
+function permissionOf(
   name: string,
   keyspace: string | undefined,
   { prefix }: PrefixFlags,

@@ -82,22 +82,22 @@ async function printRows(
   rows: AsyncIterable<KeyedEntry>,
   keysOnly: boolean,
 ): Promise<void> {
-  let piece: KeyedEntry[] = []
+  let batch: KeyedEntry[] = []
   let any = false
   for await (const row of rows) {
     any = true
     if (output.structured) output.dataLine(dumpRow(row, keysOnly))
     else if (output.format === 'name') output.line(nameOfKey(row.keyBytes))
     else {
-      piece.push(row)
-      if (piece.length === TABLE_ROWS) {
-        printTable(output, piece, keysOnly)
-        piece = []
+      batch.push(row)
+      if (batch.length === TABLE_ROWS) {
+        printTable(output, batch, keysOnly)
+        batch = []
       }
     }
   }
-  if (!output.structured && output.format !== 'name' && (piece.length > 0 || !any)) {
-    printTable(output, piece, keysOnly)
+  if (!output.structured && output.format !== 'name' && (batch.length > 0 || !any)) {
+    printTable(output, batch, keysOnly)
   }
 }
 

@@ -24,7 +24,7 @@ interface SplitFlags {
 
 /** Longer than the time for which placement retries a split. */
 const WAIT_MS = 65_000
-const LOOK_EVERY_MS = 100
+const POLL_INTERVAL_MS = 100
 
 export function addSplitCommand(shard: Command, run: RunCommand): void {
   shard
@@ -90,7 +90,7 @@ async function waitFor(session: CliSession, { id, child }: wire.OperatorInfo.$Pr
         `operator ${id ?? 0} has not split the shard: its leader could not be reached, or its keys stayed locked; try again`,
       )
     }
-    await pause(LOOK_EVERY_MS)
+    await pause(POLL_INTERVAL_MS)
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { printable } from '../../base/printable.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { EXIT_UNWELL } from './exit.ts'
+import { EXIT_UNHEALTHY } from './exit.ts'
 import { byId, NODES, type Node } from './kinds/node.ts'
 import type { Output } from './output.ts'
 import type { RunCommand } from './session.ts'
@@ -18,7 +18,7 @@ export function addStatusCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-Exits with code ${EXIT_UNWELL} if the cluster is unhealthy: a node is down, rejected by the cluster, slow, low on
+Exits with code ${EXIT_UNHEALTHY} if the cluster is unhealthy: a node is down, rejected by the cluster, slow, low on
 disk space or memory, or has a wrong clock; or a shard has no leader or is under-replicated. Run
 "kvctl doctor" for remedies.
 
@@ -32,7 +32,7 @@ Examples:
     const nodes = [...(await session.admin().listNodes())].sort(byId)
     return {
       print: (output) => printStatus(output, found, nodes),
-      exitCode: problemsOf(found).length > 0 ? EXIT_UNWELL : undefined,
+      exitCode: problemsOf(found).length > 0 ? EXIT_UNHEALTHY : undefined,
     }
   })
 }

@@ -26,10 +26,10 @@ export function problemsOf(status: Status): string[] {
   }
   if ((status.placementLeader ?? 0) === 0) problems.push('the placement group has no leader')
   for (const { node, aheadMs } of status.wrongClocks ?? []) {
-    problems.push(`the clock of node ${node ?? 0} is ${offText(aheadMs ?? 0)}; correct it`)
+    problems.push(`the clock of node ${node ?? 0} is ${clockOffsetText(aheadMs ?? 0)}; correct it`)
   }
   if ((status.shardAhead ?? 0) > 0) {
-    const off = offText(status.shardAheadMs ?? 0)
+    const off = clockOffsetText(status.shardAheadMs ?? 0)
     problems.push(
       `shard ${status.shardAhead ?? 0} has timestamps ${off} of cluster time, ` +
         'so its values do not expire; see "kvctl clock adopt"',
@@ -40,7 +40,7 @@ export function problemsOf(status: Status): string[] {
 }
 
 /** Formats a clock offset, for example `250 ms ahead`. */
-export function offText(aheadMs: number): string {
+export function clockOffsetText(aheadMs: number): string {
   const span = formatSeconds(Math.round(Math.abs(aheadMs) / 1000))
   const exact = Math.abs(aheadMs) < 10_000 ? `${Math.abs(aheadMs)} ms` : span
   return aheadMs < 0 ? `${exact} behind` : `${exact} ahead`

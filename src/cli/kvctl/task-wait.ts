@@ -15,7 +15,7 @@ import { timeLeftText, waitsText, type Task } from './kinds/task.ts'
 import type { CliSession } from './session.ts'
 import { formatBytes } from './units.ts'
 
-const LOOK_EVERY_MS = 500
+const POLL_INTERVAL_MS = 500
 const CLEAR_LINE = '\r\x1b[K'
 
 /**
@@ -24,17 +24,17 @@ const CLEAR_LINE = '\r\x1b[K'
  */
 export async function waitForTask(session: CliSession, id: number): Promise<Task> {
   let interrupt = (): void => undefined
-  const looking = new AbortController()
+  const polling = new AbortController()
   const interrupted = new Promise<never>((_, reject) => {
     const again = `task ${id} is still running; to wait for it, run "kvctl task wait ${id}"`
     interrupt = () => reject(new CliError(EXIT_INTERRUPTED, again))
   })
   process.once('SIGINT', interrupt)
   try {
-    return await Promise.race([ended(session, id, looking.signal), interrupted])
+    return await Promise.race([pollUntilDone(session, id, polling.signal), interrupted])
   } finally {
     // Stop polling, so that the process can exit.
-    looking.abort()
+    polling.abort()
     process.removeListener('SIGINT', interrupt)
     showProgress(session, '')
   }
@@ -47,7 +47,7 @@ export async function taskNamed(session: CliSession, id: number): Promise<Task> 
   throw new CliError(EXIT_NOT_FOUND, `task ${id} not found; it may have finished long ago`)
 }
 
-async function ended(session: CliSession, id: number, signal: AbortSignal): Promise<Task> {
+async function pollUntilDone(session: CliSession, id: number, signal: AbortSignal): Promise<Task> {
   for (;;) {
     try {
       const task = await taskNamed(session, id)
@@ -64,7 +64,7 @@ async function ended(session: CliSession, id: number, signal: AbortSignal): Prom
     } catch (error) {
       if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
     }
-    await pause(LOOK_EVERY_MS, undefined, { signal })
+    await pause(POLL_INTERVAL_MS, undefined, { signal })
   }
 }
 
@@ -75,10 +75,10 @@ function stateOf({ state, note }: Task): string {
 }
 
 function progressText(task: Task): string {
-  const rest = timeLeftText(task)
+  const timeLeft = timeLeftText(task)
   const waits = waitsText(task)
   const left = `task ${task.id ?? 0}: ${task.left ?? 0} left, ${formatBytes(task.bytesLeft ?? 0)}`
-  return `${left}${rest === '' ? '' : `, about ${rest}`}${waits === '' ? '' : `; ${waits}`}`
+  return `${left}${timeLeft === '' ? '' : `, about ${timeLeft}`}${waits === '' ? '' : `; ${waits}`}`
 }
 
 /** Draws on the terminal's last line through standard error, keeping standard output clean. */

@@ -49,18 +49,18 @@ export function parseOperation(line: string): Operation {
   const { words, flags } = partsOf(splitWords(line), line)
   const [name, keyName, ...rest] = words
   if (name === undefined) throw usageError('an operation is empty')
-  if (keyName === undefined) throw wrong(line, `${name} needs a key`)
+  if (keyName === undefined) throw syntaxError(line, `${name} needs a key`)
   const key = keyOfArgument(keyName)
   const allowed = (...names: string[]): void => {
     for (const flag of flags.keys()) {
-      if (!names.includes(flag)) throw wrong(line, `${name} does not accept ${flag}`)
+      if (!names.includes(flag)) throw syntaxError(line, `${name} does not accept ${flag}`)
     }
   }
   switch (name) {
     case 'put':
       allowed(...Object.keys(FLAGS))
       if (rest.length !== 1)
-        throw wrong(line, 'put needs a key and one value (quote values with spaces)')
+        throw syntaxError(line, 'put needs a key and one value (quote values with spaces)')
       return {
         op: 'put',
         key,
@@ -69,28 +69,28 @@ export function parseOperation(line: string): Operation {
       }
     case 'get':
       allowed()
-      if (rest.length > 0) throw wrong(line, `${name} takes one key`)
+      if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
       return { op: 'get', key }
     case 'del':
       allowed()
-      if (rest.length > 0) throw wrong(line, `${name} takes one key`)
+      if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
       return { op: 'delete', key }
     case 'incr':
       allowed('--int')
-      if (rest.length > 1) throw wrong(line, 'incr takes a key and a number')
+      if (rest.length > 1) throw syntaxError(line, 'incr takes a key and a number')
       return { op: 'increment', key, by: intOfText(rest[0] ?? '1') }
     case 'append':
     case 'prepend':
     case 'remove':
       allowed('--int', '--bytes', '--json')
-      if (rest.length === 0) throw wrong(line, `${name} needs at least one element`)
+      if (rest.length === 0) throw syntaxError(line, `${name} needs at least one element`)
       return {
         op: name,
         key,
         elements: rest.map((text) => parseElement(text, valueFlags(flags))),
       }
     default:
-      throw wrong(line, `unknown operation "${name}"`)
+      throw syntaxError(line, `unknown operation "${name}"`)
   }
 }
 
@@ -98,7 +98,7 @@ export function parseOperation(line: string): Operation {
 export function parseCondition(line: string): Compare {
   const { words, flags } = partsOf(splitWords(line), line)
   const [keyName, verb, ...rest] = words
-  if (keyName === undefined || verb === undefined) throw wrongCondition(line)
+  if (keyName === undefined || verb === undefined) throw invalidCondition(line)
   const key = keyOfArgument(keyName)
   if ((verb === 'exists' || verb === 'absent') && rest.length === 0) {
     return { key, exists: verb === 'exists' }
@@ -108,7 +108,7 @@ export function parseCondition(line: string): Compare {
     const timestamp = rest[1] === '0' ? 0 : parseMoment(rest[1]!)
     return { key, is: relationOf(rest[0]!, line), timestamp }
   }
-  if (rest.length !== 1) throw wrongCondition(line)
+  if (rest.length !== 1) throw invalidCondition(line)
   return { key, is: relationOf(verb, line), value: parseValue(rest[0]!, valueFlags(flags)) }
 }
 
@@ -138,11 +138,11 @@ function partsOf(all: readonly Word[], line: string): Parts {
     if (literal || quoted || !text.startsWith('--')) words.push(text)
     else if (text === '--') literal = true
     else if (FLAGS[text] === undefined) {
-      throw wrong(line, `unknown flag ${text}; if it is a value, quote it or put -- before it`)
+      throw syntaxError(line, `unknown flag ${text}; if it is a value, quote it or put -- before it`)
     } else if (!FLAGS[text]) flags.set(text, true)
     else {
       const next = all[++i]
-      if (next === undefined) throw wrong(line, `${text} needs a value`)
+      if (next === undefined) throw syntaxError(line, `${text} needs a value`)
       flags.set(text, next.text)
     }
   }
@@ -163,16 +163,16 @@ function putOptions(flags: Parts['flags']): { ifAbsent?: true; ttlMs?: number } 
 
 function relationOf(text: string, line: string): Relation {
   const relation = RELATIONS.find((known) => known === text)
-  if (relation === undefined) throw wrongCondition(line)
+  if (relation === undefined) throw invalidCondition(line)
   return relation
 }
 
-function wrong(line: string, problem: string): Error {
+function syntaxError(line: string, problem: string): Error {
   return usageError(`${problem}: ${trimBlanks(line)}`)
 }
 
-function wrongCondition(line: string): Error {
-  return wrong(
+function invalidCondition(line: string): Error {
+  return syntaxError(
     line,
     "a condition is 'KEY exists', 'KEY absent', 'KEY = VALUE' (or != < >), or 'KEY version = TIME'",
   )

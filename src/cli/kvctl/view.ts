@@ -48,9 +48,9 @@ export function addView(
     const { watch = false } = command.opts<{ watch?: boolean }>()
     const argument = typeof given[0] === 'string' ? given[0] : ''
     return run(command, async (session) => {
-      const look = () => fetch(session, argument)
-      if (watch) await watchView(session.output, look)
-      const { print, exitCode } = await look()
+      const poll = () => fetch(session, argument)
+      if (watch) await watchView(session.output, poll)
+      const { print, exitCode } = await poll()
       print(session.output)
       if (exitCode !== undefined) throw new CliError(exitCode, '')
     })
@@ -64,14 +64,14 @@ export function addView(
  */
 export async function watchView(
   output: Output,
-  look: () => Promise<View>,
+  poll: () => Promise<View>,
   screen: Screen = SCREEN,
 ): Promise<never> {
   if (output.isTerminal) output.text(CLEAR)
   for (;;) {
     let text: string
     try {
-      const { print } = await look()
+      const { print } = await poll()
       text = output.rendered(print)
     } catch (error) {
       if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error

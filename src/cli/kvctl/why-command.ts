@@ -92,11 +92,11 @@ export function printHistory(
 }
 
 function headline({ at, outcome, policy, reason }: LoggedConflict): string {
-  const how = outcome === undefined ? `rejected (${reason})` : HOW[outcome]
+  const how = outcome === undefined ? `rejected (${reason})` : OUTCOME_TEXT[outcome]
   return `${describeTime(at)}  ${how}, policy ${policy}`
 }
 
-const HOW = {
+const OUTCOME_TEXT = {
   APPLIED: 'applied',
   MERGED: 'merged',
   WON: 'mine won, theirs stays in history',

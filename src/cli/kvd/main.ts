@@ -21,10 +21,10 @@ import { startNode, type RunningNode } from '../../server/process/node-process.t
 import { ProcessLog, writeBeforeExit } from '../../server/process/process-log.ts'
 import { offlineConfig, placementRecover, type RecoverFlags } from './placement-recover.ts'
 import { buildProgram } from './program.ts'
-import { tellServiceManager } from './service-manager.ts'
+import { notifyServiceManager } from './service-manager.ts'
 
 /** Without notifications, systemd times out and kills the node. */
-const NOT_TOLD =
+const NOTIFY_FAILED =
   'cannot notify systemd, which will restart this node: make sure that "systemd-notify" works, ' +
   'or remove Type=notify from the unit'
 
@@ -49,7 +49,7 @@ const program = buildProgram(
     serve: () => run(program.opts<Flags>()),
     recoverPlacement: (flags) => recover(program.opts<Flags>(), flags),
   },
-  whatRuns(),
+  versionText(),
 )
 for (const command of [program, ...program.commands]) {
   command.exitOverride(({ exitCode }) => {
@@ -59,7 +59,7 @@ for (const command of [program, ...program.commands]) {
 await program.parseAsync()
 
 /** The output of `--version`: one component and its version per line. */
-function whatRuns(): string {
+function versionText(): string {
   const versions = { ringkv: VERSION, node: process.versions.node, ...FORMATS }
   const lines = Object.entries(versions).map(([name, version]) => `${name} ${version}`)
   return lines.join('\n')
@@ -106,7 +106,7 @@ async function serve(config: Config): Promise<void> {
   const { log } = processLog
   const fatal = (error: unknown): void => {
     processLog.finish({ error })
-    processLog.exit(explain(error))
+    processLog.exit(reportError(error))
   }
   process.on('SIGHUP', () => processLog.reopen())
   process.on('uncaughtException', fatal)
@@ -115,11 +115,11 @@ async function serve(config: Config): Promise<void> {
   const cancelled = new AbortController()
   const running = startNode(config, processLog, fatal, cancelled.signal)
   let node: RunningNode | undefined
-  const manager = tellServiceManager(
+  const manager = notifyServiceManager(
     process.env,
     systemScheduler,
     () => (node === undefined ? 'the node is starting' : node.notReadyBecause),
-    (reason) => log('warn', NOT_TOLD, { reason }),
+    (reason) => log('warn', NOTIFY_FAILED, { reason }),
   )
   const stop = async (signal: string): Promise<void> => {
     log('info', 'stopping', { signal })
@@ -144,7 +144,7 @@ async function serve(config: Config): Promise<void> {
     // The signal handler exits the process.
     if (error instanceof StartCancelled) return
     processLog.finish()
-    processLog.exit(explain(error))
+    processLog.exit(reportError(error))
   }
 }
 
@@ -155,11 +155,11 @@ function isOrphan(): boolean {
 }
 
 function exitWith(error: unknown): never {
-  process.exit(explain(error))
+  process.exit(reportError(error))
 }
 
 /** Prints the error, one problem per line, and returns the exit code for its kind. */
-function explain(error: unknown): number {
+function reportError(error: unknown): number {
   const isKnown = error instanceof FatalError
   const text = isKnown
     ? error.message.replaceAll(/^/gm, 'kvd: ')

@@ -32,7 +32,7 @@ export function buildProgram(actions = NO_ACTIONS, version = VERSION): Command {
     .configureOutput({ outputError: (text, write) => write(`kvd: ${oneLine(text)}\n`) })
   for (const setting of SETTINGS) {
     const { flag, value } = setting
-    program.option(value === '' ? `--${flag}` : `--${flag} <${value}>`, explained(setting))
+    program.option(value === '' ? `--${flag}` : `--${flag} <${value}>`, helpTextOf(setting))
   }
   program.addHelpText(
     'after',
@@ -68,7 +68,7 @@ Apply it on one node only. No TLS settings are needed. Former members that retur
 their placement replicas.`
 
 /** The help text of a setting: its description, valid values and default. */
-function explained({ description, bounds, initial }: SettingEntry): string {
+function helpTextOf({ description, bounds, initial }: SettingEntry): string {
   const facts = [bounds, initial === '' ? '' : `default ${initial}`].filter((fact) => fact !== '')
   return facts.length === 0 ? description : `${description} (${facts.join('; ')})`
 }

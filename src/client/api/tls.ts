@@ -36,11 +36,11 @@ export function credentialsProvider(files: ClientFiles | undefined): Credentials
     read: (paths) => readCredentials(paths, systemClock.wallMicros() / 1000),
     onRenewed: (next) => (current = channelCredentials(next)),
     // The last valid credentials may still work; if not, the connection reports the error.
-    onRefused: () => undefined,
+    onRejected: () => undefined,
   })
   let current = channelCredentials(renewed.current)
   return () => {
-    renewed.look()
+    renewed.reload()
     return current
   }
 }

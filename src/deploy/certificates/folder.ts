@@ -7,14 +7,14 @@ import { dirname, join, resolve } from 'node:path'
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
-import type { CertificateStore, Stored } from '../../security/store.ts'
+import type { CertificateStore, StoredCertificate } from '../../security/store.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 
 const DAY_MS = 24 * 3600 * 1000
-export const CERTIFICATE_LIFE_MS = 365 * DAY_MS
-export const AUTHORITY_LIFE_MS = 3650 * DAY_MS
+export const CERTIFICATE_VALIDITY_MS = 365 * DAY_MS
+export const AUTHORITY_VALIDITY_MS = 3650 * DAY_MS
 /** A certificate with less remaining validity than this is due for renewal. */
-const ENDS_SOON_MS = 30 * DAY_MS
+const RENEWAL_WINDOW_MS = 30 * DAY_MS
 /** The user created for the administrator who deploys the cluster. */
 const FIRST_USER = 'admin'
 
@@ -55,11 +55,11 @@ export class CertificateFolder {
    * Creates missing certificates: for the CA, the first user, and hosts that are new or have new
    * names.
    */
-  async complete({ cluster, hosts }: Topology): Promise<void> {
+  async createMissing({ cluster, hosts }: Topology): Promise<void> {
     const store = await this.store()
-    if (!this.exists) await store.createAuthority(`RingKV ${cluster.name}`, AUTHORITY_LIFE_MS)
+    if (!this.exists) await store.createAuthority(`RingKV ${cluster.name}`, AUTHORITY_VALIDITY_MS)
     if (!existsSync(this.userFiles.key) || !existsSync(this.userFiles.certificate)) {
-      await store.create({ user: FIRST_USER }, CERTIFICATE_LIFE_MS)
+      await store.create({ user: FIRST_USER }, CERTIFICATE_VALIDITY_MS)
     }
     const known = new Map(store.list().map(({ file, name }) => [file, name]))
     for (const host of hosts) {
@@ -69,7 +69,7 @@ export class CertificateFolder {
       const hasKey = existsSync(this.fileOf(`node-${host.address}.key`))
       if (hasKey && known.get(file) === names.join(', ')) continue
       rmSync(this.fileOf(file), { force: true })
-      await store.create({ hosts: names }, CERTIFICATE_LIFE_MS)
+      await store.create({ hosts: names }, CERTIFICATE_VALIDITY_MS)
     }
   }
 
@@ -90,15 +90,15 @@ export class CertificateFolder {
     })
   }
 
-  async list(): Promise<readonly Stored[]> {
+  async list(): Promise<readonly StoredCertificate[]> {
     return (await this.store()).list()
   }
 
   /**
    * Selects the certificates that expire soon, all certificates, or those of hosts; never the CA's.
    */
-  async due(which: 'ending' | 'all' | 'hosts'): Promise<readonly Stored[]> {
-    const soon = systemClock.wallMicros() / 1000 + ENDS_SOON_MS
+  async due(which: 'ending' | 'all' | 'hosts'): Promise<readonly StoredCertificate[]> {
+    const soon = systemClock.wallMicros() / 1000 + RENEWAL_WINDOW_MS
     return (await this.list()).filter(({ kind, expiresMs }) => {
       if (kind === 'CA') return false
       return which === 'all' || (which === 'hosts' ? kind === 'node' : expiresMs < soon)
@@ -109,7 +109,7 @@ export class CertificateFolder {
   async renew(which: 'ending' | 'all' | 'hosts'): Promise<void> {
     const files = (await this.due(which)).map(({ file }) => file)
     const store = await this.store()
-    if (files.length > 0) await store.renew(files, CERTIFICATE_LIFE_MS)
+    if (files.length > 0) await store.renew(files, CERTIFICATE_VALIDITY_MS)
   }
 
   /**
@@ -124,7 +124,7 @@ export class CertificateFolder {
   }
 
   /** Throws `NOT_FOUND` unless the certificates of the cluster are on this machine. */
-  demand(): void {
+  assertExists(): void {
     if (this.exists) return
     throw new RingKvError(
       'NOT_FOUND',

@@ -15,10 +15,10 @@ import type { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { certificatesIn, parseKey } from '../../security/credentials.ts'
-import { AUTHORITY_LIFE_MS, CERTIFICATE_LIFE_MS, type CertificateFolder } from './folder.ts'
+import { AUTHORITY_VALIDITY_MS, CERTIFICATE_VALIDITY_MS, type CertificateFolder } from './folder.ts'
 
 /** The most recently started step; 0 if no rotation is in progress. */
-export type Begun = 0 | 1 | 2
+export type StartedStep = 0 | 1 | 2
 
 export class Rotation {
   private readonly folder: CertificateFolder
@@ -27,7 +27,7 @@ export class Rotation {
     this.folder = folder
   }
 
-  begun(): Begun {
+  startedStep(): StartedStep {
     if (existsSync(this.nextKey) && this.isTrusted(this.nextKey)) return 1
     return this.authorities().length > 1 ? 2 : 0
   }
@@ -38,7 +38,7 @@ export class Rotation {
     rmSync(this.nextKey, { force: true })
     await this.folder.renew('hosts')
     const store = await this.folder.store(this.nextKey)
-    await store.createAuthority(`RingKV ${name}`, AUTHORITY_LIFE_MS)
+    await store.createAuthority(`RingKV ${name}`, AUTHORITY_VALIDITY_MS)
   }
 
   /** Step 2. Call before distributing files; all hosts must already trust both CAs. */
@@ -47,7 +47,7 @@ export class Rotation {
     const left = this.signedByFirst()
     if (left.length === 0) return
     const store = await this.folder.store()
-    await store.renew(left, CERTIFICATE_LIFE_MS)
+    await store.renew(left, CERTIFICATE_VALIDITY_MS)
   }
 
   isSignedBySecond(): boolean {

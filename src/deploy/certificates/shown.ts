@@ -9,15 +9,15 @@ import { systemClock } from '../../base/clock.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
 import type { Node } from '../topology/topology.ts'
 
-const ASK_EVERY_MS = 300
-const ANSWER_WITHIN_MS = 5000
+const POLL_INTERVAL_MS = 300
+const HANDSHAKE_TIMEOUT_MS = 5000
 
 /**
  * Resolves when the node presents exactly this certificate. It then also trusts the CAs that came
  * with it, because a node reloads all its TLS files together. Throws after `timeoutMs`.
  * @param files the client credentials for the handshake
  */
-export async function awaitShown(
+export async function awaitPresented(
   node: Pick<Node, 'host' | 'port' | 'address'>,
   certificate: string,
   files: CredentialFiles,
@@ -28,24 +28,24 @@ export async function awaitShown(
   let found = ''
   while (systemClock.monotonicMs() < giveUpAt) {
     try {
-      const shown = fingerprintOf(await shownBy(node, files))
-      if (shown === wanted) return
+      const presented = fingerprintOf(await presentedBy(node, files))
+      if (presented === wanted) return
       found = 'it still presents the previous one'
     } catch (error) {
       found = (error as Error).message
     }
-    await pause(ASK_EVERY_MS)
+    await pause(POLL_INTERVAL_MS)
   }
   throw new Error(`${node.address} has not loaded its new certificate: ${found}; see its log`)
 }
 
-function shownBy(
+function presentedBy(
   { host, port }: Pick<Node, 'host' | 'port'>,
   files: CredentialFiles,
 ): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = connect({
-      ...{ host, port, timeout: ANSWER_WITHIN_MS, ALPNProtocols: ['h2'] },
+      ...{ host, port, timeout: HANDSHAKE_TIMEOUT_MS, ALPNProtocols: ['h2'] },
       cert: readFileSync(files.certificate),
       key: readFileSync(files.key),
       // The certificate is compared with the expected one, which is stricter than chain

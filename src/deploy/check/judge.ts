@@ -16,9 +16,9 @@ export interface Finding {
 
 const KIB_PER_GIB = 2 ** 20
 /** The minimum versions that Node.js and the storage engine are built for. */
-const KERNEL_LEAST = 4.18
-const LIBC_LEAST = 2.28
-const FILES_LEAST = 1_048_576
+const KERNEL_MIN = 4.18
+const LIBC_MIN = 2.28
+const FILES_MIN = 1_048_576
 /** Clock offset thresholds. Beyond the second, nodes reject each other's timestamps. */
 const OFFSET_WARNS_MS = 250
 const OFFSET_FAILS_MS = 500
@@ -29,19 +29,19 @@ const OFFSET_FAILS_MS = 500
 const SYNC_WARNS_MICROS = 20_000
 const REMOTE_SYSTEMS = /^(nfs|cifs|smb|fuse|9p|ceph|gluster)/
 
-type Judged = readonly [verdict: Verdict, text: string]
+type Evaluation = readonly [verdict: Verdict, text: string]
 
 /** @param offsetMs how far the host's clock is ahead of the median; undefined if not measured */
-export function judgeHost(
+export function evaluateHost(
   { cluster }: Pick<Topology, 'cluster'>,
   host: Host,
   facts: Facts,
   offsetMs: number | undefined,
 ): readonly Finding[] {
-  const checks: (readonly [string, Judged])[] = [
+  const checks: (readonly [string, Evaluation])[] = [
     ['machine', machine(facts)],
-    ['kernel', least(facts.of('kernel')[0], KERNEL_LEAST, 'kernel')],
-    ['libc', least(facts.of('libc')[1], LIBC_LEAST, 'glibc')],
+    ['kernel', minimumVersion(facts.of('kernel')[0], KERNEL_MIN, 'kernel')],
+    ['libc', minimumVersion(facts.of('libc')[1], LIBC_MIN, 'glibc')],
     ['libatomic', libatomic(facts)],
     ['systemd', systemd(facts)],
     ['clock', clock(facts, offsetMs)],
@@ -56,12 +56,12 @@ export function judgeHost(
   return checks.map(([check, [verdict, text]]) => ({ host: host.address, check, verdict, text }))
 }
 
-function machine(facts: Facts): Judged {
+function machine(facts: Facts): Evaluation {
   const found = facts.of('machine').join(' ')
   return found === 'Linux x86_64' ? ['pass', found] : ['fail', `${found}; needs Linux on x86_64`]
 }
 
-function least(version: string | undefined, wanted: number, name: string): Judged {
+function minimumVersion(version: string | undefined, wanted: number, name: string): Evaluation {
   const [major, minor] =
     /^(\d+)\.(\d+)/
       .exec(version ?? '')
@@ -74,19 +74,19 @@ function least(version: string | undefined, wanted: number, name: string): Judge
   return isEnough ? ['pass', version!] : ['fail', `${version!}; needs ${name} ${wanted} or newer`]
 }
 
-function libatomic(facts: Facts): Judged {
+function libatomic(facts: Facts): Evaluation {
   if (facts.of('libatomic')[0] === 'yes') return ['pass', 'installed']
   return ['fail', 'libatomic.so.1 is missing; install the package libatomic1 (or libatomic)']
 }
 
-function systemd(facts: Facts): Judged {
+function systemd(facts: Facts): Evaluation {
   const found = facts.number('systemd')
   return found === undefined
     ? ['fail', 'not found; it is required to run the nodes']
     : ['pass', `${found}`]
 }
 
-function clock(facts: Facts, offsetMs: number | undefined): Judged {
+function clock(facts: Facts, offsetMs: number | undefined): Evaluation {
   if (offsetMs === undefined) return ['warn', 'its offset could not be measured']
   const offset = Math.round(offsetMs)
   const apart = `${Math.abs(offset)} ms ${offset < 0 ? 'behind' : 'ahead of'} most hosts`
@@ -98,7 +98,7 @@ function clock(facts: Facts, offsetMs: number | undefined): Judged {
   return ['warn', `${apart}, but no time synchronization was detected; install chrony`]
 }
 
-function cores({ nodes }: Host, facts: Facts): Judged {
+function cores({ nodes }: Host, facts: Facts): Evaluation {
   const found = facts.number('cores') ?? 0
   const named = nodes.flatMap((node) => (node.cores ?? '').split(/[,-]/).map(Number))
   const highest = Math.max(...named)
@@ -108,31 +108,31 @@ function cores({ nodes }: Host, facts: Facts): Judged {
   return ['warn', `${found} for ${nodes.length} nodes; 2 per node are recommended`]
 }
 
-function memory({ nodes }: Host, facts: Facts): Judged {
+function memory({ nodes }: Host, facts: Facts): Evaluation {
   const found = (facts.number('memory') ?? 0) / KIB_PER_GIB
   const text = `${found.toFixed(1)} GiB`
   if (found / nodes.length >= 2) return ['pass', text]
   return ['warn', `${text} for ${nodes.length} nodes; 2 GiB per node are recommended`]
 }
 
-function swap(facts: Facts): Judged {
+function swap(facts: Facts): Evaluation {
   if (facts.number('swap') === 0) return ['pass', 'none']
   return ['warn', 'enabled; a swapped-out node appears dead: run swapoff -a and edit /etc/fstab']
 }
 
-function hugePages(facts: Facts): Judged {
+function hugePages(facts: Facts): Evaluation {
   const [found = 'unknown'] = facts.of('hugepages')
   if (found !== 'always') return ['pass', found]
   return ['warn', 'always; set transparent_hugepage/enabled to madvise for shorter pauses']
 }
 
-function files(facts: Facts): Judged {
+function files(facts: Facts): Evaluation {
   const found = facts.number('files') ?? 0
-  if (found >= FILES_LEAST) return ['pass', `${found} per process`]
-  return ['fail', `${found} per process; run sysctl fs.nr_open=${FILES_LEAST}`]
+  if (found >= FILES_MIN) return ['pass', `${found} per process`]
+  return ['fail', `${found} per process; run sysctl fs.nr_open=${FILES_MIN}`]
 }
 
-function nodeChecks(node: Node, facts: Facts, cluster: string): (readonly [string, Judged])[] {
+function nodeChecks(node: Node, facts: Facts, cluster: string): (readonly [string, Evaluation])[] {
   return [
     ...[node.port, node.http].map((port) => [`port ${port}`, portFree(facts, port)] as const),
     [`data ${node.data}`, leftovers(facts, node.data, cluster)],
@@ -141,14 +141,14 @@ function nodeChecks(node: Node, facts: Facts, cluster: string): (readonly [strin
   ]
 }
 
-function portFree(facts: Facts, port: number): Judged {
+function portFree(facts: Facts, port: number): Evaluation {
   const [state] = facts.of('port', `${port}`)
   if (state === 'free') return ['pass', 'free']
   if (state === 'ours') return ['pass', 'in use by this node']
   return ['fail', 'in use by another program; stop it, or choose another port']
 }
 
-function leftovers(facts: Facts, data: string, cluster: string): Judged {
+function leftovers(facts: Facts, data: string, cluster: string): Evaluation {
   const [what, owner] = facts.of('data', data)
   if (what === 'empty') return ['pass', 'empty']
   if (what === 'ringkv' && owner === cluster) return ['pass', 'has data of this cluster']
@@ -158,7 +158,7 @@ function leftovers(facts: Facts, data: string, cluster: string): Judged {
   return ['fail', `contains ${owned}; empty it, or choose another directory`]
 }
 
-function disk(facts: Facts, data: string): Judged {
+function disk(facts: Facts, data: string): Evaluation {
   const [type = 'unknown', options = ''] = facts.of('mount', data)
   const free = (facts.number('space', data) ?? 0) / KIB_PER_GIB
   const text = `${type}, ${free.toFixed(1)} GiB free`
@@ -171,11 +171,11 @@ function disk(facts: Facts, data: string): Judged {
     : ['pass', text]
 }
 
-function writes(facts: Facts, data: string): Judged {
-  const [half, most] = [facts.number('sync', data), facts.number('sync', data, 1)]
-  if (half === undefined || most === undefined) return ['fail', 'not writable']
-  const text = `a synchronous 4 KiB write takes ${shownMs(half)} (p50), ${shownMs(most)} (p99)`
-  return most > SYNC_WARNS_MICROS
+function writes(facts: Facts, data: string): Evaluation {
+  const [p50, p99] = [facts.number('sync', data), facts.number('sync', data, 1)]
+  if (p50 === undefined || p99 === undefined) return ['fail', 'not writable']
+  const text = `a synchronous 4 KiB write takes ${shownMs(p50)} (p50), ${shownMs(p99)} (p99)`
+  return p99 > SYNC_WARNS_MICROS
     ? ['warn', `${text}; every put incurs this latency`]
     : ['pass', text]
 }
@@ -184,7 +184,7 @@ function shownMs(micros: number): string {
   return `${(micros / 1000).toFixed(micros < 10_000 ? 2 : 0)} ms`
 }
 
-function sharedDisks({ nodes }: Host, facts: Facts): (readonly [string, Judged])[] {
+function sharedDisks({ nodes }: Host, facts: Facts): (readonly [string, Evaluation])[] {
   const device = (data: string) => facts.of('space', data)[1]
   return nodes.flatMap(({ data }, index) => {
     const other = nodes.slice(0, index).find((node) => device(node.data) === device(data))
@@ -196,7 +196,7 @@ function sharedDisks({ nodes }: Host, facts: Facts): (readonly [string, Judged])
 }
 
 /** Checks whether the other hosts can connect to each host's nodes. */
-export function judgeReach(
+export function evaluateReachability(
   { hosts }: Pick<Topology, 'hosts'>,
   factsOf: ReadonlyMap<string, Facts>,
 ): readonly Finding[] {
@@ -214,7 +214,7 @@ export function judgeReach(
         } else if (state !== 'yes') isUnknown = true
       }
     }
-    const result: Judged =
+    const result: Evaluation =
       failed.length > 0
         ? ['fail', `cannot be reached: ${failed.join(', ')}; open the port in the firewall`]
         : isUnknown

@@ -4,12 +4,12 @@ import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import { nodesOf, type Host, type Topology } from '../topology/topology.ts'
 import { Facts } from './facts.ts'
-import { judgeHost, judgeReach, type Finding } from './judge.ts'
+import { evaluateHost, evaluateReachability, type Finding } from './judge.ts'
 
-const CLOCK_QUESTIONS = 5
+const CLOCK_PROBES = 5
 
 /** A host's facts and its clock offset from this machine. */
-interface Answer {
+interface HostReport {
   readonly facts: Facts
   /** Undefined where `date` has no nanoseconds. */
   readonly aheadMs: number | undefined
@@ -26,10 +26,10 @@ export async function checkHosts(
   parallel: number,
   writes = 100,
 ): Promise<readonly Finding[]> {
-  const answers = new Map<string, Answer>()
+  const reports = new Map<string, HostReport>()
   const results = await inParallel(hosts, parallel, async (host) => {
     const facts = await factsOf(remote, { hosts }, host, writes)
-    answers.set(host.address, { facts, aheadMs: await clockAhead(remote, host) })
+    reports.set(host.address, { facts, aheadMs: await clockAhead(remote, host) })
   })
   const failures = results.flatMap((result, index): Finding[] => {
     if (result.status === 'fulfilled') return []
@@ -38,16 +38,16 @@ export async function checkHosts(
     const onOneLine = text.replaceAll('\n', '; ')
     return [{ host: hosts[index]!.address, check: 'ssh', verdict: 'fail', text: onOneLine }]
   })
-  const usual = median([...answers.values()].flatMap(({ aheadMs }) => aheadMs ?? []))
+  const medianAheadMs = median([...reports.values()].flatMap(({ aheadMs }) => aheadMs ?? []))
   const findings = hosts.flatMap((host) => {
-    const answer = answers.get(host.address)
-    if (answer === undefined) return []
-    const offset = answer.aheadMs === undefined ? undefined : answer.aheadMs - usual
-    return judgeHost(topology, host, answer.facts, offset)
+    const report = reports.get(host.address)
+    if (report === undefined) return []
+    const offset = report.aheadMs === undefined ? undefined : report.aheadMs - medianAheadMs
+    return evaluateHost(topology, host, report.facts, offset)
   })
-  const facts = new Map([...answers].map(([host, answer]) => [host, answer.facts]))
-  const answering = hosts.filter(({ address }) => answers.has(address))
-  return [...failures, ...findings, ...judgeReach({ hosts: answering }, facts)]
+  const facts = new Map([...reports].map(([host, report]) => [host, report.facts]))
+  const reachable = hosts.filter(({ address }) => reports.has(address))
+  return [...failures, ...findings, ...evaluateReachability({ hosts: reachable }, facts)]
 }
 
 async function factsOf(
@@ -72,14 +72,14 @@ async function factsOf(
  */
 async function clockAhead(remote: Remote, host: Host): Promise<number | undefined> {
   let best: { readonly tookMs: number; readonly aheadMs: number } | undefined
-  for (let question = 0; question < CLOCK_QUESTIONS; question++) {
-    const asked = systemClock.wallMicros()
+  for (let probe = 0; probe < CLOCK_PROBES; probe++) {
+    const sentAt = systemClock.wallMicros()
     const text = await remote.run(host, { name: { command: 'date +%s%N' }, variables: {} })
-    const answered = systemClock.wallMicros()
+    const receivedAt = systemClock.wallMicros()
     const nanos = Number(text)
     if (Number.isNaN(nanos)) return undefined
-    const tookMs = (answered - asked) / 1000
-    const aheadMs = nanos / 1e6 - (asked + answered) / 2000
+    const tookMs = (receivedAt - sentAt) / 1000
+    const aheadMs = nanos / 1e6 - (sentAt + receivedAt) / 2000
     if (best === undefined || tookMs < best.tookMs) best = { tookMs, aheadMs }
   }
   return best?.aheadMs

@@ -12,23 +12,23 @@ export type ClusterAdmin = Pick<
 
 /** The `exit` value in ERROR_TABLE of transient errors. */
 const UNAVAILABLE = 5
-const SILENCE_MOST_MS = 120_000
-const ASK_EVERY_MS = 500
+const RETRY_TIMEOUT_MS = 120_000
+const RETRY_INTERVAL_MS = 500
 
 /**
  * Retries `call` while the cluster is unavailable, as leaders change when nodes join and leave. Use
  * it only for idempotent requests. Throws other errors immediately, and unavailability after two
  * minutes.
  */
-export async function patiently<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
-  const giveUpAt = systemClock.monotonicMs() + SILENCE_MOST_MS
+export async function withRetries<Result>(call: () => Promise<Result>): Promise<Result> {
+  const giveUpAt = systemClock.monotonicMs() + RETRY_TIMEOUT_MS
   for (;;) {
     try {
-      return await ask()
+      return await call()
     } catch (error) {
-      const isSilent = error instanceof RingKvError && ERROR_TABLE[error.code].exit === UNAVAILABLE
-      if (!isSilent || systemClock.monotonicMs() > giveUpAt) throw error
+      const isUnavailable = error instanceof RingKvError && ERROR_TABLE[error.code].exit === UNAVAILABLE
+      if (!isUnavailable || systemClock.monotonicMs() > giveUpAt) throw error
     }
-    await pause(ASK_EVERY_MS)
+    await pause(RETRY_INTERVAL_MS)
   }
 }

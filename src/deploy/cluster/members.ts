@@ -1,6 +1,6 @@
 /** The nodes of a running cluster, matched with those of a topology. */
 import type { ClusterAdmin } from './admin.ts'
-import { patiently } from './admin.ts'
+import { withRetries } from './admin.ts'
 
 export interface Member {
   readonly id: number
@@ -14,13 +14,13 @@ export interface Member {
 
 /** Whether a node of the cluster is or was on this host. */
 export async function isKnown(admin: ClusterAdmin, host: string): Promise<boolean> {
-  const nodes = await patiently(() => admin.listNodes())
+  const nodes = await withRetries(() => admin.listNodes())
   return nodes.some(({ address }) => address?.startsWith(`${host}:`))
 }
 
 /** Excludes removed nodes. */
 export async function membersOf(admin: ClusterAdmin): Promise<readonly Member[]> {
-  const nodes = await patiently(() => admin.listNodes())
+  const nodes = await withRetries(() => admin.listNodes())
   return nodes
     .filter(({ intent }) => intent !== 'removed')
     .map(({ id, address, liveness, version }) => ({

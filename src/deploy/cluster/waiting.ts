@@ -4,26 +4,26 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
-import { patiently, type ClusterAdmin } from './admin.ts'
+import { withRetries, type ClusterAdmin } from './admin.ts'
 import { membersOf } from './members.ts'
 
-const LOOK_EVERY_MS = 500
-const TOLD_EVERY_MS = 5000
+const POLL_INTERVAL_MS = 500
+const PROGRESS_INTERVAL_MS = 5000
 /** Time for the failure detector to notice a dead node, which normally takes a few seconds. */
-const SILENT_WITHIN_MS = 20_000
+const DETECTION_TIMEOUT_MS = 20_000
 
 /** The command that is waiting. */
 export interface Waiter {
   /** Receives occasional progress messages. */
-  readonly tell: (line: string) => void
+  readonly notify: (line: string) => void
   /** Throws if the command must stop waiting. */
-  assertMayGoOn(): void
+  throwIfAborted(): void
 }
 
 /** Resolves when the task is done. Throws if it failed, or was cancelled. */
 export async function awaitTask(admin: ClusterAdmin, id: number, waiter: Waiter): Promise<void> {
   await until(waiter, async () => {
-    const task = (await patiently(() => admin.listTasks())).find((each) => each.id === id)
+    const task = (await withRetries(() => admin.listTasks())).find((each) => each.id === id)
     if (task === undefined || task.state === 'done') return ''
     if (task.state !== 'running') {
       throw new Error(`task ${id} ${task.state ?? 'ended'}: ${task.note ?? ''}`)
@@ -38,10 +38,10 @@ export async function awaitTask(admin: ClusterAdmin, id: number, waiter: Waiter)
 }
 
 /** Resolves when every shard is fully replicated and has a leader. */
-export async function awaitWhole(admin: ClusterAdmin, waiter: Waiter): Promise<void> {
+export async function awaitFullyReplicated(admin: ClusterAdmin, waiter: Waiter): Promise<void> {
   await until(waiter, async () => {
-    const status = await patiently(() => admin.status())
-    const shards = await patiently(() => admin.listShards())
+    const status = await withRetries(() => admin.status())
+    const shards = await withRetries(() => admin.listShards())
     const incomplete = shards.filter(({ replicas }) => {
       const voters = (replicas ?? []).filter(({ learner }) => learner !== true)
       return voters.length < status.replicasWanted || voters.length !== replicas?.length
@@ -56,11 +56,11 @@ export async function awaitWhole(admin: ClusterAdmin, waiter: Waiter): Promise<v
 /** Rebalances replicas, even if automatic balancing is off, and resolves when they are balanced. */
 export async function awaitBalance(admin: ClusterAdmin, by: string, waiter: Waiter): Promise<void> {
   for (;;) {
-    await awaitWhole(admin, waiter)
-    const shown = (await patiently(() => admin.rebalance({ by }))).planned?.plan ?? ''
+    await awaitFullyReplicated(admin, waiter)
+    const shown = (await withRetries(() => admin.rebalance({ by }))).planned?.plan ?? ''
     if (shown === '') return
     // If the plan is out of date, the next iteration fetches a new one.
-    const { planned, changed } = await patiently(() => admin.rebalance({ apply: shown, by }))
+    const { planned, changed } = await withRetries(() => admin.rebalance({ apply: shown, by }))
     const task = planned?.task?.id
     if (!changed && task != null) await awaitTask(admin, task, waiter)
   }
@@ -86,12 +86,12 @@ export async function awaitUp(
 }
 
 /** Resolves when none of these nodes is live. Throws if one is still live after the timeout. */
-export async function awaitSilent(
+export async function awaitNotLive(
   admin: ClusterAdmin,
   ids: readonly number[],
   waiter: Waiter,
 ): Promise<void> {
-  const giveUpAt = systemClock.monotonicMs() + SILENT_WITHIN_MS
+  const giveUpAt = systemClock.monotonicMs() + DETECTION_TIMEOUT_MS
   await until(waiter, async () => {
     const living = (await membersOf(admin)).find(({ id, isUp }) => isUp && ids.includes(id))
     if (living === undefined) return ''
@@ -104,19 +104,19 @@ export async function awaitSilent(
 }
 
 /** @param check returns what is still pending, or an empty string when done */
-export async function until(waiter: Waiter, look: () => Promise<string>): Promise<void> {
-  let toldAt = systemClock.monotonicMs()
+export async function until(waiter: Waiter, check: () => Promise<string>): Promise<void> {
+  let reportedAt = systemClock.monotonicMs()
   let last = ''
   for (;;) {
-    waiter.assertMayGoOn()
-    const missing = await look()
+    waiter.throwIfAborted()
+    const missing = await check()
     if (missing === '') return
     const now = systemClock.monotonicMs()
-    if (missing !== last && now - toldAt >= TOLD_EVERY_MS) {
-      waiter.tell(missing)
-      toldAt = now
+    if (missing !== last && now - reportedAt >= PROGRESS_INTERVAL_MS) {
+      waiter.notify(missing)
+      reportedAt = now
       last = missing
     }
-    await pause(LOOK_EVERY_MS)
+    await pause(POLL_INTERVAL_MS)
   }
 }

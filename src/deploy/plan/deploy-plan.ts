@@ -10,8 +10,8 @@
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
 import { differences } from './differences.ts'
-import { foundersIn, isRunning, type NodeState, type States } from './host-state.ts'
-import { configOf, foundingMembers, unitOf, type Birth } from './node-files.ts'
+import { initialMembersIn, isRunning, type NodeState, type States } from './host-state.ts'
+import { configOf, initialMembers, unitOf, type StartMode } from './node-files.ts'
 import type { Plan, Step } from './step.ts'
 
 /** The state of the hosts conflicts with the topology. The message gives the remedy. */
@@ -35,13 +35,13 @@ export interface Deployment {
   readonly program: Package
   readonly certificateOf: CertificateOf
   /** Whether the cluster already exists, in which case no new node may bootstrap it. */
-  readonly isFounded: boolean
+  readonly isBootstrapped: boolean
 }
 
 /**
  * Whether any node belongs to the cluster, which implies that all initial members were configured.
  */
-export function isFounded(states: States): boolean {
+export function isBootstrapped(states: States): boolean {
   return [...states.values()].some(({ nodes }) =>
     [...nodes.values()].some(({ clusterId }) => clusterId !== undefined),
   )
@@ -77,14 +77,14 @@ export function planDeploy(deployment: Deployment): Plan {
 }
 
 /** Plans the switch of all configurations to `join`. Run it once the cluster is available. */
-export function planSettling(topology: Topology, hosts: readonly Host[], states: States): Plan {
+export function planJoinConfiguration(topology: Topology, hosts: readonly Host[], states: States): Plan {
   const steps = hosts.flatMap((host) =>
     host.nodes.flatMap((node) => {
       const state = stateOf(states, node)
-      const birth = { how: 'join' } as const
-      if (state.config === configOf(topology, node, birth)) return []
-      const holdsLater = isRunning(state) && differences(topology, node, state).length > 0
-      return [configureStep(topology, host, node, birth, holdsLater)]
+      const startMode = { how: 'join' } as const
+      if (state.config === configOf(topology, node, startMode)) return []
+      const needsRestart = isRunning(state) && differences(topology, node, state).length > 0
+      return [configureStep(topology, host, node, startMode, needsRestart)]
     }),
   )
   return steps.length === 0 ? [] : [steps]
@@ -105,12 +105,12 @@ function planConfiguration(deployment: Deployment): readonly Step[] {
   return hosts.flatMap((host) =>
     host.nodes.flatMap((node) => {
       const state = stateOf(states, node)
-      const birth = birthOf(deployment, state)
+      const startMode = startModeOf(deployment, state)
       const isSame =
-        state.config === configOf(topology, node, birth) && state.unit === unitOf(topology, node)
+        state.config === configOf(topology, node, startMode) && state.unit === unitOf(topology, node)
       if (isSame) return []
-      const holdsLater = isRunning(state) && differences(topology, node, state).length > 0
-      return [configureStep(topology, host, node, birth, holdsLater)]
+      const needsRestart = isRunning(state) && differences(topology, node, state).length > 0
+      return [configureStep(topology, host, node, startMode, needsRestart)]
     }),
   )
 }
@@ -119,12 +119,12 @@ function planConfiguration(deployment: Deployment): readonly Step[] {
  * Initial members that had not started before an interruption still bootstrap; all other nodes
  * join.
  */
-export function birthOf(
-  { topology, isFounded: exists }: Pick<Deployment, 'topology' | 'isFounded'>,
+export function startModeOf(
+  { topology, isBootstrapped: exists }: Pick<Deployment, 'topology' | 'isBootstrapped'>,
   state: NodeState,
-): Birth {
-  if (!exists) return { how: 'bootstrap', members: foundingMembers(topology) }
-  const members = foundersIn(state.config)
+): StartMode {
+  if (!exists) return { how: 'bootstrap', members: initialMembers(topology) }
+  const members = initialMembersIn(state.config)
   return state.clusterId === undefined && members.length > 0
     ? { how: 'bootstrap', members }
     : { how: 'join' }
@@ -137,18 +137,18 @@ export function configureStep(
   topology: Topology,
   host: Host,
   node: Node,
-  birth: Birth,
-  holdsLater = false,
+  startMode: StartMode,
+  needsRestart = false,
 ): Step {
   const variables = {
     PORT: `${node.port}`,
     DATA: node.data,
     USER_NAME: topology.cluster.user,
-    CONFIG: configOf(topology, node, birth),
+    CONFIG: configOf(topology, node, startMode),
     UNIT: unitOf(topology, node),
-    CHANGED: holdsLater ? 'yes' : '',
+    CHANGED: needsRestart ? 'yes' : '',
   }
-  const title = `configure ${node.address} to ${birth.how} the cluster`
+  const title = `configure ${node.address} to ${startMode.how} the cluster`
   return { host, title, script: { name: 'configure', variables } }
 }
 

@@ -14,7 +14,7 @@ export interface Difference {
 }
 
 /** Settings that only affect how a node bootstraps or joins. An existing member ignores them. */
-const OF_ITS_BIRTH = ['nodeId', 'members', 'replicas', 'initialShards', 'join']
+const BOOTSTRAP_SETTINGS = ['nodeId', 'members', 'replicas', 'initialShards', 'join']
 
 /** Also returns an empty list for a node that has no configuration yet. */
 export function differences(
@@ -30,7 +30,7 @@ export function differences(
   }
   const names = [...new Set([...Object.keys(now), ...Object.keys(wanted)])]
   return names
-    .filter((name) => !OF_ITS_BIRTH.includes(name) && !isDeepStrictEqual(now[name], wanted[name]))
+    .filter((name) => !BOOTSTRAP_SETTINGS.includes(name) && !isDeepStrictEqual(now[name], wanted[name]))
     .map((setting) => ({ setting, now: now[setting], wanted: wanted[setting] }))
 }
 

@@ -12,8 +12,8 @@ import type { Plan, Step } from './step.ts'
 export function planErasure({ cluster }: Topology, hosts: readonly Host[], states: States): Plan {
   const left = hosts.flatMap((host) => {
     const { nodes, versions } = states.get(host.address)!
-    const isClean = host.nodes.every(({ port }) => isNothing(nodes.get(port)!))
-    const isProgramNeeded = [...nodes.values()].some((node) => !isNothing(node))
+    const isClean = host.nodes.every(({ port }) => isAbsent(nodes.get(port)!))
+    const isProgramNeeded = [...nodes.values()].some((node) => !isAbsent(node))
     return isClean && (versions.length === 0 || isProgramNeeded) ? [] : [host]
   })
   const stop = left.flatMap((host) => {
@@ -35,6 +35,6 @@ export function planErasure({ cluster }: Topology, hosts: readonly Host[], state
   return [stop, erase].filter((stage) => stage.length > 0)
 }
 
-function isNothing({ config, unit, clusterId, ca }: NodeState): boolean {
+function isAbsent({ config, unit, clusterId, ca }: NodeState): boolean {
   return config === '' && unit === '' && clusterId === undefined && ca === ''
 }

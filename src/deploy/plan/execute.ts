@@ -2,7 +2,7 @@
 import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import type { Host } from '../topology/topology.ts'
-import { lookScript, readHostState, type HostState } from './host-state.ts'
+import { inspectScript, readHostState, type HostState } from './host-state.ts'
 import type { Plan, Step } from './step.ts'
 
 /** Steps failed on some hosts. The message has one line per host. */
@@ -11,13 +11,13 @@ export class ExecutionError extends Error {
 }
 
 /** Throws `ExecutionError` if any host does not respond. */
-export async function lookAtHosts(
+export async function inspectHosts(
   remote: Remote,
   hosts: readonly Host[],
   parallel: number,
 ): Promise<ReadonlyMap<string, HostState>> {
   const results = await inParallel(hosts, parallel, async (host) => {
-    return readHostState(await remote.run(host, lookScript(host)), host)
+    return readHostState(await remote.run(host, inspectScript(host)), host)
   })
   return new Map(succeeded(hosts, results).map((state, index) => [hosts[index]!.address, state]))
 }
@@ -32,21 +32,21 @@ export async function execute(
   remote: Remote,
   plan: Plan,
   parallel: number,
-  ended: (step: Step) => void,
+  onStepDone: (step: Step) => void,
 ): Promise<void> {
   for (const stage of plan) {
     const hosts = [...new Set(stage.map(({ host }) => host))]
     const results = await inParallel(hosts, parallel, async (host) => {
       for (const step of stage.filter((each) => each.host === host)) {
-        await carryOut(remote, step)
-        ended(step)
+        await executeStep(remote, step)
+        onStepDone(step)
       }
     })
     succeeded(hosts, results)
   }
 }
 
-async function carryOut(remote: Remote, { host, title, script, file }: Step): Promise<void> {
+async function executeStep(remote: Remote, { host, title, script, file }: Step): Promise<void> {
   try {
     const sent = file === undefined ? {} : { PACKAGE: await remote.send(host, file) }
     await remote.run(host, { ...script, variables: { ...script.variables, ...sent } })

@@ -43,7 +43,7 @@ export function isRunning({ unitState }: NodeState): boolean {
   return ['active', 'activating', 'reloading'].includes(unitState)
 }
 
-export function lookScript({ nodes }: Host): Script {
+export function inspectScript({ nodes }: Host): Script {
   const all = nodes.map(({ port, data }) => `${port}:${data}`).join(' ')
   return { name: 'inspect', variables: { NODES: all } }
 }
@@ -91,7 +91,7 @@ function identityIn(text: string): Pick<NodeState, 'clusterId' | 'nodeId'> {
 }
 
 /** The initial members listed in a configuration; empty if it does not bootstrap. */
-export function foundersIn(config: string): readonly string[] {
+export function initialMembersIn(config: string): readonly string[] {
   const { members } = (parse(config) ?? {}) as { members?: readonly string[] }
   return members ?? []
 }

@@ -4,20 +4,20 @@ import type { Host } from '../topology/topology.ts'
 import type { Plan } from './step.ts'
 
 /** The checks that can be fixed automatically, with their names in the host script. */
-const MENDABLE: Readonly<Record<string, string>> = {
+const FIXABLE: Readonly<Record<string, string>> = {
   libatomic: 'libatomic',
   clock: 'clock',
   files: 'files',
   'huge pages': 'hugepages',
 }
 
-export function planMending(hosts: readonly Host[], findings: readonly Finding[]): Plan {
+export function planFixes(hosts: readonly Host[], findings: readonly Finding[]): Plan {
   const steps = hosts.flatMap((host) => {
     const wanted = findings
       .filter((finding) => finding.host === host.address && finding.verdict !== 'pass')
-      .filter(({ check }) => Object.hasOwn(MENDABLE, check))
+      .filter(({ check }) => Object.hasOwn(FIXABLE, check))
     if (wanted.length === 0) return []
-    const variables = { WANTED: wanted.map(({ check }) => MENDABLE[check]!).join(' ') }
+    const variables = { WANTED: wanted.map(({ check }) => FIXABLE[check]!).join(' ') }
     const title = `fix ${wanted.map(({ check }) => check).join(', ')}`
     return [{ host, title, script: { name: 'repair', variables } as const }]
   })

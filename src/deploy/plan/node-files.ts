@@ -5,7 +5,7 @@ import { bytes } from '../../config/units.ts'
 import { nodesOf, type Node, type Topology } from '../topology/topology.ts'
 
 /** Whether a node bootstraps the cluster or joins it. */
-export type Birth =
+export type StartMode =
   | { readonly how: 'bootstrap'; readonly members: readonly string[] }
   /**
    * Existing members also use this mode, so that a node that loses its disk joins as a new node.
@@ -13,20 +13,20 @@ export type Birth =
   | { readonly how: 'join' }
 
 /** All nodes of the topology as initial members, such as `1=10.0.0.1:7400`. */
-export function foundingMembers(topology: Topology): readonly string[] {
+export function initialMembers(topology: Topology): readonly string[] {
   return nodesOf(topology).map(({ address }, index) => `${index + 1}=${address}`)
 }
 
 /** The configuration of `kvd`, as YAML. */
-export function configOf(topology: Topology, node: Node, birth: Birth): string {
+export function configOf(topology: Topology, node: Node, startMode: StartMode): string {
   const { cluster } = topology
   const others = nodesOf(topology).filter(({ address }) => address !== node.address)
   const settings = {
     clusterId: cluster.name,
-    ...(birth.how === 'bootstrap'
+    ...(startMode.how === 'bootstrap'
       ? {
-          nodeId: Number.parseInt(birth.members.find((each) => each.endsWith(`=${node.address}`))!),
-          members: birth.members,
+          nodeId: Number.parseInt(startMode.members.find((each) => each.endsWith(`=${node.address}`))!),
+          members: startMode.members,
           replicas: cluster.replicas,
           initialShards: cluster.shards,
         }

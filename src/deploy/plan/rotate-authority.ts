@@ -22,7 +22,7 @@ export function nextStep(
   states: States,
 ): RotationStep {
   const rotation = new Rotation(folder)
-  const begun = rotation.begun()
+  const begun = rotation.startedStep()
   if (begun === 0) return 1
   const lacks = (certificateOf: CertificateOf) => planCertificates(topology, states, certificateOf)
   const missing = lacks((host) => folder.of(host)).map(({ host }) => host)
@@ -43,11 +43,11 @@ export async function rotateAuthority(
   const rotation = new Rotation(folder)
   const current: CertificateOf = (host) => folder.of(host)
   if (step === 1) {
-    if (rotation.begun() === 0) await rotation.trustSecond(topology.cluster.name)
+    if (rotation.startedStep() === 0) await rotation.trustSecond(topology.cluster.name)
     await distribute(current)
   } else if (step === 2) {
     // No node may present a certificate from the second CA before all nodes trust that CA.
-    if (rotation.begun() === 1) await distribute(current)
+    if (rotation.startedStep() === 1) await distribute(current)
     await rotation.signBySecond()
     await distribute(current)
   } else {

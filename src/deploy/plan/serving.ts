@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts'
 import { AdminClient } from '../../client/api/admin.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
 
-const ASK_EVERY_MS = 500
+const POLL_INTERVAL_MS = 500
 
 /**
  * Resolves when `nodes` nodes are up and every shard has a leader. After `timeoutMs`, throws an
@@ -23,7 +23,7 @@ export async function awaitServing(
     while (systemClock.monotonicMs() < giveUpAt) {
       missing = await whatIsMissing(admin, nodes)
       if (missing === '') return
-      await pause(ASK_EVERY_MS)
+      await pause(POLL_INTERVAL_MS)
     }
   } finally {
     admin.close()

@@ -11,7 +11,7 @@ import type { Host } from '../topology/topology.ts'
 import { inParallel } from './parallel.ts'
 import type { Remote } from './ssh.ts'
 
-const LIFE_MS = 60_000
+const LEASE_MS = 60_000
 const RENEW_EVERY_MS = 15_000
 /**
  * The holder treats the lease as expired this much earlier, because hosts count in whole seconds.
@@ -87,7 +87,7 @@ export class HostLock {
       time.monotonicMs() - monotonicMs,
       (time.wallMicros() - wallMicros) / 1000,
     )
-    if (ageMs < LIFE_MS - MARGIN_MS) return
+    if (ageMs < LEASE_MS - MARGIN_MS) return
     throw new LockError('too few hosts responded to renew the lock; aborting this command')
   }
 
@@ -96,7 +96,7 @@ export class HostLock {
    */
   async release(): Promise<boolean> {
     this.timer?.cancel()
-    const { failures } = await this.ask('release', this.options.hosts)
+    const { failures } = await this.runOnHosts('release', this.options.hosts)
     return failures.length === 0
   }
 
@@ -107,14 +107,14 @@ export class HostLock {
     const failures: string[] = []
     // Lock the first host alone, so that of two concurrent commands one fails before locking any
     // other.
-    for (const some of [hosts.slice(0, 1), hosts.slice(1)]) {
-      const answers = await this.ask(action, some)
-      if (answers.busy !== undefined) {
+    for (const group of [hosts.slice(0, 1), hosts.slice(1)]) {
+      const responses = await this.runOnHosts(action, group)
+      if (responses.busy !== undefined) {
         throw new LockError(
-          `${answers.busy}; if that command is no longer running, use --take-over`,
+          `${responses.busy}; if that command is no longer running, use --take-over`,
         )
       }
-      failures.push(...answers.failures)
+      failures.push(...responses.failures)
     }
     if (!this.isEnough(failures)) {
       throw new LockError(
@@ -127,7 +127,7 @@ export class HostLock {
   private async renew(): Promise<void> {
     const { hosts, time } = this.options
     const now = { monotonicMs: time.monotonicMs(), wallMicros: time.wallMicros() }
-    const { busy, failures } = await this.ask('take', hosts)
+    const { busy, failures } = await this.runOnHosts('take', hosts)
     if (busy !== undefined) this.taken = busy
     else if (this.isEnough(failures)) this.renewedAt = now
   }
@@ -137,7 +137,7 @@ export class HostLock {
     return takeOver || failures.length < hosts.length / 2
   }
 
-  private async ask(
+  private async runOnHosts(
     action: 'take' | 'seize' | 'release',
     hosts: readonly Host[],
   ): Promise<{ readonly busy: string | undefined; readonly failures: readonly string[] }> {
@@ -145,7 +145,7 @@ export class HostLock {
       ACTION: action,
       TOKEN: this.token,
       HOLDER: JSON.stringify(this.holder),
-      LIFE: `${LIFE_MS / 1000}`,
+      LIFE: `${LEASE_MS / 1000}`,
     }
     const { remote, parallel } = this.options
     const results = await inParallel(hosts, parallel, async (host) => {
@@ -157,13 +157,13 @@ export class HostLock {
       const { address } = hosts[index]!
       if (result.status === 'rejected') {
         failures.push(`${address}: ${(result.reason as Error).message}`)
-      } else if (result.value.startsWith('busy ')) busy ??= toldOf(result.value.slice(5), address)
+      } else if (result.value.startsWith('busy ')) busy ??= describeHolder(result.value.slice(5), address)
     }
     return { busy, failures }
   }
 }
 
-function toldOf(line: string, host: string): string {
+function describeHolder(line: string, host: string): string {
   const { owner, since, command } = JSON.parse(line) as Holder
   return `${owner} has held the lock on ${host} since ${since}: ${command}`
 }

@@ -10,9 +10,9 @@ export async function inParallel<Item, Result>(
   work: (item: Item) => Promise<Result>,
 ): Promise<readonly PromiseSettledResult<Result>[]> {
   const results: PromiseSettledResult<Result>[] = []
-  const rest = items.entries()
+  const pending = items.entries()
   const worker = async (): Promise<void> => {
-    for (const [index, item] of rest) {
+    for (const [index, item] of pending) {
       const [result] = await Promise.allSettled([work(item)])
       results[index] = result
     }

@@ -90,14 +90,14 @@ export class Ssh implements Remote {
     if (code === 0) return stdout
     // ssh ends its own lines with CR LF.
     const text = (stderr.trim() || stdout.trim()).replaceAll('\r\n', '\n')
-    const said = text || `exit code ${code}`
+    const output = text || `exit code ${code}`
     const advice =
       code === SSH_FAILED ? ` (does "ssh ${host.ssh} true" work without a prompt?)` : ''
-    throw new RemoteError(`${said}${advice}`)
+    throw new RemoteError(`${output}${advice}`)
   }
 }
 
-interface Ended {
+interface ProcessResult {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
@@ -107,7 +107,7 @@ function execute(
   [program, ...args]: readonly string[],
   input = '',
   ownSession = false,
-): Promise<Ended> {
+): Promise<ProcessResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(program!, args, { stdio: 'pipe', detached: ownSession })
     let stdout = ''

@@ -31,13 +31,13 @@ export interface ClusterView {
 
 export interface Cluster {
   /** Fetches the current state. Throws if no node responds. */
-  look(): Promise<ClusterView>
+  view(): Promise<ClusterView>
   /**
    * Evicts leaders from the node for `forMs`, wherever another node can lead. 0 ends the eviction.
    */
-  rest(node: number, forMs: number): Promise<void>
+  evictLeaders(node: number, forMs: number): Promise<void>
   /** Transfers the shard's leadership to the node. Throws if that fails. */
-  lead(node: number, shard: number): Promise<void>
+  transferLeader(node: number, shard: number): Promise<void>
   /** The member's applied index for each shard. Throws if it does not respond. */
   applied(member: Member): Promise<ReadonlyMap<number, number>>
 }
@@ -48,11 +48,11 @@ export interface Cluster {
  */
 export function clusterBy(admin: AdminClient, connect: (address: string) => AdminClient): Cluster {
   return {
-    look: () => viewBy(admin),
-    async rest(node, forMs) {
+    view: () => viewBy(admin),
+    async evictLeaders(node, forMs) {
       await admin.evictLeaders({ node, forMs })
     },
-    async lead(node, shard) {
+    async transferLeader(node, shard) {
       await admin.transferLeader({ shard, to: node })
     },
     async applied({ address }) {

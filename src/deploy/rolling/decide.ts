@@ -2,7 +2,7 @@
 import type { ClusterView, Member } from './cluster.ts'
 
 /** Maximum number of shards listed in a message; further ones are counted. */
-const NAMED_MOST = 5
+const LISTED_SHARDS_MAX = 5
 
 /**
  * Chooses the next node. A node that is in progress or already stopped comes first, since
@@ -66,7 +66,7 @@ export function reasonsAgainst(view: ClusterView, node: Member): readonly string
 }
 
 function named(shards: readonly { readonly id: number }[]): string {
-  const names = shards.slice(0, NAMED_MOST).map(({ id }) => `${id}`)
+  const names = shards.slice(0, LISTED_SHARDS_MAX).map(({ id }) => `${id}`)
   const more = shards.length - names.length
   return `${names.join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

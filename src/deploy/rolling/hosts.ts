@@ -6,7 +6,7 @@ import type { Plan, Step } from '../plan/step.ts'
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import type { UnitState } from './roll.ts'
 
-const WORDS_LINES = 10
+const LOG_TAIL_LINES = 10
 
 /** Installs a version on the hosts that lack it, without affecting running nodes. */
 export function installPlan(
@@ -67,7 +67,7 @@ export async function unitStateOf(remote: Remote, host: Host, node: Node): Promi
 }
 
 /** The last lines of the node's log. */
-export function lastWordsOf(remote: Remote, host: Host, node: Node): Promise<string> {
-  const command = `journalctl --unit ringkv@${node.port} --lines ${WORDS_LINES} --no-pager --output cat`
+export function logTailOf(remote: Remote, host: Host, node: Node): Promise<string> {
+  const command = `journalctl --unit ringkv@${node.port} --lines ${LOG_TAIL_LINES} --no-pager --output cat`
   return remote.run(host, { name: { command }, variables: {} })
 }

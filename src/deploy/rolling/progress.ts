@@ -44,7 +44,7 @@ export type Progress = z.output<typeof progressSchema>
 /**
  * Starts a new run that supersedes an interrupted one. The node that was in progress comes first.
  */
-export function beginning(next: Progress, interrupted: Progress | undefined): Progress {
+export function supersede(next: Progress, interrupted: Progress | undefined): Progress {
   const begun = interrupted?.begun
   if (begun === undefined || !next.left.includes(begun.node)) return next
   return { ...next, begun: { ...begun, isRestarted: false } }

@@ -9,12 +9,12 @@ import type { Cluster, ClusterView, Member } from './cluster.ts'
 import { nextOf, reasonsAgainst } from './decide.ts'
 import type { Progress } from './progress.ts'
 
-const ASK_EVERY_MS = 250
+const POLL_INTERVAL_MS = 250
 /** Time to wait for the cluster to become healthy, since another node may have just restarted. */
-const WELL_WITHIN_MS = 15_000
-const LEADERS_WITHIN_MS = 60_000
+const HEALTHY_TIMEOUT_MS = 15_000
+const TRANSFER_TIMEOUT_MS = 60_000
 /** The eviction expires by itself, so that the node can lead again if this command dies. */
-const REST_MS = 10 * 60_000
+const EVICTION_MS = 10 * 60_000
 
 /** The rolling restart was aborted at a node. */
 export class RollError extends Error {
@@ -28,17 +28,17 @@ export interface RollOptions {
   readonly cluster: Cluster
   readonly time: Clock & Scheduler
   /** Maximum time for a node to recover after its restart. */
-  readonly backWithinMs: number
+  readonly recoveryTimeoutMs: number
   /** Stops the node, changes its version if one is given, and starts it. */
   readonly restart: (address: string, version: string | undefined) => Promise<void>
   readonly unitState: (address: string) => Promise<UnitState>
   /** Returns the last log lines of a node. */
-  readonly lastWords: (address: string) => Promise<string>
+  readonly logTail: (address: string) => Promise<string>
   /** Returns when the progress is durable. */
   readonly save: (progress: Progress) => void
-  readonly tell: (line: string) => void
+  readonly notify: (line: string) => void
   /** Throws if the command has lost its lock or was interrupted. */
-  readonly assertMayGoOn: () => void
+  readonly throwIfAborted: () => void
 }
 
 /**
@@ -51,27 +51,27 @@ export async function roll(
   progress: Progress,
   stopped: ReadonlySet<string>,
 ): Promise<void> {
-  const { save, tell, cluster } = options
+  const { save, notify, cluster } = options
   const all = progress.left.length
   let current = progress
   while (current.left.length > 0) {
     const { left, begun } = current
-    const address = nextOf(left, begun?.node, stopped, await cluster.look())
+    const address = nextOf(left, begun?.node, stopped, await cluster.view())
     try {
-      await new Turn(options, current, address).take()
+      await new NodeRestart(options, current, address).run()
     } catch (error) {
-      const rest = left.length - 1
-      const untouched = rest === 0 ? '' : ` (${rest} more not restarted)`
+      const remaining = left.length - 1
+      const untouched = remaining === 0 ? '' : ` (${remaining} more not restarted)`
       throw new RollError(`${address}${untouched}: ${(error as Error).message}`, { cause: error })
     }
     current = { ...current, left: left.filter((each) => each !== address), begun: undefined }
     save(current)
-    tell(`${address}: restarted and healthy (${all - current.left.length} of ${all})`)
+    notify(`${address}: restarted and healthy (${all - current.left.length} of ${all})`)
   }
 }
 
 /** The restart of one node. */
-class Turn {
+class NodeRestart {
   private readonly options: RollOptions
   private readonly progress: Progress
   private readonly address: string
@@ -82,56 +82,56 @@ class Turn {
     this.address = address
   }
 
-  async take(): Promise<void> {
+  async run(): Promise<void> {
     const { cluster, unitState } = this.options
     const begun = this.progress.begun?.node === this.address ? this.progress.begun : undefined
-    const node = this.memberIn(await cluster.look())
+    const node = this.memberIn(await cluster.view())
     let led = begun?.led ?? []
     try {
       const isStopped = (await unitState(this.address)) === 'stopped'
-      if (!isStopped && begun?.isRestarted !== true) led = await this.leave(node, led)
+      if (!isStopped && begun?.isRestarted !== true) led = await this.evictLeaders(node, led)
       if (isStopped || begun?.isRestarted !== true) await this.restart(led)
-      await this.comeBack(node)
+      await this.awaitRecovery(node)
     } catch (error) {
       // If the cluster does not respond now, the eviction expires by itself.
-      await cluster.rest(node.id, 0).catch(() => undefined)
+      await cluster.evictLeaders(node.id, 0).catch(() => undefined)
       throw error
     }
-    await cluster.rest(node.id, 0)
-    await this.leadAgain(node, led)
+    await cluster.evictLeaders(node.id, 0)
+    await this.restoreLeaders(node, led)
   }
 
   /** Evicts the node's leaders and returns the shards that it led. */
-  private async leave(node: Member, ledBefore: readonly number[]): Promise<number[]> {
-    const { cluster, tell } = this.options
-    await this.until(WELL_WITHIN_MS, async () => {
-      const reasons = reasonsAgainst(await cluster.look(), node)
+  private async evictLeaders(node: Member, ledBefore: readonly number[]): Promise<number[]> {
+    const { cluster, notify } = this.options
+    await this.until(HEALTHY_TIMEOUT_MS, async () => {
+      const reasons = reasonsAgainst(await cluster.view(), node)
       return reasons.length === 0 ? undefined : `not safe to stop: ${reasons.join('; ')}`
     })
-    const { shards } = await cluster.look()
+    const { shards } = await cluster.view()
     const now = shards.filter(({ leader }) => leader === node.id).map(({ id }) => id)
     // An earlier attempt may already have moved some leaders.
     const led = [...new Set([...ledBefore, ...now])]
     this.save(led, false)
-    tell(`${this.address}: transferring the leadership of ${now.length} shards`)
-    await cluster.rest(node.id, REST_MS)
+    notify(`${this.address}: transferring the leadership of ${now.length} shards`)
+    await cluster.evictLeaders(node.id, EVICTION_MS)
     try {
-      await this.until(LEADERS_WITHIN_MS, async () => {
-        const { leaders } = this.memberIn(await cluster.look())
+      await this.until(TRANSFER_TIMEOUT_MS, async () => {
+        const { leaders } = this.memberIn(await cluster.view())
         return leaders === 0
           ? undefined
           : `the leadership of ${leaders} shards could not be transferred`
       })
     } catch (error) {
-      await cluster.rest(node.id, 0).catch(() => undefined)
-      for (const shard of led) await cluster.lead(node.id, shard).catch(() => undefined)
+      await cluster.evictLeaders(node.id, 0).catch(() => undefined)
+      for (const shard of led) await cluster.transferLeader(node.id, shard).catch(() => undefined)
       throw error
     }
     return led
   }
 
   private async restart(led: number[]): Promise<void> {
-    this.options.assertMayGoOn()
+    this.options.throwIfAborted()
     this.save(led, false)
     await this.options.restart(this.address, this.progress.version)
     this.save(led, true)
@@ -141,13 +141,13 @@ class Turn {
    * Waits until the node reports ready and has applied everything that the leaders had applied by
    * then.
    */
-  private async comeBack(node: Member): Promise<void> {
-    const { cluster, unitState, lastWords, backWithinMs } = this.options
+  private async awaitRecovery(node: Member): Promise<void> {
+    const { cluster, unitState, logTail, recoveryTimeoutMs } = this.options
     let goals: ReadonlyMap<number, number> | undefined
     try {
-      await this.until(backWithinMs, async () => {
+      await this.until(recoveryTimeoutMs, async () => {
         const state = await unitState(this.address)
-        if (state === 'stopped') throw new GaveUp('the node failed to start')
+        if (state === 'stopped') throw new WaitFailed('the node failed to start')
         if (state === 'running') return 'the node has started but is not ready'
         goals ??= await this.goalsOf(node)
         const applied = await cluster.applied(node)
@@ -157,15 +157,15 @@ class Turn {
           : `${behind.length} of its replicas are still catching up`
       })
     } catch (error) {
-      if (!(error instanceof GaveUp)) throw error
-      const words = (await lastWords(this.address).catch(() => '')).trimEnd()
-      if (words === '') throw error
-      throw new GaveUp(`${error.message}; last log lines:\n${words}`)
+      if (!(error instanceof WaitFailed)) throw error
+      const tail = (await logTail(this.address).catch(() => '')).trimEnd()
+      if (tail === '') throw error
+      throw new WaitFailed(`${error.message}; last log lines:\n${tail}`)
     }
   }
 
   private async goalsOf(node: Member): Promise<ReadonlyMap<number, number>> {
-    const { members, shards } = await this.options.cluster.look()
+    const { members, shards } = await this.options.cluster.view()
     const held = shards.filter(({ voters }) => voters.includes(node.id))
     const goals = new Map<number, number>()
     for (const member of members) {
@@ -178,15 +178,15 @@ class Turn {
     return goals
   }
 
-  private async leadAgain(node: Member, led: readonly number[]): Promise<void> {
+  private async restoreLeaders(node: Member, led: readonly number[]): Promise<void> {
     const { cluster } = this.options
-    await this.until(LEADERS_WITHIN_MS, async () => {
-      const { shards } = await cluster.look()
+    await this.until(TRANSFER_TIMEOUT_MS, async () => {
+      const { shards } = await cluster.view()
       // Skip shards whose replica has moved off the node in the meantime.
       const missing = shards.filter(({ id, leader, voters }) => {
         return led.includes(id) && leader !== node.id && voters.includes(node.id)
       })
-      for (const { id } of missing) await cluster.lead(node.id, id)
+      for (const { id } of missing) await cluster.transferLeader(node.id, id)
       return undefined
     })
   }
@@ -205,23 +205,23 @@ class Turn {
 
   /** Polls `missing` until it returns undefined. A failed poll counts as not ready yet. */
   private async until(withinMs: number, missing: () => Promise<string | undefined>): Promise<void> {
-    const { time, assertMayGoOn } = this.options
+    const { time, throwIfAborted } = this.options
     const giveUpAt = time.monotonicMs() + withinMs
     for (;;) {
-      assertMayGoOn()
+      throwIfAborted()
       let reason: string | undefined
       try {
         reason = await missing()
       } catch (error) {
-        if (error instanceof GaveUp) throw error
+        if (error instanceof WaitFailed) throw error
         reason = (error as Error).message
       }
       if (reason === undefined) return
-      if (time.monotonicMs() >= giveUpAt) throw new GaveUp(reason)
-      await new Promise<void>((resolve) => void time.after(ASK_EVERY_MS, resolve))
+      if (time.monotonicMs() >= giveUpAt) throw new WaitFailed(reason)
+      await new Promise<void>((resolve) => void time.after(POLL_INTERVAL_MS, resolve))
     }
   }
 }
 
 /** The wait timed out or cannot succeed. */
-class GaveUp extends Error {}
+class WaitFailed extends Error {}

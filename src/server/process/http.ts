@@ -30,7 +30,7 @@ export async function startHttp(
     () => security.validities(),
   )
   metrics.addCounters(counters)
-  node.eventLoopLag.onTick((lateMs) => metrics.noteLateness(lateMs))
+  node.eventLoopLag.onTick((lateMs) => metrics.recordLateness(lateMs))
   const server = createServer((request, response) => {
     respond(request.url?.split('?')[0], response, node, metrics).catch((error: unknown) => {
       node.environment.log('error', 'an HTTP request failed with an internal error', { error })

@@ -69,7 +69,7 @@ export function openTransportSecurity(
       log('info', 'new connections use the new certificate', { expires: next.expires })
       record('ok', { expires: next.expires })
     },
-    onRefused: (reason) => {
+    onRejected: (reason) => {
       const { expires } = renewed.current
       const message = 'the changed certificate files were rejected; the previous ones stay in use'
       log('warn', message, { reason, expires })
@@ -79,7 +79,7 @@ export function openTransportSecurity(
   })
   const serverCredentials = new TlsServerCredentials(renewed.current)
   let dialCredentials = peerCredentials(renewed.current, revocations)
-  const reload = (): void => renewed.look()
+  const reload = (): void => renewed.reload()
   const expiry = warnOfExpiry(renewed, log)
   renewed.watch()
   process.on('SIGHUP', reload)

@@ -16,7 +16,7 @@ import {
   decodeToken,
   encodeToken,
   newSecret,
-  sealPacket,
+  encryptPacket,
 } from '../../../src/security/invitation.ts'
 import { systemClock } from '../../../src/base/clock.ts'
 import { timestamp } from '../../../src/base/ids.ts'
@@ -112,7 +112,7 @@ export const TEXT_TARGETS: readonly Target[] = [
     name: 'an encrypted packet',
     covers: [decodePacket],
     form: 'bytes',
-    sample: () => sealPacket(PACKET, SECRET),
+    sample: () => encryptPacket(PACKET, SECRET),
     decode: (bytes) => decodePacket(bytes, SECRET),
   },
   text('a line of kvctl load', 'json', LINES, (line) => parseLoadLine(line)),

@@ -14,7 +14,7 @@ import {
   encodeToken,
   hashOfSecret,
   newSecret,
-  sealPacket,
+  encryptPacket,
   type Packet,
 } from '../../../src/security/invitation.ts'
 import { StartCancelled } from '../../../src/server/membership/admission.ts'
@@ -81,7 +81,7 @@ describe('a machine with a join token', () => {
   const refusal = (code: ErrorCode): RingKvError => new RingKvError(code, `it said ${code}`)
 
   it('uses its certificate at the next start, even if a configuration file sets insecure to false', async () => {
-    await accept(() => sealPacket(packet, secret))
+    await accept(() => encryptPacket(packet, secret))
     const flags = settingsOfFlags({ data, join: 'a:1', insecure: 'false' })
     const own = settingsOfDirectory([flags])
     assert.equal(resolveConfig(flags, own!).tlsCert, ownCertificate(data).tlsCert)
@@ -90,7 +90,7 @@ describe('a machine with a join token', () => {
 
   it('retries until a node responds, and finds its certificate at later starts', async () => {
     const silent = new Error('connection refused')
-    const sealed = sealPacket(packet, secret)
+    const sealed = encryptPacket(packet, secret)
     const busy = refusal('OVERLOADED')
     const answers = [silent, busy, silent, sealed]
     const config = await accept((_, round) => answers[round - 1]!)
@@ -107,8 +107,8 @@ describe('a machine with a join token', () => {
   })
 
   it('accepts no response that was not encrypted with its token', async () => {
-    const forged = sealPacket(packet, newSecret())
-    const honest = sealPacket(packet, secret)
+    const forged = encryptPacket(packet, newSecret())
+    const honest = encryptPacket(packet, secret)
     await accept((address) => (address === 'a:1' ? forged : honest))
     assert.equal(readFileSync(ownCertificate(data).tlsKey, 'utf8'), packet.key)
   })
@@ -132,7 +132,7 @@ describe('a machine with a join token', () => {
   })
 
   it('stores all files or none when the disk is full, and recovers afterward', async () => {
-    const sealed = sealPacket(packet, secret)
+    const sealed = encryptPacket(packet, secret)
     let writes = 0
     const full = Object.create(nodeFileSystem) as FileSystem
     full.rename = (from, to) => {
@@ -148,7 +148,7 @@ describe('a machine with a join token', () => {
   })
 
   it('reports a token that is for another host, mistyped, or readable by other users', async () => {
-    const sealed = sealPacket(packet, secret)
+    const sealed = encryptPacket(packet, secret)
     const elsewhere = configOf({ advertise: 'db1.example:7400' })
     await assert.rejects(
       accept(() => sealed, elsewhere),

@@ -1,14 +1,14 @@
 /** `kvctl doctor` rules for individual nodes: liveness, disks, clocks and versions. */
-import { offText } from '../status-problems.ts'
+import { clockOffsetText } from '../status-problems.ts'
 import { counted, finding, votersOf, type Cluster, type Finding } from './finding.ts'
-import { silentNodeAdvice, timeAdvice } from './recovery-findings.ts'
+import { unresponsiveNodeAdvice, timeAdvice } from './recovery-findings.ts'
 
 export function nodeFindings(cluster: Cluster): Finding[] {
   return [
     ...reportedProblems(cluster),
-    ...silentNodes(cluster),
+    ...unresponsiveNodes(cluster),
     ...clocks(cluster),
-    ...smallDisks(cluster),
+    ...lowDiskSpace(cluster),
     ...versions(cluster),
   ]
 }
@@ -55,7 +55,7 @@ function reportedProblems({ status }: Cluster): Finding[] {
   })
 }
 
-function silentNodes(cluster: Cluster): Finding[] {
+function unresponsiveNodes(cluster: Cluster): Finding[] {
   const { nodes, shards, status } = cluster
   // An unreachable node is running, so advice to start or remove it would be wrong.
   const unreachable = (status.problems ?? []).filter(({ kind }) => kind === 'unreachable')
@@ -68,19 +68,19 @@ function silentNodes(cluster: Cluster): Finding[] {
     return finding(state === 'down' ? 'error' : 'warning', `node-${state}`, {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} at ${node.address ?? ''} ${how}: ${counted(missing, 'shard')} ${missing === 1 ? 'lacks' : 'lack'} a replica`,
-      advice: silentNodeAdvice(cluster, id ?? 0),
+      advice: unresponsiveNodeAdvice(cluster, id ?? 0),
       next: `kvctl node show ${id ?? 0} --watch`,
     })
   })
 }
 
-function smallDisks({ status, nodes }: Cluster): Finding[] {
+function lowDiskSpace({ status, nodes }: Cluster): Finding[] {
   const isFull = new Set(
     (status.problems ?? []).flatMap(({ kind, node }) => (kind === 'disk-full' ? [node] : [])),
   )
   return nodes.flatMap(({ id = 0, diskFreeBytes, diskTotalBytes }) => {
     const part = (diskFreeBytes ?? 0) / (diskTotalBytes || Infinity)
-    if ((diskTotalBytes ?? 0) === 0 || part >= FREE_PART_MIN || isFull.has(id)) return []
+    if ((diskTotalBytes ?? 0) === 0 || part >= FREE_FRACTION_MIN || isFull.has(id)) return []
     return finding('warning', 'disk-small', {
       nodes: [id ?? 0],
       problem: `the disk of node ${id ?? 0} has ${Math.round(part * 100)}% free space`,
@@ -90,14 +90,14 @@ function smallDisks({ status, nodes }: Cluster): Finding[] {
   })
 }
 
-const FREE_PART_MIN = 0.1
+const FREE_FRACTION_MIN = 0.1
 
 function clocks(cluster: Cluster): Finding[] {
   const { status } = cluster
   const wrong = (status.wrongClocks ?? []).map(({ node = 0, aheadMs }) =>
     finding('warning', 'clock-wrong', {
       nodes: [node ?? 0],
-      problem: `the clock of node ${node ?? 0} is ${offText(aheadMs ?? 0)}`,
+      problem: `the clock of node ${node ?? 0} is ${clockOffsetText(aheadMs ?? 0)}`,
       advice: 'Correct the clock, and keep it synchronized with a time service such as NTP.',
       next: `kvctl node show ${node ?? 0}`,
     }),
@@ -116,7 +116,7 @@ function clocks(cluster: Cluster): Finding[] {
     wrong.push(
       finding('warning', 'shard-ahead', {
         shards: [shardAhead],
-        problem: `shard ${shardAhead} has timestamps ${offText(shardAheadMs ?? 0)} of cluster time, so its values do not expire`,
+        problem: `shard ${shardAhead} has timestamps ${clockOffsetText(shardAheadMs ?? 0)} of cluster time, so its values do not expire`,
         advice: 'After correcting all clocks, advance cluster time to those timestamps.',
         next: 'kvctl clock adopt',
       }),

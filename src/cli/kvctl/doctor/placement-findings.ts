@@ -1,26 +1,26 @@
 /** `kvctl doctor` rules for the placement of replicas and leaders. */
 import { DOMAINS, type Node } from '../kinds/node.ts'
 import type { Shard } from '../kinds/shard.ts'
-import { finding, listed, some, votersOf, type Cluster, type Finding } from './finding.ts'
-import { hasMajority, living } from './recovery-findings.ts'
+import { finding, listed, findingForShards, votersOf, type Cluster, type Finding } from './finding.ts'
+import { hasMajority, liveNodeIds } from './recovery-findings.ts'
 
 export function placementFindings(cluster: Cluster): Finding[] {
   return [
-    ...stoppedShards(cluster),
-    ...weakShards(cluster),
+    ...leaderlessShards(cluster),
+    ...underReplicatedShards(cluster),
     ...sharedDomains(cluster),
-    ...crowdedLeaders(cluster),
+    ...unbalancedLeaders(cluster),
     ...emptyNodes(cluster),
   ]
 }
 
-function stoppedShards(cluster: Cluster): Finding[] {
+function leaderlessShards(cluster: Cluster): Finding[] {
   const { status, shards } = cluster
-  const alive = living(cluster)
+  const alive = liveNodeIds(cluster)
   const leaderless = shards.filter(({ leader, leaderUnknown }) => !leader && leaderUnknown !== true)
   const idle = leaderless.filter((shard) => hasMajority(votersOf(shard), alive))
   return [
-    ...some(
+    ...findingForShards(
       shards.filter(({ leaderUnknown }) => leaderUnknown === true),
       (ids) =>
         finding('warning', 'leader-unknown', {
@@ -30,7 +30,7 @@ function stoppedShards(cluster: Cluster): Finding[] {
           next: 'kvctl node list',
         }),
     ),
-    ...some(idle, (ids) =>
+    ...findingForShards(idle, (ids) =>
       finding('error', 'no-leader', {
         shards: ids,
         problem: `${listed(ids, 'have')} no leader, although a majority of replicas is on live nodes`,
@@ -41,9 +41,9 @@ function stoppedShards(cluster: Cluster): Finding[] {
   ]
 }
 
-function weakShards(cluster: Cluster): Finding[] {
+function underReplicatedShards(cluster: Cluster): Finding[] {
   const { status, shards } = cluster
-  const alive = living(cluster)
+  const alive = liveNodeIds(cluster)
   const wanted = status.replicasWanted ?? 0
   const isAtLimit = (shard: Shard): boolean => {
     const voters = votersOf(shard)
@@ -51,7 +51,7 @@ function weakShards(cluster: Cluster): Finding[] {
     return left < voters.length && left === Math.floor(voters.length / 2) + 1
   }
   return [
-    ...some(shards.filter(isAtLimit), (ids) =>
+    ...findingForShards(shards.filter(isAtLimit), (ids) =>
       finding('warning', 'next-failure-stops', {
         shards: ids,
         problem: `${listed(ids, 'have')} a bare quorum: one more node failure causes an outage`,
@@ -59,7 +59,7 @@ function weakShards(cluster: Cluster): Finding[] {
         next: 'kvctl placement show',
       }),
     ),
-    ...some(
+    ...findingForShards(
       shards.filter((shard) => votersOf(shard).length < wanted),
       (ids) =>
         finding('warning', 'few-replicas', {
@@ -80,7 +80,7 @@ function sharedDomains({ nodes, shards }: Cluster): Finding[] {
       const used = votersOf(shard).flatMap((node) => places.get(node) ?? [])
       return new Set(used).size < Math.min(used.length, values.size)
     }
-    return some(shards.filter(isShared), (ids) =>
+    return findingForShards(shards.filter(isShared), (ids) =>
       finding('warning', `${domain}-shared`, {
         shards: ids,
         problem: `${listed(ids, 'have')} several replicas in one ${domain}, although another ${domain} is available`,
@@ -97,14 +97,14 @@ function isMember({ liveness, intent }: Node): boolean {
 }
 
 /** A node has too many leaders if it has twice its fair share, and at least this many above it. */
-const LEADERS_MORE = 4
+const EXCESS_LEADERS_MIN = 4
 
-function crowdedLeaders({ nodes, shards }: Cluster): Finding[] {
+function unbalancedLeaders({ nodes, shards }: Cluster): Finding[] {
   const up = nodes.filter(isMember)
   const fair = shards.length / (up.length || 1)
   return up.flatMap(({ id = 0, leaders }) => {
     const led = leaders ?? 0
-    if (led < 2 * fair || led < fair + LEADERS_MORE) return []
+    if (led < 2 * fair || led < fair + EXCESS_LEADERS_MIN) return []
     return finding('note', 'leaders-crowded', {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} leads ${led} of ${shards.length} shards`,

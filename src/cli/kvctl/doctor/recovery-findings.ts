@@ -1,13 +1,13 @@
 /** `kvctl doctor` rules for quorum loss: which procedure of docs/operations/recovery.md applies. */
 import type { Shard } from '../kinds/shard.ts'
-import { finding, listed, some, votersOf, type Cluster, type Finding } from './finding.ts'
+import { finding, listed, findingForShards, votersOf, type Cluster, type Finding } from './finding.ts'
 
 export function recoveryFindings(cluster: Cluster): Finding[] {
   return [...placementWithoutLeader(cluster), ...shardsWithoutMajority(cluster)]
 }
 
 /** Ids of the nodes that are up, including draining nodes, which serve until they are removed. */
-export function living({ nodes }: Cluster): ReadonlySet<number> {
+export function liveNodeIds({ nodes }: Cluster): ReadonlySet<number> {
   return new Set(nodes.filter(({ liveness }) => liveness === 'up').map(({ id }) => id ?? 0))
 }
 
@@ -16,8 +16,8 @@ export function hasMajority(voters: readonly number[], alive: ReadonlySet<number
 }
 
 /** What to do about a node that does not respond. */
-export function silentNodeAdvice(cluster: Cluster, node: number): string {
-  const alive = living(cluster)
+export function unresponsiveNodeAdvice(cluster: Cluster, node: number): string {
+  const alive = liveNodeIds(cluster)
   // The removal of a node is rejected while one of its groups has no majority.
   const isBlocked =
     isPlacementLost(cluster) ||
@@ -29,7 +29,7 @@ export function silentNodeAdvice(cluster: Cluster, node: number): string {
 /** What to do when no majority agrees on the time. */
 export function timeAdvice(cluster: Cluster): string {
   const all = cluster.nodes.map(({ id }) => id ?? 0)
-  return hasMajority(all, living(cluster))
+  return hasMajority(all, liveNodeIds(cluster))
     ? 'Correct the clocks of the nodes.'
     : 'Unresponsive nodes count toward this majority. Start them, or remove those that are lost.'
 }
@@ -39,7 +39,7 @@ function isPlacementLost(cluster: Cluster): boolean {
   const voters = placementNodes ?? []
   // A node outside the group may still name the last leader that it knew.
   const isLed = Boolean(placementLeader) && !problems?.some(({ kind }) => kind === 'no-reports')
-  return !isLed && voters.length > 0 && !hasMajority(voters, living(cluster))
+  return !isLed && voters.length > 0 && !hasMajority(voters, liveNodeIds(cluster))
 }
 
 function placementWithoutLeader(cluster: Cluster): Finding[] {
@@ -58,7 +58,7 @@ const ELECTION =
   '--node-down-after. If this persists, check that the placement nodes can reach each other.'
 
 function placementRecovery(cluster: Cluster): Pick<Finding, 'nodes' | 'advice' | 'next'> {
-  const alive = living(cluster)
+  const alive = liveNodeIds(cluster)
   const voters = cluster.status.placementNodes ?? []
   const dead = sorted(voters.filter((node) => !alive.has(node)))
   const left = sorted(voters.filter((node) => alive.has(node)))
@@ -72,13 +72,13 @@ function placementRecovery(cluster: Cluster): Pick<Finding, 'nodes' | 'advice' |
 }
 
 function shardsWithoutMajority(cluster: Cluster): Finding[] {
-  const alive = living(cluster)
+  const alive = liveNodeIds(cluster)
   const lost = cluster.shards.filter((shard) => !hasMajority(votersOf(shard), alive))
   const hasCopy = ({ replicas }: Shard): boolean =>
     (replicas ?? []).some(({ node }) => alive.has(node ?? 0))
   const isWaiting = isPlacementLost(cluster)
   const describe = (shards: readonly Shard[], isRecoverable: boolean): Finding[] =>
-    some(shards, (ids) => {
+    findingForShards(shards, (ids) => {
       const dead = sorted([...new Set(shards.flatMap(votersOf))].filter((id) => !alive.has(id)))
       const first = isWaiting ? 'recover the placement group first, then ' : ''
       const otherwise = isRecoverable

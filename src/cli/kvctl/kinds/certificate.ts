@@ -1,13 +1,13 @@
 /** Output layout for certificates. */
-import type { Stored } from '../../../security/store.ts'
-import type { Kind } from '../output.ts'
+import type { StoredCertificate } from '../../../security/store.ts'
+import type { Layout } from '../output.ts'
 import { formatSeconds } from '../units.ts'
 
 /** A certificate with less remaining validity than this should be renewed. */
 const EXPIRES_SOON_MS = 30 * 24 * 3600 * 1000
 
 /** The layout, with remaining validity computed at `nowMs`. */
-export function certificatesAt(nowMs: number): Kind<Stored> {
+export function certificatesAt(nowMs: number): Layout<StoredCertificate> {
   return {
     columns: [
       { title: 'file', text: ({ file }) => file },
@@ -34,7 +34,7 @@ function leftText(leftMs: number): string {
   return leftMs <= 0 ? '' : formatSeconds(leftMs / 1000).split(' ')[0]!
 }
 
-function stateOf({ expiresMs }: Stored, nowMs: number): string {
+function stateOf({ expiresMs }: StoredCertificate, nowMs: number): string {
   if (expiresMs <= nowMs) return 'expired'
   return expiresMs - nowMs < EXPIRES_SOON_MS ? 'expires soon' : 'valid'
 }

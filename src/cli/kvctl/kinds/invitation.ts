@@ -1,11 +1,11 @@
 /** Output layout for node invitations. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { formatTimestamp } from '../times.ts'
 
 type Invitation = wire.InvitationInfo.$Properties
 
-export const INVITATIONS: Kind<Invitation> = {
+export const INVITATIONS: Layout<Invitation> = {
   columns: [
     { title: 'id', text: ({ id }) => id ?? '' },
     { title: 'hosts', text: ({ hosts }) => (hosts ?? []).join(', ') },

@@ -2,13 +2,13 @@
 import { decodePartitionRule } from '../../../client/dispatch/routes.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { POLICIES } from '../../../versions/version.ts'
-import type { Kind, Output } from '../output.ts'
+import type { Layout, Output } from '../output.ts'
 import { formatTimestamp } from '../times.ts'
 import { formatBytes, formatSeconds } from '../units.ts'
 
 export type Keyspace = wire.KeyspaceInfo.$Properties
 
-export const KEYSPACES: Kind<Keyspace> = {
+export const KEYSPACES: Layout<Keyspace> = {
   columns: [
     { title: 'keyspace', text: ({ name }) => name ?? '' },
     { title: 'partition', text: partitionText },
@@ -25,7 +25,7 @@ export const KEYSPACES: Kind<Keyspace> = {
   empty: 'no keyspaces',
 }
 
-const SHARDS_OF_KEYSPACE: Kind<wire.KeyspaceShard.$Properties> = {
+const SHARDS_OF_KEYSPACE: Layout<wire.KeyspaceShard.$Properties> = {
   columns: [
     { title: 'shard', text: ({ shard }) => String(shard), right: true },
     { title: 'keys', text: ({ keys }) => String(keys ?? 0), right: true },

@@ -1,5 +1,5 @@
 /** Output layout for the replicas, leaders and data on each node. */
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { formatBytes } from '../units.ts'
 import { DOMAINS, stateText, type Node } from './node.ts'
 import type { Shard } from './shard.ts'
@@ -13,7 +13,7 @@ interface Load {
   readonly bytes: number
 }
 
-export const LOADS: Kind<Load> = {
+export const LOADS: Layout<Load> = {
   columns: [
     { title: 'node', text: ({ node }) => String(node.id), right: true },
     { title: 'state', text: ({ node }) => stateText(node) },

@@ -1,10 +1,10 @@
 /** Output layout for maintenance windows. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { formatTimestamp } from '../times.ts'
 import { labelsText } from './node.ts'
 
-export const MAINTENANCE: Kind<wire.MaintenanceInfo.$Properties> = {
+export const MAINTENANCE: Layout<wire.MaintenanceInfo.$Properties> = {
   columns: [
     { title: 'labels', text: ({ labels }) => labelsText(labels) },
     { title: 'until', text: ({ until }) => formatTimestamp(until ?? 0) },

@@ -1,11 +1,11 @@
 /** Output layouts for planned replica moves and for problems that block a node's removal. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { formatBytes } from '../units.ts'
 
 export type Move = wire.PlannedMove.$Properties
 
-export const MOVES: Kind<Move> = {
+export const MOVES: Layout<Move> = {
   columns: [
     { title: 'shard', text: shardText, right: true },
     { title: 'from node', text: ({ from }) => (from ? String(from) : ''), right: true },
@@ -17,7 +17,7 @@ export const MOVES: Kind<Move> = {
   empty: 'no replicas need to move',
 }
 
-export const REMOVAL_PROBLEMS: Kind<wire.RemovalProblem.$Properties> = {
+export const REMOVAL_PROBLEMS: Layout<wire.RemovalProblem.$Properties> = {
   columns: [
     { title: 'shard', text: shardText, right: true },
     { title: 'reason', text: ({ code }) => REASONS[code ?? ''] ?? code ?? '' },

@@ -1,7 +1,7 @@
 /** Output layout for nodes. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
-import { offText } from '../status-problems.ts'
+import type { Layout } from '../output.ts'
+import { clockOffsetText } from '../status-problems.ts'
 import { formatTimestamp } from '../times.ts'
 import { formatBytes, formatSeconds } from '../units.ts'
 
@@ -10,7 +10,7 @@ export type Node = wire.NodeInfo.$Properties
 /** Labels that name failure domains, the widest first. */
 export const DOMAINS = ['zone', 'rack', 'host'] as const
 
-export const NODES: Kind<Node> = {
+export const NODES: Layout<Node> = {
   columns: [
     { title: 'node', text: (node) => String(node.id), right: true },
     { title: 'address', text: (node) => node.address ?? '' },
@@ -54,7 +54,7 @@ function minuteOf(timestamp: number): string {
 
 function clockText({ clockKnown, clockAheadMs, clockWrong }: Node): string {
   if (clockKnown !== true) return '?'
-  return clockWrong === true ? offText(clockAheadMs ?? 0) : 'ok'
+  return clockWrong === true ? clockOffsetText(clockAheadMs ?? 0) : 'ok'
 }
 
 export function labelsText(labels: Node['labels']): string {

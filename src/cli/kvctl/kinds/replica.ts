@@ -1,5 +1,5 @@
 /** Output layouts for the replicas of a shard and the replicas on a node. */
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { stateText, type Node } from './node.ts'
 import { type Shard, SHARDS } from './shard.ts'
 
@@ -12,7 +12,7 @@ interface Replica {
   readonly state: string
 }
 
-export const REPLICAS_OF_SHARD: Kind<Replica> = {
+export const REPLICAS_OF_SHARD: Layout<Replica> = {
   columns: [
     { title: 'replica', text: ({ replica }) => String(replica), right: true },
     { title: 'node', text: ({ node }) => String(node), right: true },
@@ -48,7 +48,7 @@ interface ShardOfNode {
 
 const columnsOfShards = SHARDS.columns.filter(({ title }) => title !== 'leader')
 
-export const REPLICAS_OF_NODE: Kind<ShardOfNode> = {
+export const REPLICAS_OF_NODE: Layout<ShardOfNode> = {
   columns: [
     { title: 'role', text: ({ role }) => role },
     ...columnsOfShards.map((column) => ({

@@ -1,10 +1,10 @@
 /** Output layout for revoked certificates. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 
 type Revoked = wire.RevokedCertificate.$Properties
 
-export const REVOKED_CERTIFICATES: Kind<Revoked> = {
+export const REVOKED_CERTIFICATES: Layout<Revoked> = {
   columns: [
     { title: 'serial', text: ({ serial }) => serial ?? '' },
     { title: 'subject', text: ({ name }) => name || '?' },

@@ -1,9 +1,9 @@
 /** Output layouts for cluster settings and changes to them. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { formatBytes, formatSeconds } from '../units.ts'
 
-export const SETTINGS: Kind<wire.SettingInfo.$Properties> = {
+export const SETTINGS: Layout<wire.SettingInfo.$Properties> = {
   columns: [
     { title: 'setting', text: ({ name }) => name ?? '' },
     { title: 'value', text: ({ name, value }) => settingText(name, value), right: true },
@@ -26,7 +26,7 @@ export const SETTINGS: Kind<wire.SettingInfo.$Properties> = {
   empty: 'no settings',
 }
 
-export const SETTING_CHANGES: Kind<wire.SettingChange.$Properties> = {
+export const SETTING_CHANGES: Layout<wire.SettingChange.$Properties> = {
   columns: [
     { title: 'setting', text: ({ name }) => name ?? '' },
     { title: 'from', text: ({ name, from }) => settingText(name, from), right: true },
@@ -43,8 +43,8 @@ export function unitOf(name: string): 'bytes' | 'ms' | undefined {
   return name.endsWith('Ms') ? 'ms' : undefined
 }
 
-function settingText(name: string | null | undefined, given: number | null | undefined): string {
-  const value = given ?? 0
+function settingText(name: string | null | undefined, raw: number | null | undefined): string {
+  const value = raw ?? 0
   const unit = unitOf(name ?? '')
   if (unit === 'bytes') return formatBytes(value)
   if (unit === undefined) return String(value)

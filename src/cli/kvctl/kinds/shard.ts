@@ -1,11 +1,11 @@
 /** Output layout for shards. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { formatBytes } from '../units.ts'
 
 export type Shard = wire.ShardInfo.$Properties
 
-export const SHARDS: Kind<Shard> = {
+export const SHARDS: Layout<Shard> = {
   columns: [
     { title: 'shard', text: (shard) => String(shard.shard), right: true },
     { title: 'tokens', text: (shard) => `${token(shard.start)}–${token((shard.end ?? 1) - 1)}` },

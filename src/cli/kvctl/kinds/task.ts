@@ -1,13 +1,13 @@
 /** Output layouts for tasks, the shards that they wait for, and events. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 import { formatTimestamp } from '../times.ts'
 import { formatBytes, formatSeconds } from '../units.ts'
 
 export type Task = wire.TaskInfo.$Properties
 type WaitingShard = wire.WaitingShard.$Properties
 
-export const TASKS: Kind<Task> = {
+export const TASKS: Layout<Task> = {
   columns: [
     { title: 'task', text: ({ id }) => String(id), right: true },
     { title: 'description', text: ({ text }) => text ?? '' },
@@ -30,7 +30,7 @@ export const TASKS: Kind<Task> = {
   empty: 'no tasks',
 }
 
-export const WAITING: Kind<WaitingShard> = {
+export const WAITING: Layout<WaitingShard> = {
   columns: [
     {
       title: 'shard',
@@ -44,7 +44,7 @@ export const WAITING: Kind<WaitingShard> = {
   empty: 'no shards are waiting',
 }
 
-export const EVENTS: Kind<wire.EventInfo.$Properties> = {
+export const EVENTS: Layout<wire.EventInfo.$Properties> = {
   columns: [
     { title: 'time', text: ({ at }) => formatTimestamp(at ?? 0) },
     { title: 'description', text: ({ text }) => text ?? '' },
@@ -60,8 +60,8 @@ export const EVENTS: Kind<wire.EventInfo.$Properties> = {
 
 /** Estimated remaining time at the rate of the last minute; empty if there was no progress. */
 export function timeLeftText({ left, lately, bytesLeft, bytesLately }: Task): string {
-  const [rest, moved] = bytesLately ? [bytesLeft, bytesLately] : [left, lately]
-  return moved && rest ? formatSeconds((rest / moved) * 60) : ''
+  const [remaining, moved] = bytesLately ? [bytesLeft, bytesLately] : [left, lately]
+  return moved && remaining ? formatSeconds((remaining / moved) * 60) : ''
 }
 
 /** The first waiting shard and the number of others. */

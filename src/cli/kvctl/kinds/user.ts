@@ -1,20 +1,20 @@
 /** Output layouts for RBAC users, roles and permissions. */
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind, Output } from '../output.ts'
+import type { Layout, Output } from '../output.ts'
 import { formatTimestamp } from '../times.ts'
 
 type User = wire.UserInfo.$Properties
 type Role = wire.RoleInfo.$Properties
-type Right = wire.Right.$Properties
+type Permission = wire.Right.$Properties
 
 const ROOT = 'root'
 
-export const USERS: Kind<User> = {
+export const USERS: Layout<User> = {
   columns: [
     { title: 'user', text: ({ name }) => name ?? '' },
     { title: 'roles', text: ({ roles }) => (roles ?? []).join(', ') || 'none' },
-    { title: 'authentication', text: ({ hasPassword }) => shownBy(hasPassword === true) },
+    { title: 'authentication', text: ({ hasPassword }) => authenticationText(hasPassword === true) },
   ],
   data: (user) => ({
     name: user.name,
@@ -25,15 +25,15 @@ export const USERS: Kind<User> = {
   empty: 'no users',
 }
 
-export const ROLES: Kind<Role> = {
+export const ROLES: Layout<Role> = {
   columns: [
     { title: 'role', text: ({ name }) => name ?? '' },
-    { title: 'permissions', text: rightsText },
+    { title: 'permissions', text: permissionsText },
     { title: 'users', text: ({ users }) => (users ?? []).join(', ') || 'none' },
   ],
   data: ({ name, rights, users }) => ({
     name,
-    rights: (rights ?? []).map(rightData),
+    rights: (rights ?? []).map(permissionData),
     users: users ?? [],
   }),
   name: ({ name }) => name ?? '',
@@ -47,7 +47,7 @@ export function printUser(output: Output, user: User): void {
     output.fields([
       ['user', user.name ?? ''],
       ['roles', (user.roles ?? []).join(', ') || 'none'],
-      ['authentication', shownBy(user.hasPassword === true)],
+      ['authentication', authenticationText(user.hasPassword === true)],
     ])
   }
 }
@@ -58,7 +58,7 @@ export function printRole(output: Output, role: Role): void {
   else {
     output.fields([
       ['role', role.name ?? ''],
-      ['permissions', rightsText(role)],
+      ['permissions', permissionsText(role)],
       ['users', (role.users ?? []).join(', ') || 'none'],
     ])
   }
@@ -68,7 +68,7 @@ export function printRole(output: Output, role: Role): void {
 export function printCaller(output: Output, caller: wire.WhoAmIResponse): void {
   const { user, roles, rights, shown, expiresAt } = caller
   if (output.structured) {
-    output.data({ user, roles, rights: rights.map(rightData), shown, expiresAt })
+    output.data({ user, roles, rights: rights.map(permissionData), shown, expiresAt })
   } else if (output.format === 'name') output.line(user)
   else if (user === '') {
     output.line('anonymous: this cluster is insecure, and every client has full access')
@@ -76,28 +76,28 @@ export function printCaller(output: Output, caller: wire.WhoAmIResponse): void {
     output.fields([
       ['user', user],
       ['roles', roles.join(', ') || 'none'],
-      ['permissions', roles.includes(ROOT) ? 'all' : rights.map(rightText).join(', ') || 'none'],
+      ['permissions', roles.includes(ROOT) ? 'all' : rights.map(permissionText).join(', ') || 'none'],
       ['authentication', `${shown}, valid until ${formatTimestamp(expiresAt)}`],
     ])
   }
 }
 
-function shownBy(hasPassword: boolean): string {
+function authenticationText(hasPassword: boolean): string {
   return hasPassword ? 'password or certificate' : 'certificate'
 }
 
-function rightsText({ name, rights }: Role): string {
-  return name === ROOT ? 'all' : (rights ?? []).map(rightText).join(', ') || 'none'
+function permissionsText({ name, rights }: Role): string {
+  return name === ROOT ? 'all' : (rights ?? []).map(permissionText).join(', ') || 'none'
 }
 
-function rightText({ name, keyspace, prefix }: Right): string {
+function permissionText({ name, keyspace, prefix }: Permission): string {
   if (!keyspace) return name ?? ''
   const keys = prefixText(prefix)
   const where = keyspace === '*' ? 'all keyspaces' : keyspace
   return `${name ?? ''} on ${where}${keys === '' ? '' : ` ${keys}…`}`
 }
 
-function rightData({ name, keyspace, prefix }: Right): object {
+function permissionData({ name, keyspace, prefix }: Permission): object {
   return keyspace ? { right: name, keyspace, prefix: prefixText(prefix) } : { right: name }
 }
 

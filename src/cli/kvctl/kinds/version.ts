@@ -1,8 +1,8 @@
 /** Output layout for the nodes that block a cluster version upgrade. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Kind } from '../output.ts'
+import type { Layout } from '../output.ts'
 
-export const VERSION_HOLDERS: Kind<wire.VersionHolder.$Properties> = {
+export const VERSION_BLOCKERS: Layout<wire.VersionHolder.$Properties> = {
   columns: [
     { title: 'node', text: ({ node }) => String(node ?? 0), right: true },
     { title: 'RingKV', text: ({ software }) => software ?? '' },
