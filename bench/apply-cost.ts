@@ -36,7 +36,7 @@ const COMMANDS = Number(process.argv[2] ?? 4)
 /**
  * Entries per engine write batch. At full load, a 50 ms write delay gives 80, and 250 ms gives 400.
  */
-const ENTRIES_PER_SEAL = Number(process.argv[3] ?? 400)
+const ENTRIES_PER_BATCH = Number(process.argv[3] ?? 400)
 
 const LIMITS: Limits = {
   keyBytes: 4096,
@@ -130,7 +130,7 @@ function nextEntry(shard: number): Buffer {
 const spent = { decode: 0, prefetch: 0, apply: 0, stage: 0, clean: 0 }
 let rows = 0
 let rowBytes = 0
-let sealNumber = 0
+let batchNumber = 0
 
 function timed<Result>(stage: keyof typeof spent, run: () => Result): Result {
   const began = process.hrtime.bigint()
@@ -139,16 +139,16 @@ function timed<Result>(stage: keyof typeof spent, run: () => Result): Result {
   return result
 }
 
-function seal(): void {
-  sealNumber++
+function stageRows(): void {
+  batchNumber++
   const batch = new WriteBatch()
   timed('stage', () => {
-    for (const machine of machines) if (machine.pendingRows > 0) machine.stage(sealNumber, batch)
+    for (const machine of machines) if (machine.pendingRows > 0) machine.stage(batchNumber, batch)
   })
   rows += batch.size
   rowBytes += batch.byteSize
   timed('clean', () => {
-    for (const machine of machines) machine.cleanUpTo(sealNumber)
+    for (const machine of machines) machine.cleanUpTo(batchNumber)
   })
 }
 
@@ -167,7 +167,7 @@ function run(entries: number): void {
       )
     const result = timed('apply', () => machine.apply(machine.appliedIndex + 1, 1, batch))
     if (result.kind !== 'applied') throw new Error('a row is missing')
-    if (done % ENTRIES_PER_SEAL === 0) seal()
+    if (done % ENTRIES_PER_BATCH === 0) stageRows()
   }
 }
 

@@ -11,7 +11,7 @@ import { SeededRandom } from '../src/base/random.ts'
 import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import type { RingKvClient } from '../src/client/index.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { residentMib, spent } from './idle-share.ts'
+import { residentMib, cpuSeconds } from './idle-share.ts'
 
 const { values } = parseArgs({
   options: {
@@ -24,7 +24,7 @@ const RUN_MS = Number(values.seconds) * 1000
 const ROW_BYTES = 1024
 const MIB = 2 ** 20
 /** Bytes reserved for a value's type and length, which count toward the 1 MiB limit. */
-const VALUE_HEAD_BYTES = 16
+const VALUE_HEADER_BYTES = 16
 const IN_FLIGHT = 256
 const LARGE_IN_FLIGHT = 16
 const HOT_KEYS = 10_000
@@ -58,7 +58,7 @@ async function measure(title: string, run: () => Promise<number>): Promise<numbe
 }
 
 function used(): number {
-  return pids.reduce((sum, pid) => sum + spent(pid), 0)
+  return pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
 }
 
 async function forAWhile(inFlight: number, begin: () => Promise<unknown>): Promise<number> {
@@ -97,13 +97,13 @@ async function main(kv: RingKvClient): Promise<void> {
   })
   const hot = (): Promise<number> => forAWhile(IN_FLIGHT, () => kv.get(anyOf(HOT_KEYS)))
   await hot()
-  const ofFew = await measure('get, hot keys', hot)
-  const ofAll = await measure('get, all keys', () =>
+  const hotRate = await measure('get, hot keys', hot)
+  const uniformRate = await measure('get, all keys', () =>
     forAWhile(IN_FLIGHT, () => kv.get(anyOf(ROWS))),
   )
-  console.log(`read throughput, all keys / hot keys: ${(ofAll / ofFew).toFixed(2)}`)
+  console.log(`read throughput, all keys / hot keys: ${(uniformRate / hotRate).toFixed(2)}`)
   let large = 0
-  const value = Buffer.alloc(MIB - VALUE_HEAD_BYTES, 'v')
+  const value = Buffer.alloc(MIB - VALUE_HEADER_BYTES, 'v')
   await measure('put, 1 MiB, new keys', () =>
     forAWhile(LARGE_IN_FLIGHT, () => kv.put(`large/${large++}`, value)),
   )

@@ -28,7 +28,7 @@ export function lineChart(
     lineStyle: { color: '#888', type: 'dashed' as const },
     data: marks.map(({ second, text }) => ({ xAxis: second, label: { formatter: text } })),
   }
-  return pictureOf({
+  return renderSvg({
     animation: false,
     backgroundColor: '#fff',
     title: { text: title, left: 'center', textStyle: { fontSize: 14 } },
@@ -63,7 +63,7 @@ export function curveChart(
 ): string {
   const isByPercentile = across === undefined
   const percentile = (x: number): string => `${Number((100 * (1 - 1 / x)).toFixed(4))} %`
-  return pictureOf({
+  return renderSvg({
     animation: false,
     backgroundColor: '#fff',
     title: { text: title, left: 'center', textStyle: { fontSize: 14 } },
@@ -81,7 +81,7 @@ export function curveChart(
   })
 }
 
-function pictureOf(option: echarts.EChartsCoreOption): string {
+function renderSvg(option: echarts.EChartsCoreOption): string {
   const chart = echarts.init(null, null, {
     renderer: 'svg',
     ssr: true,

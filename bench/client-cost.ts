@@ -29,10 +29,10 @@ const openSession: OpenSession = (_address, _hello, events) => {
       waiting.push({ request, receiver })
       if (waiting.length > 1) return
       systemScheduler.endOfTurn(() => {
-        const answered = waiting
+        const responded = waiting
         waiting = []
         events.clock(systemClock.wallMicros())
-        for (const each of answered) each.receiver.onResponse(each.request.begin ? BEGUN : WRITTEN)
+        for (const each of responded) each.receiver.onResponse(each.request.begin ? BEGUN : WRITTEN)
       })
     },
     close: () => undefined,

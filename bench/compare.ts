@@ -24,7 +24,7 @@ import {
   table,
   timeFigure,
   titleOf,
-  type Found,
+  type WorkloadResults,
 } from './compare/report.ts'
 import { startOtherBuild, startRingKv } from './compare/ringkv.ts'
 import type { System } from './compare/system.ts'
@@ -109,7 +109,7 @@ async function main(): Promise<void> {
   }
 }
 
-async function compare(systems: readonly System[]): Promise<readonly Found[]> {
+async function compare(systems: readonly System[]): Promise<readonly WorkloadResults[]> {
   const found = MEASURES.map((measure) => ({ measure, blocks: new Map<string, Block[]>() }))
   for (let round = 0; round < ROUNDS; round++) {
     for (const { measure, blocks } of found) {
@@ -134,7 +134,7 @@ async function compare(systems: readonly System[]): Promise<readonly Found[]> {
 function report(
   systems: readonly System[],
   cold: ReadonlyMap<string, Block>,
-  found: readonly Found[],
+  found: readonly WorkloadResults[],
 ): void {
   const versions = systems.map(({ name, version }) => `${name} ${version}`).join(', ')
   const layout = pinLeaders ? 'leaders pinned on one node' : 'leaders spread'
@@ -187,7 +187,7 @@ function writeResults(results: string): void {
 }
 
 /** Formats the results of a run as Markdown. */
-function resultsOf(about: string, found: readonly Found[], ratios: string, starts: string): string {
+function resultsOf(about: string, found: readonly WorkloadResults[], ratios: string, starts: string): string {
   return `${about}.
 
 ${ratesTable(found)}

@@ -33,7 +33,7 @@ const { values } = parseArgs({
 const ROUNDS = Number(values.rounds)
 const EVERY_MS = 10
 /** Duration of each fault, in milliseconds. */
-const AWAY_MS = 4_000
+const FAULT_MS = 4_000
 const SETTLE_MS = 2_000
 const TARGETS_MS = { p50: 900, p99: 1_500, max: 3_000 }
 /** Latency targets for planned leader transfers, in milliseconds. */
@@ -47,7 +47,7 @@ const FAULTS: Readonly<Record<string, (node: ClusterNode) => Promise<void> | voi
   isolate: (node) => node.isolate(),
   none: () => undefined,
   rest: async (node) => {
-    await node.admin.evictLeaders({ node: node.id, forMs: AWAY_MS })
+    await node.admin.evictLeaders({ node: node.id, forMs: FAULT_MS })
   },
 }
 const faults = values.faults.split(',').filter((fault) => fault !== 'isolate' || hasNetworks)
@@ -78,14 +78,14 @@ async function round(cluster: Cluster, fault: string, keys: readonly string[]): 
   const gateways = others.map(({ listen }) => new GatewayPuts(listen))
   const kv = await cluster.connect({ timeoutMs: 10_000 })
   const bySdk: Put = (key) => kv.put(key, 'probe')
-  const ways = new Map<string, Put>([['sdk', bySdk]])
-  gateways.forEach(({ put }, at) => ways.set(`gateway ${others[at]!.id}`, put))
-  const probes = [...ways].map(([name, put]) => [name, new Probes(put, keys, EVERY_MS)] as const)
+  const probesByPath = new Map<string, Put>([['sdk', bySdk]])
+  gateways.forEach(({ put }, at) => probesByPath.set(`gateway ${others[at]!.id}`, put))
+  const probes = [...probesByPath].map(([name, put]) => [name, new Probes(put, keys, EVERY_MS)] as const)
   try {
     await pause(SETTLE_MS)
     for (const [, probe] of probes) probe.take()
     await FAULTS[fault]!(victim)
-    await pause(AWAY_MS)
+    await pause(FAULT_MS)
     for (const [name, probe] of probes) {
       const { longestMs, failures } = probe.take()
       const kind = name === 'sdk' ? name : 'gateways'

@@ -30,14 +30,14 @@ const RATE = Number(values.rate)
 const KEYS = Number(values.keys)
 const REPLICAS = 3
 const TICK_MS = 20
-const CALM_MS = 15_000
+const STEADY_MS = 15_000
 const MOVED_WITHIN_MS = 600_000
 const TARGETS = { spread: 1.15, slower: 3, moved: 1.25 }
 const VALUE = 'x'.repeat(256)
 
 /** An open-loop load at a constant rate. Half of the requests are puts. */
 class Load {
-  readonly seconds: { readonly answers: number; readonly p99Ms: number }[] = []
+  readonly seconds: { readonly responses: number; readonly p99Ms: number }[] = []
   readonly failures: string[] = []
   private readonly kv: RingKvClient
   private readonly timers: NodeJS.Timeout[]
@@ -83,7 +83,7 @@ class Load {
   private endSecond(): void {
     const { totalCount } = this.second
     const p99Ms = totalCount === 0 ? 0 : this.second.getValueAtPercentile(99) / 1000
-    this.seconds.push({ answers: totalCount, p99Ms })
+    this.seconds.push({ responses: totalCount, p99Ms })
     this.second = newHistogram()
   }
 }
@@ -108,7 +108,7 @@ async function isWhole(cluster: Cluster): Promise<boolean> {
 }
 
 /** The current replica locations. Comparing two results gives the number of moved replicas. */
-async function placesOf(cluster: Cluster): Promise<ReadonlySet<string>> {
+async function replicaLocations(cluster: Cluster): Promise<ReadonlySet<string>> {
   const shards = await cluster.nodes[0]!.admin.listShards()
   return new Set(
     shards.flatMap(({ shard, replicas }) => (replicas ?? []).map(({ node }) => `${shard}@${node}`)),
@@ -126,7 +126,7 @@ try {
     marks.push({ second: load.seconds.length, text })
     console.log(`${load.seconds.length} s: ${text}`)
   }
-  await pause(CALM_MS)
+  await pause(STEADY_MS)
   const before = load.takePhase()
   const total = Number(values.shards) * REPLICAS
 
@@ -150,14 +150,14 @@ try {
     ['3 → 6 nodes', grow, total / 2],
     ['6 → 4 nodes', shrink, total / 3],
   ] as const) {
-    const places = await placesOf(cluster)
+    const places = await replicaLocations(cluster)
     mark(name)
     await change()
     mark('done')
     during.push(load.takePhase())
-    moved += [...(await placesOf(cluster))].filter((place) => !places.has(place)).length
+    moved += [...(await replicaLocations(cluster))].filter((place) => !places.has(place)).length
     least += needed
-    await pause(CALM_MS)
+    await pause(STEADY_MS)
     load.takePhase()
   }
   load.stop()
@@ -186,7 +186,7 @@ try {
     const picture = lineChart(
       'A cluster grows and shrinks under load',
       [
-        { name: 'responses', unit: 'per second', values: seconds.map(({ answers }) => answers) },
+        { name: 'responses', unit: 'per second', values: seconds.map(({ responses }) => responses) },
         { name: 'p99', unit: 'ms', values: seconds.map(({ p99Ms }) => p99Ms) },
       ],
       marks,

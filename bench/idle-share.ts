@@ -3,16 +3,16 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 
 /** Clock ticks per second in /proc (USER_HZ). */
-const TICKS = 100
+const TICKS_PER_SECOND = 100
 
 /** The cumulative CPU time of a process, in seconds. */
-export function spent(pid: number): number {
+export function cpuSeconds(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
-  return (Number(fields[11]) + Number(fields[12])) / TICKS
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
 }
 
 /** The time that a process's threads spent runnable but waiting for a CPU, in seconds. */
-export function waited(pid: number): number {
+export function runQueueSeconds(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`)
   return threads.reduce((sum, thread) => sum + waitedByThread(`/proc/${pid}/task/${thread}`), 0)
 }
@@ -28,7 +28,7 @@ function waitedByThread(directory: string): number {
 }
 
 /** The number of times that a process's main thread blocked and was woken. */
-export function wakes(pid: number): number {
+export function wakeupCount(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
   return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)![1])
 }
@@ -44,9 +44,9 @@ export function peakMib(pid: number): number {
 }
 
 /** The mean fraction of a core that each process uses over `seconds`. */
-export async function idleShare(pids: readonly number[], seconds = 20): Promise<number> {
-  const before = pids.map(spent)
+export async function meanCpuShare(pids: readonly number[], seconds = 20): Promise<number> {
+  const before = pids.map(cpuSeconds)
   await pause(seconds * 1000)
-  const used = pids.map((pid, at) => spent(pid) - before[at]!)
+  const used = pids.map((pid, at) => cpuSeconds(pid) - before[at]!)
   return used.reduce((sum, each) => sum + each, 0) / pids.length / seconds
 }

@@ -50,11 +50,11 @@ const node = spawn(
 )
 
 /** The node's current and peak resident memory, in MiB. */
-function resident(): { readonly now: number; readonly most: number } {
+function resident(): { readonly now: number; readonly peak: number } {
   const status = readFileSync(`/proc/${node.pid!}/status`, 'utf8')
   const of = (name: string): number =>
     Math.round((Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)?.[1]) * 1024) / MIB)
-  return { now: of('VmRSS'), most: of('VmHWM') }
+  return { now: of('VmRSS'), peak: of('VmHWM') }
 }
 
 async function connected(): Promise<RingKvClient> {
@@ -81,7 +81,7 @@ async function makeKeyspace(): Promise<void> {
   }
 }
 
-const counts = { done: 0, refused: 0 }
+const counts = { done: 0, rejected: 0 }
 let active = true
 
 async function work(kv: RingKvClient, client: number): Promise<void> {
@@ -95,7 +95,7 @@ async function work(kv: RingKvClient, client: number): Promise<void> {
       counts.done++
     } catch (error) {
       if (!(error instanceof RingKvError)) throw error
-      counts.refused++
+      counts.rejected++
       await pause(100)
     }
   }
@@ -111,9 +111,9 @@ try {
   const workers = clients.map((kv, client) => work(kv, client))
   for (let second = 10; second <= SECONDS; second += 10) {
     await pause(10_000)
-    const { now, most } = resident()
+    const { now, peak } = resident()
     console.log(
-      `${second} s: ${counts.done} done, ${counts.refused} rejected, ${now} MiB (peak ${most})`,
+      `${second} s: ${counts.done} done, ${counts.rejected} rejected, ${now} MiB (peak ${peak})`,
     )
   }
   active = false
@@ -121,9 +121,9 @@ try {
   await Promise.all(clients.map((kv) => kv.close()))
   await pause(5_000)
   const limit = Math.round(getHeapStatistics().heap_size_limit / MIB)
-  const { now, most } = resident()
+  const { now, peak } = resident()
   console.log(
-    `afterwards ${now} MiB, peak ${most}; the default heap limit of Node.js is ${limit} MiB`,
+    `afterwards ${now} MiB, peak ${peak}; the default heap limit of Node.js is ${limit} MiB`,
   )
 } finally {
   node.kill()

@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Worker } from 'node:worker_threads'
-import { residentMib, spent } from './idle-share.ts'
+import { residentMib, cpuSeconds } from './idle-share.ts'
 
 const NODES = [1, 2, 3] as const
 /**
@@ -114,7 +114,7 @@ async function allLed(nodes: readonly number[], sinceMs: number): Promise<number
 /** A node's cumulative CPU seconds and current resident MiB. */
 function used(node: number): { readonly cpu: number; readonly rss: number } {
   const { pid } = children.get(node)!
-  return { cpu: spent(pid!), rss: residentMib(pid!) }
+  return { cpu: cpuSeconds(pid!), rss: residentMib(pid!) }
 }
 
 async function idle(): Promise<void> {

@@ -46,7 +46,7 @@ const memberOf = (id: number) => ({
 })
 
 /** Cumulative CPU time in milliseconds. Wall-clock time is unreliable on a busy machine. */
-function spentMs(): number {
+function cpuMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1000
 }
@@ -55,9 +55,9 @@ function spentMs(): number {
 function sliceCosts(step: () => boolean): number[] {
   const costs: number[] = []
   for (let goesOn = true; goesOn;) {
-    const from = spentMs()
+    const from = cpuMs()
     goesOn = step()
-    costs.push(spentMs() - from)
+    costs.push(cpuMs() - from)
   }
   return costs
 }
@@ -116,7 +116,7 @@ const reports = new Map(
 )
 const observations: Observations = { ...NOTHING_OBSERVED, shards: reports }
 const decide = (deciding: PlacementScheduler, now: number) => {
-  const from = spentMs()
+  const from = cpuMs()
   deciding.schedule({
     view: machine.view,
     replicas: REPLICAS,
@@ -125,7 +125,7 @@ const decide = (deciding: PlacementScheduler, now: number) => {
     tasks: machine.tasks(),
     now: timestamp(now),
   })
-  return spentMs() - from
+  return cpuMs() - from
 }
 
 const deciding = new PlacementScheduler()
@@ -177,7 +177,7 @@ function mapMiB(): number {
 }
 
 /** A status report with statistics for a tenth of the shards that the node leads. */
-function heartbeatOf(id: number): Buffer {
+function statusReportOf(id: number): Buffer {
   const { addresses, labels, capacity: weight, version } = memberOf(id)
   const led = Array.from({ length: SHARDS / NODES / 10 }, (_, at) => ({
     shard: shardId(id * 100 + at),
@@ -196,7 +196,7 @@ function heartbeatOf(id: number): Buffer {
 }
 
 /** The fraction of a core needed to process the status reports of all nodes. */
-function heartbeatShare(): number {
+function statusReportShare(): number {
   for (let id = 1; id < NODES; id++) {
     const { capacity: weight, ...told } = memberOf(id)
     const own = {
@@ -228,14 +228,14 @@ function heartbeatShare(): number {
     askSplit: () => Promise.resolve(''),
     askLeader: () => Promise.reject(new Error('no leader in this benchmark')),
   })
-  const frames = Array.from({ length: NODES - 1 }, (_, at) => heartbeatOf(at + 1))
+  const frames = Array.from({ length: NODES - 1 }, (_, at) => statusReportOf(at + 1))
   const costs = Array.from({ length: RUNS }, () => {
-    const from = spentMs()
+    const from = cpuMs()
     for (const frame of frames) {
       const { rejection } = controller.heartbeat(decodeStatusReport(wire.HeartbeatRequest.decode(frame)))
       if (rejection !== undefined) throw new Error(rejection.message)
     }
-    return spentMs() - from
+    return cpuMs() - from
   })
   return Math.min(...costs) / 1000
 }
@@ -249,7 +249,7 @@ const figures: readonly (readonly [what: string, value: number, most: number])[]
   ['replicas per node, max / mean', Math.max(...loads.values()) / mean, 1.15],
   ['memory, MiB', memory, 1024],
   ['shard map on a gateway, MiB', mapMiB(), 16],
-  ['status reports, cores', heartbeatShare(), 0.3],
+  ['status reports, cores', statusReportShare(), 0.3],
 ]
 for (const [what, value, most] of figures) {
   const verdict = value <= most ? 'reached' : 'MISSED'

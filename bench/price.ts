@@ -15,7 +15,7 @@ import { Matrix, solve } from 'ml-matrix'
 import { runBlock, type Measure } from './compare/measure.ts'
 import { machineText, table, titleOf } from './compare/report.ts'
 import { startRingKv, type RingKvSystem } from './compare/ringkv.ts'
-import { idleShare, wakes } from './idle-share.ts'
+import { meanCpuShare, wakeupCount } from './idle-share.ts'
 
 const { values } = parseArgs({ options: { seconds: { type: 'string', default: '8' } } })
 const RUN_MS = Number(values.seconds) * 1000
@@ -40,7 +40,7 @@ interface Run {
 }
 
 async function run(system: RingKvSystem, measure: Measure, shards: number): Promise<Run> {
-  const woken = (): number => system.pids.reduce((sum, pid) => sum + wakes(pid), 0)
+  const woken = (): number => system.pids.reduce((sum, pid) => sum + wakeupCount(pid), 0)
   const [before, wokenBefore] = [await system.entries(), woken()]
   const { serverMicros, operations } = await runBlock(system, measure, RUN_MS)
   const entries = ((await system.entries()) - before) / operations
@@ -60,7 +60,7 @@ for (const shards of SHARDS) {
   const system = await startRingKv({ shards })
   try {
     await pause(SETTLE_MS)
-    const share = system.pids.length * (await idleShare(system.pids))
+    const share = system.pids.length * (await meanCpuShare(system.pids))
     idle.push(`${(share * 100).toFixed(1)} % with ${shards} shards`)
     await runBlock(system, { workload: 'put', inFlight: 256 }, WARM_UP_MS)
     const puts = PUTS_IN_FLIGHT.map((inFlight): Measure => ({ workload: 'put', inFlight }))

@@ -30,7 +30,7 @@ const SIZES = [3, 6, 12]
 const WARM_SECONDS = 15
 const SHARDS = 48
 /** Requests in flight per node; enough to saturate it. */
-const OPEN_PER_NODE = 128
+const IN_FLIGHT_PER_NODE = 128
 const KEYS = 10_000
 const VALUE = 'x'.repeat(256)
 /** The CPU quota period. It is short, so that a throttled node never pauses for long. */
@@ -54,7 +54,7 @@ class CpuShare {
     } else writeFileSync(join(this.path, 'cpu.max'), `${quota} ${PERIOD_MICROS}`)
   }
 
-  hold(pid: number): void {
+  add(pid: number): void {
     writeFileSync(join(this.path, 'cgroup.procs'), `${pid}`)
   }
 
@@ -72,35 +72,35 @@ class CpuShare {
 
 const shares = new Map<ClusterNode, CpuShare>()
 
-function hold(node: ClusterNode): void {
+function throttle(node: ClusterNode): void {
   const share = shares.get(node) ?? new CpuShare(`ringkv-${process.pid}-${node.id}`)
-  share.hold(node.process!.pid)
+  share.add(node.process!.pid)
   shares.set(node, share)
 }
 
 /** Measures responses per second with every node saturated. Half of the requests are puts. */
 async function capacity(kv: RingKvClient, nodes: number, seconds: number): Promise<number> {
-  let answers = 0
+  let responses = 0
   let isOver = false
   let sent = 0
   const worker = async (): Promise<void> => {
     while (!isOver) {
       const key = `key${(sent * 7919) % KEYS}`
       await (sent++ % 2 === 0 ? kv.put(key, VALUE) : kv.get(key))
-      answers++
+      responses++
     }
   }
-  const workers = Array.from({ length: OPEN_PER_NODE * nodes }, worker)
+  const workers = Array.from({ length: IN_FLIGHT_PER_NODE * nodes }, worker)
   await pause(5_000)
-  answers = 0
+  responses = 0
   await pause(seconds * 1000)
-  const rate = answers / seconds
+  const rate = responses / seconds
   isOver = true
   await Promise.all(workers)
   return rate
 }
 
-async function isEven(cluster: Cluster): Promise<boolean> {
+async function isBalanced(cluster: Cluster): Promise<boolean> {
   const nodes = await cluster.nodes[0]!.admin.listNodes()
   const most = (counts: number[]): number =>
     Math.max(...counts) / (counts.reduce((sum, count) => sum + count, 0) / counts.length)
@@ -118,10 +118,10 @@ try {
   console.log('| --: | --: | --: |')
   for (const size of SIZES) {
     while (cluster.nodes.length < size) await cluster.join()
-    await eventually('replicas and leaders are balanced', () => isEven(cluster), MOVED_WITHIN_MS)
+    await eventually('replicas and leaders are balanced', () => isBalanced(cluster), MOVED_WITHIN_MS)
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     await capacity(kv, size, WARM_SECONDS * (size / SIZES[0]!))
-    for (const node of cluster.nodes) hold(node)
+    for (const node of cluster.nodes) throttle(node)
     const rate = await capacity(kv, size, SECONDS)
     for (const share of shares.values()) share.lift()
     await kv.close()

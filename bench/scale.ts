@@ -24,7 +24,7 @@ import { HeartbeatOutbox } from '../src/server/peers/beat-outbox.ts'
 import { IDLE_HEARTBEATS_MAX } from '../src/server/peers/near-peers.ts'
 import { HEALTHY } from '../src/server/peers/peer-standings.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { idleShare } from './idle-share.ts'
+import { meanCpuShare } from './idle-share.ts'
 
 const NODES = 1000
 /** Number of nodes that replicate the placement log and send map updates to the others. */
@@ -40,7 +40,7 @@ const SETTLE_MS = 20_000
 type Phase = 'quiet' | 'beats' | 'reports' | 'maps'
 
 const HUB = nodeId(1)
-const ANSWER = {
+const RESPONSE = {
   ...{ notLeader: false, leader: HUB, wantFull: false, certain: true, identity: 'disk' },
   ...{ wallMicros: 1_700_000_000_000_000, mapVersion: 7, rejection: undefined },
 }
@@ -64,7 +64,7 @@ async function memberOf(node: NodeId): Promise<Member> {
     clockReading: () => undefined,
     peerHeartbeat: () => undefined,
     peerLost: () => undefined,
-    statusReport: () => ANSWER,
+    statusReport: () => RESPONSE,
     watchMap: (_, push) => void watchers.add(push),
   }
   const options = {
@@ -87,7 +87,7 @@ async function memberOf(node: NodeId): Promise<Member> {
   return { transport, outbox, address: `127.0.0.1:${port}`, watchers }
 }
 
-function sendBeats({ outbox }: Member, peers: readonly NodeId[]): void {
+function sendHeartbeats({ outbox }: Member, peers: readonly NodeId[]): void {
   const micros = Math.round(performance.now() * 1000)
   const clock = {
     ...{ wallMicros: micros, agreedMicros: micros, confirmed: true },
@@ -98,7 +98,7 @@ function sendBeats({ outbox }: Member, peers: readonly NodeId[]): void {
 }
 
 /** Runs the peers, in the child process. */
-async function crowd(hub: string): Promise<void> {
+async function runPeers(hub: string): Promise<void> {
   const members = await Promise.all(others().map(memberOf))
   for (const { transport } of members) transport.setPeer(HUB, hub)
   let phase: Phase = 'quiet'
@@ -121,7 +121,7 @@ async function crowd(hub: string): Promise<void> {
     setTimeout(
       () => {
         setInterval(() => {
-          if (phase === 'beats') sendBeats(member, [HUB])
+          if (phase === 'beats') sendHeartbeats(member, [HUB])
           if (phase === 'reports') void member.transport.reportStatus(HUB, report)
         }, INTERVAL_MS)
       },
@@ -155,7 +155,7 @@ async function shareIn(phase: Phase, run: () => void): Promise<number> {
 
 interface Prices {
   /** CPU seconds to send one heartbeat and receive one. */
-  readonly beat: number
+  readonly heartbeat: number
   /** CPU seconds per status report, on the placement leader. */
   readonly report: number
   /** CPU seconds per map update, on the sender. */
@@ -176,7 +176,7 @@ async function prices(): Promise<Prices> {
   }
   const quiet = await during('quiet', () => undefined)
   const peerBytes = (process.memoryUsage.rss() - before) / PEERS
-  const beats = await during('beats', () => sendBeats(hub, others()))
+  const heartbeats = await during('beats', () => sendHeartbeats(hub, others()))
   const reports = await during('reports', () => undefined)
   const maps = await during('maps', () => {
     for (const push of hub.watchers) push(CHANGE)
@@ -184,30 +184,30 @@ async function prices(): Promise<Prices> {
   child.kill()
   hub.transport.close()
   const priceOf = (share: number): number => (share - quiet) / ((PEERS * 1000) / INTERVAL_MS)
-  return { beat: priceOf(beats), report: priceOf(reports), change: priceOf(maps), peerBytes }
+  return { heartbeat: priceOf(heartbeats), report: priceOf(reports), change: priceOf(maps), peerBytes }
 }
 
 /** The fraction of a core that each node of an idle three-node cluster uses. */
-async function alone(): Promise<number> {
+async function baselineShare(): Promise<number> {
   const cluster = await Cluster.start({ shards: 32 })
   try {
     await pause(SETTLE_MS)
-    return await idleShare(cluster.nodes.map(({ process: child }) => child!.pid))
+    return await meanCpuShare(cluster.nodes.map(({ process: child }) => child!.pid))
   } finally {
     await cluster.destroy()
   }
 }
 
 async function main(): Promise<void> {
-  const own = await alone()
-  const { beat, report, change, peerBytes } = await prices()
+  const own = await baselineShare()
+  const { heartbeat, report, change, peerBytes } = await prices()
   const micros = (seconds: number): string => (seconds * 1e6).toFixed(0)
   const percent = (share: number): string => (share * 100).toFixed(1)
-  const shareOf = (peers: number): number => (beat * peers * 1000) / INTERVAL_MS
+  const shareOf = (peers: number): number => (heartbeat * peers * 1000) / INTERVAL_MS
   const few = shareOf(IDLE_HEARTBEATS_MAX)
   console.log('| message | CPU time, µs |')
   console.log('| --- | --: |')
-  console.log(`| heartbeat, sent and received | ${micros(beat)} |`)
+  console.log(`| heartbeat, sent and received | ${micros(heartbeat)} |`)
   console.log(`| status report, on the placement leader | ${micros(report)} |`)
   console.log(`| map update, per recipient | ${micros(change)} |`)
   console.log(`\neach peer needs ${(peerBytes / 1024).toFixed(0)} KiB of memory\n`)
@@ -220,13 +220,13 @@ async function main(): Promise<void> {
     `| with ${NODES - 1} heartbeats per interval | ${percent(own + shareOf(NODES - 1))} |`,
   )
   console.log(`| additional on the placement leader | ${percent(report * (NODES - 1))} |`)
-  const told = (NODES / MAP_SOURCES) * change
-  console.log(`| one map update per second, on a sender | ${percent(told)} |`)
+  const mapUpdateShare = (NODES / MAP_SOURCES) * change
+  console.log(`| one map update per second, on a sender | ${percent(mapUpdateShare)} |`)
   if (own + few > IDLE_MAX) process.exitCode = 1
 }
 
 const [hub] = process.argv.slice(2)
-if (process.send !== undefined && hub !== undefined) await crowd(hub)
+if (process.send !== undefined && hub !== undefined) await runPeers(hub)
 else {
   await main()
   process.exit()

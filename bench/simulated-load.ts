@@ -51,8 +51,8 @@ export async function startLoad(workload: Workload, inFlight: number, keys: numb
   })
   const { time, network } = cluster
   network.latencyMs = () => HOP_MS[random.integer(0, HOP_MS.length - 1)]!
-  const life = await time.settled(new ClientFactory(cluster, random).make(), 'a client')
-  const { dispatcher } = life.client
+  const clientRun = await time.waitFor(new ClientFactory(cluster, random).create(), 'a client')
+  const { dispatcher } = clientRun.client
   const source = new TaskSource(plan, dispatcher, random, new Uint8Array())
   const nextTask = source.next()
   let done = 0
@@ -68,7 +68,7 @@ export async function startLoad(workload: Workload, inFlight: number, keys: numb
     await time.until(() => filled === plan.keys, 'keys to read')
   }
 
-  function keepOneUnderWay(): void {
+  function keepOneInFlight(): void {
     const task = nextTask()
     const age = dispatcher.clusterClock.now()
     let losses = 0
@@ -86,7 +86,7 @@ export async function startLoad(workload: Workload, inFlight: number, keys: numb
           }
           if (error !== undefined) throw error
           done++
-          keepOneUnderWay()
+          keepOneInFlight()
         },
         age,
       )
@@ -95,7 +95,7 @@ export async function startLoad(workload: Workload, inFlight: number, keys: numb
   }
 
   await fill()
-  for (let i = 0; i < inFlight; i++) keepOneUnderWay()
+  for (let i = 0; i < inFlight; i++) keepOneInFlight()
   return async (ms) => {
     done = lost = 0
     await time.pass(ms)

@@ -75,9 +75,9 @@ interface Use {
 }
 
 /** A node's memory usage, in MiB. */
-async function useOf(id: number): Promise<Use> {
-  const answer = await fetch(`http://127.0.0.1:${BASE_PORT + 100 + id}/metrics`)
-  const text = await answer.text()
+async function memoryOf(id: number): Promise<Use> {
+  const response = await fetch(`http://127.0.0.1:${BASE_PORT + 100 + id}/metrics`)
+  const text = await response.text()
   const of = (name: string): number =>
     Math.round(Number(new RegExp(`^${name} (\\S+)`, 'm').exec(text)?.[1]) / MIB)
   return {
@@ -88,7 +88,7 @@ async function useOf(id: number): Promise<Use> {
 }
 
 const random = new SeededRandom(1)
-const counts = { done: 0, found: 0, refused: 0, failed: 0 }
+const counts = { done: 0, found: 0, rejected: 0, failed: 0 }
 
 function operation(kv: RingKvClient, number: number): Promise<unknown> {
   const key = `key-${random.integer(0, KEYS - 1)}`
@@ -107,7 +107,7 @@ async function load(kv: RingKvClient, untilMs: number): Promise<void> {
       operation(kv, begun).then(
         () => counts.done++,
         (error: unknown) => {
-          if (error instanceof RingKvError && error.code === 'OVERLOADED') counts.refused++
+          if (error instanceof RingKvError && error.code === 'OVERLOADED') counts.rejected++
           else counts.failed++
         },
       )
@@ -125,11 +125,11 @@ try {
   console.log(`limit ${LIMIT_BYTES / MIB} MiB per node; total (heap, off-heap) in MiB`)
   for (let minute = 1; minute <= MINUTES; minute++) {
     await pause(MINUTE_MS)
-    const uses = await Promise.all(NODES.map(useOf))
+    const uses = await Promise.all(NODES.map(memoryOf))
     seen.push(uses)
     const shown = uses.map(({ all, heap, outside }) => `${all} (${heap}, ${outside})`)
     console.log(
-      `${minute} min  ${shown.join('  ')}  done ${counts.done} rejected ${counts.refused}`,
+      `${minute} min  ${shown.join('  ')}  done ${counts.done} rejected ${counts.rejected}`,
     )
   }
   await loading
@@ -142,7 +142,7 @@ try {
     `peak ${most} MiB; ${before} after two thirds, ${last} at the end; ${counts.failed} failed`,
   )
   console.log(`${counts.found} gets found a value`)
-  if (most > LIMIT_BYTES / MIB || !isFlat || counts.failed + counts.refused > 0)
+  if (most > LIMIT_BYTES / MIB || !isFlat || counts.failed + counts.rejected > 0)
     process.exitCode = 1
 } finally {
   for (const child of children) child.kill()

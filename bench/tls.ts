@@ -38,7 +38,7 @@ async function start(secure: boolean): Promise<System> {
   const basePort = await freeBasePort()
   const where = ['--data', data, '--base-port', String(basePort)]
   const dev = new Child(kvctlProgram(), ['dev', ...where, ...(secure ? ['--secure'] : [])])
-  await dev.says('RingKV is running', START_MS)
+  await dev.waitForOutput('RingKV is running', START_MS)
   const kv = await RingKv.connect(
     [1, 2, 3].map((node) => `127.0.0.1:${basePort + node}`),
     secure ? { tls: userFiles(data) } : {},
@@ -48,8 +48,8 @@ async function start(secure: boolean): Promise<System> {
     version: '',
     pids: [],
     begin: (workload) => (done) => {
-      const answer = workload === 'put' ? kv.put(anyKey(), anyValue()) : kv.get(anyKey())
-      answer.then(() => done(), done)
+      const response = workload === 'put' ? kv.put(anyKey(), anyValue()) : kv.get(anyKey())
+      response.then(() => done(), done)
     },
     stop: async () => {
       await kv.close()

@@ -13,7 +13,7 @@ import { SeededRandom } from '../src/base/random.ts'
 import { newHistogram, recordMicros } from '../src/cli/kvbench/histogram.ts'
 import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { latenessAt, since, ticksLaterThan, type Lateness } from './lateness.ts'
+import { lagHistogramAt, since, ticksLaterThan, type LagHistogram } from './lateness.ts'
 
 const { values } = parseArgs({
   options: {
@@ -83,10 +83,10 @@ async function observe(
 }
 
 /** The event-loop lag of the running nodes, by node id. */
-async function lateness(): Promise<ReadonlyMap<number, Lateness>> {
-  const all = new Map<number, Lateness>()
+async function lateness(): Promise<ReadonlyMap<number, LagHistogram>> {
+  const all = new Map<number, LagHistogram>()
   for (const { id, running } of cluster.nodes) {
-    if (running) all.set(id, await latenessAt(cluster.metricsPorts[id - 1]!))
+    if (running) all.set(id, await lagHistogramAt(cluster.metricsPorts[id - 1]!))
   }
   return all
 }

@@ -93,11 +93,11 @@ export async function putFenced(
  */
 export class FencedResource {
   readonly accepted: string[] = []
-  private greatest = 0
+  private highestToken = 0
 
   write(token: number, what: string): void {
-    if (token < this.greatest) throw new Fenced(`token ${token} is older than ${this.greatest}`)
-    this.greatest = token
+    if (token < this.highestToken) throw new Fenced(`token ${token} is older than ${this.highestToken}`)
+    this.highestToken = token
     this.accepted.push(what)
   }
 }
@@ -106,28 +106,28 @@ export class FencedResource {
  * Demonstrates fencing: a holder pauses for longer than its lease, a second client takes over, and
  * the first holder's late writes are rejected.
  */
-export async function tellStory(
+export async function runDemo(
   first: RingKvClient,
   second: RingKvClient,
   pause: (ms: number) => Promise<void>,
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<FencedResource> {
   const lock = 'lock:report'
   const printer = new FencedResource()
   const early = await acquire(first, lock, 2_000)
-  say(`first   holds the lock, token ${early!.token}`)
-  say(
+  print(`first   holds the lock, token ${early!.token}`)
+  print(
     `second  acquires it too: ${(await acquire(second, lock, 2_000)) === undefined ? 'no' : 'yes'}`,
   )
   await putFenced(first, early!, 'report', 'by the first')
   printer.write(early!.token, 'first')
-  say('first   writes, then pauses for longer than its lease')
+  print('first   writes, then pauses for longer than its lease')
   await pause(2_500)
   const late = await acquire(second, lock, 10_000)
-  say(`second  holds the lock, token ${late!.token}`)
+  print(`second  holds the lock, token ${late!.token}`)
   await putFenced(second, late!, 'report', 'by the second')
   printer.write(late!.token, 'second')
-  say('first   resumes')
+  print('first   resumes')
   const toPrinter = (): void => printer.write(early!.token, 'first, late')
   for (const write of [
     () => putFenced(first, early!, 'report', 'by the first, late'),
@@ -135,14 +135,14 @@ export async function tellStory(
   ]) {
     try {
       await write()
-      say('first   writes: fencing has failed')
+      print('first   writes: fencing has failed')
     } catch (error) {
       if (!(error instanceof Fenced)) throw error
-      say(`first   is rejected: ${error.message}`)
+      print(`first   is rejected: ${error.message}`)
     }
   }
   await release(second, late!)
-  say(`        the report was written ${String((await first.get('report'))?.value)}`)
+  print(`        the report was written ${String((await first.get('report'))?.value)}`)
   return printer
 }
 
@@ -150,7 +150,7 @@ async function main(addresses: readonly string[]): Promise<void> {
   const first = await RingKv.connect(addresses)
   const second = await RingKv.connect(addresses)
   try {
-    await tellStory(first, second, (ms) => sleep(ms), console.log)
+    await runDemo(first, second, (ms) => sleep(ms), console.log)
   } finally {
     await Promise.all([first.close(), second.close()])
   }

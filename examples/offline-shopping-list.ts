@@ -24,70 +24,70 @@ export type Connect = (actor: string) => Promise<RingKvClient>
  * Runs the scenario. `connect` returns a client for the named device, and `print` receives the
  * output.
  */
-export async function tellStory(connect: Connect, say: (line: string) => void): Promise<void> {
+export async function runDemo(connect: Connect, print: (line: string) => void): Promise<void> {
   const home = await connect('home')
   await home.put(LIST, ['milk', 'eggs', 'bread'])
   await home.put(STOCK, 10n)
-  say('at home      list: milk, eggs, bread      stock of oats: 10')
+  print('at home      list: milk, eggs, bread      stock of oats: 10')
 
   // Both tablets fetch the keys. After that, they can edit without a connection.
   const kitchen = new OfflineSession({ actor: 'tablet-kitchen' })
   const hall = new OfflineSession({ actor: 'tablet-hall' })
-  const [kitchenLine, hallLine] = [await connect(kitchen.actor), await connect(hall.actor)]
-  await kitchen.fetch(kitchenLine, [LIST, STOCK])
-  await hall.fetch(hallLine, [LIST, STOCK])
+  const [kitchenClient, hallClient] = [await connect(kitchen.actor), await connect(hall.actor)]
+  await kitchen.fetch(kitchenClient, [LIST, STOCK])
+  await hall.fetch(hallClient, [LIST, STOCK])
 
-  say('')
-  say('The connection is lost.')
+  print('')
+  print('The connection is lost.')
   kitchen.listRemove(LIST, ['milk'])
   kitchen.listAppend(LIST, ['flour'])
   kitchen.increment(STOCK, -2n)
-  say(`  kitchen    list: ${shown(kitchen)}   takes 2 oats: ${String(kitchen.get(STOCK))}`)
+  print(`  kitchen    list: ${formatList(kitchen)}   takes 2 oats: ${String(kitchen.get(STOCK))}`)
   hall.listPrepend(LIST, ['candles'])
   hall.increment(STOCK, 6n)
-  say(`  hall       list: ${shown(hall)}   puts 6 oats in: ${String(hall.get(STOCK))}`)
+  print(`  hall       list: ${formatList(hall)}   puts 6 oats in: ${String(hall.get(STOCK))}`)
 
   // Simulates a restart of the tablet: the exported text contains the session's whole state.
   const afterRestart = OfflineSession.import(kitchen.export())
 
-  say('')
-  say('The connection is back.')
-  await commit('kitchen', afterRestart, kitchenLine, say)
-  await commit('hall', hall, hallLine, say)
+  print('')
+  print('The connection is back.')
+  await commit('kitchen', afterRestart, kitchenClient, print)
+  await commit('hall', hall, hallClient, print)
 
-  say('')
-  say('Offline once more, and this time both change the same element.')
-  await afterRestart.fetch(kitchenLine, [LIST, STOCK])
-  afterRestart.put(LIST, changed(afterRestart, 'eggs', 'six eggs'))
+  print('')
+  print('Offline once more, and this time both change the same element.')
+  await afterRestart.fetch(kitchenClient, [LIST, STOCK])
+  afterRestart.put(LIST, withReplaced(afterRestart, 'eggs', 'six eggs'))
   afterRestart.increment(STOCK, 1n)
-  hall.put(LIST, changed(hall, 'eggs', 'a dozen eggs'))
+  hall.put(LIST, withReplaced(hall, 'eggs', 'a dozen eggs'))
   hall.increment(STOCK, 2n)
-  await commit('kitchen', afterRestart, kitchenLine, say)
-  await commit('hall', hall, hallLine, say)
+  await commit('kitchen', afterRestart, kitchenClient, print)
+  await commit('hall', hall, hallClient, print)
 
-  say('')
-  say('Nothing was written. The user compares both versions and resolves the conflict:')
-  await hall.takeTheirs(hallLine, [LIST])
-  hall.put(LIST, changed(hall, 'six eggs', 'ten eggs'))
-  await commit('hall', hall, hallLine, say)
+  print('')
+  print('Nothing was written. The user compares both versions and resolves the conflict:')
+  await hall.takeTheirs(hallClient, [LIST])
+  hall.put(LIST, withReplaced(hall, 'six eggs', 'ten eggs'))
+  await commit('hall', hall, hallClient, print)
 }
 
 async function commit(
   name: string,
   session: OfflineSession,
   kv: RingKvClient,
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<void> {
   try {
     const results = await session.commit(kv)
     const outcomes = results.map(({ key, outcome }) => `${key} ${String(outcome)}`)
-    say(`  ${name.padEnd(10)} ${outcomes.join(', ')}`)
-    say(`             list: ${shown(session)}      stock of oats: ${String(session.get(STOCK))}`)
+    print(`  ${name.padEnd(10)} ${outcomes.join(', ')}`)
+    print(`             list: ${formatList(session)}      stock of oats: ${String(session.get(STOCK))}`)
   } catch (error) {
     if (!isConflict(error)) throw error
-    say(`  ${name.padEnd(10)} rejected: ${error.message}`)
+    print(`  ${name.padEnd(10)} rejected: ${error.message}`)
     for (const conflict of error.details!.conflicts) {
-      for (const line of describeConflict(conflict).split('\n')) say(`    ${line}`)
+      for (const line of describeConflict(conflict).split('\n')) print(`    ${line}`)
     }
   }
 }
@@ -96,19 +96,19 @@ function listOf(session: OfflineSession): readonly string[] {
   return (session.get(LIST) ?? []) as readonly string[]
 }
 
-function shown(session: OfflineSession): string {
+function formatList(session: OfflineSession): string {
   return listOf(session).join(', ')
 }
 
 /** Returns the list with the element `from` replaced by `to`. */
-function changed(session: OfflineSession, from: string, to: string): string[] {
+function withReplaced(session: OfflineSession, from: string, to: string): string[] {
   return listOf(session).map((element) => (element === from ? to : element))
 }
 
 async function main(addresses: readonly string[]): Promise<void> {
   const connections: RingKvClient[] = []
   try {
-    await tellStory(
+    await runDemo(
       async (actor) => {
         const connection = await RingKv.connect(addresses, { actor })
         connections.push(connection)

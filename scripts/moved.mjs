@@ -36,7 +36,7 @@ const names = namesOfFiles()
 const changed = []
 for (const path of texts) {
   const before = readFileSync(path, 'utf8')
-  const after = renamed(withWays(path, before))
+  const after = renamed(withUpdatedPaths(path, before))
   if (after === before) continue
   writeFileSync(path, after)
   changed.push(moves.get(path) ?? path)
@@ -69,7 +69,7 @@ function fail(message) {
 }
 
 /** Updates relative imports and links, in moved and unmoved files alike. */
-function withWays(path, text) {
+function withUpdatedPaths(path, text) {
   const way = path.endsWith('.md') ? LINK : /\.(ts|mjs|cjs|js)$/.test(path) ? IMPORT : undefined
   if (way === undefined) return text
   const directory = dirname(path)

@@ -66,8 +66,8 @@ function fill(root: string, withNode: boolean): void {
 function manifestOf(root: string): string {
   const entries = readdirSync(root, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => !entry.isDirectory())
-  const stranger = files.find((entry) => !entry.isFile())
-  if (stranger !== undefined) throw new Error(`${stranger.name} is neither file nor directory`)
+  const specialFile = files.find((entry) => !entry.isFile())
+  if (specialFile !== undefined) throw new Error(`${specialFile.name} is neither file nor directory`)
   const paths = files.map((entry) => relative(root, join(entry.parentPath, entry.name)))
   return paths
     .sort()

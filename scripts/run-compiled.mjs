@@ -22,7 +22,7 @@ const COMPILED = join(ROOT, '.compiled')
 const RELATIVE_IMPORT = /^(?:import|export) [^;]*?['"](\.{1,2}\/[^'"]+)['"]/gm
 
 /** The path of a source file's compiled output. */
-function placeOf(source) {
+function outputPathOf(source) {
   return join(COMPILED, relative(ROOT, source)).replace(/\.ts$/, '.js')
 }
 
@@ -57,19 +57,19 @@ async function compilerOf() {
 
 /** Returns the compiled code, and recompiles it if the source has changed. */
 async function compiled(source) {
-  const place = placeOf(source)
+  const outputPath = outputPathOf(source)
   const { mtime } = statSync(source)
-  if (existsSync(place) && statSync(place).mtime.getTime() === mtime.getTime())
-    return readFileSync(place, 'utf8')
+  if (existsSync(outputPath) && statSync(outputPath).mtime.getTime() === mtime.getTime())
+    return readFileSync(outputPath, 'utf8')
   const text = readFileSync(source, 'utf8')
   if (source.endsWith('.ts')) transpile ??= await compilerOf()
   const output = source.endsWith('.ts') ? transpile(text, source) : text
-  mkdirSync(dirname(place), { recursive: true })
+  mkdirSync(dirname(outputPath), { recursive: true })
   // Write atomically, because another process may be compiling or reading the same file.
-  const draft = `${place}.${process.pid}`
-  writeFileSync(draft, output)
-  utimesSync(draft, mtime, mtime)
-  renameSync(draft, place)
+  const temporaryPath = `${outputPath}.${process.pid}`
+  writeFileSync(temporaryPath, output)
+  utimesSync(temporaryPath, mtime, mtime)
+  renameSync(temporaryPath, outputPath)
   return output
 }
 
@@ -86,5 +86,5 @@ const [, , program, ...args] = process.argv
 const entry = resolve(program)
 await compileAll(entry)
 process.setSourceMapsEnabled(true)
-process.argv.splice(1, Infinity, placeOf(entry), ...args)
-await import(pathToFileURL(placeOf(entry)).href)
+process.argv.splice(1, Infinity, outputPathOf(entry), ...args)
+await import(pathToFileURL(outputPathOf(entry)).href)

@@ -31,16 +31,16 @@ compareProto()
 function compare(
   name: string,
   entries: readonly string[],
-  keeps?: (current: string, recorded: string) => boolean,
+  isCompatible?: (current: string, recorded: string) => boolean,
 ): void {
   const file = `${FOLDER}/${name}.txt`
   const current = new Set(entries)
   const recorded = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []
-  const gone = recorded.filter((old) => {
-    return !current.has(old) && !entries.some((entry) => keeps?.(entry, old))
+  const removed = recorded.filter((old) => {
+    return !current.has(old) && !entries.some((entry) => isCompatible?.(entry, old))
   })
-  for (const entry of gone) fail(`${file}: removed or changed: ${entry}`)
-  if (gone.length === 0) record(file, Buffer.from(`${[...current].sort().join('\n')}\n`))
+  for (const entry of removed) fail(`${file}: removed or changed: ${entry}`)
+  if (removed.length === 0) record(file, Buffer.from(`${[...current].sort().join('\n')}\n`))
 }
 
 /** Uses buf to detect breaking changes to the proto files. */

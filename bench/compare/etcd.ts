@@ -10,7 +10,7 @@ import protobuf from 'protobufjs'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { freePorts } from '../../test/e2e/harness/ports.ts'
 import { GrpcUnary } from './grpc-unary.ts'
-import { anyKey, anyValue, type Begin, type System } from './system.ts'
+import { anyKey, anyValue, type StartOperation, type System } from './system.ts'
 
 const { root } = protobuf.parse(`
   syntax = "proto3";
@@ -102,11 +102,11 @@ export async function startEtcd(): Promise<System | undefined> {
   const ended = (done: (error?: Error) => void) => (message: Buffer | undefined) => {
     done(message === undefined ? new Error('etcd rejected the request') : undefined)
   }
-  const put: Begin = (done) => {
+  const put: StartOperation = (done) => {
     const request = Put!.encode({ key: Buffer.from(anyKey()), value: anyValue() }).finish()
     puts.call(request, ended(done))
   }
-  const get: Begin = (done) => {
+  const get: StartOperation = (done) => {
     const request = Range!.encode({ key: Buffer.from(anyKey()) }).finish()
     ranges.call(request, ended(done))
   }

@@ -1,7 +1,7 @@
 /** Compares the results of `bench:compare` with the project's performance goals. */
 import { p99Of } from '../lateness.ts'
 import type { Block } from './measure.ts'
-import { advantage, spreadOf, table, type Found } from './report.ts'
+import { advantage, spreadOf, table, type WorkloadResults } from './report.ts'
 import type { Workload } from './system.ts'
 
 /** `floor` is the worst acceptable value. It is above the goal if lower is better. */
@@ -11,7 +11,7 @@ type Goal = readonly [title: string, value: number | undefined, goal: number, fl
  * Returns a Markdown table with a row for each measured goal.
  * @param coldRate RingKV's puts per second right after its start
  */
-export function goalsTable(found: readonly Found[], coldRate: number): string {
+export function goalsTable(found: readonly WorkloadResults[], coldRate: number): string {
   const rows = goalsOf(found, coldRate).flatMap(([title, value, goal, floor]) => {
     if (value === undefined) return []
     const meets = (bound: number): boolean => (goal > floor ? value >= bound : value <= bound)
@@ -21,7 +21,7 @@ export function goalsTable(found: readonly Found[], coldRate: number): string {
   return table(['metric', 'met', 'measured', 'goal', 'floor'], rows)
 }
 
-function goalsOf(found: readonly Found[], coldRate: number): readonly Goal[] {
+function goalsOf(found: readonly WorkloadResults[], coldRate: number): readonly Goal[] {
   const of = (workload: Workload, inFlight: number) =>
     found.find(({ measure }) => measure.workload === workload && measure.inFlight === inFlight)
   const own = (workload: Workload, inFlight: number) => of(workload, inFlight)?.blocks.get('RingKV')

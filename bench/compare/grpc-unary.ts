@@ -13,7 +13,7 @@ const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 const FRAME_HEADER = 9
 const GRPC_HEADER = 5
 const WINDOW_MAX = 2 ** 31 - 1
-const WINDOW_FIRST = 65_535
+const INITIAL_WINDOW = 65_535
 
 const DATA = 0
 const HEADERS = 1
@@ -29,10 +29,10 @@ const END_HEADERS = 4
 
 const SETTING_INITIAL_WINDOW = 4
 
-export type Answered = (message: Buffer | undefined) => void
+export type ResponseCallback = (message: Buffer | undefined) => void
 
 interface Call {
-  readonly answered: Answered
+  readonly answered: ResponseCallback
   message: Buffer | undefined
 }
 
@@ -40,12 +40,12 @@ export class GrpcUnary {
   private readonly socket: Socket
   private readonly firstHeaders: Buffer
   private readonly calls = new Map<number, Call>()
-  private readonly waiting: { readonly request: Uint8Array; readonly answered: Answered }[] = []
+  private readonly waiting: { readonly request: Uint8Array; readonly answered: ResponseCallback }[] = []
   private outbox: Buffer[] = []
   private rest: Buffer = Buffer.alloc(0)
   private nextStream = 1
   /** The remaining flow-control window of the connection, in bytes. */
-  private window = WINDOW_FIRST
+  private window = INITIAL_WINDOW
 
   private constructor(socket: Socket, address: string, path: string) {
     this.socket = socket
@@ -57,7 +57,7 @@ export class GrpcUnary {
     settings.writeUInt16BE(SETTING_INITIAL_WINDOW, 0)
     settings.writeUInt32BE(WINDOW_MAX, 2)
     const window = Buffer.alloc(4)
-    window.writeUInt32BE(WINDOW_MAX - WINDOW_FIRST)
+    window.writeUInt32BE(WINDOW_MAX - INITIAL_WINDOW)
     this.write(PREFACE, frame(SETTINGS, 0, 0, settings), frame(WINDOW_UPDATE, 0, 0, window))
   }
 
@@ -70,21 +70,21 @@ export class GrpcUnary {
   }
 
   /** Sends a request. `onResponse` receives the message, or undefined if the call failed. */
-  call(request: Uint8Array, answered: Answered): void {
+  call(request: Uint8Array, onResponse: ResponseCallback): void {
     const size = GRPC_HEADER + request.length
     if (size > this.window) {
-      this.waiting.push({ request, answered })
+      this.waiting.push({ request, answered: onResponse })
       return
     }
     this.window -= size
     const stream = this.nextStream
     this.nextStream += 2
-    this.calls.set(stream, { answered, message: undefined })
+    this.calls.set(stream, { answered: onResponse, message: undefined })
     const prefix = Buffer.alloc(GRPC_HEADER)
     prefix.writeUInt32BE(request.length, 1)
     // The first request fills the server's HPACK dynamic table; later requests refer to it by
     // index.
-    const headers = stream === 1 ? this.firstHeaders : KNOWN_HEADERS
+    const headers = stream === 1 ? this.firstHeaders : INDEXED_HEADERS
     this.write(
       frame(HEADERS, END_HEADERS, stream, headers),
       frame(DATA, END_STREAM, stream, prefix, request),
@@ -127,7 +127,7 @@ export class GrpcUnary {
     else if (type === WINDOW_UPDATE && stream === 0) {
       this.window += body.readUInt32BE(0)
       const { waiting } = this
-      for (const { request, answered } of waiting.splice(0)) this.call(request, answered)
+      for (const { request, answered: onResponse } of waiting.splice(0)) this.call(request, onResponse)
     } else if (type === GOAWAY) this.socket.destroy()
     const isOver = type === RST_STREAM || (flags & END_STREAM) !== 0
     if (call === undefined || !isOver || (type !== HEADERS && type !== RST_STREAM)) return
@@ -136,7 +136,7 @@ export class GrpcUnary {
   }
 
   private closed(): void {
-    for (const { answered } of this.calls.values()) answered(undefined)
+    for (const { answered: onResponse } of this.calls.values()) onResponse(undefined)
     this.calls.clear()
   }
 }
@@ -159,7 +159,7 @@ function frame(
 /** `:method POST` and `:scheme http`, from the HPACK static table. */
 const STATIC = [0x83, 0x86]
 /** Indexes of the four headers that the first request adds to the dynamic table, newest first. */
-const KNOWN_HEADERS = Buffer.from([...STATIC, 0x80 | 65, 0x80 | 64, 0x80 | 63, 0x80 | 62])
+const INDEXED_HEADERS = Buffer.from([...STATIC, 0x80 | 65, 0x80 | 64, 0x80 | 63, 0x80 | 62])
 
 function headersOf(address: string, path: string): Buffer {
   const text = (value: string): Buffer =>

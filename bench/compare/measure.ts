@@ -5,8 +5,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
-import { peakMib, spent, waited } from '../idle-share.ts'
-import { since, type Lateness } from '../lateness.ts'
+import { peakMib, cpuSeconds, runQueueSeconds } from '../idle-share.ts'
+import { since, type LagHistogram } from '../lateness.ts'
 import type { System, Workload } from './system.ts'
 
 export interface Measure {
@@ -39,7 +39,7 @@ export interface Block {
   /** The highest peak resident memory of any server so far, in MiB. */
   readonly peakMib: number
   /** Event-loop lag of each server, including the unmeasured warm-up. */
-  readonly lateness: readonly Lateness[]
+  readonly lateness: readonly LagHistogram[]
   /** Total number of operations, including those that were not measured. */
   readonly operations: number
 }
@@ -139,5 +139,5 @@ function costsOf({ pids }: System): Costs {
   const { user, system } = process.cpuUsage()
   const sumOf = (seconds: (pid: number) => number): number =>
     pids.reduce((sum, pid) => sum + seconds(pid) * 1e6, 0)
-  return { servers: sumOf(spent), client: user + system, waited: sumOf(waited) }
+  return { servers: sumOf(cpuSeconds), client: user + system, waited: sumOf(runQueueSeconds) }
 }

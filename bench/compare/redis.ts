@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { freePorts } from '../../test/e2e/harness/ports.ts'
-import { anyKey, anyValue, type Begin, type System } from './system.ts'
+import { anyKey, anyValue, type StartOperation, type System } from './system.ts'
 
 const LINE_END = Buffer.from('\r\n')
 
@@ -82,7 +82,7 @@ export async function startRedis(): Promise<System | undefined> {
   })
   const pipeline = new Pipeline(socket)
   const [set, get] = ['SET', 'GET'].map((word) => Buffer.from(word))
-  const begins: Partial<Record<string, Begin>> = {
+  const begins: Partial<Record<string, StartOperation>> = {
     put: (done) => pipeline.send([set!, Buffer.from(anyKey()), anyValue()], done),
     get: (done) => pipeline.send([get!, Buffer.from(anyKey())], done),
   }

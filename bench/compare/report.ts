@@ -7,7 +7,7 @@ import { curveChart, type Curve } from '../chart.ts'
 import { SLICE_MS, type Block, type Measure, type Slice } from './measure.ts'
 
 /** All blocks of one workload, by system name. Blocks of the same round have the same index. */
-export interface Found {
+export interface WorkloadResults {
   readonly measure: Measure
   readonly blocks: ReadonlyMap<string, readonly Block[]>
 }
@@ -35,7 +35,7 @@ export function spreadOf(values: readonly number[]): Spread {
 
 /** RingKV's advantage in throughput or latency, as one ratio per round. */
 export function advantage(
-  { blocks }: Found,
+  { blocks }: WorkloadResults,
   other: string,
   of: 'rate' | 'p50' | 'p99',
 ): Spread | undefined {
@@ -55,7 +55,7 @@ export function advantage(
 }
 
 /** Returns a Markdown table with a row for each workload and system. */
-export function ratesTable(found: readonly Found[]): string {
+export function ratesTable(found: readonly WorkloadResults[]): string {
   const rows = found.flatMap(({ measure, blocks }) =>
     [...blocks].map(([name, all]) => {
       const latencies = sumOf(all)
@@ -108,7 +108,7 @@ export function shownSpread(spread: Spread | undefined): string {
 }
 
 /** Plots latency by percentile, in the style of HdrHistogram. */
-export function latencyFigure({ measure, blocks }: Found): string {
+export function latencyFigure({ measure, blocks }: WorkloadResults): string {
   const curves = [...blocks].map(([name, all]): Curve => {
     const latencies = sumOf(all)
     return {
@@ -123,7 +123,7 @@ export function latencyFigure({ measure, blocks }: Found): string {
 }
 
 /** Plots tail latency over time, with the rounds concatenated, to reveal spikes. */
-export function timeFigure({ measure, blocks }: Found): string {
+export function timeFigure({ measure, blocks }: WorkloadResults): string {
   const curves = [...blocks].map(([name, all]) => overTime(name, all, ({ p99 }) => p99 / 1000))
   return curveChart(`${titleOf(measure)}: p99 over time`, 'ms', curves, 's')
 }

@@ -10,8 +10,8 @@ import type { BenchPlan } from '../../src/cli/kvbench/plan.ts'
 import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
 import { pauseAfterLossMs } from '../../src/client/api/pace.ts'
 import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
-import { latenessAt } from '../lateness.ts'
-import { KEYS, VALUE_BYTES, type Begin, type System, type Workload } from './system.ts'
+import { lagHistogramAt } from '../lateness.ts'
+import { KEYS, VALUE_BYTES, type StartOperation, type System, type Workload } from './system.ts'
 
 export interface RingKvSystem extends System {
   /** Returns the total number of entries in all Raft logs so far. */
@@ -59,7 +59,7 @@ export async function startRingKv(
   const { dispatcher } = await cluster.connect()
   const random = new SeededRandom(1)
 
-  const begin = (workload: Workload): Begin => {
+  const begin = (workload: Workload): StartOperation => {
     const plan = { ...PLAN, workload }
     const nextTask = new TaskSource(plan, dispatcher, random, new Uint8Array()).next()
     return (done) => {
@@ -95,7 +95,7 @@ export async function startRingKv(
       const infos = await cluster.nodes[0]!.admin.listShards()
       return infos.reduce((sum, { appliedIndex }) => sum + (appliedIndex ?? 0), 0)
     },
-    lateness: () => Promise.all(cluster.metricsPorts.map(latenessAt)),
+    lateness: () => Promise.all(cluster.metricsPorts.map(lagHistogramAt)),
     stop: () => cluster.destroy(),
   }
 }

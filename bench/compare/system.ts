@@ -1,12 +1,12 @@
 /** The interface that `bench:compare` requires of each system under test. */
 import { SeededRandom } from '../../src/base/random.ts'
-import type { Lateness } from '../lateness.ts'
+import type { LagHistogram } from '../lateness.ts'
 
 /** The kvbench workloads used for the comparison. */
 export type Workload = 'put' | 'get' | 'txn' | 'txn2'
 
 /** Starts one operation, and calls `done` when it completes. */
-export type Begin = (done: (error?: Error) => void) => void
+export type StartOperation = (done: (error?: Error) => void) => void
 
 export interface System {
   readonly name: string
@@ -15,9 +15,9 @@ export interface System {
   /** The ids of the server processes, for measuring their resource usage. */
   readonly pids: readonly number[]
   /** Returns undefined for an unsupported workload. All systems use the same keys and values. */
-  readonly begin: (workload: Workload) => Begin | undefined
+  readonly begin: (workload: Workload) => StartOperation | undefined
   /** Event-loop lag of each process, if the system has event loops. */
-  readonly lateness?: () => Promise<readonly Lateness[]>
+  readonly lateness?: () => Promise<readonly LagHistogram[]>
   readonly stop: () => Promise<void>
 }
 

@@ -28,16 +28,16 @@ describe('addresses', () => {
   })
 
   it('are rejected by name before any connection attempt if they are invalid', async () => {
-    const refused = (named: string) => (error: unknown) =>
+    const rejected = (named: string) => (error: unknown) =>
       error instanceof RingKvError &&
       error.code === 'INVALID_ARGUMENT' &&
       error.message.includes(named)
     for (const [address] of WRONG) {
       const addresses = ['127.0.0.1:7401', address]
-      await assert.rejects(RingKv.connect(addresses), refused(`"${address}"`))
+      await assert.rejects(RingKv.connect(addresses), rejected(`"${address}"`))
     }
-    await assert.rejects(RingKv.connect([]), refused('at least one'))
+    await assert.rejects(RingKv.connect([]), rejected('at least one'))
     const text = '127.0.0.1:7401' as unknown as string[]
-    await assert.rejects(RingKv.connect(text), refused('an array'))
+    await assert.rejects(RingKv.connect(text), rejected('an array'))
   })
 })

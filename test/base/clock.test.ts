@@ -13,7 +13,7 @@ describe('end-of-turn queue', () => {
     end = new EndOfTurnQueue((run) => turns.push(run))
   })
 
-  const note = (name: string) => () => void ran.push(name)
+  const record = (name: string) => () => void ran.push(name)
 
   function nextTurn(): string[] {
     turns.shift()!()
@@ -21,9 +21,9 @@ describe('end-of-turn queue', () => {
   }
 
   it('runs work before flushes, regardless of scheduling order', () => {
-    end.addFlush(note('flush'))
-    end.addWork(note('one'))
-    end.addWork(note('two'))
+    end.addFlush(record('flush'))
+    end.addWork(record('one'))
+    end.addWork(record('two'))
     assert.deepEqual(nextTurn(), ['one', 'two', 'flush'])
     assert.deepEqual(turns, [], 'nothing is left')
   })
@@ -31,22 +31,22 @@ describe('end-of-turn queue', () => {
   it('runs a flush in the same turn as the work that scheduled it', () => {
     end.addWork(() => {
       ran.push('work')
-      end.addFlush(note('flush'))
+      end.addFlush(record('flush'))
     })
     assert.deepEqual(nextTurn(), ['work', 'flush'])
   })
 
   it('defers work scheduled by other work to the next turn', () => {
-    end.addWork(() => end.addWork(note('later')))
-    end.addFlush(note('flush'))
+    end.addWork(() => end.addWork(record('later')))
+    end.addFlush(record('flush'))
     assert.deepEqual(nextTurn(), ['flush'])
     assert.deepEqual(nextTurn(), ['later'])
   })
 
   it('defers callbacks scheduled by a flush to the next turn', () => {
     end.addFlush(() => {
-      end.addWork(note('work'))
-      end.addFlush(note('flush'))
+      end.addWork(record('work'))
+      end.addFlush(record('flush'))
     })
     assert.deepEqual(nextTurn(), [])
     assert.deepEqual(nextTurn(), ['work', 'flush'])
@@ -54,17 +54,17 @@ describe('end-of-turn queue', () => {
 
   it('runs the remaining callbacks in the next turn if one throws', () => {
     end.addWork(() => assert.fail('broken'))
-    end.addWork(note('work'))
-    end.addFlush(note('flush'))
+    end.addWork(record('work'))
+    end.addFlush(record('flush'))
     assert.throws(nextTurn, /broken/)
     assert.deepEqual(nextTurn(), ['work', 'flush'])
     assert.deepEqual(turns, [])
   })
 
   it('runs after pending events with the system scheduler', async () => {
-    systemScheduler.afterTurn(note('flush'))
-    systemScheduler.endOfTurn(note('work'))
-    await Promise.resolve().then(note('event'))
+    systemScheduler.afterTurn(record('flush'))
+    systemScheduler.endOfTurn(record('work'))
+    await Promise.resolve().then(record('event'))
     assert.deepEqual(ran, ['event'])
     await new Promise((resolve) => setImmediate(resolve))
     assert.deepEqual(ran, ['event', 'work', 'flush'])
@@ -94,10 +94,10 @@ describe('periodic timers', () => {
 
   it('fire together if they have the same interval, regardless of start time', () => {
     const runs: string[] = []
-    const note = (name: string) => () => runs.push(`${name} ${performance.now()}`)
-    const early = systemScheduler.every(1000, note('early'))
+    const record = (name: string) => () => runs.push(`${name} ${performance.now()}`)
+    const early = systemScheduler.every(1000, record('early'))
     time.tick(400)
-    const late = systemScheduler.every(1000, note('late'))
+    const late = systemScheduler.every(1000, record('late'))
     time.tick(1700)
     assert.deepEqual(runs, ['early 1000', 'late 1000', 'early 2000', 'late 2000'])
     early.cancel()

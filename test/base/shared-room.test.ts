@@ -4,14 +4,14 @@ import { EvictingBudget } from '../../src/base/shared-room.ts'
 describe('EvictingBudget', () => {
   it('evicts the largest holder, and only when the total exceeds the limit', () => {
     const gone: string[] = []
-    const room = new EvictingBudget<string>(100, (holder) => gone.push(holder))
-    room.setUsage('modest', 10)
-    room.setUsage('greedy', 60)
-    room.setUsage('greedy', 80)
+    const budget = new EvictingBudget<string>(100, (holder) => gone.push(holder))
+    budget.setUsage('modest', 10)
+    budget.setUsage('greedy', 60)
+    budget.setUsage('greedy', 80)
     assert.deepEqual(gone, [])
-    room.setUsage('late', 20)
-    assert.deepEqual([gone, room.heldBytes], [['greedy'], 30])
-    room.setUsage('late', 0)
-    assert.equal(room.heldBytes, 10)
+    budget.setUsage('late', 20)
+    assert.deepEqual([gone, budget.heldBytes], [['greedy'], 30])
+    budget.setUsage('late', 0)
+    assert.equal(budget.heldBytes, 10)
   })
 })

@@ -106,7 +106,7 @@ export function conflictAnomaly(
     [one, other],
     [other, one],
   ] as const) {
-    const steps = wayBack(first, second, participants.length, doubled)
+    const steps = pathBack(first, second, participants.length, doubled)
     if (steps === undefined) continue
     lines.push(
       `- were ${nameOf(first)} first: ${nameOf(first)} –ww→ ${steps.map(({ from, kind }) => `${nameOf(from)} –${kind}→ `).join('')}${nameOf(first)}`,
@@ -123,7 +123,7 @@ export function conflictAnomaly(
 }
 
 /** The path back to `first`, assuming a `ww` edge from `first` to `second`. */
-function wayBack(
+function pathBack(
   first: number,
   second: number,
   participantCount: number,

@@ -7,12 +7,12 @@ import type { Element, ListTransaction, Operation } from './history.ts'
 import type { Model } from './model.ts'
 
 /** Herlihy and Wing's definition, taken literally. */
-export function isLinearizable<State, Call, Answer>(
-  model: Model<State, Call, Answer>,
-  operations: readonly Operation<Call, Answer>[],
+export function isLinearizable<State, Call, Response>(
+  model: Model<State, Call, Response>,
+  operations: readonly Operation<Call, Response>[],
 ): boolean {
   const possible = operations.filter(({ outcome }) => outcome.type !== 'fail')
-  const place = (state: State, left: readonly Operation<Call, Answer>[]): boolean => {
+  const place = (state: State, left: readonly Operation<Call, Response>[]): boolean => {
     if (left.every(({ outcome }) => outcome.type === 'info')) return true
     return left.some((next) => {
       // Every operation that ended before `next` started must already be placed.

@@ -42,21 +42,21 @@ export function pairEvents(events: readonly HistoryEvent[], isStrict: boolean): 
   const open = new Map<Process | undefined, number[]>()
   const requests: { invoke: HistoryEvent; completion: HistoryEvent | undefined }[] = []
   for (const event of events) {
-    const underWay = open.get(event.process) ?? []
-    open.set(event.process, underWay)
+    const inFlight = open.get(event.process) ?? []
+    open.set(event.process, inFlight)
     if (event.type === 'invoke') {
-      if (isStrict && underWay.length > 0) {
-        const before = requests[underWay[0]!]!.invoke.at
+      if (isStrict && inFlight.length > 0) {
+        const before = requests[inFlight[0]!]!.invoke.at
         badEvent(
           event,
           `process ${event.process} starts a request while that of ${before} is in flight`,
         )
       }
-      underWay.push(requests.length)
+      inFlight.push(requests.length)
       requests.push({ invoke: event, completion: undefined })
       continue
     }
-    const number = underWay.pop()
+    const number = inFlight.pop()
     if (number === undefined) badEvent(event, `process ${event.process} has no request in flight`)
     const request = requests[number]!
     if (event.f !== request.invoke.f) {

@@ -20,19 +20,19 @@ export type Process = number | string
  * effect, and reveals nothing about the state. `info`: unknown; it may take effect at any time
  * after its start, or never.
  */
-export type Outcome<Answer> =
-  | { readonly type: 'ok'; readonly answer: Answer }
+export type Outcome<Response> =
+  | { readonly type: 'ok'; readonly response: Response }
   | { readonly type: 'fail' }
   | { readonly type: 'info' }
 
 /** One request to one key. */
-export interface Operation<Call, Answer> {
+export interface Operation<Call, Response> {
   /** Identifies the operation in explanations; unique within its history. */
   readonly id: number
   readonly process: Process
   readonly key: string
   readonly call: Call
-  readonly outcome: Outcome<Answer>
+  readonly outcome: Outcome<Response>
   readonly start: number
   /** At least `start`. Used only if the outcome is `ok`. */
   readonly end: number

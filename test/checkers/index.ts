@@ -15,15 +15,15 @@ export { checkLinearizable, type LinearizabilityOptions } from './linearizabilit
 export { checkListAppend } from './list-append.ts'
 export {
   registerModel,
-  type RegisterAnswer,
+  type RegisterResponse,
   type RegisterCall,
   type RegisterValue,
 } from './register-model.ts'
 export {
   storeModel,
-  type StoreAnswer,
+  type StoreResponse,
   type StoreCall,
   type StoreState,
   type StoreValue,
 } from './store-model.ts'
-export { textModel, type TextAnswer, type TextCall } from './text-model.ts'
+export { textModel, type TextResponse, type TextCall } from './text-model.ts'

@@ -49,33 +49,33 @@ interface Configuration<State> {
 }
 
 /** The order that explains the most responses, and the operations that cannot follow it. */
-export interface DeepestOrder<State, Call, Answer> {
-  readonly order: readonly Operation<Call, Answer>[]
+export interface DeepestOrder<State, Call, Response> {
+  readonly order: readonly Operation<Call, Response>[]
   /** The state of the key after `order`. */
   readonly state: State
   /**
    * The operation whose response cannot be explained, also first in `unplaced`; `undefined` if all
    * responses are explained.
    */
-  readonly refuted: Operation<Call, Answer> | undefined
+  readonly refuted: Operation<Call, Response> | undefined
   /** Operations outside `order` with a known response that were in flight when `refuted` ended. */
-  readonly unplaced: readonly Operation<Call, Answer>[]
+  readonly unplaced: readonly Operation<Call, Response>[]
   /** Operations outside `order` with an unknown outcome that started before `refuted` ended. */
-  readonly unknown: readonly Operation<Call, Answer>[]
+  readonly unknown: readonly Operation<Call, Response>[]
 }
 
-export class KeySearch<State, Call, Answer> {
-  private readonly model: Model<State, Call, Answer>
-  private readonly timeline: KeyTimeline<Call, Answer>
+export class KeySearch<State, Call, Response> {
+  private readonly model: Model<State, Call, Response>
+  private readonly timeline: KeyTimeline<Call, Response>
   private readonly stack: Configuration<State>[] = []
   /** The `used` sets of visited configurations, keyed by the rest of the configuration. */
-  private readonly met = new Map<string, (readonly number[])[]>()
+  private readonly visited = new Map<string, (readonly number[])[]>()
   private metCount = 0
   private stepCount = 0
   private readonly stateNumbers = new Map<string | number, number>()
   private deepest: Configuration<State>
 
-  constructor(model: Model<State, Call, Answer>, operations: readonly Operation<Call, Answer>[]) {
+  constructor(model: Model<State, Call, Response>, operations: readonly Operation<Call, Response>[]) {
     this.model = model
     this.timeline = keyTimeline(model, operations)
     this.deepest = {
@@ -107,7 +107,7 @@ export class KeySearch<State, Call, Answer> {
     return undefined
   }
 
-  deepestOrder(): DeepestOrder<State, Call, Answer> {
+  deepestOrder(): DeepestOrder<State, Call, Response> {
     const { explained, state, order } = this.deepest
     const explicit = new Set<number>()
     const placements: Placement[] = []
@@ -122,7 +122,7 @@ export class KeySearch<State, Call, Answer> {
       placed.add(number)
     }
     const completion = this.timeline.completions[explained]
-    const operations = (numbers: Iterable<number>): Operation<Call, Answer>[] =>
+    const operations = (numbers: Iterable<number>): Operation<Call, Response>[] =>
       [...numbers].map((number) => this.placeable(number).operation)
     const left = (numbers: readonly number[]) =>
       operations(numbers.filter((number) => !placed.has(number)))
@@ -135,7 +135,7 @@ export class KeySearch<State, Call, Answer> {
     }
   }
 
-  private placeable(number: number): Placeable<Call, Answer> {
+  private placeable(number: number): Placeable<Call, Response> {
     return this.timeline.placeables[number]!
   }
 
@@ -183,7 +183,7 @@ export class KeySearch<State, Call, Answer> {
     if (from.beforeIdle !== undefined) {
       // The last placement made no difference. A write with a known response must also be covered.
       const isCoverable = isOverwrite || this.placeable(from.order!.number).seen.type !== 'ok'
-      if (isCoverable && !this.tells(from.beforeIdle, from.state, number)) return
+      if (isCoverable && !this.distinguishes(from.beforeIdle, from.state, number)) return
     }
     const { due, open } = this.timeline.completions[from.explained]!
     const mayBeIdle = number !== due && (isOverwrite || !isKnown)
@@ -215,12 +215,12 @@ export class KeySearch<State, Call, Answer> {
    * `next` equals `number`, it stands for another operation with the same call.
    */
   private givesMeaning(before: State, state: State, number: number, next: number): boolean {
-    if (this.placeable(number).seen.type !== 'ok') return this.tells(before, state, next)
+    if (this.placeable(number).seen.type !== 'ok') return this.distinguishes(before, state, next)
     return !this.placeable(next).isOverwrite && this.step(state, next) !== undefined
   }
 
   /** Whether the response or resulting state of `next` distinguishes `state` from `other`. */
-  private tells(other: State, state: State, next: number): boolean {
+  private distinguishes(other: State, state: State, next: number): boolean {
     const after = this.step(state, next)
     if (after === undefined) return false
     const otherwise = this.step(other, next)
@@ -259,7 +259,7 @@ export class KeySearch<State, Call, Answer> {
       placed = withoutNumber(placed, due)
     }
     const configuration = { explained, state, placed, covered, used, beforeIdle, order }
-    if (this.isMet(configuration, fingerprint)) return
+    if (this.isVisited(configuration, fingerprint)) return
     this.stack.push(configuration)
     if (this.isDeeper(configuration)) this.deepest = configuration
   }
@@ -271,14 +271,14 @@ export class KeySearch<State, Call, Answer> {
   }
 
   /** Whether this configuration, or one that used a subset, was visited. If not, records it. */
-  private isMet(configuration: Configuration<State>, fingerprint: string | number): boolean {
+  private isVisited(configuration: Configuration<State>, fingerprint: string | number): boolean {
     const { explained, placed, covered, used, beforeIdle } = configuration
     const idle =
       beforeIdle === undefined ? '' : this.stateNumber(this.model.fingerprint(beforeIdle))
     const key = `${explained} ${this.stateNumber(fingerprint)} ${placed.join()} ${covered.join()} ${idle}`
-    const metWith = this.met.get(key)
+    const metWith = this.visited.get(key)
     if (metWith?.some((less) => isSubset(less, used)) === true) return true
-    if (metWith === undefined) this.met.set(key, [used])
+    if (metWith === undefined) this.visited.set(key, [used])
     else metWith.push(used)
     this.metCount++
     return false

@@ -8,10 +8,10 @@ import type { Operation } from './history.ts'
 import type { Model, Seen } from './model.ts'
 
 /** An operation that may have taken effect, numbered by start time. */
-export interface Placeable<Call, Answer> {
+export interface Placeable<Call, Response> {
   readonly number: number
-  readonly operation: Operation<Call, Answer>
-  readonly seen: Seen<Answer>
+  readonly operation: Operation<Call, Response>
+  readonly seen: Seen<Response>
   readonly isWithoutEffect: boolean
   readonly isOverwrite: boolean
 }
@@ -26,8 +26,8 @@ interface Completion {
   readonly unknownCount: number
 }
 
-export interface KeyTimeline<Call, Answer> {
-  readonly placeables: readonly Placeable<Call, Answer>[]
+export interface KeyTimeline<Call, Response> {
+  readonly placeables: readonly Placeable<Call, Response>[]
   readonly completions: readonly Completion[]
   /** Operations with an unknown outcome, by start time. */
   readonly unknown: readonly number[]
@@ -39,10 +39,10 @@ export interface KeyTimeline<Call, Answer> {
  * Omits failed operations and reads with an unknown outcome, which constrain nothing. A start sorts
  * before an end with the same time, so the two operations count as concurrent.
  */
-export function keyTimeline<State, Call, Answer>(
-  model: Model<State, Call, Answer>,
-  operations: readonly Operation<Call, Answer>[],
-): KeyTimeline<Call, Answer> {
+export function keyTimeline<State, Call, Response>(
+  model: Model<State, Call, Response>,
+  operations: readonly Operation<Call, Response>[],
+): KeyTimeline<Call, Response> {
   const placeables = operations
     .flatMap((operation) => {
       const { outcome } = operation

@@ -8,15 +8,15 @@ import {
   textModel,
   type LinearizabilityOptions,
   type Operation,
-  type RegisterAnswer,
+  type RegisterResponse,
   type RegisterCall,
   type RegisterValue,
-  type TextAnswer,
+  type TextResponse,
   type TextCall,
 } from './index.ts'
-import { arbitraryOperations, holds, operation, unanswered } from './samples.ts'
+import { arbitraryOperations, holds, operation, indeterminate } from './samples.ts'
 
-type RegisterOperation = Operation<RegisterCall, RegisterAnswer>
+type RegisterOperation = Operation<RegisterCall, RegisterResponse>
 type During = readonly [number, number]
 
 const write = (id: number, during: During, value: RegisterValue): RegisterOperation =>
@@ -74,7 +74,7 @@ describe('linearizability', () => {
   })
 
   it('allows a write with an unknown outcome to take effect much later, once, or never', () => {
-    const lost = unanswered<RegisterCall>(1, 0, { f: 'write', value: 7 })
+    const lost = indeterminate<RegisterCall>(1, 0, { f: 'write', value: 7 })
     assert.equal(verdict([lost, read(2, [5, 6], null), read(3, [50, 51], 7)]), 'valid')
     assert.equal(verdict([lost, read(2, [5, 6], null), read(3, [50, 51], null)]), 'valid')
     const twice = [read(2, [5, 6], 7), write(3, [7, 8], 1), read(4, [9, 10], 7)]
@@ -82,7 +82,7 @@ describe('linearizability', () => {
   })
 
   it('does not allow an operation with an unknown outcome to take effect before it starts', () => {
-    const lost = unanswered<RegisterCall>(1, 5, { f: 'write', value: 7 })
+    const lost = indeterminate<RegisterCall>(1, 5, { f: 'write', value: 7 })
     assert.equal(verdict([lost, read(2, [0, 4], 7)]), 'invalid')
   })
 
@@ -116,9 +116,9 @@ describe('linearizability', () => {
   })
 
   /** Concurrent appends and a final read that no order explains, which forces a full search. */
-  function hardText(appendCount: number): readonly Operation<TextCall, TextAnswer>[] {
+  function hardText(appendCount: number): readonly Operation<TextCall, TextResponse>[] {
     const appends = Array.from({ length: appendCount }, (_, id) =>
-      operation<TextCall, TextAnswer>(
+      operation<TextCall, TextResponse>(
         id,
         [0, 100],
         { f: 'append', value: String(id) },
@@ -141,7 +141,7 @@ describe('linearizability', () => {
   })
 
   it('finds an invalid key even if another key is intractable', () => {
-    const bad = operation<TextCall, TextAnswer>(91, [0, 1], { f: 'get' }, { f: 'get', value: '?' })
+    const bad = operation<TextCall, TextResponse>(91, [0, 1], { f: 'get' }, { f: 'get', value: '?' })
     const options = { configurationsMax: 10_000 }
     assert.equal(checkLinearizable(textModel, [...hardText(12), bad], options).verdict, 'invalid')
   })
@@ -149,7 +149,7 @@ describe('linearizability', () => {
   it('does not enumerate the orders of unobserved writes', () => {
     const writes = Array.from({ length: 15 }, (_, id) => write(id, [0, 100], id))
     const lost = Array.from({ length: 15 }, (_, id) =>
-      unanswered<RegisterCall>(id + 40, 0, { f: 'write', value: id + 40 }),
+      indeterminate<RegisterCall>(id + 40, 0, { f: 'write', value: id + 40 }),
     )
     const hard = [...writes, ...lost]
     assert.equal(verdict([...hard, read(90, [101, 102], 90)], { stepsMax: 200_000 }), 'invalid')
@@ -182,7 +182,7 @@ const REGISTER_CALLS: fc.Arbitrary<RegisterCall> = fc.oneof(
   fc.record({ f: fc.constant('cas' as const), from: fc.nat(2), to: fc.nat(2) }),
 )
 
-function registerAnswer(state: RegisterValue, call: RegisterCall): RegisterAnswer {
+function registerResponse(state: RegisterValue, call: RegisterCall): RegisterResponse {
   switch (call.f) {
     case 'read':
       return { f: 'read', value: state }
@@ -201,18 +201,18 @@ const TEXT_CALLS: fc.Arbitrary<TextCall> = fc.oneof(
   }),
 )
 
-function textAnswer(state: string, call: TextCall): TextAnswer {
+function textResponse(state: string, call: TextCall): TextResponse {
   return call.f === 'get' ? { f: 'get', value: state } : { f: call.f }
 }
 
 describe('linearizability of random histories', () => {
   it('holds for every correct concurrent register history', () => {
-    const histories = arbitraryOperations(registerModel, registerAnswer, REGISTER_CALLS, 60)
+    const histories = arbitraryOperations(registerModel, registerResponse, REGISTER_CALLS, 60)
     holds(fc.property(histories, (operations) => verdict(operations) === 'valid'))
   })
 
   it('holds for every correct concurrent text history', () => {
-    const histories = arbitraryOperations(textModel, textAnswer, TEXT_CALLS, 60)
+    const histories = arbitraryOperations(textModel, textResponse, TEXT_CALLS, 60)
     holds(
       fc.property(histories, (operations) => {
         assert.equal(checkLinearizable(textModel, operations).verdict, 'valid')
@@ -221,14 +221,14 @@ describe('linearizability of random histories', () => {
   })
 
   it('agrees with exhaustive search on register histories with a falsified response', () => {
-    const histories = arbitraryOperations(registerModel, registerAnswer, REGISTER_CALLS, 7)
+    const histories = arbitraryOperations(registerModel, registerResponse, REGISTER_CALLS, 7)
     const counts = { valid: 0, invalid: 0, unknown: 0 }
     holds(
       fc.property(histories, fc.nat(6), fc.nat(3), (operations, liar, value) => {
-        const told = operations.map((one, index) => (index === liar ? lying(one, value) : one))
-        const found = verdict(told)
+        const reported = operations.map((one, index) => (index === liar ? lying(one, value) : one))
+        const found = verdict(reported)
         counts[found]++
-        assert.equal(found, isLinearizable(registerModel, told) ? 'valid' : 'invalid')
+        assert.equal(found, isLinearizable(registerModel, reported) ? 'valid' : 'invalid')
       }),
       4_000,
     )
@@ -237,16 +237,16 @@ describe('linearizability of random histories', () => {
   })
 
   it('agrees with exhaustive search on text histories with a falsified response', () => {
-    const histories = arbitraryOperations(textModel, textAnswer, TEXT_CALLS, 7)
+    const histories = arbitraryOperations(textModel, textResponse, TEXT_CALLS, 7)
     holds(
       fc.property(histories, fc.nat(6), (operations, liar) => {
-        const told = operations.map((one, index): typeof one =>
+        const reported = operations.map((one, index): typeof one =>
           index === liar && one.outcome.type === 'ok' && one.call.f === 'get'
-            ? { ...one, outcome: { type: 'ok', answer: { f: 'get', value: 'ab' } } }
+            ? { ...one, outcome: { type: 'ok', response: { f: 'get', value: 'ab' } } }
             : one,
         )
-        const { verdict: found } = checkLinearizable(textModel, told)
-        assert.equal(found, isLinearizable(textModel, told) ? 'valid' : 'invalid')
+        const { verdict: found } = checkLinearizable(textModel, reported)
+        assert.equal(found, isLinearizable(textModel, reported) ? 'valid' : 'invalid')
       }),
       2_000,
     )
@@ -255,12 +255,12 @@ describe('linearizability of random histories', () => {
 
 function lying(truth: RegisterOperation, value: number): RegisterOperation {
   if (truth.outcome.type !== 'ok') return { ...truth, outcome: { type: 'fail' } }
-  const { answer } = truth.outcome
-  switch (answer.f) {
+  const { response } = truth.outcome
+  switch (response.f) {
     case 'read':
-      return { ...truth, outcome: { type: 'ok', answer: { f: 'read', value } } }
+      return { ...truth, outcome: { type: 'ok', response: { f: 'read', value } } }
     case 'cas':
-      return { ...truth, outcome: { type: 'ok', answer: { f: 'cas', swapped: !answer.swapped } } }
+      return { ...truth, outcome: { type: 'ok', response: { f: 'cas', swapped: !response.swapped } } }
     case 'write':
       return { ...truth, call: { f: 'write', value } }
   }

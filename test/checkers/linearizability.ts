@@ -22,14 +22,14 @@ export interface LinearizabilityOptions {
   readonly configurationsMax?: number
 }
 
-export type LinearizabilityResult<State = unknown, Call = unknown, Answer = unknown> =
+export type LinearizabilityResult<State = unknown, Call = unknown, Response = unknown> =
   | { readonly verdict: 'valid'; readonly explanation: string }
   | { readonly verdict: 'unknown'; readonly explanation: string; readonly keys: readonly string[] }
   | ({
       readonly verdict: 'invalid'
       readonly explanation: string
       readonly key: string
-    } & DeepestOrder<State, Call, Answer>)
+    } & DeepestOrder<State, Call, Response>)
 
 const STEPS_MAX = 20_000_000
 const CONFIGURATIONS_MAX = 1_000_000
@@ -41,13 +41,13 @@ const FIRST_TURN_STEPS = 2_000
 const TURN_STEPS_MAX = 64_000
 
 /** Throws `HistoryError` for operations that break the rules of history.ts. */
-export function checkLinearizable<State, Call, Answer>(
-  model: Model<State, Call, Answer>,
-  operations: readonly Operation<Call, Answer>[],
+export function checkLinearizable<State, Call, Response>(
+  model: Model<State, Call, Response>,
+  operations: readonly Operation<Call, Response>[],
   options: LinearizabilityOptions = {},
-): LinearizabilityResult<State, Call, Answer> {
+): LinearizabilityResult<State, Call, Response> {
   demandTimes(operations)
-  const searches = new Map<string, KeySearch<State, Call, Answer>>()
+  const searches = new Map<string, KeySearch<State, Call, Response>>()
   for (const [key, ofKey] of groupBy(operations, (operation) => operation.key)) {
     searches.set(key, new KeySearch(model, ofKey))
   }
@@ -79,8 +79,8 @@ export function checkLinearizable<State, Call, Answer>(
  * Drops the largest searches until the rest hold at most `configurationsMax` configurations.
  * Returns the dropped keys.
  */
-function giveUp<State, Call, Answer>(
-  searches: Map<string, KeySearch<State, Call, Answer>>,
+function giveUp<State, Call, Response>(
+  searches: Map<string, KeySearch<State, Call, Response>>,
   configurationsMax: number,
 ): readonly string[] {
   const given: string[] = []
@@ -110,17 +110,17 @@ function demandTimes(operations: readonly Operation<unknown, unknown>[]): void {
 // ---- explanation --------------------------------------------------------------------------------
 
 /** Number of operations shown from the end of the order, where the problem is. */
-const TOLD_MAX = 6
+const SHOWN_MAX = 6
 
-function refuted<State, Call, Answer>(
-  model: Model<State, Call, Answer>,
+function refuted<State, Call, Response>(
+  model: Model<State, Call, Response>,
   key: string,
-  deepest: DeepestOrder<State, Call, Answer>,
-): LinearizabilityResult<State, Call, Answer> {
+  deepest: DeepestOrder<State, Call, Response>,
+): LinearizabilityResult<State, Call, Response> {
   const { order, state } = deepest
-  const tell = (operation: Operation<Call, Answer>): string => describeOperation(model, operation)
-  const last = order.slice(-TOLD_MAX).map((operation) => `  ${tell(operation)}`)
-  const unplaced = deepest.unplaced.map((operation) => `  ${tell(operation)}`)
+  const describe = (operation: Operation<Call, Response>): string => describeOperation(model, operation)
+  const last = order.slice(-SHOWN_MAX).map((operation) => `  ${describe(operation)}`)
+  const unplaced = deepest.unplaced.map((operation) => `  ${describe(operation)}`)
   const skipped = order.length - last.length
   const lines = [
     `key ${key}: no order explains these responses.`,
@@ -132,17 +132,17 @@ function refuted<State, Call, Answer>(
     ...(deepest.unknown.length > 0
       ? [`(nor would it help that any of these happened, whose outcome is unknown:`]
       : []),
-    ...deepest.unknown.slice(0, TOLD_MAX).map((operation) => `  ${tell(operation)}`),
-    ...(deepest.unknown.length > TOLD_MAX ? [`  … ${deepest.unknown.length - TOLD_MAX} more`] : []),
+    ...deepest.unknown.slice(0, SHOWN_MAX).map((operation) => `  ${describe(operation)}`),
+    ...(deepest.unknown.length > SHOWN_MAX ? [`  … ${deepest.unknown.length - SHOWN_MAX} more`] : []),
   ]
   const explanation = `${lines.join('\n')}${deepest.unknown.length > 0 ? ')' : ''}`
   return { verdict: 'invalid', explanation, key, ...deepest }
 }
 
 /** Describes an operation on one line: id, process, call and times. */
-export function describeOperation<State, Call, Answer>(
-  model: Model<State, Call, Answer>,
-  { id, process, call, outcome, start, end }: Operation<Call, Answer>,
+export function describeOperation<State, Call, Response>(
+  model: Model<State, Call, Response>,
+  { id, process, call, outcome, start, end }: Operation<Call, Response>,
 ): string {
   const what = outcome.type === 'fail' ? 'failed' : model.describe(call, outcome)
   const when = outcome.type === 'ok' ? `${start} to ${end}` : `${start}, outcome unknown`

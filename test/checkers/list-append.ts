@@ -63,7 +63,7 @@ export function checkListAppend(
     const { order, snapshot } = MODELS_BY_TIME[time]
     models[order] = worse(models[order], found.order)
     models[snapshot] = worse(models[snapshot], found.snapshot)
-    anomalies.push(...found.anomalies.filter((anomaly) => !isTold(anomaly, anomalies)))
+    anomalies.push(...found.anomalies.filter((anomaly) => !isReported(anomaly, anomalies)))
   }
   const model = options.model ?? 'strictSerializable'
   const verdict = models[model]
@@ -79,13 +79,13 @@ export function checkListAppend(
  * Whether one of `anomalies` has the same name, or is a cycle over the same transactions that rules
  * out the same models.
  */
-function isTold({ name, transactions, rulesOut }: Anomaly, anomalies: readonly Anomaly[]): boolean {
-  return anomalies.some((told) => {
-    if (told.name === name) return true
+function isReported({ name, transactions, rulesOut }: Anomaly, anomalies: readonly Anomaly[]): boolean {
+  return anomalies.some((reported) => {
+    if (reported.name === name) return true
     return (
-      told.cycle.length === transactions.length &&
-      transactions.every((transaction) => told.transactions.includes(transaction)) &&
-      rulesOut.every((model) => told.rulesOut.includes(model))
+      reported.cycle.length === transactions.length &&
+      transactions.every((transaction) => reported.transactions.includes(transaction)) &&
+      rulesOut.every((model) => reported.rulesOut.includes(model))
     )
   })
 }

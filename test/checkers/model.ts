@@ -6,9 +6,9 @@
 import type { Outcome } from './history.ts'
 
 /** The observed response of an operation, or none, in which case any response is acceptable. */
-export type Seen<Answer> = Exclude<Outcome<Answer>, { readonly type: 'fail' }>
+export type Seen<Response> = Exclude<Outcome<Response>, { readonly type: 'fail' }>
 
-export interface Model<State, Call, Answer> {
+export interface Model<State, Call, Response> {
   /** The state before the first operation. */
   readonly initial: State
   /**
@@ -16,20 +16,20 @@ export interface Model<State, Call, Answer> {
    * unknown outcome, a call that is a no-op in `state` may return either `state` or `undefined`,
    * since the search always also tries omitting it. States are immutable.
    */
-  step(state: State, call: Call, seen: Seen<Answer>): State | undefined
+  step(state: State, call: Call, seen: Seen<Response>): State | undefined
   /** Equal only for states that no later operation can distinguish. */
   fingerprint(state: State): string | number
   /**
    * Whether the call, with this response, never changes a state (it may refine an unknown part).
    */
-  isWithoutEffect(call: Call, seen: Seen<Answer>): boolean
+  isWithoutEffect(call: Call, seen: Seen<Response>): boolean
   /**
    * Whether the call, with this response, is possible in every state and always leads to the same
    * one. Returning `false` is always safe, but slows the search.
    */
-  isOverwrite(call: Call, seen: Seen<Answer>): boolean
+  isOverwrite(call: Call, seen: Seen<Response>): boolean
   /** Describes the call and its response for explanations, such as `read 3`. */
-  describe(call: Call, seen: Seen<Answer>): string
+  describe(call: Call, seen: Seen<Response>): string
   /** Describes a state, to follow "the key holds" in explanations. */
   describeState(state: State): string
 }

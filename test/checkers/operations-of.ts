@@ -2,24 +2,24 @@
 import { describeValue } from '../../src/base/shown.ts'
 import { badEvent, keyOf, type HistoryEvent, type Request } from './events.ts'
 import type { Operation, Outcome } from './history.ts'
-import type { RegisterAnswer, RegisterCall, RegisterValue } from './register-model.ts'
+import type { RegisterResponse, RegisterCall, RegisterValue } from './register-model.ts'
 import type {
-  StoreAnswer,
+  StoreResponse,
   StoreCall,
   StoreCondition,
   StoreScalar,
   StoreValue,
 } from './store-model.ts'
-import type { TextAnswer, TextCall } from './text-model.ts'
+import type { TextResponse, TextCall } from './text-model.ts'
 
-type Answers<Call, Answer> = (event: HistoryEvent, call: Call) => Answer
+type Responses<Call, Response> = (event: HistoryEvent, call: Call) => Response
 
-function operationsOf<Call, Answer>(
+function operationsOf<Call, Response>(
   requests: readonly Request[],
   keyed: (event: HistoryEvent) => string,
   callOf: (event: HistoryEvent) => Call,
-  answerOf: Answers<Call, Answer>,
-): readonly Operation<Call, Answer>[] {
+  responseOf: Responses<Call, Response>,
+): readonly Operation<Call, Response>[] {
   return requests.map(({ id, process, invoke, completion }) => {
     const call = callOf(invoke)
     return {
@@ -27,21 +27,21 @@ function operationsOf<Call, Answer>(
       process,
       key: keyed(invoke),
       call,
-      outcome: outcomeOf(completion, call, answerOf),
+      outcome: outcomeOf(completion, call, responseOf),
       start: invoke.time,
       end: completion?.time ?? Infinity,
     }
   })
 }
 
-function outcomeOf<Call, Answer>(
+function outcomeOf<Call, Response>(
   completion: HistoryEvent | undefined,
   call: Call,
-  answerOf: Answers<Call, Answer>,
-): Outcome<Answer> {
+  responseOf: Responses<Call, Response>,
+): Outcome<Response> {
   switch (completion?.type) {
     case 'ok':
-      return { type: 'ok', answer: answerOf(completion, call) }
+      return { type: 'ok', response: responseOf(completion, call) }
     case 'fail':
       return { type: 'fail' }
     default:
@@ -57,12 +57,12 @@ function outcomeOf<Call, Answer>(
  */
 export function registerOperations(
   requests: readonly Request[],
-): readonly Operation<RegisterCall, RegisterAnswer>[] {
+): readonly Operation<RegisterCall, RegisterResponse>[] {
   return operationsOf(
     requests,
     (event) => (event.key === undefined ? 'register' : keyOf(event)),
     registerCall,
-    (event, call): RegisterAnswer => {
+    (event, call): RegisterResponse => {
       switch (call.f) {
         case 'read':
           return { f: 'read', value: registerValue(event, event.value) }
@@ -104,8 +104,8 @@ function registerValue(event: HistoryEvent, value: unknown): RegisterValue {
 /** `get`, `put TEXT`, `append TEXT`, each with a key. */
 export function textOperations(
   requests: readonly Request[],
-): readonly Operation<TextCall, TextAnswer>[] {
-  return operationsOf(requests, keyOf, textCall, (event, call): TextAnswer =>
+): readonly Operation<TextCall, TextResponse>[] {
+  return operationsOf(requests, keyOf, textCall, (event, call): TextResponse =>
     call.f === 'get' ? { f: 'get', value: text(event, event.value ?? '') } : { f: call.f },
   )
 }
@@ -137,8 +137,8 @@ function text(event: HistoryEvent, value: unknown): string {
  */
 export function storeOperations(
   requests: readonly Request[],
-): readonly Operation<StoreCall, StoreAnswer>[] {
-  return operationsOf(requests, keyOf, storeCall, storeAnswer)
+): readonly Operation<StoreCall, StoreResponse>[] {
+  return operationsOf(requests, keyOf, storeCall, storeResponse)
 }
 
 function storeCall(event: HistoryEvent): StoreCall {
@@ -171,7 +171,7 @@ function storeCondition(event: HistoryEvent): { readonly condition?: StoreCondit
   return badEvent(event, `a condition is "absent" or a version, not ${describeValue(condition)}`)
 }
 
-function storeAnswer(event: HistoryEvent, call: StoreCall): StoreAnswer {
+function storeResponse(event: HistoryEvent, call: StoreCall): StoreResponse {
   const { refused, version } = event.extra
   if (version !== undefined && typeof version !== 'number') {
     return badEvent(event, `a version is a number, not ${describeValue(version)}`)
@@ -182,10 +182,10 @@ function storeAnswer(event: HistoryEvent, call: StoreCall): StoreAnswer {
     return badEvent(event, `refused must be "conflict" or "type", not ${describeValue(refused)}`)
   }
   const value = event.value ?? undefined
-  const answered = value === undefined ? undefined : storeValue(event, value)
-  if (call.f === 'get') return { type: 'read', value: answered, version }
-  const isTold = call.f === 'increment' || call.f === 'append'
-  return { type: 'written', value: isTold ? answered : undefined, version }
+  const completed = value === undefined ? undefined : storeValue(event, value)
+  if (call.f === 'get') return { type: 'read', value: completed, version }
+  const isReported = call.f === 'increment' || call.f === 'append'
+  return { type: 'written', value: isReported ? completed : undefined, version }
 }
 
 function storeValue(event: HistoryEvent, value: unknown): StoreValue {

@@ -32,12 +32,12 @@ describe('histories in JSON lines', () => {
       ]),
       [
         [1, 1, { f: 'write', value: 3 }, { type: 'info' }, 0, 3],
-        [2, 2, { f: 'read' }, { type: 'ok', answer: { f: 'read', value: 3 } }, 1, 2],
+        [2, 2, { f: 'read' }, { type: 'ok', response: { f: 'read', value: 3 } }, 1, 2],
         [
           5,
           3,
           { f: 'cas', from: 3, to: 4 },
-          { type: 'ok', answer: { f: 'cas', swapped: false } },
+          { type: 'ok', response: { f: 'cas', swapped: false } },
           4,
           5,
         ],
@@ -66,7 +66,7 @@ describe('histories in JSON lines', () => {
     )
     const operations = storeOperations(readRequests(text, 'h.jsonl'))
     assert.deepEqual(
-      operations.map(({ call, outcome }) => [call, outcome.type === 'ok' && outcome.answer]),
+      operations.map(({ call, outcome }) => [call, outcome.type === 'ok' && outcome.response]),
       [
         [
           { f: 'put', value: [1, 'b'], condition: 'absent' },
@@ -215,7 +215,7 @@ describe('Jepsen logs', () => {
     assert.deepEqual(
       operations.map(({ call, outcome }) => [call.f, outcome]),
       [
-        ['cas', { type: 'ok', answer: { f: 'cas', swapped: false } }],
+        ['cas', { type: 'ok', response: { f: 'cas', swapped: false } }],
         ['read', { type: 'fail' }],
         ['write', { type: 'info' }],
       ],

@@ -10,29 +10,29 @@ export type RegisterCall =
   | { readonly f: 'write'; readonly value: RegisterValue }
   | { readonly f: 'cas'; readonly from: RegisterValue; readonly to: RegisterValue }
 
-export type RegisterAnswer =
+export type RegisterResponse =
   | { readonly f: 'read'; readonly value: RegisterValue }
   | { readonly f: 'write' }
   /** `swapped` is false if the register did not hold `from`. */
   | { readonly f: 'cas'; readonly swapped: boolean }
 
-export const registerModel: Model<RegisterValue, RegisterCall, RegisterAnswer> = {
+export const registerModel: Model<RegisterValue, RegisterCall, RegisterResponse> = {
   initial: null,
 
   step(state, call, seen) {
-    const answer = seen.type === 'ok' ? seen.answer : undefined
+    const response = seen.type === 'ok' ? seen.response : undefined
     assert(
-      answer === undefined || answer.f === call.f,
+      response === undefined || response.f === call.f,
       `a ${call.f} has the response of another function`,
     )
     switch (call.f) {
       case 'read':
-        return answer?.f === 'read' && answer.value !== state ? undefined : state
+        return response?.f === 'read' && response.value !== state ? undefined : state
       case 'write':
         return call.value
       case 'cas': {
         const swapped = state === call.from
-        if (answer?.f === 'cas' && answer.swapped !== swapped) return undefined
+        if (response?.f === 'cas' && response.swapped !== swapped) return undefined
         return swapped ? call.to : state
       }
       default:
@@ -44,21 +44,21 @@ export const registerModel: Model<RegisterValue, RegisterCall, RegisterAnswer> =
 
   isWithoutEffect(call, seen) {
     if (call.f === 'read') return true
-    return seen.type === 'ok' && seen.answer.f === 'cas' && !seen.answer.swapped
+    return seen.type === 'ok' && seen.response.f === 'cas' && !seen.response.swapped
   },
 
   isOverwrite: (call) => call.f === 'write',
 
   describe(call, seen) {
-    const answer = seen.type === 'ok' ? seen.answer : undefined
+    const response = seen.type === 'ok' ? seen.response : undefined
     switch (call.f) {
       case 'read':
-        return answer?.f === 'read' ? `read ${shownValue(answer.value)}` : 'read'
+        return response?.f === 'read' ? `read ${shownValue(response.value)}` : 'read'
       case 'write':
         return `write ${shownValue(call.value)}`
       case 'cas': {
         const swap = `cas ${shownValue(call.from)} to ${shownValue(call.to)}`
-        return answer?.f === 'cas' && !answer.swapped ? `${swap}, which did not match` : swap
+        return response?.f === 'cas' && !response.swapped ? `${swap}, which did not match` : swap
       }
       default:
         return unreachable(call)

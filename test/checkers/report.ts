@@ -56,10 +56,10 @@ export function checkText(
   }
 }
 
-function operationReport<State, Call, Answer>(
+function operationReport<State, Call, Response>(
   history: string,
-  model: Model<State, Call, Answer>,
-  operations: readonly Operation<Call, Answer>[],
+  model: Model<State, Call, Response>,
+  operations: readonly Operation<Call, Response>[],
   options: LinearizabilityOptions,
 ): HistoryReport {
   const result = checkLinearizable(model, operations, options)
@@ -70,7 +70,7 @@ function operationReport<State, Call, Answer>(
     case 'unknown':
       return { history, verdict, explanation, details: { keys: result.keys }, timelines: [] }
     case 'invalid': {
-      const ids = (of: readonly Operation<Call, Answer>[]): readonly number[] =>
+      const ids = (of: readonly Operation<Call, Response>[]): readonly number[] =>
         of.map(({ id }) => id)
       const details = {
         key: result.key,

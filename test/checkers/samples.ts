@@ -139,18 +139,18 @@ function shown(list: readonly Element[], untruth: StepPlan['untruth']): readonly
 // ---- operations ---------------------------------------------------------------------------------
 
 /** A completed operation on key `k`. */
-export function operation<Call, Answer>(
+export function operation<Call, Response>(
   id: number,
   [start, end]: readonly [number, number],
   call: Call,
-  answer: Answer,
+  response: Response,
   key = 'k',
-): Operation<Call, Answer> {
-  return { id, process: id, key, call, outcome: { type: 'ok', answer }, start, end }
+): Operation<Call, Response> {
+  return { id, process: id, key, call, outcome: { type: 'ok', response }, start, end }
 }
 
 /** An operation on key `k` with an unknown outcome. */
-export function unanswered<Call>(id: number, start: number, call: Call): Operation<Call, never> {
+export function indeterminate<Call>(id: number, start: number, call: Call): Operation<Call, never> {
   return { id, process: id, key: 'k', call, outcome: { type: 'info' }, start, end: Infinity }
 }
 
@@ -165,12 +165,12 @@ interface OperationPlan<Call> {
  * Overlapping calls on one key that take effect serially, ten time units apart, with correct
  * responses.
  */
-export function arbitraryOperations<State, Call, Answer>(
-  model: Model<State, Call, Answer>,
-  answerOf: (state: State, call: Call) => Answer,
+export function arbitraryOperations<State, Call, Response>(
+  model: Model<State, Call, Response>,
+  responseOf: (state: State, call: Call) => Response,
   calls: fc.Arbitrary<Call>,
   countMax: number,
-): fc.Arbitrary<readonly Operation<Call, Answer>[]> {
+): fc.Arbitrary<readonly Operation<Call, Response>[]> {
   const plan = fc.record<OperationPlan<Call>>({
     call: calls,
     before: fc.nat(40),
@@ -182,14 +182,14 @@ export function arbitraryOperations<State, Call, Answer>(
   })
   return fc.array(plan, { maxLength: countMax }).map((plans) => {
     let state = model.initial
-    return plans.map(({ call, before, after, fate }, id): Operation<Call, Answer> => {
-      const answer = answerOf(state, call)
+    return plans.map(({ call, before, after, fate }, id): Operation<Call, Response> => {
+      const response = responseOf(state, call)
       if (fate === 'answered' || fate === 'unknown') {
-        state = model.step(state, call, { type: 'ok', answer }) ?? state
+        state = model.step(state, call, { type: 'ok', response }) ?? state
       }
       const outcome =
         fate === 'answered'
-          ? { type: 'ok' as const, answer }
+          ? { type: 'ok' as const, response }
           : { type: fate === 'failed' ? ('fail' as const) : ('info' as const) }
       const [start, end] = [id * 10 - before, id * 10 + after]
       return { id, process: id, key: 'k', call, outcome, start, end }

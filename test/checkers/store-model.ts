@@ -27,7 +27,7 @@ export type StoreCall =
   | { readonly f: 'increment'; readonly by: bigint | number }
   | { readonly f: 'append'; readonly elements: readonly StoreScalar[] }
 
-export type StoreAnswer =
+export type StoreResponse =
   /** Response to a get. `value` is `undefined` if absent; `version` is set if recorded. */
   | {
       readonly type: 'read'
@@ -51,45 +51,45 @@ export interface StoreState {
   readonly value: StoreValue | undefined
   /** `undefined`: an unknown version above `lowerBound`. */
   readonly version: number | undefined
-  readonly floor: number
+  readonly lowerBound: number
 }
 
-export const storeModel: Model<StoreState, StoreCall, StoreAnswer> = {
-  initial: { value: undefined, version: 0, floor: 0 },
+export const storeModel: Model<StoreState, StoreCall, StoreResponse> = {
+  initial: { value: undefined, version: 0, lowerBound: 0 },
 
   step(state, call, seen) {
-    const answer = seen.type === 'ok' ? seen.answer : undefined
-    switch (answer?.type) {
+    const response = seen.type === 'ok' ? seen.response : undefined
+    switch (response?.type) {
       case undefined:
       case 'written': {
         const before = satisfied(state, call)
         if (before === undefined) return undefined
         const value = valueAfter(before.value, call)
-        return value === REFUSED ? undefined : written(before, value, call, answer)
+        return value === REJECTED ? undefined : written(before, value, call, response)
       }
       case 'read':
-        if (call.f !== 'get' || !sameValue(state.value, answer.value)) return undefined
-        return withVersion(state, answer.version)
+        if (call.f !== 'get' || !sameValue(state.value, response.value)) return undefined
+        return withVersion(state, response.version)
       case 'conflict':
-        return conflicts(state, call) ? withVersion(state, answer.version) : undefined
+        return conflicts(state, call) ? withVersion(state, response.version) : undefined
       case 'refused':
-        return valueAfter(state.value, call) === REFUSED ? state : undefined
+        return valueAfter(state.value, call) === REJECTED ? state : undefined
       default:
-        return unreachable(answer)
+        return unreachable(response)
     }
   },
 
   fingerprint: (state) =>
-    `${state.version ?? `>${state.floor}`} ${state.value === undefined ? '' : canonical(state.value)}`,
+    `${state.version ?? `>${state.lowerBound}`} ${state.value === undefined ? '' : canonical(state.value)}`,
 
   isWithoutEffect: (call, seen) =>
-    call.f === 'get' || (seen.type === 'ok' && seen.answer.type !== 'written'),
+    call.f === 'get' || (seen.type === 'ok' && seen.response.type !== 'written'),
 
   // The version in a write's response must exceed the earlier ones.
   isOverwrite: () => false,
 
   describe(call, seen) {
-    return `${describeCall(call)}${describeAnswer(call, seen)}`
+    return `${describeCall(call)}${describeResponse(call, seen)}`
   },
 
   describeState: (state) =>
@@ -98,7 +98,7 @@ export const storeModel: Model<StoreState, StoreCall, StoreAnswer> = {
 
 // ---- effects ------------------------------------------------------------------------------------
 
-const REFUSED = Symbol('refused')
+const REJECTED = Symbol('refused')
 
 /**
  * The value after applying `call` to `value`, ignoring conditions; `REJECTED` on a type mismatch.
@@ -106,7 +106,7 @@ const REFUSED = Symbol('refused')
 function valueAfter(
   value: StoreValue | undefined,
   call: StoreCall,
-): StoreValue | undefined | typeof REFUSED {
+): StoreValue | undefined | typeof REJECTED {
   switch (call.f) {
     case 'get':
       return value
@@ -116,13 +116,13 @@ function valueAfter(
       return undefined
     case 'increment': {
       if (value !== undefined && typeof value !== 'bigint' && typeof value !== 'number') {
-        return REFUSED
+        return REJECTED
       }
       const sum = BigInt(value ?? 0) + BigInt(call.by)
-      return sum < INT_MIN || sum > INT_MAX ? REFUSED : sum
+      return sum < INT_MIN || sum > INT_MAX ? REJECTED : sum
     }
     case 'append':
-      if (value !== undefined && !Array.isArray(value)) return REFUSED
+      if (value !== undefined && !Array.isArray(value)) return REJECTED
       return [...((value as readonly StoreScalar[] | undefined) ?? []), ...call.elements]
     default:
       return unreachable(call)
@@ -150,21 +150,21 @@ function conditionOf(call: StoreCall): StoreCondition | undefined {
 
 function withVersion(state: StoreState, version: number | undefined): StoreState | undefined {
   if (version === undefined || version === state.version) return state
-  if (state.version !== undefined || version <= state.floor) return undefined
-  return { value: state.value, version, floor: version }
+  if (state.version !== undefined || version <= state.lowerBound) return undefined
+  return { value: state.value, version, lowerBound: version }
 }
 
 function written(
   before: StoreState,
   value: StoreValue | undefined,
   call: StoreCall,
-  answer: Extract<StoreAnswer, { type: 'written' }> | undefined,
+  response: Extract<StoreResponse, { type: 'written' }> | undefined,
 ): StoreState | undefined {
-  if (call.f === 'get') return answer === undefined ? before : undefined
-  if (answer?.value !== undefined && !sameValue(value, answer.value)) return undefined
-  const version = answer?.version
-  if (version === undefined) return { value, version: undefined, floor: before.floor }
-  return version > before.floor ? { value, version, floor: version } : undefined
+  if (call.f === 'get') return response === undefined ? before : undefined
+  if (response?.value !== undefined && !sameValue(value, response.value)) return undefined
+  const version = response?.version
+  if (version === undefined) return { value, version: undefined, lowerBound: before.lowerBound }
+  return version > before.lowerBound ? { value, version, lowerBound: version } : undefined
 }
 
 // ---- values -------------------------------------------------------------------------------------
@@ -210,23 +210,23 @@ function describeCondition(call: StoreCall): string {
   return condition === 'absent' ? ' if absent' : ` if still in version ${condition}`
 }
 
-function describeAnswer(call: StoreCall, seen: Seen<StoreAnswer>): string {
+function describeResponse(call: StoreCall, seen: Seen<StoreResponse>): string {
   if (seen.type === 'info') return ''
-  const { answer } = seen
+  const { response } = seen
   const version =
-    answer.type === 'refused' || answer.version === undefined ? '' : ` (version ${answer.version})`
-  switch (answer.type) {
+    response.type === 'refused' || response.version === undefined ? '' : ` (version ${response.version})`
+  switch (response.type) {
     case 'read':
-      return ` ${shownValue(answer.value)}${version}`
+      return ` ${shownValue(response.value)}${version}`
     case 'written':
-      return answer.value !== undefined && (call.f === 'increment' || call.f === 'append')
-        ? `, giving ${shownValue(answer.value)}${version}`
+      return response.value !== undefined && (call.f === 'increment' || call.f === 'append')
+        ? `, giving ${shownValue(response.value)}${version}`
         : version
     case 'conflict':
       return `, rejected as a conflict${version}`
     case 'refused':
       return ', rejected for the type of the value'
     default:
-      return unreachable(answer)
+      return unreachable(response)
   }
 }

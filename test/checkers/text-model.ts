@@ -10,21 +10,21 @@ export type TextCall =
   | { readonly f: 'put'; readonly value: string }
   | { readonly f: 'append'; readonly value: string }
 
-export type TextAnswer =
+export type TextResponse =
   { readonly f: 'get'; readonly value: string } | { readonly f: 'put' } | { readonly f: 'append' }
 
-export const textModel: Model<string, TextCall, TextAnswer> = {
+export const textModel: Model<string, TextCall, TextResponse> = {
   initial: '',
 
   step(state, call, seen) {
-    const answer = seen.type === 'ok' ? seen.answer : undefined
+    const response = seen.type === 'ok' ? seen.response : undefined
     assert(
-      answer === undefined || answer.f === call.f,
+      response === undefined || response.f === call.f,
       `a ${call.f} has the response of another function`,
     )
     switch (call.f) {
       case 'get':
-        return answer?.f === 'get' && answer.value !== state ? undefined : state
+        return response?.f === 'get' && response.value !== state ? undefined : state
       case 'put':
         return call.value
       case 'append':
@@ -42,8 +42,8 @@ export const textModel: Model<string, TextCall, TextAnswer> = {
 
   describe(call, seen) {
     if (call.f !== 'get') return `${call.f} ${shownText(call.value)}`
-    return seen.type === 'ok' && seen.answer.f === 'get'
-      ? `get ${shownText(seen.answer.value)}`
+    return seen.type === 'ok' && seen.response.f === 'get'
+      ? `get ${shownText(seen.response.value)}`
       : 'get'
   },
 

@@ -42,13 +42,13 @@ const PLACED_MAX = 24
 const UNKNOWN_MAX = 12
 
 /** The end of the order found, numbered by position, and the operations that cannot follow it. */
-export function operationsTimeline<State, Call, Answer>(
+export function operationsTimeline<State, Call, Response>(
   title: string,
-  model: Model<State, Call, Answer>,
-  result: Extract<LinearizabilityResult<State, Call, Answer>, { verdict: 'invalid' }>,
+  model: Model<State, Call, Response>,
+  result: Extract<LinearizabilityResult<State, Call, Response>, { verdict: 'invalid' }>,
 ): Timeline {
   const bar = (
-    operation: Operation<Call, Answer>,
+    operation: Operation<Call, Response>,
     role: TimelineBar['role'],
     place: string,
   ): TimelineBar => ({
@@ -100,9 +100,9 @@ export function anomalyTimeline(title: string, anomaly: Anomaly): Timeline {
 }
 
 function describeTransaction({ id, process, status, steps }: ListTransaction): string {
-  const told = steps.map((step) => {
+  const shown = steps.map((step) => {
     if (step.f === 'append') return `append ${JSON.stringify(step.element)} to ${step.key}`
     return `read ${step.elements === undefined ? '?' : shownList(step.elements)} from ${step.key}`
   })
-  return `T${id} by process ${process} (${status}): ${told.join('; ')}`
+  return `T${id} by process ${process} (${status}): ${shown.join('; ')}`
 }

@@ -15,12 +15,12 @@ export function listTransactions(requests: readonly Request[]): readonly ListTra
     .map(({ id, process, invoke, completion }) => {
       const status =
         completion === undefined || completion.type === 'invoke' ? 'info' : completion.type
-      const told = completion !== undefined && tellsSteps(completion) ? completion : invoke
+      const reported = completion !== undefined && containsSteps(completion) ? completion : invoke
       return {
         id,
         process,
         status,
-        steps: stepsOf(told.value, status === 'ok', (message) => badEvent(told, message)),
+        steps: stepsOf(reported.value, status === 'ok', (message) => badEvent(reported, message)),
         start: invoke.time,
         end: completion?.time ?? Infinity,
       }
@@ -31,13 +31,13 @@ export function listTransactions(requests: readonly Request[]): readonly ListTra
  * Whether a completion contains the steps and their results. After a failure, recorders may write
  * anything.
  */
-function tellsSteps({ type, value }: HistoryEvent): boolean {
+function containsSteps({ type, value }: HistoryEvent): boolean {
   return type === 'ok' || (type === 'info' && Array.isArray(value) && value.every(Array.isArray))
 }
 
 type Fail = (message: string) => never
 
-function stepsOf(value: unknown, isAnswered: boolean, fail: Fail): readonly ListStep[] {
+function stepsOf(value: unknown, isCompleted: boolean, fail: Fail): readonly ListStep[] {
   if (!Array.isArray(value)) return fail('a transaction is a list of steps')
   return value.map((step: unknown) => {
     if (!Array.isArray(step) || step.length < 2 || step.length > 3) {
@@ -54,16 +54,16 @@ function stepsOf(value: unknown, isAnswered: boolean, fail: Fail): readonly List
       return { f, key: String(key), element: operand }
     }
     if (f !== 'r') return fail(`a step must append or r, not ${describeValue(f)}`)
-    return { f: 'read', key: String(key), elements: elementsOf(operand ?? null, isAnswered, fail) }
+    return { f: 'read', key: String(key), elements: elementsOf(operand ?? null, isCompleted, fail) }
   })
 }
 
 function elementsOf(
   value: unknown,
-  isAnswered: boolean,
+  isCompleted: boolean,
   fail: Fail,
 ): readonly Element[] | undefined {
-  if (value === null) return isAnswered ? [] : undefined
+  if (value === null) return isCompleted ? [] : undefined
   if (Array.isArray(value) && value.every(isElement)) return value
   return fail(`what was read must be a list of numbers and text, not ${describeValue(value)}`)
 }

@@ -77,7 +77,7 @@ const SETTINGS: readonly wire.SettingInfo.$Properties[] = [
   { name: 'transactionLifetimeMs', value: 30_000, initial: 60_000, least: 1000, greatest: 600_000 },
 ]
 
-const RIGHTS: wire.Right.$Properties[] = [
+const PERMISSIONS: wire.Right.$Properties[] = [
   { name: 'read', keyspace: 'users', prefix: Buffer.from('eu:\xff', 'latin1') },
   { name: 'write', keyspace: '*' },
   { name: 'observe' },
@@ -119,7 +119,7 @@ const PLANNED: wire.PlannedTask.$Properties = {
   ...{ bytes: 3 * 2 ** 20, seconds: 90, failuresBefore: 1, failuresDuring: 1, failuresAfter: 1 },
 }
 
-const ANSWERS: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
+const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   Status: STATUS,
   ListNodes: { nodes: NODES },
   ListShards: { shards: SHARDS },
@@ -145,7 +145,7 @@ const ANSWERS: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListSettings: { settings: SETTINGS },
   ChangeSettings: { changes: [{ name: 'clockActors', from: 64, to: 128 }] },
   WhoAmI: {
-    ...{ user: 'ada', roles: ['readers'], rights: RIGHTS },
+    ...{ user: 'ada', roles: ['readers'], rights: PERMISSIONS },
     ...{ shown: 'certificate', expiresAt: ASKED_AT },
   },
   ListInvitations: {
@@ -171,7 +171,7 @@ const ANSWERS: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListRoles: {
     roles: [
       { name: 'root', rights: [], users: ['admin'] },
-      { name: 'readers', rights: RIGHTS, users: ['ada'] },
+      { name: 'readers', rights: PERMISSIONS, users: ['ada'] },
     ],
   },
 }
@@ -180,8 +180,8 @@ const ANSWERS: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
 export async function serveFixture(): Promise<{ address: string; close: () => void }> {
   const server = new Server()
   const handlers: UntypedServiceImplementation = {}
-  for (const [name, answer] of Object.entries(ANSWERS)) {
-    handlers[name] = (_: unknown, callback: sendUnaryData<object>) => callback(null, answer)
+  for (const [name, response] of Object.entries(RESPONSES)) {
+    handlers[name] = (_: unknown, callback: sendUnaryData<object>) => callback(null, response)
   }
   server.addService(ADMIN_SERVICE, handlers)
   const port = await new Promise<number>((resolve, reject) => {

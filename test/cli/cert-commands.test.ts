@@ -3,15 +3,15 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { exitCodeOf } from '../../src/cli/kvctl/exit.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
-import { CertificateRoom } from '../security/support.ts'
+import { CertificateSandbox } from '../security/support.ts'
 
 describe('kvctl cert', () => {
-  let room: CertificateRoom
+  let sandbox: CertificateSandbox
 
   beforeEach(() => {
-    room = new CertificateRoom()
+    sandbox = new CertificateSandbox()
   })
-  afterEach(() => room.remove())
+  afterEach(() => sandbox.remove())
 
   async function cert(...words: readonly string[]): Promise<string> {
     let printed = ''
@@ -20,8 +20,8 @@ describe('kvctl cert', () => {
       write: (content: string | Uint8Array) => (printed += String(content)),
       ask: () => Promise.resolve(undefined),
     }
-    const places = ['--certs', join(room.directory, 'certs')]
-    const key = ['--ca-key', join(room.directory, 'ca', 'ca.key')]
+    const places = ['--certs', join(sandbox.directory, 'certs')]
+    const key = ['--ca-key', join(sandbox.directory, 'ca', 'ca.key')]
     const args = ['cert', ...words, ...places, ...key]
     const program = await buildProgram(environment, '', args)
     await program.parseAsync(args, { from: 'user' })
@@ -39,7 +39,7 @@ describe('kvctl cert', () => {
     assert.equal(await cert('list', '-o', 'name'), 'ca.crt\nclient-ada.crt\nnode-localhost.crt\n')
     assert.match(await cert('renew', 'client-ada.crt'), /ada .* valid/)
     for (const file of ['client-ada.key', 'node-localhost.key']) {
-      assert.ok(existsSync(join(room.directory, 'certs', file)))
+      assert.ok(existsSync(join(sandbox.directory, 'certs', file)))
     }
   })
 

@@ -4,11 +4,11 @@ import type { Cluster } from '../../src/cli/kvctl/doctor/finding.ts'
 import { Output } from '../../src/cli/kvctl/output.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
-const WELL: Cluster = { status: STATUS, nodes: NODES, shards: SHARDS }
+const HEALTHY: Cluster = { status: STATUS, nodes: NODES, shards: SHARDS }
 
 /** The severity, kind, nodes and shards of each finding. */
 function found(changes: Partial<Cluster>): string[] {
-  return findingsOf({ ...WELL, ...changes }).map(({ severity, kind, nodes, shards }) =>
+  return findingsOf({ ...HEALTHY, ...changes }).map(({ severity, kind, nodes, shards }) =>
     [severity, kind, nodes.join(' '), shards.join(' ')].join('|'),
   )
 }
@@ -52,8 +52,8 @@ describe('kvctl doctor', () => {
     ])
     const electing = [{ ...SHARDS[0]!, leader: 0 }, ...SHARDS.slice(1)]
     assert.deepEqual(found({ shards: electing }), ['error|no-leader||1'])
-    const unheard = [{ ...SHARDS[0]!, leader: 0, leaderUnknown: true }, ...SHARDS.slice(1)]
-    assert.deepEqual(found({ shards: unheard }), ['warning|leader-unknown||1'])
+    const unreported = [{ ...SHARDS[0]!, leader: 0, leaderUnknown: true }, ...SHARDS.slice(1)]
+    assert.deepEqual(found({ shards: unreported }), ['warning|leader-unknown||1'])
   })
 
   it('reports replicas that share a failure domain only if that is avoidable', () => {
@@ -105,7 +105,7 @@ describe('kvctl doctor', () => {
   it('prints the problem, the remedy and the next command', () => {
     let text = ''
     const output = new Output('table', false, (part) => (text += String(part)))
-    printFindings(output, findingsOf({ ...WELL, nodes: withStates('up', 'down') }))
+    printFindings(output, findingsOf({ ...HEALTHY, nodes: withStates('up', 'down') }))
     assert.deepEqual(text.split('\n'), [
       'error    node 2 at 10.0.0.2:7401 is down: 4 shards lack a replica',
       '         Restart it with its data and it will catch up. If the data is lost, remove the node: "kvctl node remove 2 --lost"',

@@ -17,7 +17,7 @@ import { Output } from '../../src/cli/kvctl/output.ts'
 import { printPlanned } from '../../src/cli/kvctl/planned.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { outcomeUnknown } from '../../src/client/wire/errors.ts'
-import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
 const CONTEXT = {
@@ -102,11 +102,11 @@ describe('commands that are printed for copying', () => {
   })
 
   it('resolve names the user, who may have come from the environment', async () => {
-    const room = new CertificateRoom()
+    const sandbox = new CertificateSandbox()
     try {
-      await room.store().createAuthority('test', DAY_MS)
-      await room.store().create({ user: 'ada' }, DAY_MS)
-      const { ca, certificate, key } = room.files('client-ada')
+      await sandbox.store().createAuthority('test', DAY_MS)
+      await sandbox.store().create({ user: 'ada' }, DAY_MS)
+      const { ca, certificate, key } = sandbox.files('client-ada')
       const files = { RINGKV_TLS_CA: ca, RINGKV_TLS_CERT: certificate, RINGKV_TLS_KEY: key }
       const cases: [Record<string, string>, string | undefined][] = [
         [files, 'ada'],
@@ -120,7 +120,7 @@ describe('commands that are printed for copying', () => {
         assert.equal(options['user'], user)
       }
     } finally {
-      room.remove()
+      sandbox.remove()
     }
   })
 

@@ -92,8 +92,8 @@ describe('kvbench', () => {
       const flags = buildProgram()
         .parse(['mixed', ...words], { from: 'user' })
         .opts<Flags>()
-      const refusal = { exitCode: 2, message: new RegExp(`^${words[0]!} `) }
-      assert.throws(() => workersOf(planOf('mixed', flags), flags), refusal)
+      const rejection = { exitCode: 2, message: new RegExp(`^${words[0]!} `) }
+      assert.throws(() => workersOf(planOf('mixed', flags), flags), rejection)
     })
   }
 

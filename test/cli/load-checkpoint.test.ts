@@ -12,7 +12,7 @@ describe('the checkpoint of a load', () => {
     id: { client: 'ab'.repeat(16), sequence: 5, expiry: timestamp(99) },
     keys: [{ keyspace: '', key: Buffer.from([0xff, 0]) }],
   }
-  const standing = { line: 7, unresolved: [operation], untilMs: 1234 }
+  const state = { line: 7, unresolved: [operation], untilMs: 1234 }
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'load-'))
@@ -24,15 +24,15 @@ describe('the checkpoint of a load', () => {
 
   it('is read back as saved until it is dropped', () => {
     assert.deepEqual(new LoadCheckpoint(file, 'here').read().line, 0)
-    new LoadCheckpoint(file, 'here').save(standing)
-    assert.deepEqual(new LoadCheckpoint(file, 'here').read(), standing)
+    new LoadCheckpoint(file, 'here').save(state)
+    assert.deepEqual(new LoadCheckpoint(file, 'here').read(), state)
     new LoadCheckpoint(file, 'here').drop()
     assert.deepEqual(new LoadCheckpoint(file, 'here').read().line, 0)
   })
 
   it('resumes only the same file and target, but always returns unresolved puts', () => {
-    new LoadCheckpoint(file, 'here').save(standing)
-    const elsewhere = { ...standing, line: 0 }
+    new LoadCheckpoint(file, 'here').save(state)
+    const elsewhere = { ...state, line: 0 }
     assert.deepEqual(new LoadCheckpoint(file, 'another keyspace').read(), elsewhere)
     appendFileSync(file, 'more')
     assert.deepEqual(new LoadCheckpoint(file, 'here').read(), elsewhere)

@@ -50,7 +50,7 @@ function lost(sequence: number): Error {
   const id = { client: 'ab', sequence, expiry: timestamp(9) }
   return outcomeUnknown({ id, keys: [{ keyspace: '', key: Buffer.from('k') }] }, 'lost')
 }
-const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+const flush = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 function make(skip = 0, options: Partial<LoaderOptions> = {}) {
   const target = new Target()
@@ -69,9 +69,9 @@ describe('kvctl load', () => {
   it('retries a row that was rejected with OVERLOADED', async () => {
     const { target, loader, bad } = make()
     const run = loader.run(linesOf([row('a')]))
-    await settle()
+    await flush()
     target.puts[0]!.reject(new RingKvError('OVERLOADED', 'too much to do'))
-    while (target.puts.length < 2) await settle()
+    while (target.puts.length < 2) await flush()
     target.puts[1]!.resolve()
     await run
     assert.deepEqual([loader.counts.stored, loader.doneThrough, bad], [1, 1, []])
@@ -80,13 +80,13 @@ describe('kvctl load', () => {
   it('keeps exactly the configured number of puts in flight', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf(['a', 'b', 'c', 'd', 'e'].map(row)))
-    await settle()
+    await flush()
     assert.equal(target.puts.length, 3)
     target.puts[1]!.resolve()
-    await settle()
+    await flush()
     assert.equal(target.puts.length, 4)
     for (let i = 0; i < 5; i++) {
-      await settle()
+      await flush()
       target.puts[i]!.resolve()
     }
     await run
@@ -97,12 +97,12 @@ describe('kvctl load', () => {
   it('tracks the last contiguous stored line when responses arrive out of order', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf(['a', 'b', 'c'].map(row)))
-    await settle()
+    await flush()
     target.puts[2]!.resolve()
-    await settle()
+    await flush()
     assert.equal(loader.doneThrough, 0)
     target.puts[0]!.resolve()
-    await settle()
+    await flush()
     assert.equal(loader.doneThrough, 1)
     target.puts[1]!.resolve()
     await run
@@ -112,7 +112,7 @@ describe('kvctl load', () => {
   it('resumes after the lines that are already stored', async () => {
     const { target, loader } = make(2)
     const run = loader.run(linesOf(['a', 'b', 'c'].map(row)))
-    await settle()
+    await flush()
     assert.deepEqual(
       target.puts.map(({ key }) => key),
       ['c'],
@@ -125,7 +125,7 @@ describe('kvctl load', () => {
   it('reports invalid lines by number and skips them', async () => {
     const { target, loader, bad } = make()
     const run = loader.run(linesOf(['', 'nonsense', row('a'), '{"key":""}', row('b')]))
-    await settle()
+    await flush()
     for (const put of target.puts) put.resolve()
     await run
     assert.deepEqual(bad, [2, 4])
@@ -136,7 +136,7 @@ describe('kvctl load', () => {
   it('skips rows that the cluster rejects individually', async () => {
     const { target, loader, bad } = make()
     const run = loader.run(linesOf([row('a'), row('b')]))
-    await settle()
+    await flush()
     target.puts[0]!.reject(new RingKvError('VALUE_TOO_LARGE', 'too large'))
     target.puts[1]!.resolve()
     await run
@@ -147,11 +147,11 @@ describe('kvctl load', () => {
   it('fails with the line number and exit code when the cluster is unreachable', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf(['a', 'b', 'c', 'd', 'e', 'f'].map(row)))
-    await settle()
+    await flush()
     target.puts[0]!.resolve()
-    await settle()
+    await flush()
     target.puts[1]!.reject(new RingKvError('NO_QUORUM', 'no leader'))
-    await settle()
+    await flush()
     for (const put of target.puts.slice(2)) put.resolve()
     await assert.rejects(run, (error: Error & { exitCode?: number }) => {
       assert.match(error.message, /^line 2: no leader/)
@@ -180,9 +180,9 @@ describe('kvctl load', () => {
     const run = loader.run(linesOf(['a', 'b', 'c', 'd', 'e'].map(row))).then(() => {
       over = true
     })
-    await settle()
+    await flush()
     loader.stop()
-    await settle()
+    await flush()
     assert.equal(over, false)
     for (const put of target.puts) put.resolve()
     await run
@@ -194,14 +194,14 @@ describe('kvctl load', () => {
     const { target, loader } = make(0, { inFlight: 10 })
     const asBytes = JSON.stringify({ key: { bytes: 'aw==' }, value: '2' })
     const run = loader.run(linesOf([rowOf('k', '1'), row('other'), asBytes, rowOf('k', '3')]))
-    await settle()
+    await flush()
     assert.deepEqual(target.values, ['1', 'v'])
     target.puts[1]!.resolve()
     target.puts[0]!.resolve()
-    await settle()
+    await flush()
     assert.deepEqual(target.values, ['1', 'v', '2'], 'the same key in another spelling waits too')
     target.puts[2]!.reject(new RingKvError('VALUE_TOO_LARGE', 'too large'))
-    await settle()
+    await flush()
     target.puts[3]!.resolve()
     await run
     assert.deepEqual(target.values, ['1', 'v', '2', '3'])
@@ -211,13 +211,13 @@ describe('kvctl load', () => {
   it('resolves a put with a lost response before sending a later line for its key', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf([rowOf('k', '1'), rowOf('k', '2')]))
-    await settle()
+    await flush()
     target.outcomes.set(1, 'aborted').set(2, 'committed')
     target.puts[0]!.reject(lost(1))
-    await settle()
+    await flush()
     assert.deepEqual(target.values, ['1', '1'], 'what never happens is put again')
     target.puts[1]!.reject(lost(2))
-    await settle()
+    await flush()
     assert.deepEqual(target.values, ['1', '1', '2'], 'what has happened is not')
     target.puts[2]!.resolve()
     await run
@@ -228,7 +228,7 @@ describe('kvctl load', () => {
   it('fails and reports the put when its outcome cannot be resolved', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf([rowOf('k', '1'), rowOf('k', '2')]))
-    await settle()
+    await flush()
     target.puts[0]!.reject(lost(7))
     await assert.rejects(run, (error: Error & { exitCode?: number }) => error.exitCode === 5)
     assert.deepEqual(target.values, ['1'], 'no later line of the key was sent')
@@ -249,7 +249,7 @@ describe('kvctl load', () => {
     let over = false
     const run = loader.run(lineRecords(breaking(), {})).finally(() => (over = true))
     run.catch(() => undefined)
-    await settle()
+    await flush()
     assert.equal(over, false)
     target.puts[0]!.resolve()
     await assert.rejects(run, /the disk is gone/)

@@ -353,7 +353,7 @@ describe('kvctl: commands', () => {
   })
 
   it('report a cluster as healthy only when it has no problems', () => {
-    const well = {
+    const healthy = {
       nodes: 3,
       nodesUp: 3,
       shards: 32,
@@ -361,32 +361,32 @@ describe('kvctl: commands', () => {
       underReplicated: 0,
       placementLeader: 1,
     }
-    assert.deepEqual(problemsOf(well), [])
-    assert.deepEqual(problemsOf({ ...well, nodesUp: 2, shardsWithLeader: 30 }), [
+    assert.deepEqual(problemsOf(healthy), [])
+    assert.deepEqual(problemsOf({ ...healthy, nodesUp: 2, shardsWithLeader: 30 }), [
       '1 node is not up',
       '2 shards have no leader',
     ])
     assert.deepEqual(
-      problemsOf({ ...well, nodeId: 5, shardsWithLeader: 20, shardsLeaderUnknown: 11 }),
+      problemsOf({ ...healthy, nodeId: 5, shardsWithLeader: 20, shardsLeaderUnknown: 11 }),
       ['1 shard has no leader', 'node 5 does not know the leader of 11 shards'],
     )
     const full = { kind: 'disk-full', node: 2, text: 'the disk of node 2 is nearly full' }
-    assert.deepEqual(problemsOf({ ...well, problems: [full] }), [full.text])
-    assert.deepEqual(problemsOf({ ...well, placementLeader: 0 }), [
+    assert.deepEqual(problemsOf({ ...healthy, problems: [full] }), [full.text])
+    assert.deepEqual(problemsOf({ ...healthy, placementLeader: 0 }), [
       'the placement group has no leader',
     ])
     const wrongClocks = [
       { node: 3, aheadMs: 30 * 86_400_000 },
       { node: 2, aheadMs: -700 },
     ]
-    assert.deepEqual(problemsOf({ ...well, wrongClocks, timeAgreed: true }), [
+    assert.deepEqual(problemsOf({ ...healthy, wrongClocks, timeAgreed: true }), [
       'the clock of node 3 is 30d 0h ahead; correct it',
       'the clock of node 2 is 700 ms behind; correct it',
     ])
-    assert.deepEqual(problemsOf({ ...well, shardAhead: 5, shardAheadMs: 30 * 86_400_000 }), [
+    assert.deepEqual(problemsOf({ ...healthy, shardAhead: 5, shardAheadMs: 30 * 86_400_000 }), [
       'shard 5 has timestamps 30d 0h ahead of cluster time, so its values do not expire; see "kvctl clock adopt"',
     ])
-    assert.deepEqual(problemsOf({ ...well, timeAgreed: false }), [
+    assert.deepEqual(problemsOf({ ...healthy, timeAgreed: false }), [
       'no majority of nodes agrees on the time',
     ])
   })

@@ -10,7 +10,7 @@ import { eventually } from '../e2e/harness/eventually.ts'
 describe('systemd notifications', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringkv-notify-'))
   const file = join(folder, 'told')
-  const told = (): readonly string[] => readFileSync(file, 'utf8').split('\n').slice(0, -1)
+  const notifications = (): readonly string[] => readFileSync(file, 'utf8').split('\n').slice(0, -1)
   const environment = {
     PATH: `${folder}:${process.env['PATH'] ?? ''}`,
     NOTIFY_SOCKET: '/run/nobody',
@@ -39,8 +39,8 @@ describe('systemd notifications', () => {
     await time.pass(20_000)
     manager.stopping()
     await time.pass(60_000)
-    await eventually('all notifications were sent', () => told().length >= 5)
-    assert.deepEqual(told(), [
+    await eventually('all notifications were sent', () => notifications().length >= 5)
+    assert.deepEqual(notifications(), [
       'EXTEND_TIMEOUT_USEC=90000000;STATUS=3 shards here have no leader yet;',
       'EXTEND_TIMEOUT_USEC=90000000;STATUS=3 shards here have no leader yet;',
       'READY=1;WATCHDOG=1;STATUS=ready;',

@@ -84,19 +84,19 @@ describe('kvctl: --watch', () => {
   async function watched(format: Format, isTerminal: boolean, rows = 10): Promise<string> {
     let written = ''
     const output = new Output(format, isTerminal, (text) => (written += String(text)), false)
-    let looks = 0
-    const look = () => {
-      if (++looks === 2) return Promise.reject(new RingKvError('NO_QUORUM', 'no node responded'))
-      const data = { look: looks }
+    let polls = 0
+    const poll = () => {
+      if (++polls === 2) return Promise.reject(new RingKvError('NO_QUORUM', 'no node responded'))
+      const data = { look: polls }
       const print = (to: Output): void => {
         if (to.structured) to.data(data)
-        else for (const line of ['one', 'two', 'three']) to.line(`${line} ${looks}`)
+        else for (const line of ['one', 'two', 'three']) to.line(`${line} ${polls}`)
       }
       return Promise.resolve({ print })
     }
-    const wait = () => (looks === 3 ? Promise.reject(new CliError(0, '')) : Promise.resolve())
+    const wait = () => (polls === 3 ? Promise.reject(new CliError(0, '')) : Promise.resolve())
     await assert.rejects(
-      watchView(output, look, { rows: () => rows, wait }),
+      watchView(output, poll, { rows: () => rows, wait }),
       (error) => exitCodeOf(error) === 0,
     )
     return written
@@ -122,7 +122,7 @@ describe('kvctl: --watch', () => {
 
   it('stops when the request itself is invalid', async () => {
     const output = new Output('table', false, () => undefined)
-    const look = () => Promise.reject(new CliError(3, 'node 9 not found'))
-    await assert.rejects(watchView(output, look), /node 9 not found/)
+    const poll = () => Promise.reject(new CliError(3, 'node 9 not found'))
+    await assert.rejects(watchView(output, poll), /node 9 not found/)
   })
 })

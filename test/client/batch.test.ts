@@ -14,10 +14,10 @@ describe('client: a batch with several puts of one key', () => {
   it('sends each put after the previous one, even if that is rejected and retried', async () => {
     const cluster = new FakeCluster(['a:1', 'b:2'])
     const arrived: string[] = []
-    cluster.behaviour = ({ request, reply, refuse }) => {
+    cluster.behaviour = ({ request, reply, reject }) => {
       const value = request.put!.value!.string!
       arrived.push(value)
-      if (value === 'a1' && arrived.filter((one) => one === 'a1').length < 3) refuse('OVERLOADED')
+      if (value === 'a1' && arrived.filter((one) => one === 'a1').length < 3) reject('OVERLOADED')
       else reply(APPLIED)
     }
     const { result } = await outcomeOf(
@@ -34,8 +34,8 @@ describe('client: a batch with several puts of one key', () => {
 
   it('continues after a put that fails permanently', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.behaviour = ({ request, reply, refuse }) => {
-      if (request.put!.value!.string === 'a1') refuse('QUOTA_EXCEEDED')
+    cluster.behaviour = ({ request, reply, reject }) => {
+      if (request.put!.value!.string === 'a1') reject('QUOTA_EXCEEDED')
       else reply(APPLIED)
     }
     const { result } = await outcomeOf(

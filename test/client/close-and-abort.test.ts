@@ -6,7 +6,7 @@ import { AdminClient } from '../../src/client/api/admin.ts'
 import { connect } from '../../src/client/api/connect.ts'
 import { until } from '../net/support.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { FakeCluster, outcomeOf, type Behaviour } from './fake-cluster.ts'
+import { FakeCluster, outcomeOf, type Behavior } from './fake-cluster.ts'
 import { useGrpcNodes } from './grpc-node.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
@@ -24,13 +24,13 @@ function track(call: Promise<unknown>): { state: string } {
 }
 
 describe('client: close', () => {
-  const behaviours: Record<string, [Behaviour, string[]]> = {
+  const behaviours: Record<string, [Behavior, string[]]> = {
     'wait for a response': [
       () => undefined,
       ['SHUTTING_DOWN', 'SHUTTING_DOWN', 'OUTCOME_UNKNOWN', 'OUTCOME_UNKNOWN', 'OUTCOME_UNKNOWN'],
     ],
     'sleep before a retry': [
-      ({ request, refuse }) => refuse(request.transact || request.commit ? 'RETRY' : 'NO_QUORUM'),
+      ({ request, reject }) => reject(request.transact || request.commit ? 'RETRY' : 'NO_QUORUM'),
       Array<string>(5).fill('SHUTTING_DOWN'),
     ],
   }
@@ -127,8 +127,8 @@ describe('client: abort', () => {
 
   it('reports a transaction in doubt as unknown when aborted between two resolves', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.behaviour = ({ request, refuse }) =>
-      refuse(request.transact ? 'OUTCOME_UNKNOWN' : 'RETRY')
+    cluster.behaviour = ({ request, reject }) =>
+      reject(request.transact ? 'OUTCOME_UNKNOWN' : 'RETRY')
     const kv = await cluster.client()
     const controller = new AbortController()
     const call = track(kv.transactOnce(ONE_SHOT, { signal: controller.signal }))
@@ -142,8 +142,8 @@ describe('client: abort', () => {
   it('does not report a committed transaction as aborted', async () => {
     const cluster = new FakeCluster(['a:1'])
     const controller = new AbortController()
-    cluster.behaviour = ({ request, refuse, reply }) => {
-      if (request.transact) refuse('OUTCOME_UNKNOWN')
+    cluster.behaviour = ({ request, reject, reply }) => {
+      if (request.transact) reject('OUTCOME_UNKNOWN')
       else {
         reply({
           resolve: { outcome: wire.ResolveResponse.Outcome.OUTCOME_COMMITTED, timestamp: 77 },
@@ -161,8 +161,8 @@ describe('client: abort', () => {
 
   it('returns the result of each put of a partly written batch', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.behaviour = ({ reply, refuse }) =>
-      cluster.arrivals.length === 1 ? reply(WRITTEN) : refuse('OVERLOADED')
+    cluster.behaviour = ({ reply, reject }) =>
+      cluster.arrivals.length === 1 ? reply(WRITTEN) : reject('OVERLOADED')
     const kv = await cluster.client()
     const controller = new AbortController()
     const entries = ['a', 'b'].map((key) => ({ key, value: 'v' }))
@@ -182,8 +182,8 @@ describe('client: 10,000 idle watches', () => {
       if (request.put) reply(WRITTEN)
     }
     // A probe behind the node's writes would be slow, and close the request window.
-    cluster.delayProbe = (answer, { behindCommits }) => {
-      if (behindCommits !== true) answer()
+    cluster.delayProbe = (respond, { behindCommits }) => {
+      if (behindCommits !== true) respond()
     }
     const kv = await cluster.client()
     const controller = new AbortController()

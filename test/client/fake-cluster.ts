@@ -23,11 +23,11 @@ export interface Arrival {
   readonly address: string
   readonly request: WireRequest
   readonly reply: (response: WireResponse) => void
-  readonly refuse: (code: ErrorCode, message?: string) => void
+  readonly reject: (code: ErrorCode, message?: string) => void
 }
 
 /** How a node handles a request. Without a response the request stays open. */
-export type Behaviour = (arrival: Arrival) => void
+export type Behavior = (arrival: Arrival) => void
 
 export class FakeNode {
   readonly address: string
@@ -110,10 +110,10 @@ export class FakeCluster {
   readonly arrivals: Arrival[] = []
   /** The requests for a snapshot timestamp. */
   begins: WireRequest[] = []
-  behaviour: Behaviour = () => undefined
+  behaviour: Behavior = () => undefined
   /** Decides when a timestamp request gets its response. */
-  delayProbe: (answer: () => void, begin: NonNullable<WireRequest['begin']>) => void = (answer) =>
-    answer()
+  delayProbe: (respond: () => void, begin: NonNullable<WireRequest['begin']>) => void = (respond) =>
+    respond()
   /** Pushed to every new session. */
   routes: WireRoutes | undefined
   /** The seed addresses of a client. Default: all. */
@@ -153,7 +153,7 @@ export class FakeCluster {
       address,
       request,
       reply: (response) => session.answer(id, response),
-      refuse: (code, message = '') => {
+      reject: (code, message = '') => {
         session.answer(id, { error: { code: ERROR_TABLE[code].wire, name: code, message } })
       },
     }

@@ -5,13 +5,13 @@ import { FakeCluster } from './fake-cluster.ts'
 /**
  * Reads a key with versions at 50, 40 … 10, two per response. Reads below 30 fail with `rejection`.
  */
-async function historyOf(limit: number, refusal?: ErrorCode): Promise<[number[], boolean]> {
+async function historyOf(limit: number, rejection?: ErrorCode): Promise<[number[], boolean]> {
   const fake = new FakeCluster(['a:1'])
-  fake.behaviour = ({ request, reply, refuse }) => {
+  fake.behaviour = ({ request, reply, reject }) => {
     const { at, limit: most } = request.history!
     const left = [50, 40, 30, 20, 10].filter((timestamp) => at === 0 || timestamp <= at!)
     const rows = left.slice(0, Math.min(2, most!)).map((timestamp) => ({ timestamp }))
-    if (refusal !== undefined && left[0]! < 30) refuse(refusal)
+    if (rejection !== undefined && left[0]! < 30) reject(rejection)
     else reply({ history: { rows, complete: rows.length === left.length } })
   }
   const kv = await fake.client()

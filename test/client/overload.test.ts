@@ -10,20 +10,20 @@ import { FakeCluster, headerOf, outcomeOf } from './fake-cluster.ts'
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 const TIMEOUT_MS = 2_000
 /** Nodes respond, and load is offered, in steps of this many milliseconds. */
-const ANSWER_MS = 10
+const STEP_MS = 10
 
 /** Makes the node serve requests in FIFO order, at `rate()` requests per second. */
-function serveInLine(cluster: FakeCluster, rate: () => number): void {
-  const line: (() => void)[] = []
-  cluster.behaviour = ({ reply }) => line.push(() => reply(WRITTEN))
-  cluster.delayProbe = (answer) => line.push(answer)
-  cluster.time.every(ANSWER_MS, () => {
-    for (const answer of line.splice(0, (rate() * ANSWER_MS) / 1_000)) answer()
+function serveInOrder(cluster: FakeCluster, rate: () => number): void {
+  const queue: (() => void)[] = []
+  cluster.behaviour = ({ reply }) => queue.push(() => reply(WRITTEN))
+  cluster.delayProbe = (respond) => queue.push(respond)
+  cluster.time.every(STEP_MS, () => {
+    for (const respond of queue.splice(0, (rate() * STEP_MS) / 1_000)) respond()
   })
 }
 
 /** Counts the outcomes of puts. */
-class Ends {
+class Outcomes {
   applied = 0
   readonly errors: RingKvError[] = []
   private begun = 0
@@ -50,10 +50,10 @@ class Ends {
 
 /** Offers open-loop load: a fixed number of puts per second, regardless of their outcomes. */
 async function offer({ time }: FakeCluster, kv: Client, perSecond: number, seconds: number) {
-  const ends = new Ends(kv)
-  for (let ms = 0; ms < seconds * 1_000; ms += ANSWER_MS) {
-    ends.put((perSecond * ANSWER_MS) / 1_000)
-    await time.pass(ANSWER_MS)
+  const ends = new Outcomes(kv)
+  for (let ms = 0; ms < seconds * 1_000; ms += STEP_MS) {
+    ends.put((perSecond * STEP_MS) / 1_000)
+    await time.pass(STEP_MS)
   }
   await time.pass(2 * TIMEOUT_MS)
   return ends
@@ -68,14 +68,14 @@ describe('client: an overloaded node', () => {
     it(`serves ${serves} of ${offered} puts a second, and the rest have no effect`, async () => {
       const cluster = new FakeCluster(['a:1'])
       const kv = await cluster.client()
-      serveInLine(cluster, () => serves)
+      serveInOrder(cluster, () => serves)
       const seconds = 6
       const ends = await offer(cluster, kv, offered, seconds)
       assert.ok(ends.applied >= 0.9 * serves * seconds, `${ends.applied} were served`)
-      const refused = ends.errors.filter(({ code }) => code === 'OVERLOADED')
-      assert.ok(refused.length >= 0.95 * ends.errors.length, `of ${ends.errors.length}`)
-      assert.equal(cluster.arrivals.length, offered * seconds - refused.length)
-      for (const { details } of refused) {
+      const rejected = ends.errors.filter(({ code }) => code === 'OVERLOADED')
+      assert.ok(rejected.length >= 0.95 * ends.errors.length, `of ${ends.errors.length}`)
+      assert.equal(cluster.arrivals.length, offered * seconds - rejected.length)
+      for (const { details } of rejected) {
         assert.ok((details as RetryAfterDetails).retryAfterMs > 0, 'when to try again')
       }
       await kv.close()
@@ -85,11 +85,11 @@ describe('client: an overloaded node', () => {
   it('is probed behind its writes, which it may read faster than it commits them', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => 1_000)
+    serveInOrder(cluster, () => 1_000)
     const { delayProbe } = cluster
-    cluster.delayProbe = (answer, { behindCommits }) => {
-      if (behindCommits === true) delayProbe(answer, {})
-      else answer()
+    cluster.delayProbe = (respond, { behindCommits }) => {
+      if (behindCommits === true) delayProbe(respond, {})
+      else respond()
     }
     assert.deepEqual((await offer(cluster, kv, 4_000, 3)).codes(), ['OVERLOADED'])
     await kv.close()
@@ -98,7 +98,7 @@ describe('client: an overloaded node', () => {
   it('wastes no work on expired requests when its throughput fluctuates', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => (cluster.time.monotonicMs() % 800 < 200 ? 4_000 : 200))
+    serveInOrder(cluster, () => (cluster.time.monotonicMs() % 800 < 200 ? 4_000 : 200))
     const ends = await offer(cluster, kv, 4_000, 6)
     assert.deepEqual(ends.codes(), ['OVERLOADED'])
     assert.ok(ends.applied >= 0.8 * 6 * 1_150, `${ends.applied} were served`)
@@ -108,8 +108,8 @@ describe('client: an overloaded node', () => {
   it('gets no more requests while it delays a probe', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => 0)
-    const ends = new Ends(kv)
+    serveInOrder(cluster, () => 0)
+    const ends = new Outcomes(kv)
     ends.put(100)
     await cluster.time.pass(0.3 * TIMEOUT_MS)
     ends.put(500)
@@ -126,20 +126,20 @@ describe('client: an overloaded node', () => {
       const cluster = new FakeCluster(['a:1'])
       const kv = await cluster.client()
       const probes: (() => void)[] = []
-      cluster.delayProbe = (answer, { behindCommits }) => {
-        if (behindCommits === true) probes.push(answer)
-        else answer()
+      cluster.delayProbe = (respond, { behindCommits }) => {
+        if (behindCommits === true) probes.push(respond)
+        else respond()
       }
-      const answerProbeAfter = async (ms: number): Promise<void> => {
+      const respondToProbeAfter = async (ms: number): Promise<void> => {
         while (probes.length === 0) await cluster.time.pass(1)
         await cluster.time.pass(ms)
         probes.shift()!()
       }
-      const ends = new Ends(kv)
+      const ends = new Outcomes(kv)
       ends.put(100, 10_000)
-      await answerProbeAfter(TIMEOUT_MS / 4)
+      await respondToProbeAfter(TIMEOUT_MS / 4)
       ends.put(500)
-      await answerProbeAfter(luckyMs)
+      await respondToProbeAfter(luckyMs)
       await cluster.time.pass(50)
       const sent = cluster.arrivals.length
       assert.ok(sent >= least && sent <= most, `${sent} were sent`)
@@ -150,8 +150,8 @@ describe('client: an overloaded node', () => {
   it('has new calls rejected immediately during sustained overload', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => 1_000)
-    const ends = new Ends(kv)
+    serveInOrder(cluster, () => 1_000)
+    const ends = new Outcomes(kv)
     ends.put(4_000)
     await cluster.time.pass(TIMEOUT_MS / 4)
     const late = await outcomeOf(cluster.time, kv.put('late', 'v', { timeoutMs: TIMEOUT_MS }))
@@ -163,29 +163,29 @@ describe('client: an overloaded node', () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     let rate = 1_000
-    serveInLine(cluster, () => rate)
-    const refusedOfBurst = async (): Promise<number> => {
-      const ends = new Ends(kv)
+    serveInOrder(cluster, () => rate)
+    const rejectedOfBurst = async (): Promise<number> => {
+      const ends = new Outcomes(kv)
       ends.put(4_000)
       await cluster.time.settle()
       return ends.errors.length
     }
-    assert.equal(await refusedOfBurst(), 0)
+    assert.equal(await rejectedOfBurst(), 0)
     await cluster.time.pass(TIMEOUT_MS / 4)
-    assert.equal(await refusedOfBurst(), 4_000)
+    assert.equal(await rejectedOfBurst(), 4_000)
     rate = 100_000
     await cluster.time.pass(500)
-    assert.ok((await refusedOfBurst()) > 0)
+    assert.ok((await rejectedOfBurst()) > 0)
     await cluster.time.pass(1_100)
-    assert.equal(await refusedOfBurst(), 0)
+    assert.equal(await rejectedOfBurst(), 0)
     await kv.close()
   })
 
   it('gets all of a burst that it can serve in time, in order', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => 1_000)
-    const ends = new Ends(kv)
+    serveInOrder(cluster, () => 1_000)
+    const ends = new Outcomes(kv)
     ends.put(7_000, 10_000)
     await cluster.time.pass(7_200)
     assert.deepEqual(ends.codes(), [])
@@ -198,7 +198,7 @@ describe('client: an overloaded node', () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
-    const ends = new Ends(kv)
+    const ends = new Outcomes(kv)
     for (let i = 0; i < 5; i++) {
       ends.put(1_000)
       cluster.time.stall(TIMEOUT_MS / 10)
@@ -225,7 +225,7 @@ describe('client: an overloaded node', () => {
     const { time } = cluster
     const roundTripMs = 600
     cluster.behaviour = ({ reply }) => time.after(roundTripMs, () => reply(WRITTEN))
-    cluster.delayProbe = (answer) => time.after(roundTripMs, answer)
+    cluster.delayProbe = (respond) => time.after(roundTripMs, respond)
     const kv = await cluster.client()
     await time.pass(roundTripMs)
     assert.deepEqual((await offer(cluster, kv, 200, 8)).codes(), [])
@@ -235,7 +235,7 @@ describe('client: an overloaded node', () => {
   it('is probed again if its session did not accept a probe', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    new Ends(kv).put(3_000)
+    new Outcomes(kv).put(3_000)
     const send = sinon.stub(cluster.node('a:1').sessions[0]!, 'send')
     send.throws(new RingKvError('OVERLOADED', 'the node takes no more requests'))
     await cluster.time.pass(50)
@@ -256,7 +256,7 @@ describe('client: an overloaded node', () => {
     }
     const transaction = kv.transact(async (attempt) => {
       await attempt.get('first')
-      new Ends(kv).put(2_000)
+      new Outcomes(kv).put(2_000)
       await attempt.get('second')
       attempt.put('first', 'v')
     })
@@ -275,7 +275,7 @@ describe('client: an overloaded node', () => {
   it('has no calls rejected because of a pause of the node', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => (cluster.time.monotonicMs() % 2_000 < 500 ? 0 : 15_000))
+    serveInOrder(cluster, () => (cluster.time.monotonicMs() % 2_000 < 500 ? 0 : 15_000))
     assert.deepEqual((await offer(cluster, kv, 4_000, 2)).codes(), [])
     await kv.close()
   })
@@ -285,15 +285,15 @@ describe('client: an overloaded node', () => {
     const kv = await cluster.client()
     let open: (() => void)[] = []
     cluster.behaviour = ({ reply }) => open.push(() => reply(WRITTEN))
-    cluster.delayProbe = (answer) => open.push(answer)
-    const ends = new Ends(kv)
+    cluster.delayProbe = (respond) => open.push(respond)
+    const ends = new Outcomes(kv)
     for (let turn = 0; turn < 10; turn++) {
       ends.put(200)
       await cluster.time.pass(30)
       cluster.time.stall(700)
-      const answers = open
+      const responses = open
       open = []
-      for (const answer of answers.reverse()) answer()
+      for (const respond of responses.reverse()) respond()
       ends.put(20)
     }
     assert.equal(cluster.arrivals.length, 10 * 220 - 20)
@@ -303,8 +303,8 @@ describe('client: an overloaded node', () => {
   it('never gets a call that was aborted while queued', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => 1_000)
-    new Ends(kv).put(1_200)
+    serveInOrder(cluster, () => 1_000)
+    new Outcomes(kv).put(1_200)
     const caller = new AbortController()
     const aborted = kv.put('aborted', 'v', { signal: caller.signal })
     const hasty = outcomeOf(cluster.time, kv.put('hasty', 'v', { timeoutMs: 30 }), 60)
@@ -326,7 +326,7 @@ describe('client: an overloaded node', () => {
       const cluster = new FakeCluster(['a:1', 'b:1'])
       const kv = await cluster.client()
       cluster.behaviour = ({ address, reply }) => address === 'b:1' && reply(WRITTEN)
-      const ends = new Ends(kv)
+      const ends = new Outcomes(kv)
       ends.put(3_000, 10_000)
       await cluster.time.settle()
       const sentToIt = cluster.arrivals.filter(({ address }) => address === 'a:1').length
@@ -343,7 +343,7 @@ describe('client: an overloaded node', () => {
   it('is not confused with a node that has thousands of outstanding requests for other reasons', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    const ends = new Ends(kv)
+    const ends = new Outcomes(kv)
     ends.put(5_000)
     await cluster.time.pass(200)
     assert.equal(cluster.arrivals.length, 5_000)
@@ -354,13 +354,13 @@ describe('client: an overloaded node', () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => {
       const waits = cluster.arrivals.length <= 30
-      cluster.time.after(waits ? cluster.arrivals.length * 300 : ANSWER_MS, () => reply(WRITTEN))
+      cluster.time.after(waits ? cluster.arrivals.length * 300 : STEP_MS, () => reply(WRITTEN))
     }
     const kv = await cluster.client({ timeoutMs: 10_000 })
     const patient = Array.from({ length: 30 }, (_, i) => kv.put(`patient ${i}`, 'v'))
     await cluster.time.pass(4_000)
     const prompt = kv.put('prompt', 'v')
-    await cluster.time.pass(2 * ANSWER_MS)
+    await cluster.time.pass(2 * STEP_MS)
     assert.equal((await prompt).outcome, 'APPLIED')
     await cluster.time.pass(6_000)
     await Promise.all(patient)
@@ -370,7 +370,7 @@ describe('client: an overloaded node', () => {
   it('is not confused with a node that is partly stuck', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => {
-      if (cluster.arrivals.length % 2 === 0) cluster.time.after(ANSWER_MS, () => reply(WRITTEN))
+      if (cluster.arrivals.length % 2 === 0) cluster.time.after(STEP_MS, () => reply(WRITTEN))
     }
     const kv = await cluster.client()
     const ends = await offer(cluster, kv, 2_000, 3)

@@ -6,7 +6,7 @@ import { connect } from '../../src/client/api/connect.ts'
 import { TlsServerCredentials } from '../../src/net/grpc/tls.ts'
 import { readCredentials } from '../../src/security/credentials.ts'
 import { until } from '../net/support.ts'
-import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeCluster, outcomeOf } from './fake-cluster.ts'
 import { useGrpcNodes } from './grpc-node.ts'
@@ -130,21 +130,21 @@ describe('client: recovery over gRPC', () => {
   })
 
   it('switches to a renewed certificate when the old one is rejected, and only then', async () => {
-    const room = new CertificateRoom()
-    closing({ close: () => room.remove() })
-    await room.store().createAuthority('test', DAY_MS)
-    await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
-    await room.store().create({ user: 'ada' }, DAY_MS)
-    const material = readCredentials(room.files('node-127.0.0.1'), Date.now())
+    const directory = new CertificateSandbox()
+    closing({ close: () => directory.remove() })
+    await directory.store().createAuthority('test', DAY_MS)
+    await directory.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    await directory.store().create({ user: 'ada' }, DAY_MS)
+    const material = readCredentials(directory.files('node-127.0.0.1'), Date.now())
     const node = await start('own', { credentials: new TlsServerCredentials(material) })
-    const tls = room.files('client-ada')
+    const tls = directory.files('client-ada')
     const kv = closing(await connect([node.address], { tls, timeoutMs }))
     const admin = closing(new AdminClient([node.address], { tls, timeoutMs }))
     await admin.status()
     const expired = readCredentials(tls, Date.now()).serial
     node.accepts = ({ certificateId }) => certificateId?.serial !== expired
     await assert.rejects(kv.put('k', 'v'), { code: 'UNAUTHENTICATED' })
-    await room.store().renew(['client-ada.crt'], DAY_MS)
+    await directory.store().renew(['client-ada.crt'], DAY_MS)
     const watched = kv.watch({ progress: true }).next()
     await Promise.all([kv.put('k', 'v'), watched, admin.dropKeyspace('a')])
     assert.deepEqual(node.executed.sort(), ['DropKeyspace', 'put', 'watch'])

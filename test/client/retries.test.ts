@@ -61,8 +61,8 @@ describe('client: one operation id per write', () => {
   it('retries after a rejection that had no effect', async () => {
     for (const code of ['NOT_LEADER', 'LOCKED', 'OVERLOADED', 'NO_QUORUM', 'DEADLINE'] as const) {
       const cluster = new FakeCluster(['a:1'])
-      cluster.behaviour = ({ reply, refuse }) =>
-        cluster.arrivals.length === 1 ? refuse(code) : reply(WRITTEN)
+      cluster.behaviour = ({ reply, reject }) =>
+        cluster.arrivals.length === 1 ? reject(code) : reply(WRITTEN)
       const kv = await cluster.client()
       const { result } = await outcomeOf(cluster.time, kv.put('k', 'v'), 1000)
       assert.equal(result?.outcome, 'APPLIED', code)
@@ -73,7 +73,7 @@ describe('client: one operation id per write', () => {
 
   it('treats a rejection of the only send as final', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.behaviour = ({ refuse }) => refuse('PERMISSION_DENIED', 'no')
+    cluster.behaviour = ({ reject }) => reject('PERMISSION_DENIED', 'no')
     const kv = await cluster.client()
     const { error } = await outcomeOf(cluster.time, kv.put('k', 'v'))
     assert.equal((error as RingKvError).code, 'PERMISSION_DENIED')
@@ -83,9 +83,9 @@ describe('client: one operation id per write', () => {
 
   it('does not treat an unrecorded rejection as the outcome of an earlier send', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
-    cluster.behaviour = ({ address, refuse }) => {
+    cluster.behaviour = ({ address, reject }) => {
       if (cluster.arrivals.length === 1) cluster.node(address).crash()
-      else refuse('PERMISSION_DENIED', 'no')
+      else reject('PERMISSION_DENIED', 'no')
     }
     const kv = await cluster.client()
     const { error } = await outcomeOf(cluster.time, kv.put('k', 'v'))
@@ -95,9 +95,9 @@ describe('client: one operation id per write', () => {
 
   it('treats a recorded rejection as final even after a second send', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
-    cluster.behaviour = ({ address, refuse }) => {
+    cluster.behaviour = ({ address, reject }) => {
       if (cluster.arrivals.length === 1) cluster.node(address).crash()
-      else refuse('TYPE_MISMATCH', 'a list')
+      else reject('TYPE_MISMATCH', 'a list')
     }
     const kv = await cluster.client()
     const { error } = await outcomeOf(cluster.time, kv.increment('k'))
@@ -132,7 +132,7 @@ describe('client: one operation id per write', () => {
 
   it('reports the last error when every attempt was rejected without effect', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.behaviour = ({ refuse }) => refuse('OVERLOADED', 'the node is full')
+    cluster.behaviour = ({ reject }) => reject('OVERLOADED', 'the node is full')
     const kv = await cluster.client()
     const { error } = await outcomeOf(cluster.time, kv.put('k', 'v', { timeoutMs: 500 }), 600)
     assert.equal((error as RingKvError).code, 'OVERLOADED')
@@ -247,7 +247,7 @@ describe('client: low-water mark', () => {
     assert.equal(await lowWater(), 1)
     cluster.arrivals[0]!.reply(WRITTEN)
     assert.equal(await lowWater(), 3)
-    cluster.arrivals[2]!.refuse('TYPE_MISMATCH')
+    cluster.arrivals[2]!.reject('TYPE_MISMATCH')
     assert.equal(await lowWater(), 7)
     await Promise.allSettled(calls)
     await kv.close()

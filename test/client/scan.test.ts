@@ -49,9 +49,9 @@ describe('client: scans', () => {
 
   it('fetch parts in parallel, and return their rows in order', async () => {
     const fake = new FakeCluster(['a:1'])
-    let underWay = 0
+    let inFlight = 0
     let most = 0
-    const answers: (() => void)[] = []
+    const responses: (() => void)[] = []
     // A cursor "4-9" stands for rows 4 to 8. A page has two rows; the first page divides the rest
     // into parts.
     fake.behaviour = ({ request, reply }) => {
@@ -65,9 +65,9 @@ describe('client: scans', () => {
       }))
       const parts = from === 0 ? ['2-4', '4-9', '9-10', '10-12', '12-13'] : []
       const rest = to < end ? `${to}-${end}` : ''
-      most = Math.max(most, ++underWay)
-      answers.push(() => {
-        underWay--
+      most = Math.max(most, ++inFlight)
+      responses.push(() => {
+        inFlight--
         reply({
           scan: {
             rows,
@@ -77,7 +77,7 @@ describe('client: scans', () => {
         })
       })
       // Respond in reverse order.
-      void Promise.resolve().then(() => answers.pop()?.())
+      void Promise.resolve().then(() => responses.pop()?.())
     }
     const rows = await collect(fake, {})
     assert.deepEqual(

@@ -66,8 +66,8 @@ describe('client: interactive transactions', () => {
 
   it('retries under a new id, with the age of the first attempt, after losing', async () => {
     const cluster = new FakeCluster(['a:1'])
-    const commits = serving(cluster, { a: 1n }, ({ reply, refuse }, count) =>
-      count < 3 ? refuse('RETRY', 'lost') : reply(COMMITTED),
+    const commits = serving(cluster, { a: 1n }, ({ reply, reject }, count) =>
+      count < 3 ? reject('RETRY', 'lost') : reply(COMMITTED),
     )
     const kv = await cluster.client()
     let runs = 0
@@ -97,7 +97,7 @@ describe('client: interactive transactions', () => {
     cluster.behaviour = (arrival) => {
       const { get } = arrival.request
       if (get) times.push(get.at!)
-      if (get && times.length === 1) arrival.refuse('SNAPSHOT_TOO_OLD', 'collected')
+      if (get && times.length === 1) arrival.reject('SNAPSHOT_TOO_OLD', 'collected')
       else serve(arrival)
     }
     const kv = await cluster.client()
@@ -135,7 +135,7 @@ describe('client: interactive transactions', () => {
 
   it('fails with RETRY when it keeps losing until the deadline', async () => {
     const cluster = new FakeCluster(['a:1'])
-    serving(cluster, { a: 1n }, ({ refuse }) => refuse('RETRY', 'an older transaction is waiting'))
+    serving(cluster, { a: 1n }, ({ reject }) => reject('RETRY', 'an older transaction is waiting'))
     const kv = await cluster.client()
     const run = kv.transact((tx) => tx.getInt('a'), { timeoutMs: 2000 })
     const { error } = await outcomeOf(cluster.time, run, 3000)
@@ -146,7 +146,7 @@ describe('client: interactive transactions', () => {
 
   it('also fails with RETRY when the deadline interrupts a read after a lost attempt', async () => {
     const cluster = new FakeCluster(['a:1'])
-    serving(cluster, { a: 1n }, ({ refuse }) => refuse('RETRY', 'an older transaction is waiting'))
+    serving(cluster, { a: 1n }, ({ reject }) => reject('RETRY', 'an older transaction is waiting'))
     const serve = cluster.behaviour
     let reads = 0
     cluster.behaviour = (arrival) => {
@@ -200,7 +200,7 @@ describe('client: interactive transactions', () => {
 
   it('does not retry when the in-doubt attempt turns out to have committed', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
-    const commits = serving(cluster, { a: 1n }, ({ refuse }) => refuse('OUTCOME_UNKNOWN', 'lost'))
+    const commits = serving(cluster, { a: 1n }, ({ reject }) => reject('OUTCOME_UNKNOWN', 'lost'))
     const serve = cluster.behaviour
     cluster.behaviour = (arrival) => {
       if (arrival.request.resolve) {
@@ -224,8 +224,8 @@ describe('client: interactive transactions', () => {
   it('reports an unknown outcome when resolving fails', async () => {
     for (const outcome of [OUTCOME_EXPIRED, undefined]) {
       const cluster = new FakeCluster(['a:1'])
-      cluster.behaviour = ({ request, reply, refuse }) => {
-        if (request.commit) refuse('OUTCOME_UNKNOWN', 'lost')
+      cluster.behaviour = ({ request, reply, reject }) => {
+        if (request.commit) reject('OUTCOME_UNKNOWN', 'lost')
         else if (request.resolve && outcome !== undefined) reply({ resolve: { outcome } })
       }
       const kv = await cluster.client()
@@ -238,8 +238,8 @@ describe('client: interactive transactions', () => {
 
   it('rethrows the closure’s error without writing, after validating its reads', async () => {
     const cluster = new FakeCluster(['a:1'])
-    const commits = serving(cluster, { a: 1n }, ({ reply, refuse }, count) =>
-      count === 1 ? refuse('RETRY', 'stale') : reply(COMMITTED),
+    const commits = serving(cluster, { a: 1n }, ({ reply, reject }, count) =>
+      count === 1 ? reject('RETRY', 'stale') : reply(COMMITTED),
     )
     const kv = await cluster.client()
     let runs = 0
@@ -527,7 +527,7 @@ describe('client: one-shot transactions', () => {
     const attempts: Arrival[] = []
     cluster.behaviour = (arrival) => {
       attempts.push(arrival)
-      if (attempts.length < 3) arrival.refuse('RETRY', 'lost')
+      if (attempts.length < 3) arrival.reject('RETRY', 'lost')
       else arrival.reply(COMMITTED)
     }
     const kv = await cluster.client()

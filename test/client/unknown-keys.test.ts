@@ -38,33 +38,33 @@ describe('client: arguments', () => {
     }
     const interactive = kv.transact((tx) => tx.put('k', 'v', { ifabsent: true } as never))
     assert.match((await sdk.errorOf(interactive)).message, /did you mean "ifAbsent"/)
-    assert.equal(await cluster.settled(kv.get('k')), undefined)
+    assert.equal(await cluster.waitFor(kv.get('k')), undefined)
   })
 
   it('reject a range delete that an unknown key would leave without bounds', async () => {
-    await cluster.settled(kv.put('{u}:a', 'v'))
+    await cluster.waitFor(kv.put('{u}:a', 'v'))
     const error = await sdk.errorOf(kv.deleteRange({ partitionOf: '{u}', prefx: '{u}:b' } as never))
     assert.match(error.message, /did you mean "prefix"/)
-    assert.equal(await cluster.settled(kv.getString('{u}:a')), 'v')
+    assert.equal(await cluster.waitFor(kv.getString('{u}:a')), 'v')
   })
 
   it('warn once about an unknown option, and continue', async () => {
     const warn = sinon.stub(process, 'emitWarning')
     for (const value of ['one', 'two']) {
-      await cluster.settled(kv.put('w', value, { timeout: 5, unset: undefined } as never))
+      await cluster.waitFor(kv.put('w', value, { timeout: 5, unset: undefined } as never))
     }
-    assert.equal(await cluster.settled(kv.getString('w')), 'two')
+    assert.equal(await cluster.waitFor(kv.getString('w')), 'two')
     assert.equal(warn.callCount, 1)
     assert.match(String(warn.firstCall.args[0]), /"timeout" .* did you mean "timeoutMs"/)
   })
 
   it('treat a key of a compare that is undefined as absent', async () => {
-    const { timestamp } = await cluster.settled(kv.put('c', 'v'))
+    const { timestamp } = await cluster.waitFor(kv.put('c', 'v'))
     const unset = { key: 'c', is: '=', exists: undefined, value: undefined, timestamp: undefined }
     for (const subject of [{ value: 'v' }, { timestamp }]) {
       const compare = [{ ...unset, ...subject }]
       const then = [{ op: 'get', key: 'c' }]
-      const { succeeded } = await cluster.settled(kv.transactOnce({ compare, then } as never))
+      const { succeeded } = await cluster.waitFor(kv.transactOnce({ compare, then } as never))
       assert.equal(succeeded, true)
     }
   })
@@ -77,8 +77,8 @@ describe('client: arguments', () => {
       await tx.scan({ ...options, partitionOf: 's' })
       tx.put('s', 'v', options)
     })
-    await cluster.settled(run)
-    assert.equal(await cluster.settled(kv.getString('s')), 'v')
+    await cluster.waitFor(run)
+    assert.equal(await cluster.waitFor(kv.getString('s')), 'v')
     assert.match(String(warn.firstCall.args[0]), /"timeoutMs" is not a key/)
   })
 
@@ -91,14 +91,14 @@ describe('client: arguments', () => {
     const key = 'k'.repeat(5000)
     assert.match((await sdk.errorOf(kv.put(key, 'v'))).message, /1 to 4096 bytes/)
     const settings = [{ name: 'keyBytes', value: 8192 }]
-    await cluster.settled(
+    await cluster.waitFor(
       changeSettings(cluster.node(1).node, new wire.ChangeSettingsRequest({ settings })),
     )
     await cluster.time.pass(2000)
-    await cluster.settled(kv.put(key, 'v'))
-    assert.equal(await cluster.settled(kv.getString(key)), 'v')
-    await cluster.settled(kv.delete(key))
-    assert.equal(await cluster.settled(kv.get(key)), undefined)
+    await cluster.waitFor(kv.put(key, 'v'))
+    assert.equal(await cluster.waitFor(kv.getString(key)), 'v')
+    await cluster.waitFor(kv.delete(key))
+    assert.equal(await cluster.waitFor(kv.get(key)), undefined)
   })
 
   it('list the nodes with a session in connectedTo', () => {

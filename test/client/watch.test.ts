@@ -6,7 +6,7 @@ import { FakeCluster } from './fake-cluster.ts'
 const text = (bytes: Uint8Array | null | undefined): string => Buffer.from(bytes ?? []).toString()
 
 /** Response number n has one event, with value n, and the token `tn`. */
-function answer({ request, reply }: Arrival, number: number): void {
+function respond({ request, reply }: Arrival, number: number): void {
   const event = { key: Buffer.from('k'), timestamp: number, value: { int: BigInt(number) } }
   assert.ok(request.watch)
   reply({ watch: { events: [event], token: Buffer.from(`t${number}`), resolved: number * 10 } })
@@ -42,7 +42,7 @@ describe('client: watches', () => {
   }
 
   it('poll one node repeatedly, with the token of its last response', async () => {
-    fake.behaviour = (arrival) => answer(arrival, fake.arrivals.length)
+    fake.behaviour = (arrival) => respond(arrival, fake.arrivals.length)
     const { events } = await take(3, { prefix: 'k', from: Buffer.from('t0') })
     assert.deepEqual(
       events.map((event) => event.type === 'put' && event.value),
@@ -62,7 +62,7 @@ describe('client: watches', () => {
   it('resume on another node with the same token', async () => {
     fake.behaviour = (arrival) => {
       if (fake.arrivals.length === 2) fake.node(arrival.address).crash()
-      else answer(arrival, fake.arrivals.length)
+      else respond(arrival, fake.arrivals.length)
     }
     const { events } = await take(2)
     assert.equal(events.length, 2)
@@ -72,7 +72,7 @@ describe('client: watches', () => {
   })
 
   it('report the resolved timestamp if progress is requested', async () => {
-    fake.behaviour = (arrival) => answer(arrival, fake.arrivals.length)
+    fake.behaviour = (arrival) => respond(arrival, fake.arrivals.length)
     const { events } = await take(2, { progress: true })
     assert.deepEqual(events[1], {
       type: 'progress',
@@ -83,8 +83,8 @@ describe('client: watches', () => {
 
   it('retry transient errors, and throw permanent ones', async () => {
     fake.behaviour = (arrival) => {
-      if (fake.arrivals.length < 3) arrival.refuse('OVERLOADED')
-      else arrival.refuse('SNAPSHOT_TOO_OLD', 'gone')
+      if (fake.arrivals.length < 3) arrival.reject('OVERLOADED')
+      else arrival.reject('SNAPSHOT_TOO_OLD', 'gone')
     }
     const { error } = await take(1)
     assert.equal((error as { code?: string }).code, 'SNAPSHOT_TOO_OLD')

@@ -22,7 +22,7 @@ import { RigCluster } from './rig/rig-cluster.ts'
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
 const PASSWORD = 'correct horse'
 /** A dropped or changed user must lose access within this time. */
-const SHUT_OUT_MS = 5_000
+const REVOKED_WITHIN_MS = 5_000
 
 const GRANT = { name: 'read', keyspace: 'default', prefix: Buffer.from('a:') }
 const WRITE = { ...GRANT, name: 'write' }
@@ -36,9 +36,9 @@ async function secureCluster(): Promise<RigCluster> {
   )
   const { node } = cluster.node(1)
   const role = new wire.AddRoleRequest({ name: 'some', rights: [GRANT, WRITE] })
-  await cluster.settled(addRole(node, role))
+  await cluster.waitFor(addRole(node, role))
   const ada = new wire.AddUserRequest({ name: 'ada', roles: ['some'], password: PASSWORD })
-  await cluster.settled(addUser(node, ada))
+  await cluster.waitFor(addUser(node, ada))
   await cluster.time.pass(1_000)
   return cluster
 }
@@ -55,7 +55,7 @@ function sessionOf(cluster: RigCluster, id: number, user: string, token = ''): R
 
 async function tokenOf(cluster: RigCluster, user: string, password = PASSWORD): Promise<string> {
   const request = new wire.LoginRequest({ user, password })
-  return (await cluster.settled(login(cluster.node(1).node, request))).token!
+  return (await cluster.waitFor(login(cluster.node(1).node, request))).token!
 }
 
 const codeOf = async (asked: Promise<unknown>): Promise<string> => {
@@ -70,7 +70,7 @@ const codeOf = async (asked: Promise<unknown>): Promise<string> => {
 describe('a secure cluster', () => {
   it('starts with one user who has all permissions, and rejects any other', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: SETTINGS })
-    const put = (user: string) => codeOf(cluster.settled(sessionOf(cluster, 2, user).put('k', 'v')))
+    const put = (user: string) => codeOf(cluster.waitFor(sessionOf(cluster, 2, user).put('k', 'v')))
     assert.equal(await put('admin'), 'ok')
     assert.equal(await put('ada'), 'UNAUTHENTICATED')
     assert.equal(await put(''), 'UNAUTHENTICATED')
@@ -84,33 +84,33 @@ describe('a secure cluster', () => {
     await cluster.install(2, RELEASE)
     await cluster.time.pass(10_000)
     assert.equal(cluster.node(1).node.cluster.view.clusterVersion.number, 1)
-    const put = (user: string) => codeOf(cluster.settled(sessionOf(cluster, 2, user).put('k', 'v')))
+    const put = (user: string) => codeOf(cluster.waitFor(sessionOf(cluster, 2, user).put('k', 'v')))
     assert.equal(await put('ada'), 'UNAUTHENTICATED')
     const admin = sessionOf(cluster, 2, 'admin')
-    await cluster.settled(admin.put('k', 'v'))
+    await cluster.waitFor(admin.put('k', 'v'))
     const { node } = cluster.node(1)
     node.requests.access.authorizerFor(admin.identity).cluster('operate')
-    await cluster.settled(finalizeVersion(node, { hold: false, plan: false }))
+    await cluster.waitFor(finalizeVersion(node, { hold: false, plan: false }))
     await cluster.time.until(
       () => cluster.running.every((each) => each.node.cluster.view.access !== undefined),
       'users',
     )
-    await cluster.settled(admin.put('k', 'the same session'))
+    await cluster.waitFor(admin.put('k', 'the same session'))
     assert.equal(await put('ada'), 'UNAUTHENTICATED')
     cluster.assertHealthy()
   })
 
   it('denies requests that no role grants, and notifies listeners', async () => {
     const cluster = await secureCluster()
-    const told: AccessDenial[] = []
-    cluster.node(2).node.requests.access.denials.listen((refusal) => told.push(refusal))
+    const reported: AccessDenial[] = []
+    cluster.node(2).node.requests.access.denials.listen((rejection) => reported.push(rejection))
     const ada = sessionOf(cluster, 2, 'ada')
-    await cluster.settled(ada.put('a:1', 'v'))
-    assert.equal(await codeOf(cluster.settled(ada.get('b:1'))), 'PERMISSION_DENIED')
+    await cluster.waitFor(ada.put('a:1', 'v'))
+    assert.equal(await codeOf(cluster.waitFor(ada.get('b:1'))), 'PERMISSION_DENIED')
     const scan = ada.ask({ scan: {} })
-    assert.equal(await codeOf(cluster.settled(scan)), 'PERMISSION_DENIED')
+    assert.equal(await codeOf(cluster.waitFor(scan)), 'PERMISSION_DENIED')
     assert.deepEqual(
-      told.map(({ user, action, code }) => [user, action, code]),
+      reported.map(({ user, action, code }) => [user, action, code]),
       [
         ['ada', 'kv.get', 'PERMISSION_DENIED'],
         ['ada', 'kv.scan', 'PERMISSION_DENIED'],
@@ -141,20 +141,20 @@ describe('a secure cluster', () => {
       const stream = cluster.client(3)
       stream.identity = sessions[2]!.identity
       const prefix = Buffer.from('a:')
-      const first = await cluster.settled(stream.ask({ watch: { prefix } }))
+      const first = await cluster.waitFor(stream.ask({ watch: { prefix } }))
       const token = first.watch!.token ?? null
       const watching = codeOf(stream.ask({ watch: { prefix, token } }))
-      await cluster.settled(change(cluster))
-      await cluster.time.pass(SHUT_OUT_MS)
+      await cluster.waitFor(change(cluster))
+      await cluster.time.pass(REVOKED_WITHIN_MS)
       assert.deepEqual(
         sessions.map(({ dismissals }) => dismissals > 0),
         [true, true, true],
       )
       assert.equal(admin.dismissals, 0)
-      assert.equal(await cluster.settled(watching), 'UNAUTHENTICATED')
+      assert.equal(await cluster.waitFor(watching), 'UNAUTHENTICATED')
       for (const id of [1, 2, 3]) {
         const again = sessionOf(cluster, id, 'ada')
-        assert.notEqual(await codeOf(cluster.settled(again.get('a:1'))), 'ok')
+        assert.notEqual(await codeOf(cluster.waitFor(again.get('a:1'))), 'ok')
       }
     })
   }
@@ -162,7 +162,7 @@ describe('a secure cluster', () => {
   it('accepts a token until it expires or the password changes', async () => {
     const cluster = await secureCluster()
     const token = await tokenOf(cluster, 'ada')
-    const get = () => codeOf(cluster.settled(sessionOf(cluster, 3, '', token).get('a:1')))
+    const get = () => codeOf(cluster.waitFor(sessionOf(cluster, 3, '', token).get('a:1')))
     assert.equal(await get(), 'ok')
     const session = sessionOf(cluster, 3, '', token)
     const nowMs = cluster.node(3).time.wallMicros() / 1000
@@ -172,10 +172,10 @@ describe('a secure cluster', () => {
     assert.equal(session.dismissals > 0, true, 'its session ends with it')
     const next = await tokenOf(cluster, 'ada')
     const change = new wire.SetPasswordRequest({ name: 'ada', password: 'another one' })
-    await cluster.settled(setPassword(cluster.node(2).node, change))
-    await cluster.time.pass(SHUT_OUT_MS)
+    await cluster.waitFor(setPassword(cluster.node(2).node, change))
+    await cluster.time.pass(REVOKED_WITHIN_MS)
     const late = sessionOf(cluster, 1, '', next)
-    assert.equal(await codeOf(cluster.settled(late.get('a:1'))), 'UNAUTHENTICATED')
+    assert.equal(await codeOf(cluster.waitFor(late.get('a:1'))), 'UNAUTHENTICATED')
     assert.equal(await codeOf(tokenOf(cluster, 'ada')), 'UNAUTHENTICATED')
     assert.equal(await codeOf(tokenOf(cluster, 'nobody')), 'UNAUTHENTICATED')
   })
@@ -185,7 +185,7 @@ describe('a secure cluster', () => {
     const { node } = cluster.node(1)
     const grant = async (keyspace: string) => {
       const request = { name: 'some', grant: [{ ...GRANT, keyspace }] }
-      return cluster.settled(changeRole(node, new wire.ChangeRoleRequest(request)))
+      return cluster.waitFor(changeRole(node, new wire.ChangeRoleRequest(request)))
     }
     const { rights, warnings } = await grant('defualt')
     assert.equal(rights!.length, 3)
@@ -200,12 +200,12 @@ describe('a secure cluster', () => {
     const was = node.requests.access.rules!.users.find(({ name }) => name === 'ada')!.password!
     const change = (oldPassword: string, password = 'another one') => {
       const request = new wire.SetPasswordRequest({ name: 'ada', password, oldPassword })
-      return codeOf(cluster.settled(setPassword(node, request)))
+      return codeOf(cluster.waitFor(setPassword(node, request)))
     }
     assert.equal(await change('a guess'), 'PERMISSION_DENIED')
     assert.equal(await change(PASSWORD, 'short'), 'INVALID_ARGUMENT')
     assert.equal(await change(PASSWORD), 'ok')
-    await cluster.time.pass(SHUT_OUT_MS)
+    await cluster.time.pass(REVOKED_WITHIN_MS)
     assert.equal(await codeOf(tokenOf(cluster, 'ada')), 'UNAUTHENTICATED')
     assert.equal(await codeOf(tokenOf(cluster, 'ada', 'another one')), 'ok')
 
@@ -214,7 +214,7 @@ describe('a secure cluster', () => {
     const propose = async (name: string, proven: object) => {
       const wanted = { kind: 'set-password', name, password, ...proven } as const
       const command = { kind: 'change-access', change: wanted, by: 'ada' } as const
-      const reply = await cluster.settled(node.membership.placement.propose(command))
+      const reply = await cluster.waitFor(node.membership.placement.propose(command))
       return reply.kind === 'error' ? reply.error : 'ok'
     }
     const { users } = node.requests.access.rules!
@@ -232,7 +232,7 @@ describe('a secure cluster', () => {
     const { identity } = sessionOf(cluster, 2, '', await tokenOf(cluster, 'ada'))
     const nowMs = cluster.node(2).time.wallMicros() / 1000
     stream.identity = { ...identity!, untilMs: nowMs + 1_000 }
-    const page = () => codeOf(cluster.settled(stream.ask({ scan: { prefix: Buffer.from('a:') } })))
+    const page = () => codeOf(cluster.waitFor(stream.ask({ scan: { prefix: Buffer.from('a:') } })))
     assert.equal(await page(), 'ok')
     await cluster.time.pass(2_000)
     assert.equal(await page(), 'UNAUTHENTICATED')
@@ -248,7 +248,7 @@ describe('a secure cluster', () => {
     const change = { kind: 'new-key', after: newest!.id, key } as const
     // Node 3 still has the old rules, as if the update were in flight.
     const before = { ...cluster.node(3).node.cluster.view.access! }
-    await cluster.settled(node.membership.placement.propose({ kind: 'change-access', change }))
+    await cluster.waitFor(node.membership.placement.propose({ kind: 'change-access', change }))
     await cluster.time.until(
       () => node.cluster.view.access!.tokenKeys[0]!.id === key.id,
       'the new key',
@@ -267,6 +267,6 @@ describe('a secure cluster', () => {
     for (const { id } of cluster.all) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
-    assert.equal(await codeOf(cluster.settled(sessionOf(cluster, 1, 'ada').get('a:1'))), 'ok')
+    assert.equal(await codeOf(cluster.waitFor(sessionOf(cluster, 1, 'ada').get('a:1'))), 'ok')
   })
 })

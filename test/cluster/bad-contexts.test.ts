@@ -25,14 +25,14 @@ let client: Client
 let context: Uint8Array
 let version: number
 
-const settled = <Result>(promise: Promise<Result>): Promise<Result> => cluster.settled(promise)
+const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
 async function assertUnchanged(): Promise<void> {
-  const entry = await settled(client.get(KEY))
+  const entry = await waitFor(client.get(KEY))
   assert.deepEqual([entry?.value, entry?.timestamp], ['there', version])
 }
 
-async function refused(options: PutOptions, cause: UnknownCause): Promise<void> {
+async function rejected(options: PutOptions, cause: UnknownCause): Promise<void> {
   const [conflict] = await sdk.conflictsOf(client.put(KEY, 'forged', options))
   assert.deepEqual(
     [conflict?.relation, conflict?.reason, conflict?.detail],
@@ -57,8 +57,8 @@ describe('bad contexts, dots and ids', () => {
     cluster = await RigCluster.started({ nodes: 1, seed: 21 })
     sdk = new RigSdk(cluster)
     client = await sdk.connect('mallory')
-    await settled(client.put(KEY, 'there'))
-    const entry = await settled(client.get(KEY))
+    await waitFor(client.put(KEY, 'there'))
+    const entry = await waitFor(client.get(KEY))
     context = entry!.context
     version = entry!.timestamp
   })
@@ -67,45 +67,45 @@ describe('bad contexts, dots and ids', () => {
 
   it('a truncated, extended or corrupted context is malformed', async () => {
     const random = new SeededRandom(8)
-    await refused({ context: context.subarray(0, -1) }, 'MALFORMED')
-    await refused({ context: Uint8Array.of(...context, 0) }, 'MALFORMED')
-    await refused({ context: Uint8Array.of(7) }, 'MALFORMED')
+    await rejected({ context: context.subarray(0, -1) }, 'MALFORMED')
+    await rejected({ context: Uint8Array.of(...context, 0) }, 'MALFORMED')
+    await rejected({ context: Uint8Array.of(7) }, 'MALFORMED')
     for (let i = 0; i < 60; i++) {
       const damaged = Uint8Array.from(context)
       const at = random.integer(0, damaged.length - 1)
       damaged[at] = damaged[at]! ^ (1 << random.integer(0, 7))
-      await refused({ context: damaged }, 'MALFORMED')
+      await rejected({ context: damaged }, 'MALFORMED')
     }
     for (let i = 0; i < 60; i++) {
       const noise = Uint8Array.from({ length: random.integer(1, 80) }, () => random.integer(0, 255))
-      await refused({ context: noise }, 'MALFORMED')
+      await rejected({ context: noise }, 'MALFORMED')
     }
   })
 
   it('a context of another key or another keyspace is malformed', async () => {
-    await settled(client.put('other', 'x'))
-    const other = (await settled(client.get('other')))!.context
-    await refused({ context: other }, 'MALFORMED')
+    await waitFor(client.put('other', 'x'))
+    const other = (await waitFor(client.get('other')))!.context
+    await rejected({ context: other }, 'MALFORMED')
     const elsewhere = encodeContext(keyspaceId(2), keyOfText(KEY), peekContext(context)!)
-    await refused({ context: elsewhere, onConflict: 'lww' }, 'MALFORMED')
+    await rejected({ context: elsewhere, onConflict: 'lww' }, 'MALFORMED')
   })
 
   it('a context from another cluster, or from before a restore, gets a distinct error', async () => {
     const foreign = forged((seen) => ({ ...seen, incarnation: 'another' }))
-    await refused({ context: foreign, onConflict: 'lww' }, 'OTHER_INCARNATION')
+    await rejected({ context: foreign, onConflict: 'lww' }, 'OTHER_INCARNATION')
   })
 
   it('a context with nonexistent events is never merged, however far in the future', async () => {
     for (const counter of [version + 1, version * 2, Number.MAX_SAFE_INTEGER]) {
       const clock = { actors: ['ghost'], counters: [counter], dropped: 0 }
-      await refused({ context: forged((seen) => ({ ...seen, clock })) }, 'AHEAD')
+      await rejected({ context: forged((seen) => ({ ...seen, clock })) }, 'AHEAD')
       const at = timestamp(counter)
-      await refused({ context: forged((seen) => ({ ...seen, timestamp: at })) }, 'AHEAD')
+      await rejected({ context: forged((seen) => ({ ...seen, timestamp: at })) }, 'AHEAD')
     }
     const clock = { actors: [], counters: [], dropped: Number.MAX_SAFE_INTEGER }
-    await refused({ context: forged((seen) => ({ ...seen, clock })), onConflict: 'lww' }, 'AHEAD')
+    await rejected({ context: forged((seen) => ({ ...seen, clock })), onConflict: 'lww' }, 'AHEAD')
     // A write based on the current version is unaffected.
-    const { outcome } = await settled(client.put('untouched', 'x', { onConflict: 'abort' }))
+    const { outcome } = await waitFor(client.put('untouched', 'x', { onConflict: 'abort' }))
     assert.equal(outcome, 'APPLIED')
   })
 
@@ -159,7 +159,7 @@ describe('bad contexts, dots and ids', () => {
     const put = { header: rig.header(), key: Buffer.from(KEY), value: { string: 'forged' } }
 
     const unknown = Object.assign(put, { onConflict: 9 })
-    await assert.rejects(settled(rig.ask({ put: unknown })), {
+    await assert.rejects(waitFor(rig.ask({ put: unknown })), {
       code: 'INVALID_ARGUMENT',
     })
   })
@@ -167,29 +167,29 @@ describe('bad contexts, dots and ids', () => {
   it('an operation id reused with different content gets the original response', async () => {
     const rig = cluster.client(1)
     const header = rig.header()
-    const first = await settled(rig.put('once', 'first', header))
+    const first = await waitFor(rig.put('once', 'first', header))
     const put = { header, key: Buffer.from('once'), value: { string: 'second' } }
-    const again = await settled(rig.ask({ put }))
+    const again = await waitFor(rig.ask({ put }))
     assert.equal(again.written?.timestamp, first)
-    assert.equal(await settled(rig.get('once')), 'first')
+    assert.equal(await waitFor(rig.get('once')), 'first')
     const other = { header, key: Buffer.from('once'), by: 5n }
-    await settled(rig.ask({ increment: other }))
-    assert.equal(await settled(rig.get('once')), 'first')
+    await waitFor(rig.ask({ increment: other }))
+    assert.equal(await waitFor(rig.get('once')), 'first')
   })
 
   it('a context from a dropped keyspace is rejected, even if the name is reused', async () => {
     const { node } = cluster.node(1)
     const make = () => createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'notes' }))
-    await settled(make())
+    await waitFor(make())
     const keyspace = 'notes'
-    await settled(client.put(KEY, 'note', { keyspace }))
-    const old = (await settled(client.get(KEY, { keyspace })))!.context
-    await settled(dropKeyspace(node, new wire.DropKeyspaceRequest({ name: 'notes' })))
+    await waitFor(client.put(KEY, 'note', { keyspace }))
+    const old = (await waitFor(client.get(KEY, { keyspace })))!.context
+    await waitFor(dropKeyspace(node, new wire.DropKeyspaceRequest({ name: 'notes' })))
     const write = (): Promise<unknown> => client.put(KEY, 'late', { keyspace, context: old })
     assert.equal((await sdk.errorOf(write())).code, 'KEYSPACE_UNKNOWN')
-    await settled(make())
+    await waitFor(make())
     const [conflict] = await sdk.conflictsOf(write())
     assert.deepEqual(conflict?.detail, { kind: 'unknown', cause: 'MALFORMED' })
-    assert.equal(await settled(client.get(KEY, { keyspace })), undefined)
+    assert.equal(await waitFor(client.get(KEY, { keyspace })), undefined)
   })
 })

@@ -16,13 +16,13 @@ describe('a batch with several puts of one key', () => {
       key: Buffer.from(key),
       value: { string },
     }))
-    const answer = await cluster.settled(client.ask({ batchPut: { puts }, timeoutMs: 20_000 }))
-    const stamps = answer.batchPut!.results!.map(({ written }) => written!.timestamp!)
+    const response = await cluster.waitFor(client.ask({ batchPut: { puts }, timeoutMs: 20_000 }))
+    const timestamps = response.batchPut!.results!.map(({ written }) => written!.timestamp!)
     assert.deepEqual(
-      [...stamps].sort((a, b) => a - b),
-      stamps,
+      [...timestamps].sort((a, b) => a - b),
+      timestamps,
     )
-    const read = await cluster.settled(client.ask({ get: { key: Buffer.from(key) } }))
+    const read = await cluster.waitFor(client.ask({ get: { key: Buffer.from(key) } }))
     assert.equal(read.get!.row!.value!.string, 'v19')
     cluster.assertHealthy()
   })
@@ -38,8 +38,8 @@ describe('a batch with several puts of one key', () => {
       key: Buffer.from(key),
       value: { string },
     }))
-    const answer = await cluster.settled(client.ask({ batchPut: { puts }, timeoutMs: 2_000 }))
-    const codes = answer.batchPut!.results!.map(({ error }) => error?.name)
+    const response = await cluster.waitFor(client.ask({ batchPut: { puts }, timeoutMs: 2_000 }))
+    const codes = response.batchPut!.results!.map(({ error }) => error?.name)
     assert.deepEqual(codes, ['OUTCOME_UNKNOWN', 'DEADLINE', 'DEADLINE'])
     cluster.assertHealthy()
   })
@@ -53,7 +53,7 @@ describe('a batch with several puts of one key', () => {
     const send = (resent: boolean) => {
       const put = { key: Buffer.from(key), value: { string: 'value' } }
       const puts = headers.map((header) => ({ ...put, header: { ...header, resent } }))
-      return cluster.settled(client.ask({ batchPut: { puts }, timeoutMs: 500 }))
+      return cluster.waitFor(client.ask({ batchPut: { puts }, timeoutMs: 500 }))
     }
     await send(false)
     cluster.network.isolate(node.id)

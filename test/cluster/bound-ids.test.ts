@@ -18,7 +18,7 @@ const PASSWORD = 'correct horse'
 const UNBOUND = releaseOf(RELEASE.versions.slice(0, 3))
 /** All sessions of these tests claim this client id. */
 const CLIENT = 7
-const LONGEST_LIFE_MICROS = 599_000_000
+const MAX_TTL_MICROS = 599_000_000
 const { OUTCOME_ABORTED, OUTCOME_COMMITTED } = wire.ResolveResponse.Outcome
 
 type Header = wire.WriteHeader.$Properties
@@ -32,7 +32,7 @@ async function start(nodes: number, release = RELEASE): Promise<void> {
   await cluster.time.until(() => node.requests.access.isReady, 'the first user')
   for (const name of ['ada', 'eve']) {
     const request = new wire.AddUserRequest({ name, roles: ['root'], password: PASSWORD })
-    await cluster.settled(addUser(node, request))
+    await cluster.waitFor(addUser(node, request))
   }
   await cluster.time.pass(1_000)
 }
@@ -50,7 +50,7 @@ function unaryCallerOf(user: string, gateway: number): RigClient {
   return Object.assign(sessionOf(user, gateway), { client: '' })
 }
 
-const ask = (client: RigClient, body: Body) => cluster.settled(client.ask(body))
+const ask = (client: RigClient, body: Body) => cluster.waitFor(client.ask(body))
 const increment = (key: string) => ({ key: Buffer.from(key), by: 1n })
 const counterOf = async (key: string): Promise<number> => {
   const { get } = await ask(sessionOf('admin', 1), { get: { key: Buffer.from(key) } })
@@ -89,7 +89,7 @@ describe('an operation id in a new secure cluster', () => {
       const keys = [...keysOfShards(cluster, kind).values()]
       const body = bodyOf(newHeader(), keys)
       const login = cluster.node(1).node.requests.access.login('ada', PASSWORD, '10.0.0.1')
-      const { token } = await cluster.settled(login)
+      const { token } = await cluster.waitFor(login)
       await ask(sessionOf('ada', 1), body)
       await ask(sessionOf('ada', 2, token), body)
       assert.equal(await counterOf(keys[0]!), 1)
@@ -102,7 +102,7 @@ describe('an operation id in a new secure cluster', () => {
   it('stores the batch item and applies the range delete of a second user', async () => {
     const partition = { kind: wire.PartitionRule.Kind.KIND_ALL }
     const request = new wire.CreateKeyspaceRequest({ name: 'ordered', partition })
-    await cluster.settled(createKeyspace(cluster.node(1).node, request))
+    await cluster.waitFor(createKeyspace(cluster.node(1).node, request))
     const [putHeader, deleteHeader] = [newHeader(), newHeader()]
     const [keyspace, key] = ['ordered', Buffer.from('k')]
     for (const user of ['eve', 'ada']) {
@@ -150,16 +150,16 @@ describe('an operation id in a new secure cluster', () => {
 
   it('appears in the conflict log as its client sent it, and explains only its own retry', async () => {
     const ada = sessionOf('ada', 1)
-    await cluster.settled(ada.put('taken', 'secret', newHeader()))
+    await cluster.waitFor(ada.put('taken', 'secret', newHeader()))
     const put = { header: newHeader(), key: Buffer.from('taken'), value: { string: 'v' } }
     for (const gateway of [1, 2]) {
-      const retry = sessionOf('ada', gateway).answer({ put: { ...put, ifAbsent: true } })
-      assert.equal((await cluster.settled(retry)).error!.conflicts!.length, 1)
+      const retry = sessionOf('ada', gateway).exchange({ put: { ...put, ifAbsent: true } })
+      assert.equal((await cluster.waitFor(retry)).error!.conflicts!.length, 1)
     }
     const { conflicts } = await ask(ada, { conflicts: { key: put.key } })
     assert.equal(hexOf(conflicts!.conflicts![0]!.id), ada.client)
     assert.equal((await ask(sessionOf('eve', 2), { put })).written!.value ?? null, null)
-    assert.equal(await cluster.settled(ada.get('taken')), 'v')
+    assert.equal(await cluster.waitFor(ada.get('taken')), 'v')
   })
 
   it('appears in OUTCOME_UNKNOWN as its client sent it, and survives a restart', async () => {
@@ -169,7 +169,7 @@ describe('an operation id in a new secure cluster', () => {
     )![1]
     const body = { increment: { header: newHeader(), ...increment(key) } }
     cluster.network.tap = ({ kind }) => (kind === 'forward-answer' ? 'drop' : 'pass')
-    const { error } = await cluster.settled(ada.answer({ ...body, timeoutMs: 500 }))
+    const { error } = await cluster.waitFor(ada.exchange({ ...body, timeoutMs: 500 }))
     cluster.network.tap = () => 'pass'
     assert.equal(hexOf(error!.id), ada.client)
     await cluster.time.pass(5_000)
@@ -209,7 +209,7 @@ describe('an operation id in a secure cluster that is upgraded', () => {
 
   const bindingAt = (id: number) => cluster.node(id).node.cluster.view.clusterVersion.idBinding
   const longLivedIncrement = (key: string): Body => {
-    const expiry = cluster.node(1).node.clock.peek() + LONGEST_LIFE_MICROS
+    const expiry = cluster.node(1).node.clock.peek() + MAX_TTL_MICROS
     return { increment: { header: { id: { sequence: ++sequence, expiry } }, ...increment(key) } }
   }
   const dropMapUpdates = (when: () => boolean): void => {
@@ -264,7 +264,7 @@ describe('an operation id in a secure cluster that is upgraded', () => {
     const body = longLivedIncrement('k')
     await ask(sessionOf('ada', 1), body)
     await assert.rejects(ask(sessionOf('ada', OUTSIDER), body), { code: 'NO_QUORUM' })
-    await cluster.settled(unaryCallerOf('ada', OUTSIDER).ask({ increment: increment('short') }))
+    await cluster.waitFor(unaryCallerOf('ada', OUTSIDER).ask({ increment: increment('short') }))
     assert.deepEqual([await counterOf('k'), await counterOf('short')], [1, 1])
   })
 })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { membersOf, RigCluster } from './rig/rig-cluster.ts'
 
-const FOUNDED_AT = 7400
+const INITIAL_ADDRESSES = 7400
 const MOVED_TO = 8400
 
 /** Asserts that every running node knows the registered address of every other. */
@@ -10,23 +10,23 @@ async function assertRegistered(
   cluster: RigCluster,
   members: ReadonlyMap<number, string>,
 ): Promise<void> {
-  const isRight = (): boolean =>
+  const isCorrect = (): boolean =>
     cluster.running.every(({ node }) =>
       cluster.running.every(({ id }) => node.cluster.addressOf(id) === members.get(id)),
     )
-  await cluster.time.until(isRight, 'the new addresses at every node', 15_000)
+  await cluster.time.until(isCorrect, 'the new addresses at every node', 15_000)
 }
 
 for (const count of [3, 5]) {
   const ids = Array.from({ length: count }, (_, i) => i + 1)
-  const before = membersOf(ids, FOUNDED_AT)
+  const before = membersOf(ids, INITIAL_ADDRESSES)
 
   describe(`in a cluster of ${count}`, () => {
     let cluster: RigCluster
 
     beforeEach(async () => {
       cluster = await RigCluster.started({ nodes: count })
-      await cluster.settled(cluster.client(1).put('k', 'v'))
+      await cluster.waitFor(cluster.client(1).put('k', 'v'))
     })
 
     async function isWhole(members: ReadonlyMap<number, string>): Promise<void> {
@@ -34,8 +34,8 @@ for (const count of [3, 5]) {
       await assertRegistered(cluster, members)
       for (const { id } of cluster.running) {
         const client = cluster.client(id)
-        assert.equal(await cluster.settled(client.get('k')), 'v')
-        await cluster.settled(client.put(`by ${id}`, 'w'))
+        assert.equal(await cluster.waitFor(client.get('k')), 'v')
+        await cluster.waitFor(client.put(`by ${id}`, 'w'))
       }
       for (const { node } of cluster.running)
         assert.equal(node.membership.registration.rejection, undefined)
@@ -51,14 +51,14 @@ for (const count of [3, 5]) {
 
     it('all nodes can restart at the former addresses of their neighbors', async () => {
       for (const id of ids) cluster.crash(id)
-      const after = membersOf(ids, FOUNDED_AT + 1)
+      const after = membersOf(ids, INITIAL_ADDRESSES + 1)
       for (const id of ids) await cluster.restartAt(id, after)
       await isWhole(after)
     })
 
     it('one node can restart at a new address without reconfiguring the others', async () => {
       cluster.crash(2)
-      await cluster.settled(cluster.client(1).put('meanwhile', 'w'))
+      await cluster.waitFor(cluster.client(1).put('meanwhile', 'w'))
       const after = new Map(before).set(2, '127.0.0.1:9999')
       await cluster.restartAt(2, after)
       await isWhole(after)

@@ -34,7 +34,7 @@ describe('changes of a shard', () => {
   afterEach(() => cluster.assertHealthy())
 
   const write = (key: string, value: string): Promise<number> =>
-    cluster.settled(cluster.client(1).put(key, value))
+    cluster.waitFor(cluster.client(1).put(key, value))
 
   async function ask(
     at: number,
@@ -54,7 +54,7 @@ describe('changes of a shard', () => {
       received,
       maxBytes,
     }
-    return cluster.settled(
+    return cluster.waitFor(
       new Promise((resolve) => {
         leader.read({ read, rangeEpoch, deadlineMs: Infinity, onReadOutcome: resolve })
       }),
@@ -82,7 +82,7 @@ describe('changes of a shard', () => {
         }
       }
       if (where === 'the engine') {
-        await cluster.settled(cluster.leader(shard).node.node.driver.pump.checkpoint())
+        await cluster.waitFor(cluster.leader(shard).node.node.driver.pump.checkpoint())
         await cluster.time.pass(1_000)
       }
       const found: string[] = []

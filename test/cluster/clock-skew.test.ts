@@ -20,7 +20,7 @@ function placementLeader(cluster: RigCluster): number {
 }
 
 /** Whether every shard and the placement group have a leader, and node `id` leads `led` shards. */
-function settledWith(cluster: RigCluster, id: number, led: number): boolean {
+function isStableWith(cluster: RigCluster, id: number, led: number): boolean {
   const all = cluster.running.reduce((sum, node) => sum + leadsOf(cluster, node.id), 0)
   const isPlaced = placementLeader(cluster) !== 0 && (led > 0 || placementLeader(cluster) !== id)
   return all === cluster.shards.length && leadsOf(cluster, id) === led && isPlaced
@@ -29,7 +29,7 @@ function settledWith(cluster: RigCluster, id: number, led: number): boolean {
 async function spreadCluster(seed: number): Promise<RigCluster> {
   const cluster = await RigCluster.started({ nodes: 3, seed, settings: { initialShards: 6 } })
   await cluster.time.until(
-    () => cluster.running.every(({ id }) => settledWith(cluster, id, 2)),
+    () => cluster.running.every(({ id }) => isStableWith(cluster, id, 2)),
     'leaders where they are meant to be',
     60_000,
   )
@@ -47,18 +47,18 @@ describe('a node with a skewed wall clock', () => {
           : cluster.running.find(({ id }) => id !== placementLeader(cluster))!.id
         cluster.node(wrong).time.wallOffsetMicros = seconds * SECOND_MICROS
         await cluster.time.until(
-          () => settledWith(cluster, wrong, 0),
+          () => isStableWith(cluster, wrong, 0),
           'everything led by others',
           NOTICED_MS,
         )
         await cluster.time.pass(20_000)
         assert.equal(leadsOf(cluster, wrong), 0, 'it was given something back')
         for (const key of keysOfShards(cluster).values()) {
-          await cluster.settled(cluster.client(wrong).put(key, 'through its gateway'))
+          await cluster.waitFor(cluster.client(wrong).put(key, 'through its gateway'))
         }
         cluster.node(wrong).time.wallOffsetMicros = 0
         await cluster.time.until(
-          () => settledWith(cluster, wrong, 2),
+          () => isStableWith(cluster, wrong, 2),
           'what it is meant to lead',
           60_000,
         )
@@ -70,19 +70,19 @@ describe('a node with a skewed wall clock', () => {
   it('keeps serving if the clocks of all live nodes are skewed', async () => {
     const cluster = await RigCluster.started({ nodes: 5, seed: 7, settings: { initialShards: 16 } })
     // An even number of clocks has two medians; the evaluating node's own is preferred.
-    const right = placementLeader(cluster)
+    const accurate = placementLeader(cluster)
     const membersOf = (shard: ShardId): number[] =>
       cluster.leader(shard).replica.descriptor.replicas.map(({ node }) => node)
-    const shard = cluster.shards.find((one) => !membersOf(one).includes(right))
+    const shard = cluster.shards.find((one) => !membersOf(one).includes(accurate))
     assert(shard !== undefined, 'a shard of nodes that will be wrong')
     const dead = membersOf(shard).find((id) => id > 3)!
-    const wrong = cluster.running.filter(({ id }) => id !== right && id !== dead)
+    const wrong = cluster.running.filter(({ id }) => id !== accurate && id !== dead)
     wrong.forEach(({ time }, i) => (time.wallOffsetMicros = (i === 0 ? -5 : 2) * SECOND_MICROS))
     cluster.crash(dead)
     await cluster.time.pass(NOTICED_MS)
     const key = keysOfShards(cluster).get(shard)!
-    await cluster.settled(cluster.client(right).put(key, 'late, but not lost'))
-    assert.notEqual(cluster.leader(shard).node.id, right)
+    await cluster.waitFor(cluster.client(accurate).put(key, 'late, but not lost'))
+    assert.notEqual(cluster.leader(shard).node.id, accurate)
     cluster.assertHealthy()
   })
 

@@ -10,9 +10,9 @@ describe('a cluster of three nodes', () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     for (const writer of [1, 2, 3]) {
       const key = `from-${writer}`
-      await cluster.settled(cluster.client(writer).put(key, `by ${writer}`))
+      await cluster.waitFor(cluster.client(writer).put(key, `by ${writer}`))
       for (const reader of [1, 2, 3]) {
-        assert.equal(await cluster.settled(cluster.client(reader).get(key)), `by ${writer}`)
+        assert.equal(await cluster.waitFor(cluster.client(reader).get(key)), `by ${writer}`)
       }
     }
     cluster.assertHealthy()
@@ -22,12 +22,12 @@ describe('a cluster of three nodes', () => {
     const digestsOf = async (): Promise<string[]> => {
       const cluster = await RigCluster.started({ nodes: 3, seed: 77 })
       for (let i = 0; i < 20; i++)
-        await cluster.settled(cluster.client(1 + (i % 3)).put(`k${i}`, `${i}`))
+        await cluster.waitFor(cluster.client(1 + (i % 3)).put(`k${i}`, `${i}`))
       cluster.crash(2)
       await cluster.ready()
-      await cluster.settled(cluster.client(1).put('after', 'the crash'))
+      await cluster.waitFor(cluster.client(1).put('after', 'the crash'))
       const digests = cluster.shards.map((shard) => cluster.leader(shard).node.digest(shard))
-      return cluster.settled(Promise.all(digests))
+      return cluster.waitFor(Promise.all(digests))
     }
     assert.deepEqual(await digestsOf(), await digestsOf())
   })
@@ -36,20 +36,20 @@ describe('a cluster of three nodes', () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const keys = keysOfShards(cluster)
     const client = cluster.client(1)
-    for (const key of keys.values()) await cluster.settled(client.put(key, 'before'))
+    for (const key of keys.values()) await cluster.waitFor(client.put(key, 'before'))
 
     const victim = cluster.running.find(
       ({ id }) => id !== 1 && cluster.shards.some((shard) => cluster.leader(shard).node.id === id),
     )!
     cluster.crash(victim.id)
     for (const key of keys.values()) {
-      assert.equal(await cluster.settled(client.get(key)), 'before')
-      await cluster.settled(client.put(key, 'after'))
+      assert.equal(await cluster.waitFor(client.get(key)), 'before')
+      await cluster.waitFor(client.put(key, 'after'))
     }
 
     await cluster.start(victim.id)
     const returned = cluster.client(victim.id)
-    for (const key of keys.values()) assert.equal(await cluster.settled(returned.get(key)), 'after')
+    for (const key of keys.values()) assert.equal(await cluster.waitFor(returned.get(key)), 'after')
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
     cluster.assertHealthy()
   })
@@ -57,12 +57,12 @@ describe('a cluster of three nodes', () => {
   it('retains every acknowledged write after a total power failure, whatever the engines lost', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 5 })
     const client = cluster.client(2)
-    for (let i = 0; i < 40; i++) await cluster.settled(client.put(`key-${i}`, `value-${i}`))
+    for (let i = 0; i < 40; i++) await cluster.waitFor(client.put(`key-${i}`, `value-${i}`))
     for (const id of [1, 2, 3]) cluster.crash(id)
     for (const id of [3, 1, 2]) await cluster.start(id)
     const again = cluster.client(3)
     for (let i = 0; i < 40; i++) {
-      assert.equal(await cluster.settled(again.get(`key-${i}`)), `value-${i}`)
+      assert.equal(await cluster.waitFor(again.get(`key-${i}`)), `value-${i}`)
     }
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
     cluster.assertHealthy()
@@ -73,15 +73,15 @@ describe('a cluster of three nodes', () => {
     const [shard, key] = [...keysOfShards(cluster)][0]!
     const old = cluster.leader(shard)
     const other = cluster.running.find(({ id }) => id !== old.node.id)!
-    await cluster.settled(cluster.client(other.id).put(key, 'old'))
+    await cluster.waitFor(cluster.client(other.id).put(key, 'old'))
 
     cluster.network.isolate(old.node.id)
-    await cluster.settled(cluster.client(other.id).put(key, 'new'))
+    await cluster.waitFor(cluster.client(other.id).put(key, 'new'))
     // The partitioned node may fail or wait, but must not return stale data.
     const read = cluster.client(old.node.id).get(key)
     await cluster.time.pass(2_000)
     cluster.network.heal()
-    assert.equal(await cluster.settled(read), 'new')
+    assert.equal(await cluster.waitFor(read), 'new')
     cluster.assertHealthy()
   })
 })
@@ -108,10 +108,10 @@ describe('a resent write', () => {
 
       const id = { ...header.id!, client: Buffer.from(first.client, 'hex') }
       for (const gateway of cluster.running) {
-        const answer = await cluster.settled(
+        const response = await cluster.waitFor(
           increment(cluster.client(gateway.id), { ...header, id, resent: true }),
         )
-        assert.equal(answer.written!.value?.int, BigInt(round))
+        assert.equal(response.written!.value?.int, BigInt(round))
       }
     }
     cluster.assertHealthy()
@@ -121,18 +121,18 @@ describe('a resent write', () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const client = cluster.client(1)
     const resolve = async ({ id }: ReturnType<RigClient['header']>) => {
-      const answer = await cluster.settled(
+      const response = await cluster.waitFor(
         client.ask({ resolve: { id: id!, keys: [{ key: Buffer.from('k') }] } }),
       )
-      return answer.resolve!.outcome
+      return response.resolve!.outcome
     }
     const written = { ...client.header(), resent: true }
-    await cluster.settled(client.put('k', 'v', written))
+    await cluster.waitFor(client.put('k', 'v', written))
     assert.equal(await resolve(written), 1, 'committed')
     const fenced = client.header()
     assert.equal(await resolve(fenced), 2, 'aborted: the id was unknown, and is now fenced')
-    await assert.rejects(cluster.settled(client.put('k', 'late', fenced)), { code: 'RETRY' })
-    assert.equal(await cluster.settled(client.get('k')), 'v')
+    await assert.rejects(cluster.waitFor(client.put('k', 'late', fenced)), { code: 'RETRY' })
+    assert.equal(await cluster.waitFor(client.get('k')), 'v')
     cluster.assertHealthy()
   })
 })
@@ -141,16 +141,16 @@ describe('a node without a placement replica', () => {
   it('gets the map from a placement member, and from another when that one crashes', async () => {
     const cluster = await RigCluster.started({ nodes: 4, settings: { replicas: 3 } })
     const client = cluster.client(4)
-    await cluster.settled(client.put('k', 'v'))
+    await cluster.waitFor(client.put('k', 'v'))
     const version = () => cluster.node(4).node.cluster.view.version
     for (const dead of [1, 2]) {
       cluster.crash(dead)
       await cluster.ready()
-      await cluster.settled(client.put('k', `without ${dead}`))
+      await cluster.waitFor(client.put('k', `without ${dead}`))
       const { node } = cluster.running.find(({ id }) => id !== 4)!
       const newest = () => node.cluster.view.version
       await cluster.time.until(() => version() >= newest(), 'the newest map')
-      assert.equal(await cluster.settled(client.get('k')), `without ${dead}`)
+      assert.equal(await cluster.waitFor(client.get('k')), `without ${dead}`)
       await cluster.start(dead)
     }
     cluster.assertHealthy()
@@ -162,10 +162,10 @@ describe('cross-shard transactions', () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const keys = [...keysOfShards(cluster).values()]
     const texts = Object.fromEntries(keys.map((key) => [key, 'together']))
-    assert(await cluster.settled(cluster.client(1).putAll(texts)))
+    assert(await cluster.waitFor(cluster.client(1).putAll(texts)))
     for (const id of [1, 2, 3]) {
       for (const key of keys) {
-        assert.equal(await cluster.settled(cluster.client(id).get(key)), 'together')
+        assert.equal(await cluster.waitFor(cluster.client(id).get(key)), 'together')
       }
     }
     for (const shard of cluster.shards) {
@@ -205,16 +205,16 @@ describe('cross-shard transactions', () => {
           cluster.crash(gateway.id)
           cluster.network.tap = () => 'pass'
         } else {
-          const answer = await cluster.settled(client.ask({ transact: { ...transact, header } }))
-          first = answer.transact!
+          const response = await cluster.waitFor(client.ask({ transact: { ...transact, header } }))
+          first = response.transact!
         }
         for (const { id: other } of cluster.running) {
           const again = { transact: { ...transact, header: { ...header, id, resent: true } } }
-          const { transact: answer } = await cluster.settled(cluster.client(other).ask(again))
-          assert.equal(answer!.succeeded, false)
-          assert.equal(answer!.timestamp, first?.timestamp ?? answer!.timestamp)
+          const { transact: response } = await cluster.waitFor(cluster.client(other).ask(again))
+          assert.equal(response!.succeeded, false)
+          assert.equal(response!.timestamp, first?.timestamp ?? response!.timestamp)
           const [, key] = keys[0]!
-          assert.equal(await cluster.settled(cluster.client(other).get(key)), 'otherwise')
+          assert.equal(await cluster.waitFor(cluster.client(other).get(key)), 'otherwise')
         }
         if (died) break
       }
@@ -236,12 +236,12 @@ describe('cross-shard transactions', () => {
       'a prepare record on every participant',
     )
     cluster.crash(gateway.id)
-    await assert.rejects(cluster.settled(lost))
+    await assert.rejects(cluster.waitFor(lost))
     cluster.network.tap = () => 'pass'
 
     const reader = cluster.client(cluster.running[0]!.id)
     const found = new Set<string | undefined>()
-    for (const [, key] of keys) found.add(await cluster.settled(reader.get(key)))
+    for (const [, key] of keys) found.add(await cluster.waitFor(reader.get(key)))
     assert.equal(found.size, 1, `half a transaction: ${[...found].join()}`)
     assert(found.has('prepared'), 'every participant had voted yes, so it was committed')
     await cluster.time.until(
@@ -258,7 +258,7 @@ describe('cross-shard transactions', () => {
       const keys = [...keysOfShards(cluster)]
       const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
       const texts = Object.fromEntries(keys.map(([, key]) => [key, 'committed']))
-      assert(await cluster.settled(cluster.client(gateway.id).putAll(texts)))
+      assert(await cluster.waitFor(cluster.client(gateway.id).putAll(texts)))
       const unforgotten = () =>
         keys.map(([shard]) => {
           const { machine } = cluster.leader(shard).replica
@@ -301,9 +301,9 @@ describe('cross-shard transactions', () => {
       'prepare records on the others',
     )
     cluster.crash(gateway.id)
-    await assert.rejects(cluster.settled(lost))
+    await assert.rejects(cluster.waitFor(lost))
     const reader = cluster.client(cluster.running[0]!.id)
-    for (const [, key] of keys) assert.equal(await cluster.settled(reader.get(key)), undefined)
+    for (const [, key] of keys) assert.equal(await cluster.waitFor(reader.get(key)), undefined)
     cluster.assertHealthy()
   })
 })

@@ -11,9 +11,9 @@ describe('a probe behind commits', () => {
 
   /** Returns a check for whether the response has arrived. */
   function probe(behindCommits: boolean, timeoutMs = 10_000): () => boolean {
-    let isAnswered = false
-    void client.ask({ begin: { behindCommits }, timeoutMs }).then(() => (isAnswered = true))
-    return () => isAnswered
+    let hasResponse = false
+    void client.ask({ begin: { behindCommits }, timeoutMs }).then(() => (hasResponse = true))
+    return () => hasResponse
   }
 
   /** Most puts are proposed; the last ones queue behind them. */
@@ -30,16 +30,16 @@ describe('a probe behind commits', () => {
     cluster = await RigCluster.started({ nodes: 3, seed: 41, settings: { initialShards: 1 } })
     leader = cluster.leader(cluster.shards[0]!).node
     client = cluster.client(leader.id)
-    await cluster.settled(client.put('first', 'v'))
+    await cluster.waitFor(client.put('first', 'v'))
   })
 
   afterEach(() => cluster.assertHealthy())
 
   it('returns immediately if the backlog fits in one Raft round', async () => {
     await putWithoutFollowers(1_000)
-    const isAnswered = probe(true)
+    const hasResponse = probe(true)
     await cluster.time.pass(1)
-    assert(isAnswered())
+    assert(hasResponse())
   })
 
   it('waits for earlier writes, unlike other time requests', async () => {
@@ -49,14 +49,14 @@ describe('a probe behind commits', () => {
     assert.deepEqual([behind(), plain()], [false, true])
     cluster.network.heal()
     await cluster.time.until(behind, 'the response', 2_000)
-    assert.equal(await cluster.settled(client.get('key 4')), 'v')
+    assert.equal(await cluster.waitFor(client.get('key 4')), 'v')
   })
 
   it('gets a single response, at its deadline', async () => {
     await putWithoutFollowers()
-    const isAnswered = probe(true, 100)
+    const hasResponse = probe(true, 100)
     await cluster.time.pass(101)
-    assert(isAnswered())
+    assert(hasResponse())
     cluster.network.heal()
     await cluster.time.pass(2_000)
   })

@@ -16,7 +16,7 @@ describe('the confirmation of a read-only transaction', () => {
     const keys = [...keysOfShards(cluster).values()]
     const client = cluster.client(1)
     const written: number[] = []
-    for (const key of keys) written.push(await cluster.settled(client.put(key, 'value')))
+    for (const key of keys) written.push(await cluster.waitFor(client.put(key, 'value')))
     const latest = Math.max(...written)
 
     const seen: Confirmation[] = []
@@ -29,8 +29,8 @@ describe('the confirmation of a read-only transaction', () => {
       const timestamp = written[i]!
       return { key: Buffer.from(key), timestamp, readAt: timestamp }
     })
-    const answer = await cluster.settled(cluster.client(2).ask({ commit: { reads } }))
-    assert.equal(answer.transact!.succeeded, true)
+    const response = await cluster.waitFor(cluster.client(2).ask({ commit: { reads } }))
+    assert.equal(response.transact!.succeeded, true)
     assert.ok(seen.length > 0, 'some shard is led elsewhere')
     for (const { at } of seen) assert.ok(at >= latest, `${at} is before ${latest}`)
     cluster.assertHealthy()

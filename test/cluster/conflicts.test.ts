@@ -17,12 +17,12 @@ async function start(nodes: number): Promise<void> {
   clients = new ClientFactory(cluster, new SeededRandom(3))
 }
 
-const settled = <Value>(promise: Promise<Value>): Promise<Value> => cluster.settled(promise)
+const waitFor = <Value>(promise: Promise<Value>): Promise<Value> => cluster.waitFor(promise)
 const connect = async (actor: string): Promise<Client> =>
-  (await settled(clients.make(actor))).client
+  (await waitFor(clients.create(actor))).client
 
 async function conflictsOf(promise: Promise<unknown>): Promise<readonly Conflict[]> {
-  const error = await settled(
+  const error = await waitFor(
     promise.then(
       () => assert.fail('the write was not rejected'),
       (thrown: unknown) => thrown as RingKvError,
@@ -39,9 +39,9 @@ async function stale(
   base: ValueInput,
   theirs: ValueInput,
 ): Promise<Uint8Array> {
-  await settled(client.put(key, base))
-  const read = await settled(client.get(key))
-  await settled(client.put(key, theirs))
+  await waitFor(client.put(key, base))
+  const read = await waitFor(client.get(key))
+  await waitFor(client.put(key, theirs))
   return read!.context
 }
 
@@ -65,7 +65,7 @@ describe('a conflict', () => {
     assert.deepEqual(Object.values(theirs!.clock), [theirs!.timestamp])
     assert.deepEqual([conflict.keyspace, conflict.key], ['default', 'doc'])
     assert.match(describeConflict(conflict), /- "eggs"\n +\+ "no eggs"\n/)
-    const written = await settled(bob.put('doc', edit, { context: conflict.newestContext }))
+    const written = await waitFor(bob.put('doc', edit, { context: conflict.newestContext }))
     assert.equal(written.outcome, 'APPLIED')
   })
 
@@ -73,28 +73,28 @@ describe('a conflict', () => {
     await start(3)
     const client = await connect('ada')
     const context = await stale(client, 'n', 10n, 15n)
-    const [refused] = await conflictsOf(client.put('n', 11n, { context, onConflict: 'abort' }))
-    const merged = await settled(client.put('n', 12n, { context }))
+    const [rejected] = await conflictsOf(client.put('n', 11n, { context, onConflict: 'abort' }))
+    const merged = await waitFor(client.put('n', 12n, { context }))
     const expected = [
       ['MERGED', 'auto', 12n, 17n, merged.timestamp],
-      [undefined, 'abort', 11n, undefined, refused!.mine.timestamp],
+      [undefined, 'abort', 11n, undefined, rejected!.mine.timestamp],
     ]
-    const told = async (): Promise<unknown[]> => {
-      const { conflicts, since } = await settled(client.conflicts('n'))
+    const reported = async (): Promise<unknown[]> => {
+      const { conflicts, since } = await waitFor(client.conflicts('n'))
       assert.equal(since, conflicts.at(-1)?.at)
       return conflicts.map(({ outcome, policy, mine, merged: result, at }) => {
         return [outcome, policy, mine.value, result?.value, at]
       })
     }
-    assert.deepEqual(await told(), expected)
+    assert.deepEqual(await reported(), expected)
     cluster.crash(cluster.leader(cluster.running[0]!.shardOf('n')).node.id)
     await cluster.ready()
-    assert.deepEqual(await told(), expected)
+    assert.deepEqual(await reported(), expected)
     for (const { id } of cluster.running) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
-    assert.deepEqual(await told(), expected)
-    assert.deepEqual((await settled(client.conflicts('another'))).conflicts, [])
+    assert.deepEqual(await reported(), expected)
+    assert.deepEqual((await waitFor(client.conflicts('another'))).conflicts, [])
   })
 
   it('is explained again when the write is resent after a lost response', async () => {
@@ -104,16 +104,16 @@ describe('a conflict', () => {
     const rig = cluster.client(1)
     const put = { key: Buffer.from('doc'), value: { string: 'c' }, context }
     const header = rig.header()
-    const first = await settled(rig.answer({ put: { ...put, header } }))
-    const again = await settled(
-      rig.answer({ put: { ...put, header: { ...header, resent: true } } }),
+    const first = await waitFor(rig.exchange({ put: { ...put, header } }))
+    const again = await waitFor(
+      rig.exchange({ put: { ...put, header: { ...header, resent: true } } }),
     )
     assert.equal(first.error?.name, 'CONFLICT')
     assert.equal(again.error?.message, first.error.message)
-    const told = [first, again].map(({ error }) => error!.conflicts![0]!)
-    assert.deepEqual(told[1]!.mine, told[0]!.mine)
-    assert.deepEqual(told[1]!.theirs, told[0]!.theirs)
-    assert.equal((await settled(client.conflicts('doc'))).conflicts.length, 1)
+    const reported = [first, again].map(({ error }) => error!.conflicts![0]!)
+    assert.deepEqual(reported[1]!.mine, reported[0]!.mine)
+    assert.deepEqual(reported[1]!.theirs, reported[0]!.theirs)
+    assert.equal((await waitFor(client.conflicts('doc'))).conflicts.length, 1)
   })
 
   it('in a cross-shard transaction is reported for every key, and nothing is written', async () => {
@@ -126,7 +126,7 @@ describe('a conflict', () => {
       puts.push({ op: 'put', key, value: `mine of ${key}`, context } as const)
     }
     const [fine, ...clashing] = puts
-    const latest = (await settled(client.get(fine!.key)))!.context
+    const latest = (await waitFor(client.get(fine!.key)))!.context
     const conflicts = await conflictsOf(
       client.transactOnce({ then: [{ ...fine!, context: latest }, ...clashing] }),
     )
@@ -135,7 +135,7 @@ describe('a conflict', () => {
       assert.deepEqual([mine.value, theirs?.value], [`mine of ${key}`, `theirs of ${key}`])
     }
     for (const key of keys) {
-      assert.equal((await settled(client.get(key)))?.value, `theirs of ${key}`)
+      assert.equal((await waitFor(client.get(key)))?.value, `theirs of ${key}`)
     }
     cluster.assertHealthy()
   })
@@ -150,7 +150,7 @@ describe('a conflict', () => {
       [short!.base, short!.theirs, short!.mine].map((side) => [side!.value, side!.truncated]),
       ['b', 't', 'm'].map((letter) => [letter.repeat(4096), true]),
     )
-    const { conflicts } = await settled(client.conflicts('doc', { at: short!.mine.timestamp }))
+    const { conflicts } = await waitFor(client.conflicts('doc', { at: short!.mine.timestamp }))
     const [whole] = conflicts
     assert.deepEqual(
       [whole!.base, whole!.theirs, whole!.mine].map((side) => [side!.value, side!.truncated]),

@@ -26,21 +26,21 @@ describe('a node that is partitioned from the majority', () => {
       const cluster = await RigCluster.started({ nodes: 3 })
       const { time } = cluster
       await time.pass(1_000)
-      const told = cluster.all.map(({ node }) => {
-        const news: boolean[] = []
+      const reported = cluster.all.map(({ node }) => {
+        const events: boolean[] = []
         const session = {
           wantsRoutes: false,
-          notifyCutOff: (isCutOff: boolean) => news.push(isCutOff),
+          notifyCutOff: (isCutOff: boolean) => events.push(isCutOff),
         }
         node.requests.gateway.opened(session as unknown as SessionRequester)
-        return news
+        return events
       })
       cut(cluster)
       await time.pass(SOON_MS)
-      assert.deepEqual(told, [[true], [], []])
+      assert.deepEqual(reported, [[true], [], []])
       cluster.network.heal()
       await time.pass(SOON_MS)
-      assert.deepEqual(told, [[true, false], [], []])
+      assert.deepEqual(reported, [[true, false], [], []])
     })
   }
 })

@@ -16,13 +16,13 @@ describe('a range delete', () => {
   let kv: Client
   let raw: RigClient
 
-  const settled = <Result>(promise: Promise<Result>): Promise<Result> => cluster.settled(promise)
+  const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 3, seed: 31, settings: { initialShards: 2 } })
     const partition = { kind: wire.PartitionRule.Kind.KIND_ALL }
     const request = new wire.CreateKeyspaceRequest({ name: KEYSPACE, partition })
-    await settled(createKeyspace(cluster.node(1).node, request))
+    await waitFor(createKeyspace(cluster.node(1).node, request))
     kv = await new RigSdk(cluster).connect('ada')
     raw = cluster.client(2)
   })
@@ -31,7 +31,7 @@ describe('a range delete', () => {
 
   async function fill(prefix: string, count: number): Promise<void> {
     const entries = Array.from({ length: count }, (_, i) => ({ key: `${prefix}${i}`, value: 'v' }))
-    const results = await settled(kv.batchPut(entries, { keyspace }))
+    const results = await waitFor(kv.batchPut(entries, { keyspace }))
     for (const result of results) assert(!(result instanceof RingKvError))
   }
 
@@ -41,7 +41,7 @@ describe('a range delete', () => {
       for await (const { key } of kv.scan({ keyspace, prefix, keysOnly: true })) keys.add(key)
       return keys.size
     }
-    return settled(counting())
+    return waitFor(counting())
   }
 
   const askRaw = (header: wire.WriteHeader.$Properties, prefix: string) => {
@@ -52,17 +52,17 @@ describe('a range delete', () => {
   it('removes the range and leaves adjacent keys', async () => {
     await fill('a:', 3)
     await fill('b:', 5)
-    const result = await settled(kv.deleteRange({ keyspace, partitionOf: 'b', prefix: 'b:' }))
+    const result = await waitFor(kv.deleteRange({ keyspace, partitionOf: 'b', prefix: 'b:' }))
     assert.equal(result.deleted, 5)
     assert.deepEqual([await countOf('a:'), await countOf('b:')], [3, 0])
-    const none = await settled(kv.deleteRange({ keyspace, partitionOf: 'b', prefix: 'b:' }))
+    const none = await waitFor(kv.deleteRange({ keyspace, partitionOf: 'b', prefix: 'b:' }))
     assert.equal(none.deleted, 0)
   })
 
   it('removes a long range in batches', async () => {
     await fill('long:', 2_300)
     await fill('other', 1)
-    const result = await settled(
+    const result = await waitFor(
       kv.deleteRange({ keyspace, partitionOf: 'x', start: 'long:', end: 'long;' }),
     )
     assert.equal(result.deleted, 2_300)
@@ -74,7 +74,7 @@ describe('a range delete', () => {
     await fill('long:', 1_100)
     const header = raw.header()
     for (const resent of [false, true]) {
-      await assert.rejects(settled(askRaw({ ...header, resent }, 'long:')), (error: unknown) => {
+      await assert.rejects(waitFor(askRaw({ ...header, resent }, 'long:')), (error: unknown) => {
         assert(error instanceof RingKvError)
         assert.equal(error.code, 'TXN_TOO_LARGE')
         assert.match(error.message, /at most 1024/)
@@ -87,10 +87,10 @@ describe('a range delete', () => {
   it('is applied once, even if retried after new writes to the range', async () => {
     await fill('b:', 4)
     const header = raw.header()
-    const first = await settled(askRaw(header, 'b:'))
+    const first = await waitFor(askRaw(header, 'b:'))
     assert.deepEqual([first.rangeDeleted!.deleted, first.rangeDeleted!.counted], [4, true])
     await fill('b:', 1_100)
-    const again = await settled(askRaw({ ...header, resent: true }, 'b:'))
+    const again = await waitFor(askRaw({ ...header, resent: true }, 'b:'))
     assert.equal(again.rangeDeleted!.counted ?? false, false)
     assert.equal(again.rangeDeleted!.timestamp, first.rangeDeleted!.timestamp)
     assert.equal(await countOf('b:'), 1_100)

@@ -22,7 +22,7 @@ import type { RigNode } from './rig/rig-node.ts'
 
 const { CONSISTENCY_SNAPSHOT, CONSISTENCY_STALE } = wire.Consistency
 /** Three peer heartbeats, which are 100 ms apart. */
-const BEATS_MS = 300
+const HEARTBEATS_MS = 300
 
 describe('follower reads', () => {
   let cluster: RigCluster
@@ -54,7 +54,7 @@ describe('follower reads', () => {
     client: RigClient,
     fields: wire.GetRequest.$Properties,
   ): Promise<{ value: string | undefined; readAt: number }> {
-    const { get } = await cluster.settled(
+    const { get } = await cluster.waitFor(
       client.ask({ get: { key: Buffer.from(key), ...fields }, timeoutMs: 3_000 }),
     )
     return { value: get!.row?.value?.string ?? undefined, readAt: get!.readAt ?? 0 }
@@ -64,8 +64,8 @@ describe('follower reads', () => {
     ask(client, { consistency: CONSISTENCY_STALE, ...fields })
 
   it('serve sufficiently stale reads without contacting the leader', async () => {
-    const at = await cluster.settled(cluster.client(leader.node.id).put(key, 'one'))
-    await cluster.time.pass(BEATS_MS)
+    const at = await cluster.waitFor(cluster.client(leader.node.id).put(key, 'one'))
+    await cluster.time.pass(HEARTBEATS_MS)
     const { value, readAt } = await stale(cluster.client(follower.id))
     assert.equal(value, 'one')
     assert.ok(readAt >= at)
@@ -74,8 +74,8 @@ describe('follower reads', () => {
   })
 
   it('continue while the shard has no leader', async () => {
-    await cluster.settled(cluster.client(follower.id).put(key, 'one'))
-    await cluster.time.pass(BEATS_MS)
+    await cluster.waitFor(cluster.client(follower.id).put(key, 'one'))
+    await cluster.time.pass(HEARTBEATS_MS)
     cluster.network.isolate(follower.id)
     await cluster.time.pass(5_000)
     assert.equal((await stale(cluster.client(follower.id))).value, 'one')
@@ -83,32 +83,32 @@ describe('follower reads', () => {
   })
 
   it('fall back to the leader if the follower exceeds the accepted staleness', async () => {
-    await cluster.settled(cluster.client(follower.id).put(key, 'one'))
+    await cluster.waitFor(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(3_000)
     const before = cluster.running[0]!.time.wallMicros()
     const { value, readAt } = await stale(cluster.client(follower.id), { maxStalenessMs: 1_000 })
     assert.equal(value, 'one')
     assert.ok(readAt >= before - SECOND)
     assert.equal(forwards, 1, 'the shard was hibernating')
-    await cluster.time.pass(BEATS_MS)
+    await cluster.time.pass(HEARTBEATS_MS)
     await stale(cluster.client(follower.id), { maxStalenessMs: 1_000 })
     assert.equal(forwards, 1, 'that read advanced the closed timestamp')
   })
 
   it('respect the minimum timestamp of the client', async () => {
-    await cluster.settled(cluster.client(follower.id).put(key, 'one'))
-    await cluster.time.pass(BEATS_MS)
-    const at = await cluster.settled(cluster.client(leader.node.id).put(key, 'two'))
+    await cluster.waitFor(cluster.client(follower.id).put(key, 'one'))
+    await cluster.time.pass(HEARTBEATS_MS)
+    const at = await cluster.waitFor(cluster.client(leader.node.id).put(key, 'two'))
     assert.equal((await stale(cluster.client(follower.id), { floor: at })).value, 'two')
   })
 
   it('at a timestamp return the same on every replica', async () => {
-    const at = await cluster.settled(cluster.client(follower.id).put(key, 'one'))
-    await cluster.settled(cluster.client(follower.id).put(key, 'two'))
-    await cluster.time.pass(BEATS_MS)
+    const at = await cluster.waitFor(cluster.client(follower.id).put(key, 'one'))
+    await cluster.waitFor(cluster.client(follower.id).put(key, 'two'))
+    await cluster.time.pass(HEARTBEATS_MS)
     for (const node of cluster.running) {
-      const answer = await ask(cluster.client(node.id), { consistency: CONSISTENCY_SNAPSHOT, at })
-      assert.deepEqual(answer, { value: 'one', readAt: at })
+      const response = await ask(cluster.client(node.id), { consistency: CONSISTENCY_SNAPSHOT, at })
+      assert.deepEqual(response, { value: 'one', readAt: at })
     }
     assert.equal(forwards, 0)
     const now = await ask(cluster.client(follower.id), { consistency: CONSISTENCY_SNAPSHOT })
@@ -116,8 +116,8 @@ describe('follower reads', () => {
   })
 
   it('are rejected above the closed timestamp, and unless the reader allows them', async () => {
-    await cluster.settled(cluster.client(follower.id).put(key, 'one'))
-    await cluster.time.pass(BEATS_MS)
+    await cluster.waitFor(cluster.client(follower.id).put(key, 'one'))
+    await cluster.time.pass(HEARTBEATS_MS)
     const replica = replicaOf(follower)
     const outcomeOf = (at: number, anyReplica: boolean): Promise<string> =>
       new Promise((resolve) => {
@@ -144,9 +144,9 @@ describe('follower reads', () => {
 
   it('scan one consistent cut over all shards', async () => {
     const keys = [...keysOfShards(cluster, 'scan').values()]
-    for (const each of keys) await cluster.settled(cluster.client(follower.id).put(each, each))
-    await cluster.time.pass(BEATS_MS)
-    const { scan } = await cluster.settled(
+    for (const each of keys) await cluster.waitFor(cluster.client(follower.id).put(each, each))
+    await cluster.time.pass(HEARTBEATS_MS)
+    const { scan } = await cluster.waitFor(
       cluster.client(follower.id).ask({
         scan: { prefix: Buffer.from('scan'), consistency: CONSISTENCY_STALE, maxStalenessMs: 500 },
       }),
@@ -179,11 +179,11 @@ describe('follower reads', () => {
     }
 
     beforeEach(async () => {
-      await cluster.settled(cluster.client(follower.id).put(key, 'old'))
-      const reply = await cluster.settled(submit(prepare(id, [put(key, 'new')])))
+      await cluster.waitFor(cluster.client(follower.id).put(key, 'old'))
+      const reply = await cluster.waitFor(submit(prepare(id, [put(key, 'new')])))
       assert(reply.kind === 'participant' && reply.response.kind === 'prepared')
       preparedAt = reply.response.prepareTimestamp
-      await cluster.time.pass(BEATS_MS)
+      await cluster.time.pass(HEARTBEATS_MS)
       assert.ok(replicaOf(follower).closedUpTo >= preparedAt)
     })
 
@@ -193,7 +193,7 @@ describe('follower reads', () => {
       const done = cluster
         .client(follower.id)
         .ask({ get })
-        .then((answer) => (read.answer = answer.get!.row!.value!.string!))
+        .then((response) => (read.answer = response.get!.row!.value!.string!))
       return Object.assign(read, { done })
     }
 
@@ -203,8 +203,8 @@ describe('follower reads', () => {
       await cluster.time.pass(200)
       assert.equal(before.answer, 'old')
       assert.equal(at.answer, undefined, 'the outcome is open')
-      await cluster.settled(submit({ kind: 'commit', id, at: preparedAt }))
-      await cluster.settled(at.done)
+      await cluster.waitFor(submit({ kind: 'commit', id, at: preparedAt }))
+      await cluster.waitFor(at.done)
       assert.equal(at.answer, 'new')
       assert.equal(forwards, 0)
     })
@@ -212,9 +212,9 @@ describe('follower reads', () => {
     it('go to the leader when the outcome does not reach the follower', async () => {
       cluster.network.tap = ({ kind, to }) =>
         kind === 'raft' && to === follower.id ? 'drop' : 'pass'
-      await cluster.settled(submit({ kind: 'commit', id, at: preparedAt }))
+      await cluster.waitFor(submit({ kind: 'commit', id, at: preparedAt }))
       const at = readAt(preparedAt)
-      await cluster.settled(at.done)
+      await cluster.waitFor(at.done)
       assert.equal(at.answer, 'new')
       assert.ok(replicaOf(follower).machine.locks.size > 0)
     })
@@ -224,32 +224,32 @@ describe('follower reads', () => {
     for (let round = 0; round < 6; round++) {
       const { node } = cluster.leader(shard)
       const other = cluster.running.find((each) => each !== node)!
-      await cluster.settled(cluster.client(other.id).put(key, `${round}`))
-      await cluster.time.pass(BEATS_MS)
+      await cluster.waitFor(cluster.client(other.id).put(key, `${round}`))
+      await cluster.time.pass(HEARTBEATS_MS)
       const closed = Math.max(...cluster.running.map((each) => replicaOf(each).closedUpTo))
       cluster.crash(node.id)
       await cluster.ready()
-      const stamp = await cluster.settled(cluster.client(other.id).put(key, `${round} again`))
-      assert.ok(stamp > closed, `${stamp} was closed at ${closed}`)
+      const timestamp = await cluster.waitFor(cluster.client(other.id).put(key, `${round} again`))
+      assert.ok(timestamp > closed, `${timestamp} was closed at ${closed}`)
       await cluster.start(node.id)
       await cluster.ready()
     }
   })
 
   it('never have writes below their timestamp, even if the clock of the leader steps back', async () => {
-    await cluster.settled(cluster.client(follower.id).put(key, 'one'))
+    await cluster.waitFor(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(50)
     const { time, clock } = leader.node.node.peers
     const closed = leader.replica.closeTimestamp()
     // Write before it receives a clock from other nodes, which know the closed timestamp.
     const fallen = sinon.stub(time, 'wallMicros').returns(closed - SECOND)
-    const stamp = clock.now()
+    const timestamp = clock.now()
     fallen.restore()
-    assert.ok(stamp > closed, `${stamp} was closed at ${closed}`)
+    assert.ok(timestamp > closed, `${timestamp} was closed at ${closed}`)
   })
 
   it('are never closed beyond the applied read-timestamp bound', async () => {
-    await cluster.settled(cluster.client(follower.id).put(key, 'one'))
+    await cluster.waitFor(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(500)
     const { replica } = cluster.leader(shard)
     const closed = replica.closeTimestamp()

@@ -26,7 +26,7 @@ describe('a cluster', () => {
     }
     await cluster.start(2)
     await cluster.ready()
-    await cluster.settled(cluster.client(1).put('k', 'v'))
+    await cluster.waitFor(cluster.client(1).put('k', 'v'))
     cluster.assertHealthy()
   })
 
@@ -43,7 +43,7 @@ describe('a cluster', () => {
       'the map at the node that was first',
     )
     await cluster.ready()
-    assert.equal(await cluster.settled(cluster.client(4).get('k')), undefined)
+    assert.equal(await cluster.waitFor(cluster.client(4).get('k')), undefined)
     cluster.assertHealthy()
   })
 
@@ -56,8 +56,8 @@ describe('a cluster', () => {
           await cluster.start(id)
           await cluster.time.pass(random.integer(0, 1_500))
         }
-        const isWell = () => cluster.running.every(({ node }) => node.ready)
-        await cluster.time.until(isWell, 'every node ready', 10_000)
+        const isHealthy = () => cluster.running.every(({ node }) => node.ready)
+        await cluster.time.until(isHealthy, 'every node ready', 10_000)
         assert.equal(cluster.node(1).node.cluster.view.nodes().length, nodes)
         cluster.assertHealthy()
       }
@@ -81,8 +81,8 @@ describe('a cluster', () => {
 describe('an initial member that lost its disk', () => {
   it('is rejected even if it was the only one', async () => {
     const cluster = await RigCluster.started({ nodes: 2 })
-    const third = cluster.newcomer('127.0.0.1:7403', ['127.0.0.1:7402'])
-    await cluster.time.settled(third.start(), 'a start')
+    const third = cluster.addJoiningNode('127.0.0.1:7403', ['127.0.0.1:7402'])
+    await cluster.time.waitFor(third.start(), 'a start')
     const isSpread = () => cluster.running.every(({ node }) => node.store.placement !== undefined)
     await cluster.time.until(isSpread, 'placement on all three', 30_000)
     cluster.crash(1)
@@ -109,12 +109,12 @@ describe('an initial member that lost its disk', () => {
       5_000,
     )
     assertForeign(cluster, 3)
-    await cluster.settled(cluster.client(1).put('k', 'without it'))
+    await cluster.waitFor(cluster.client(1).put('k', 'without it'))
   })
 
   it('waits for all others after a full restart, even if it starts first', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
-    await cluster.settled(cluster.client(1).put('k', 'v'))
+    await cluster.waitFor(cluster.client(1).put('k', 'v'))
     for (const id of [1, 2, 3]) cluster.crash(id)
     cluster.node(3).wipe()
     await cluster.start(3)
@@ -128,6 +128,6 @@ describe('an initial member that lost its disk', () => {
     await cluster.time.until(() => cluster.node(3).failures.length > 0, 'a rejection', 30_000)
     assertForeign(cluster, 3)
     await cluster.ready()
-    assert.equal(await cluster.settled(cluster.client(1).get('k')), 'v')
+    assert.equal(await cluster.waitFor(cluster.client(1).get('k')), 'v')
   })
 })

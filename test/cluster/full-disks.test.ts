@@ -27,10 +27,10 @@ function fill(cluster: RigCluster, ...ids: number[]): void {
   for (const id of ids) cluster.node(id).leaveFree(RESERVE * 0.9)
 }
 
-async function refusalOf(cluster: RigCluster, request: Promise<unknown>): Promise<string> {
+async function rejectionOf(cluster: RigCluster, request: Promise<unknown>): Promise<string> {
   const sinceMs = cluster.time.nowMs
   try {
-    await cluster.settled(request)
+    await cluster.waitFor(request)
   } catch (error) {
     assert(error instanceof RingKvError)
     const tookMs = cluster.time.nowMs - sinceMs
@@ -49,7 +49,7 @@ describe('one node whose disk is nearly full', () => {
     const puts = cluster.running.flatMap(({ id }) =>
       keys.map((key) => cluster.client(id).put(key, `through ${id}`)),
     )
-    await cluster.settled(Promise.all(puts), MOVED_MS)
+    await cluster.waitFor(Promise.all(puts), MOVED_MS)
     await cluster.time.until(
       () => ledBy(cluster, placementLeader) === 0,
       'everything led by others',
@@ -57,7 +57,7 @@ describe('one node whose disk is nearly full', () => {
     )
     await cluster.time.pass(20_000)
     assert.equal(ledBy(cluster, placementLeader), 0, 'it was given something back')
-    for (const key of keys) await cluster.settled(cluster.client(placementLeader).put(key, 'late'))
+    for (const key of keys) await cluster.waitFor(cluster.client(placementLeader).put(key, 'late'))
     cluster.node(placementLeader).leaveFree(RESERVE * 2)
     await cluster.time.until(
       () => ledBy(cluster, placementLeader) > 0,
@@ -98,26 +98,26 @@ describe('disks that are nearly full on most nodes', () => {
     it(`reject growing writes immediately, and serve reads and deletes (${full.join()})`, async () => {
       const cluster = await started(4)
       const keys = [...keysOfShards(cluster).values()]
-      for (const key of keys) await cluster.settled(cluster.client(1).put(key, 'before'))
+      for (const key of keys) await cluster.waitFor(cluster.client(1).put(key, 'before'))
       fill(cluster, ...full)
       await cluster.time.pass(MOVED_MS)
       for (const { id } of cluster.running) {
         const client = cluster.client(id)
         for (const key of keys) {
-          assert.equal(await refusalOf(cluster, client.put(key, 'no')), 'DISK_FULL')
-          assert.equal(await cluster.settled(client.get(key)), 'before')
+          assert.equal(await rejectionOf(cluster, client.put(key, 'no')), 'DISK_FULL')
+          assert.equal(await cluster.waitFor(client.get(key)), 'before')
         }
         const [one = '', two = ''] = keys
         const both = client.putAll({ [one]: 'no', [two]: 'no' })
-        assert.equal(await refusalOf(cluster, both), 'DISK_FULL')
+        assert.equal(await rejectionOf(cluster, both), 'DISK_FULL')
       }
       const deleted = cluster.client(3).ask({
         delete: { header: cluster.client(3).header(), key: Buffer.from(keys[0]!) },
       })
-      assert.equal(await refusalOf(cluster, deleted), 'none')
+      assert.equal(await rejectionOf(cluster, deleted), 'none')
       for (const id of full) cluster.node(id).leaveFree(RESERVE * 2)
       await cluster.time.pass(MOVED_MS)
-      await cluster.settled(cluster.client(1).put(keys[1]!, 'free space'))
+      await cluster.waitFor(cluster.client(1).put(keys[1]!, 'free space'))
       cluster.assertHealthy()
     })
   }
@@ -128,9 +128,9 @@ describe('disks that are nearly full on most nodes', () => {
     const client = cluster.client(1)
     const headers = [client.header(), client.header(), client.header()]
     const send = async () => [
-      await cluster.settled(client.put(one, 'v', headers[0])),
-      await cluster.settled(client.putAll({ [one]: 'v' }, headers[1])),
-      await cluster.settled(client.putAll({ [one]: 'v', [two]: 'v' }, headers[2])),
+      await cluster.waitFor(client.put(one, 'v', headers[0])),
+      await cluster.waitFor(client.putAll({ [one]: 'v' }, headers[1])),
+      await cluster.waitFor(client.putAll({ [one]: 'v', [two]: 'v' }, headers[2])),
     ]
     const first = await send()
     fill(cluster, 1, 2, 3)
@@ -139,7 +139,7 @@ describe('disks that are nearly full on most nodes', () => {
     for (const { id } of cluster.running) cluster.node(id).leaveFree(RESERVE * 0.4)
     await cluster.time.pass(MOVED_MS)
     await assert.rejects(
-      cluster.settled(client.put(one, 'v', headers[0]), 30_000),
+      cluster.waitFor(client.put(one, 'v', headers[0]), 30_000),
       ({ code }: RingKvError) => code === 'OUTCOME_UNKNOWN',
     )
     cluster.assertHealthy()
@@ -148,13 +148,13 @@ describe('disks that are nearly full on most nodes', () => {
   it('still elect leaders if no other node is live', async () => {
     const cluster = await started(5)
     const keys = [...keysOfShards(cluster).values()]
-    for (const key of keys) await cluster.settled(cluster.client(1).put(key, 'before'))
+    for (const key of keys) await cluster.waitFor(cluster.client(1).put(key, 'before'))
     fill(cluster, 1, 2)
     await cluster.time.pass(MOVED_MS)
     cluster.crash(3)
     await cluster.ready()
     for (const key of keys) {
-      assert.equal(await cluster.settled(cluster.client(1).get(key)), 'before')
+      assert.equal(await cluster.waitFor(cluster.client(1).get(key)), 'before')
     }
     cluster.assertHealthy()
   })

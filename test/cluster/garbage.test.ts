@@ -45,7 +45,7 @@ async function keepHistoryFor(cluster: RigCluster, retentionMs: number): Promise
       quotaBytes: undefined,
     }),
   ]
-  for (const reply of replies) assert.notEqual((await cluster.settled(reply)).kind, 'error')
+  for (const reply of replies) assert.notEqual((await cluster.waitFor(reply)).kind, 'error')
 }
 
 async function remove(client: RigClient, key: string): Promise<void> {
@@ -69,8 +69,8 @@ const CLEAN = { history: 0, prepared: 0, outcomes: 0, marks: 0, garbage: 0 }
 
 async function assertLiveSet(cluster: RigCluster, heads: number): Promise<void> {
   for (const node of cluster.running) {
-    await cluster.settled(node.node.driver.pump.caughtUp())
-    const rows = await cluster.settled(rowsOf(node))
+    await cluster.waitFor(node.node.driver.pump.caughtUp())
+    const rows = await cluster.waitFor(rowsOf(node))
     assert.deepEqual(rows, { heads, ...CLEAN }, `node ${node.id}`)
     for (const { machine } of node.node.store.replicas()) {
       assert.equal(machine.outcomeBytes, 0)
@@ -91,9 +91,9 @@ async function churn(cluster: RigCluster, rounds: number, live: number): Promise
     for (let key = 0; key < live; key++) writes.push(one.put(`live-${key}`, `${round}`))
     for (let key = 0; key < 5; key++) writes.push(two.put(`brief-${round % 7}-${key}`, 'x'))
     writes.push(three.putAll({ 'live-0': 'both', 'live-1': 'both', 'live-2': 'both' }))
-    for (const write of writes) await cluster.settled(write)
+    for (const write of writes) await cluster.waitFor(write)
     for (let key = 0; key < 5; key++) {
-      await cluster.settled(remove(three, `brief-${round % 7}-${key}`))
+      await cluster.waitFor(remove(three, `brief-${round % 7}-${key}`))
     }
   }
 }
@@ -106,7 +106,7 @@ describe('garbage collection', () => {
     await assertLiveSet(cluster, 10)
     for (const { node } of cluster.running) assert.equal(node.driver.awakeCount, 1)
     const client = cluster.client(2)
-    assert.equal(await cluster.settled(client.get('live-5')), '59')
+    assert.equal(await cluster.waitFor(client.get('live-5')), '59')
   })
 
   it('resumes after a restart, or a power failure during row removal', async () => {
@@ -138,12 +138,12 @@ describe('garbage collection', () => {
     cluster.crash(follower.id)
     const client = cluster.client(leader.id)
     for (let round = 0; round < 200; round++) {
-      await cluster.settled(client.put(`live-${round % 10}`, `${round}`.padEnd(2000, '.')))
+      await cluster.waitFor(client.put(`live-${round % 10}`, `${round}`.padEnd(2000, '.')))
     }
     await cluster.time.pass(2_000)
     await cluster.start(follower.id)
     await cluster.assertEqualReplicas(shard)
-    assert((await cluster.settled(rowsOf(follower)))['history']! > 0)
+    assert((await cluster.waitFor(rowsOf(follower)))['history']! > 0)
     await keepHistoryFor(cluster, RETENTION_MS)
     await cluster.time.pass(FORGOTTEN_MS)
     await assertLiveSet(cluster, 10)
@@ -174,7 +174,7 @@ describe('garbage collection', () => {
     const follower = cluster.running.find(({ id }) => id !== leader.id && id !== 1)!
     const client = cluster.client(leader.id)
     const nameOf = (key: number) => `live-${key}`
-    for (let key = 0; key < 20; key++) await cluster.settled(client.put(nameOf(key % 10), 'old'))
+    for (let key = 0; key < 20; key++) await cluster.waitFor(client.put(nameOf(key % 10), 'old'))
     const child = await beginSplit(cluster, shard)
     await cluster.time.until(() => follower.node.store.replica(child) !== undefined, 'the child')
     // The split is in its log, but not yet in its engine.
@@ -187,7 +187,7 @@ describe('garbage collection', () => {
     )
     for (let round = 0; round < 200; round++) {
       const name = upper[round % upper.length]!
-      await cluster.settled(client.put(name, `${round}`.padEnd(2000, '.')))
+      await cluster.waitFor(client.put(name, `${round}`.padEnd(2000, '.')))
     }
     await cluster.time.pass(6_000)
     await cluster.start(follower.id)
@@ -202,7 +202,7 @@ describe('garbage collection', () => {
   it('does not wake shards without garbage', async () => {
     const cluster = await brieflyKeeping(4)
     const client = cluster.client(1)
-    for (let key = 0; key < 40; key++) await cluster.settled(client.put(`once-${key}`, 'x'))
+    for (let key = 0; key < 40; key++) await cluster.waitFor(client.put(`once-${key}`, 'x'))
     await cluster.time.pass(FORGOTTEN_MS)
     const indexes = (): number[] =>
       cluster.shards.map((shard) => cluster.leader(shard).replica.appliedIndex)
@@ -220,7 +220,7 @@ describe('garbage collection', () => {
     const client = cluster.client(1)
     const endMs = cluster.time.nowMs + 4 * RETENTION_MS
     while (cluster.time.nowMs < endMs) {
-      await cluster.settled(client.put('hot', 'x'))
+      await cluster.waitFor(client.put('hot', 'x'))
       await cluster.time.pass(50)
       points.add(replica.machine.gcPoint(DEFAULT_KEYSPACE))
     }
@@ -232,39 +232,39 @@ describe('garbage collection', () => {
     const client = cluster.client(1)
     const times: number[] = []
     for (let round = 0; round < 80; round++) {
-      times.push(await cluster.settled(client.put('key', `${round}`)))
+      times.push(await cluster.waitFor(client.put('key', `${round}`)))
       await cluster.time.pass(500)
     }
     for (const [round, at] of times.entries()) {
-      const read = cluster.settled(client.get('key', at))
+      const read = cluster.waitFor(client.get('key', at))
       const age = (cluster.node(1).time.wallMicros() - at) / 1000
       if (age < RETENTION_MS) assert.equal(await read, `${round}`)
       else if (age > RETENTION_MS + UNSURE_MS) {
-        const told = {
+        const reported = {
           code: 'SNAPSHOT_TOO_OLD',
           message: /oldest readable timestamp is \d+, \d+ s later/,
         }
-        await assert.rejects(read, told)
+        await assert.rejects(read, reported)
       }
     }
     const asked = client.ask({ history: { key: Buffer.from('key'), limit: 100 } })
-    const { history } = await cluster.settled(asked)
+    const { history } = await cluster.waitFor(asked)
     assert(history!.complete)
     assert(history!.rows!.length >= 20 && history!.rows!.length < 70)
   })
 
   describe('respects protected timestamps', () => {
     const placement = async (cluster: RigCluster, command: PlacementCommand) => {
-      const reply = await cluster.settled(
+      const reply = await cluster.waitFor(
         cluster.running[0]!.node.membership.placement.propose(command),
       )
       assert.notEqual(reply.kind, 'error', JSON.stringify(reply))
       return reply
     }
 
-    async function takeHold(cluster: RigCluster, lifeMs: number) {
+    async function protect(cluster: RigCluster, ttlMs: number) {
       const at = cluster.running[0]!.node.clock.now()
-      const command = { kind: 'take-hold', keyspace: 0, purpose: 'test', lifeMs } as const
+      const command = { kind: 'take-hold', keyspace: 0, purpose: 'test', lifeMs: ttlMs } as const
       const reply = await placement(cluster, { ...command, at, readAt: at })
       assert(reply.kind === 'hold')
       return reply.hold
@@ -273,17 +273,17 @@ describe('garbage collection', () => {
     it('until they are released', async () => {
       const cluster = await brieflyKeeping(7)
       const client = cluster.client(1)
-      await cluster.settled(client.put('key', 'held'))
-      const { id, readAt } = await takeHold(cluster, 3_600_000)
+      await cluster.waitFor(client.put('key', 'held'))
+      const { id, readAt } = await protect(cluster, 3_600_000)
       for (let second = 0; second < 100; second++) {
-        await cluster.settled(client.put('key', `${second}`))
+        await cluster.waitFor(client.put('key', `${second}`))
         await cluster.time.pass(1_000)
       }
-      assert.equal(await cluster.settled(client.get('key', readAt)), 'held')
+      assert.equal(await cluster.waitFor(client.get('key', readAt)), 'held')
       const { clock } = cluster.running[0]!.node
       await placement(cluster, { kind: 'release-hold', at: clock.now(), hold: id })
       await cluster.time.pass(FORGOTTEN_MS)
-      const read = cluster.settled(client.get('key', readAt))
+      const read = cluster.waitFor(client.get('key', readAt))
       await assert.rejects(read, { code: 'SNAPSHOT_TOO_OLD' })
       await assertLiveSet(cluster, 1)
     })
@@ -291,13 +291,13 @@ describe('garbage collection', () => {
     it('until they expire, and then drops them', async () => {
       const cluster = await brieflyKeeping(8)
       const client = cluster.client(1)
-      await cluster.settled(client.put('key', 'held'))
-      const { readAt } = await takeHold(cluster, 40_000)
-      await cluster.settled(client.put('key', 'later'))
+      await cluster.waitFor(client.put('key', 'held'))
+      const { readAt } = await protect(cluster, 40_000)
+      await cluster.waitFor(client.put('key', 'later'))
       await cluster.time.pass(35_000)
-      assert.equal(await cluster.settled(client.get('key', readAt)), 'held')
+      assert.equal(await cluster.waitFor(client.get('key', readAt)), 'held')
       await cluster.time.pass(60_000)
-      const read = cluster.settled(client.get('key', readAt))
+      const read = cluster.waitFor(client.get('key', readAt))
       await assert.rejects(read, { code: 'SNAPSHOT_TOO_OLD' })
       for (const { node } of cluster.running) assert.deepEqual(node.cluster.view.protectedTimestamps, [])
     })
@@ -323,7 +323,7 @@ describe('garbage collection', () => {
       const since = unaware.node.clock.now()
       const client = cluster.client(unaware.id)
       for (let second = 0; second < 60; second++) {
-        await cluster.settled(client.put('key', `${second}`))
+        await cluster.waitFor(client.put('key', `${second}`))
         await cluster.time.pass(1_000)
       }
       assert(unaware.node.store.replica(shard)!.serving)

@@ -22,7 +22,7 @@ function ledBy(cluster: RigCluster, id: number): number {
 /** Writes to all shards, one put at a time per gateway, and records the longest latency. */
 class Probes {
   longestMs = 0
-  answered = 0
+  completed = 0
   private readonly cluster: RigCluster
   private readonly loops: Promise<void>[] = []
   private running = true
@@ -36,7 +36,7 @@ class Probes {
 
   async stop(): Promise<void> {
     this.running = false
-    await this.cluster.settled(Promise.all(this.loops))
+    await this.cluster.waitFor(Promise.all(this.loops))
   }
 
   private async loop(id: number, key: string): Promise<void> {
@@ -44,8 +44,8 @@ class Probes {
     const client = this.cluster.client(id)
     while (this.running) {
       const sinceMs = time.nowMs
-      await client.put(key, `${this.answered}`)
-      this.answered++
+      await client.put(key, `${this.completed}`)
+      this.completed++
       this.longestMs = Math.max(this.longestMs, time.nowMs - sinceMs)
       await new Promise<void>((resolve) => time.after(PROBE_MS, resolve))
     }
@@ -64,12 +64,12 @@ describe('a graceful shutdown', () => {
       const others = cluster.all.filter((it) => it.id !== id).map((it) => it.id)
       const probes = new Probes(cluster, others)
       await cluster.time.pass(200)
-      await cluster.settled(cluster.node(id).shutDown())
+      await cluster.waitFor(cluster.node(id).shutDown())
       await cluster.time.pass(1_000)
       await cluster.start(id)
       await cluster.time.until(() => ledBy(cluster, id) >= 1, 'its leaders back', 60_000)
       await probes.stop()
-      assert(probes.answered > 500, `only ${probes.answered} writes`)
+      assert(probes.completed > 500, `only ${probes.completed} writes`)
       assert(probes.longestMs <= LONGEST_MS, `a write took ${probes.longestMs} ms`)
       cluster.assertHealthy()
     })
@@ -87,7 +87,7 @@ describe('a graceful shutdown', () => {
     assert.equal(node.ready, false)
     assert.equal(node.notReadyBecause, 'the node is stopping')
     const sinceMs = cluster.time.nowMs
-    await cluster.settled(leaving)
+    await cluster.waitFor(leaving)
     assert(cluster.time.nowMs - sinceMs < 1_000, `it took ${cluster.time.nowMs - sinceMs} ms`)
     assert.equal(ledBy(cluster, id), 0)
     cluster.assertHealthy()
@@ -97,17 +97,17 @@ describe('a graceful shutdown', () => {
     const cluster = await started(5)
     const shard = cluster.shards[0]!
     const { node, replica } = cluster.leader(shard)
-    const heir = replica.raft.confState.voters.find((it) => replica.nodeOf(it) !== node.id)!
-    const place = cluster.node(replica.nodeOf(heir)!)
+    const transferee = replica.raft.confState.voters.find((it) => replica.nodeOf(it) !== node.id)!
+    const place = cluster.node(replica.nodeOf(transferee)!)
     // The message to campaign never arrives; then the transferee announces its shutdown.
     cluster.network.tap = ({ envelopes }) =>
       envelopes.some(({ message }) => message.type === 'MsgTimeoutNow') ? 'drop' : 'pass'
-    replica.raft.transferLeader(heir)
+    replica.raft.transferLeader(transferee)
     node.node.driver.touch(shard)
     const put = cluster.client(node.id).put(keysOfShards(cluster).get(shard)!, 'meanwhile')
     const sinceMs = cluster.time.nowMs
     void place.node.leave(5_000)
-    await cluster.settled(put)
+    await cluster.waitFor(put)
     const tookMs = cluster.time.nowMs - sinceMs
     assert(tookMs <= LONGEST_MS, `the write waited for ${tookMs} ms`)
     cluster.assertHealthy()
@@ -116,7 +116,7 @@ describe('a graceful shutdown', () => {
   it('of all nodes at once does not wait', async () => {
     const cluster = await started(6)
     const sinceMs = cluster.time.nowMs
-    await cluster.settled(Promise.all(cluster.all.map((node) => node.shutDown())))
+    await cluster.waitFor(Promise.all(cluster.all.map((node) => node.shutDown())))
     assert(cluster.time.nowMs - sinceMs < 1_000, `it took ${cluster.time.nowMs - sinceMs} ms`)
   })
 
@@ -131,9 +131,9 @@ describe('a graceful shutdown', () => {
       .catch(() => undefined)
     await cluster.time.pass(5_000)
     const sinceMs = cluster.time.nowMs
-    await cluster.settled(cluster.node(3).node.leave(5_000, () => 1))
+    await cluster.waitFor(cluster.node(3).node.leave(5_000, () => 1))
     assert(cluster.time.nowMs - sinceMs < 1_000, `it took ${cluster.time.nowMs - sinceMs} ms`)
-    await cluster.settled(put)
+    await cluster.waitFor(put)
     assert.equal(cluster.node(3).node.peers.isLive(nodeId(1)), false)
   })
 
@@ -144,7 +144,7 @@ describe('a graceful shutdown', () => {
     await cluster.time.pass(2_000)
     const sinceMs = cluster.time.nowMs
     void node.leave(0)
-    await cluster.settled(leaving)
+    await cluster.waitFor(leaving)
     assert(cluster.time.nowMs - sinceMs < 100, 'it went on waiting')
   })
 })

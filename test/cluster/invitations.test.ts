@@ -9,7 +9,7 @@ import { RigCluster } from './rig/rig-cluster.ts'
 
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
 const SECRET_HASH = Buffer.alloc(32, 7)
-const SEALED = Buffer.from('sealed')
+const ENCRYPTED = Buffer.from('sealed')
 const HOUR_MS = 3_600_000
 
 async function secureCluster(): Promise<RigCluster> {
@@ -21,12 +21,12 @@ async function secureCluster(): Promise<RigCluster> {
   return cluster
 }
 
-const invitation = (lifeMs = HOUR_MS) =>
+const invitation = (ttlMs = HOUR_MS) =>
   new wire.InviteNodeRequest({
     hosts: ['db4.example'],
     secretHash: SECRET_HASH,
-    sealed: SEALED,
-    lifeMs,
+    sealed: ENCRYPTED,
+    lifeMs: ttlMs,
   })
 
 /** Redeems the invitation for a directory at a node. Returns the packet or the error code. */
@@ -34,7 +34,7 @@ async function take(cluster: RigCluster, id: number, directory: string): Promise
   const request = new wire.TakeInvitationRequest({ secretHash: SECRET_HASH, directory })
   try {
     const taken = new Invitations(cluster.node(id).node).redeem(request)
-    return Buffer.from((await cluster.settled(taken)).sealed!).toString()
+    return Buffer.from((await cluster.waitFor(taken)).sealed!).toString()
   } catch (error) {
     return (error as RingKvError).code
   }
@@ -43,7 +43,7 @@ async function take(cluster: RigCluster, id: number, directory: string): Promise
 describe('an invitation', () => {
   it('is redeemed once, even if the placement leader crashes before responding', async () => {
     const cluster = await secureCluster()
-    await cluster.settled(new Invitations(cluster.node(1).node).invite(invitation()))
+    await cluster.waitFor(new Invitations(cluster.node(1).node).invite(invitation()))
     await cluster.time.pass(1_000)
     const leader = cluster.node(1).node.membership.placement.leader!
     const [other, third] = [1, 2, 3].filter((id) => id !== leader)
@@ -52,7 +52,7 @@ describe('an invitation', () => {
       .redeem(new wire.TakeInvitationRequest(request))
       .catch(() => undefined)
     cluster.crash(leader)
-    await cluster.settled(lost)
+    await cluster.waitFor(lost)
     assert.equal(await take(cluster, third!, 'aaaaaaaa'), 'sealed')
     assert.equal(await take(cluster, other!, 'bbbbbbbb'), 'CONFLICT')
     assert.equal(await take(cluster, other!, 'aaaaaaaa'), 'sealed', 'the response may get lost')
@@ -63,7 +63,7 @@ describe('an invitation', () => {
 
   it('goes to only one of two concurrent machines', async () => {
     const cluster = await secureCluster()
-    await cluster.settled(new Invitations(cluster.node(1).node).invite(invitation()))
+    await cluster.waitFor(new Invitations(cluster.node(1).node).invite(invitation()))
     await cluster.time.pass(1_000)
     const both = [take(cluster, 2, 'aaaaaaaa'), take(cluster, 3, 'bbbbbbbb')]
     assert.deepEqual((await Promise.all(both)).sort(), ['CONFLICT', 'sealed'])
@@ -81,7 +81,7 @@ describe('an invitation', () => {
   it('is forgotten when it has expired', async () => {
     const cluster = await secureCluster()
     const invitations = new Invitations(cluster.node(1).node)
-    await cluster.settled(invitations.invite(invitation(2_000)))
+    await cluster.waitFor(invitations.invite(invitation(2_000)))
     assert.equal(invitations.list().length, 1)
     await cluster.time.pass(10_000)
     assert.equal(await take(cluster, 2, 'aaaaaaaa'), 'NOT_FOUND')
@@ -95,10 +95,10 @@ describe('a revoked certificate', () => {
     const { node } = cluster.node(1)
     const password = 'correct horse'
     const ada = new wire.AddUserRequest({ name: 'ada', roles: ['root'], password })
-    await cluster.settled(addUser(node, ada))
+    await cluster.waitFor(addUser(node, ada))
     const logIn = async () => {
       const request = new wire.LoginRequest({ user: 'ada', password })
-      return (await cluster.settled(login(node, request))).token!
+      return (await cluster.waitFor(login(node, request))).token!
     }
     const stands = (token: string) => {
       const { access } = cluster.node(3).node.requests
@@ -108,7 +108,7 @@ describe('a revoked certificate', () => {
     const identity = node.requests.access.identify({ certificate: undefined, untilMs: 0, token })
     const revoke = async (serial: string, ofUser: boolean) => {
       const request = { certificates: [{ serial, ofUser }] }
-      await cluster.settled(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
+      await cluster.waitFor(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
       await cluster.time.pass(5_000)
     }
     await revoke('AB01', true)
@@ -137,7 +137,7 @@ describe('a revoked certificate', () => {
     )
     const request = { certificates: [{ serial: 'ab:01', name: 'client admin' }] }
     const { node } = cluster.node(1)
-    await cluster.settled(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
+    await cluster.waitFor(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
     await cluster.time.pass(5_000)
     const ended = sessions.map(({ dismissals }) => dismissals > 0)
     assert.deepEqual(ended, [true, false, true, false, true, false])

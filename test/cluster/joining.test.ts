@@ -11,18 +11,18 @@ const TWO = '127.0.0.1:7402'
 const FOUR = '127.0.0.1:7404'
 
 async function start(cluster: RigCluster, node: RigNode): Promise<void> {
-  await cluster.time.settled(node.start(), 'a start')
+  await cluster.time.waitFor(node.start(), 'a start')
 }
 
 async function serves(cluster: RigCluster, node: RigNode): Promise<void> {
   await cluster.time.until(() => node.isUp && node.node.ready, `node ${node.id} ready`, 10_000)
   const client = cluster.client(node.id)
-  await cluster.settled(client.put(`by ${node.id}`, 'v'))
-  assert.equal(await cluster.settled(client.get(`by ${node.id}`)), 'v')
+  await cluster.waitFor(client.put(`by ${node.id}`, 'v'))
+  assert.equal(await cluster.waitFor(client.get(`by ${node.id}`)), 'v')
 }
 
 async function joined(cluster: RigCluster): Promise<RigNode> {
-  const node = cluster.newcomer(FOUR, [TWO])
+  const node = cluster.addJoiningNode(FOUR, [TWO])
   await start(cluster, node)
   await serves(cluster, node)
   return node
@@ -35,7 +35,7 @@ function forgetFlags(node: RigNode, listen = node.address): void {
   )
 }
 
-async function refused(cluster: RigCluster, node: RigNode, kind: FatalKind): Promise<void> {
+async function rejected(cluster: RigCluster, node: RigNode, kind: FatalKind): Promise<void> {
   void node.start().catch((error: unknown) => node.failures.push(error))
   await ended(cluster, node, kind)
 }
@@ -66,7 +66,7 @@ describe('a node that joins', () => {
       founding: undefined,
     })
     assert.deepEqual(node.node.cluster.view.placementNodes, [1, 2, 3])
-    const next = cluster.newcomer('127.0.0.1:7405', [FOUR])
+    const next = cluster.addJoiningNode('127.0.0.1:7405', [FOUR])
     await start(cluster, next)
     await serves(cluster, next)
     assert.equal(next.id, 5)
@@ -74,21 +74,21 @@ describe('a node that joins', () => {
 
   it('waits until a member responds', async () => {
     for (const id of [1, 2, 3]) cluster.crash(id)
-    const node = cluster.newcomer(FOUR, [ONE, TWO])
+    const node = cluster.addJoiningNode(FOUR, [ONE, TWO])
     const starting = node.start()
     await cluster.time.pass(10_000)
     assert.equal(node.isUp, false)
     for (const id of [1, 2, 3]) await cluster.start(id)
-    await cluster.time.settled(starting, 'its start')
+    await cluster.time.waitFor(starting, 'its start')
     await serves(cluster, node)
   })
 
   it('gets the same id when it retries', async () => {
-    const node = cluster.newcomer(FOUR, [ONE])
+    const node = cluster.addJoiningNode(FOUR, [ONE])
     // The power fails each time while the response is in flight.
-    for (let life = 0; life < 3; life++) {
+    for (let boot = 0; boot < 3; boot++) {
       void node.start()
-      await cluster.time.pass(life * 5 + 5)
+      await cluster.time.pass(boot * 5 + 5)
       node.crash()
       await cluster.time.pass(500)
     }
@@ -100,14 +100,14 @@ describe('a node that joins', () => {
 
   it('reports a disk failure during the join, and joins after the repair', async () => {
     for (const file of ['contacts.json', 'node.json']) {
-      const node = cluster.newcomer(`127.0.0.1:${7410 + file.length}`, [ONE])
+      const node = cluster.addJoiningNode(`127.0.0.1:${7410 + file.length}`, [ONE])
       let opened = 0
       node.diskFault = (operation, path) => {
         // `node.json` is written once before the join request.
         const isHit = operation === 'write' && path.includes(file)
         return isHit && ++opened > Number(file === 'node.json') ? 'EIO' : undefined
       }
-      await refused(cluster, node, 'data-directory-unusable')
+      await rejected(cluster, node, 'data-directory-unusable')
       node.diskFault = () => undefined
       node.crash()
       await start(cluster, node)
@@ -120,11 +120,11 @@ describe('a node that joins', () => {
       const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
       const asked = cluster.running.find(({ id }) => id !== leader.id && id <= 3)!
       const before = asked.node.cluster.view.nodes().length
-      const node = cluster.newcomer(`127.0.0.1:${7410 + pauseMs}`, [asked.address])
+      const node = cluster.addJoiningNode(`127.0.0.1:${7410 + pauseMs}`, [asked.address])
       const starting = node.start()
       await cluster.time.pass(pauseMs)
       leader.crash()
-      await cluster.time.settled(starting, 'its start')
+      await cluster.time.waitFor(starting, 'its start')
       await cluster.start(leader.id)
       await cluster.ready()
       await serves(cluster, node)
@@ -188,38 +188,38 @@ describe('the cluster rejects', () => {
 
   it('a node whose directory was copied and has served elsewhere', async () => {
     const node = await joined(cluster)
-    const copy = cluster.newcomer('127.0.0.1:7405', [ONE])
-    await cluster.time.settled(copy.copyDisk(node), 'a copy')
+    const copy = cluster.addJoiningNode('127.0.0.1:7405', [ONE])
+    await cluster.time.waitFor(copy.copyDisk(node), 'a copy')
     node.crash()
     await start(cluster, copy)
     await cluster.time.until(() => copy.node.ready, 'the copy ready', 10_000)
     assert.equal(copy.id, 4)
     copy.crash()
-    await refused(cluster, node, 'data-directory-copied')
+    await rejected(cluster, node, 'data-directory-copied')
   })
 
   it('a node that was removed', async () => {
     const node = await joined(cluster)
     const { placement } = cluster.node(1).node.membership
-    await cluster.settled(
+    await cluster.waitFor(
       placement.propose({ kind: 'set-node-intent', node: node.id, to: 'removed' }),
     )
     await ended(cluster, node, 'node-removed')
-    await refused(cluster, node, 'node-removed')
+    await rejected(cluster, node, 'node-removed')
   })
 
   it('a node that expects another cluster', async () => {
-    const node = cluster.newcomer(FOUR, [ONE], { clusterId: 'another' })
-    await refused(cluster, node, 'cluster-foreign')
+    const node = cluster.addJoiningNode(FOUR, [ONE], { clusterId: 'another' })
+    await rejected(cluster, node, 'cluster-foreign')
   })
 
   it('a node at the address of another while that one is present', async () => {
-    const node = cluster.newcomer(TWO, [ONE])
+    const node = cluster.addJoiningNode(TWO, [ONE])
     const starting = node.start()
     await cluster.time.pass(5_000)
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 3)
     cluster.crash(2)
-    await cluster.time.settled(starting, 'its start')
+    await cluster.time.waitFor(starting, 'its start')
     assert.equal(node.id, 4)
   })
 
@@ -233,12 +233,12 @@ describe('the cluster rejects', () => {
       { members: [{ node: 4, address: FOUR }] },
     ]) {
       node.config = { ...config, ...wrong }
-      await refused(cluster, node, 'data-directory-foreign')
+      await rejected(cluster, node, 'data-directory-foreign')
     }
-    const founder = cluster.node(2)
-    founder.crash()
-    founder.config = { ...founder.config, members: founder.config.members.slice(0, 2) }
-    await refused(cluster, founder, 'data-directory-foreign')
+    const initialMember = cluster.node(2)
+    initialMember.crash()
+    initialMember.config = { ...initialMember.config, members: initialMember.config.members.slice(0, 2) }
+    await rejected(cluster, initialMember, 'data-directory-foreign')
   })
 })
 
@@ -246,7 +246,7 @@ describe('a cluster without a configured id', () => {
   it('gets a random 128-bit id, which all initial members learn', async () => {
     const cluster = new RigCluster({ nodes: 3, settings: { clusterId: undefined } })
     const starts = [3, 2, 1].map((id) => cluster.node(id).start())
-    for (const starting of starts) await cluster.time.settled(starting, 'a start')
+    for (const starting of starts) await cluster.time.waitFor(starting, 'a start')
     await cluster.ready()
     const ids = cluster.running.map(({ node }) => node.config.clusterId)
     assert.match(ids[0]!, /^[0-9a-f]{32}$/)

@@ -19,21 +19,21 @@ function create(cluster: RigCluster, node: number, name: string, more = {}) {
   const request = wire.CreateKeyspaceRequest.decode(
     wire.CreateKeyspaceRequest.encode({ name, ...more }).finish(),
   )
-  return cluster.settled(createKeyspace(cluster.node(node).node, request))
+  return cluster.waitFor(createKeyspace(cluster.node(node).node, request))
 }
 
 function alter(cluster: RigCluster, node: number, name: string, more = {}) {
   const request = wire.AlterKeyspaceRequest.decode(
     wire.AlterKeyspaceRequest.encode({ name, ...more }).finish(),
   )
-  return cluster.settled(alterKeyspace(cluster.node(node).node, request))
+  return cluster.waitFor(alterKeyspace(cluster.node(node).node, request))
 }
 
 function drop(cluster: RigCluster, node: number, name: string, id = 0) {
   const request = wire.DropKeyspaceRequest.decode(
     wire.DropKeyspaceRequest.encode({ name, id }).finish(),
   )
-  return cluster.settled(dropKeyspace(cluster.node(node).node, request))
+  return cluster.waitFor(dropKeyspace(cluster.node(node).node, request))
 }
 
 async function put(client: RigClient, keyspace: string, key: string): Promise<void> {
@@ -44,11 +44,11 @@ async function put(client: RigClient, keyspace: string, key: string): Promise<vo
 }
 
 async function get(client: RigClient, keyspace: string, key: string): Promise<unknown> {
-  const answer = await client.ask({ get: { keyspace, key: Buffer.from(key) } })
-  return answer.get!.row?.value?.string ?? undefined
+  const response = await client.ask({ get: { keyspace, key: Buffer.from(key) } })
+  return response.get!.row?.value?.string ?? undefined
 }
 
-async function refusalOf(promise: Promise<unknown>): Promise<RingKvError> {
+async function rejectionOf(promise: Promise<unknown>): Promise<RingKvError> {
   try {
     await promise
   } catch (error) {
@@ -73,12 +73,12 @@ describe('a keyspace', () => {
     const keys = Array.from({ length: 32 }, (_, i) => `key-${i}`)
     const writes = Promise.all(keys.map((key) => put(client, 'users', key)))
     await cluster.time.pass(500)
-    const isNews = cluster.node(4).node.cluster.view.keyspaceNamed('users') === undefined
-    assert(isNews, 'node 4 knows it already')
+    const isUpdate = cluster.node(4).node.cluster.view.keyspaceNamed('users') === undefined
+    assert(isUpdate, 'node 4 knows it already')
     cluster.network.tap = () => 'pass'
     cluster.network.release(() => true)
-    await cluster.settled(writes)
-    assert.equal(await cluster.settled(get(cluster.client(2), 'users', 'key-7')), 'value')
+    await cluster.waitFor(writes)
+    assert.equal(await cluster.waitFor(get(cluster.client(2), 'users', 'key-7')), 'value')
     cluster.assertHealthy()
   })
 
@@ -89,7 +89,7 @@ describe('a keyspace', () => {
     const again = await create(cluster, 2, 'users', rules)
     assert.deepEqual([first.existed, again.existed], [false, true])
     assert.equal(again.id, first.id)
-    const error = await refusalOf(create(cluster, 3, 'users'))
+    const error = await rejectionOf(create(cluster, 3, 'users'))
     assert.equal(error.code, 'ALREADY_EXISTS')
     assert.match(error.message, /retention in milliseconds is 120000, not 3600000/)
   })
@@ -99,11 +99,11 @@ describe('a keyspace', () => {
     await create(cluster, 1, 'users', { quotaBytes: 1000 })
     await alter(cluster, 2, 'users', { retentionMs: 90_000 })
     await alter(cluster, 2, 'users', { quotaBytes: 0 })
-    const { keyspace } = await cluster.settled(
+    const { keyspace } = await cluster.waitFor(
       showKeyspace(cluster.node(2).node, new wire.ShowKeyspaceRequest({ name: 'users' })),
     )
     assert.deepEqual([keyspace?.retentionMs, keyspace?.quotaBytes], [90_000, 0])
-    const short = await refusalOf(alter(cluster, 1, 'users', { retentionMs: 1 }))
+    const short = await rejectionOf(alter(cluster, 1, 'users', { retentionMs: 1 }))
     assert.equal(short.code, 'INVALID_ARGUMENT')
     assert.match(short.message, /60000 ms \(the transaction lifetime\)/)
   })
@@ -112,18 +112,18 @@ describe('a keyspace', () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 6 })
     const { id } = await create(cluster, 1, 'users')
     const client = cluster.client(2)
-    await cluster.settled(put(client, 'users', 'ada'))
+    await cluster.waitFor(put(client, 'users', 'ada'))
     await drop(cluster, 2, 'users')
     for (const request of [put(client, 'users', 'bob'), get(client, 'users', 'ada')]) {
-      const error = await refusalOf(cluster.settled(request))
+      const error = await rejectionOf(cluster.waitFor(request))
       assert.equal(error.code, 'KEYSPACE_UNKNOWN')
       assert.match(error.message, /"users" was dropped/)
     }
     const made = await create(cluster, 3, 'users')
     assert.notEqual(made.id, id)
-    const stale = await refusalOf(drop(cluster, 3, 'users', id ?? 0))
+    const stale = await rejectionOf(drop(cluster, 3, 'users', id ?? 0))
     assert.match(stale.message, /dropped and recreated/)
-    assert.equal(await cluster.settled(get(cluster.client(3), 'users', 'ada')), undefined)
+    assert.equal(await cluster.waitFor(get(cluster.client(3), 'users', 'ada')), undefined)
     cluster.assertHealthy()
   })
 
@@ -133,10 +133,10 @@ describe('a keyspace', () => {
     await create(cluster, 1, 'users')
     const client = cluster.client(1)
     const keys = Array.from({ length: 20 }, (_, i) => `key-${i}`)
-    await cluster.settled(Promise.all(keys.map((key) => put(client, 'users', key))))
+    await cluster.waitFor(Promise.all(keys.map((key) => put(client, 'users', key))))
     const counted = async (): Promise<unknown[]> => {
       const request = new wire.ShowKeyspaceRequest({ name: 'users' })
-      const shown = await cluster.settled(showKeyspace(cluster.node(2).node, request))
+      const shown = await cluster.waitFor(showKeyspace(cluster.node(2).node, request))
       return [shown.keyspace!.keys, shown.keyspace!.bytes, shown.keyspace!.historyBytes]
     }
     const bytes = keys.reduce((sum, key) => sum + key.length + VALUE_BYTES, 0)
@@ -145,7 +145,7 @@ describe('a keyspace', () => {
     for (const id of [1, 2, 3]) cluster.crash(id)
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
-    await cluster.settled(put(cluster.client(3), 'users', 'key-1'))
+    await cluster.waitFor(put(cluster.client(3), 'users', 'key-1'))
     await cluster.time.pass(2_500)
     assert.deepEqual(await counted(), [20, bytes, 'key-1'.length + VALUE_BYTES])
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
@@ -158,8 +158,8 @@ describe('a keyspace', () => {
     const { id } = await create(cluster, 1, 'users')
     const client = cluster.client(1)
     const keys = Array.from({ length: 12 }, (_, i) => `key-${i}`)
-    await cluster.settled(Promise.all(keys.map((key) => put(client, 'users', key))))
-    const read = await cluster.settled(
+    await cluster.waitFor(Promise.all(keys.map((key) => put(client, 'users', key))))
+    const read = await cluster.waitFor(
       client.ask({ get: { keyspace: 'users', key: Buffer.from('key-1') } }),
     )
     const context = read.get!.row!.context ?? null
@@ -177,11 +177,11 @@ describe('a keyspace', () => {
       )
     await cluster.time.until(isClean, 'nothing left of the dropped keyspace', 30_000)
     const body = { keyspace: 'users', key: Buffer.from('key-1'), context, value: { string: 'v' } }
-    const error = await refusalOf(
-      cluster.settled(client.ask({ put: { ...body, header: client.header() } })),
+    const error = await rejectionOf(
+      cluster.waitFor(client.ask({ put: { ...body, header: client.header() } })),
     )
     assert.equal(error.code, 'CONFLICT')
-    assert.equal(await cluster.settled(get(client, 'users', 'key-1')), undefined)
+    assert.equal(await cluster.waitFor(get(client, 'users', 'key-1')), undefined)
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
     cluster.assertHealthy()
   })
@@ -197,7 +197,7 @@ describe('a keyspace', () => {
       value: 'x'.repeat(100),
       ttlMs: 40_000,
     }))
-    await cluster.settled(kv.batchPut(entries, options))
+    await cluster.waitFor(kv.batchPut(entries, options))
     await cluster.time.pass(35_000)
     const full = await sdk.errorOf(kv.put('new', 'x', options))
     assert.match(
@@ -205,7 +205,7 @@ describe('a keyspace', () => {
       /is full: .* expired values stop counting toward the quota automatically/,
     )
     await cluster.time.pass(10_000)
-    assert.equal((await cluster.settled(kv.put('new', 'x', options))).outcome, 'APPLIED')
+    assert.equal((await cluster.waitFor(kv.put('new', 'x', options))).outcome, 'APPLIED')
   })
 
   it('enforces its quota, and accepts writes again when space is freed', async () => {
@@ -220,7 +220,7 @@ describe('a keyspace', () => {
         await cluster.time.pass(200)
         assert(i < 200, 'it was never full')
         try {
-          await cluster.settled(put(client, 'users', `key-${i}`))
+          await cluster.waitFor(put(client, 'users', `key-${i}`))
         } catch (error) {
           return error as RingKvError
         }
@@ -235,12 +235,12 @@ describe('a keyspace', () => {
     await cluster.time.pass(10_000)
     await cluster.start(leader.id)
     await cluster.ready()
-    const late = await refusalOf(cluster.settled(put(writer, 'users', 'key-late')))
+    const late = await rejectionOf(cluster.waitFor(put(writer, 'users', 'key-late')))
     assert.equal(late.code, 'QUOTA_EXCEEDED')
-    await cluster.settled(put(writer, 'users', 'key-1'))
-    for (let i = 0; i < 30; i++) await cluster.settled(remove(`key-${i}`))
+    await cluster.waitFor(put(writer, 'users', 'key-1'))
+    for (let i = 0; i < 30; i++) await cluster.waitFor(remove(`key-${i}`))
     await cluster.time.pass(5_000)
-    await cluster.settled(put(writer, 'users', 'key-late'))
+    await cluster.waitFor(put(writer, 'users', 'key-late'))
     cluster.assertHealthy()
   })
 })

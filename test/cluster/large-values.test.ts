@@ -11,11 +11,11 @@ describe('large values in a cluster that is upgraded', () => {
     const largeRowsAfterPuts = async (): Promise<number> => {
       await cluster.time.pass(60_000)
       for (const letter of 'abc') {
-        await cluster.settled(cluster.client(1).put('key', letter.repeat(70_000)))
+        await cluster.waitFor(cluster.client(1).put('key', letter.repeat(70_000)))
         await cluster.time.pass(5_000)
       }
       const { engine } = cluster.node(1).directory
-      return (await cluster.settled(engine.iterate(tableBounds('large')))).length
+      return (await cluster.waitFor(engine.iterate(tableBounds('large')))).length
     }
     for (const id of [1, 2]) await cluster.install(id, RELEASE)
     assert.equal(await largeRowsAfterPuts(), 0)
@@ -36,10 +36,10 @@ describe('large values beside a prefix', () => {
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 1, settings: { replicas: 1, initialShards: 1 } })
     const client = cluster.client(1)
-    from = await cluster.settled(client.put('first', 'small'))
+    from = await cluster.waitFor(client.put('first', 'small'))
     await cluster.time.pass(5_000)
-    for (let i = 0; i < 40; i++) await cluster.settled(client.put(`other-${i}`, value))
-    await cluster.settled(client.put('wanted', value))
+    for (let i = 0; i < 40; i++) await cluster.waitFor(client.put(`other-${i}`, value))
+    await cluster.waitFor(client.put('wanted', value))
     await cluster.time.pass(5_000)
     rowsRead = 0
     const { engine } = cluster.node(1).directory
@@ -57,7 +57,7 @@ describe('large values beside a prefix', () => {
   afterEach(() => sinon.restore())
 
   it('are not read by a scan', async () => {
-    const { scan } = await cluster.settled(cluster.client(1).ask({ scan: { prefix } }))
+    const { scan } = await cluster.waitFor(cluster.client(1).ask({ scan: { prefix } }))
     assert.deepEqual(
       scan!.rows!.map((row) => row.value!.string === value),
       [true],
@@ -67,9 +67,9 @@ describe('large values beside a prefix', () => {
 
   it('are not read by a watch that catches up', async () => {
     const client = cluster.client(1)
-    const first = await cluster.settled(client.ask({ watch: { watch: 1, prefix, from } }))
+    const first = await cluster.waitFor(client.ask({ watch: { watch: 1, prefix, from } }))
     const token = first.watch!.token!
-    const { watch } = await cluster.settled(client.ask({ watch: { watch: 1, prefix, token } }))
+    const { watch } = await cluster.waitFor(client.ask({ watch: { watch: 1, prefix, token } }))
     assert.deepEqual(
       watch!.events!.map((row) => row.value!.string === value),
       [true],

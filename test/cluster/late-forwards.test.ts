@@ -25,18 +25,18 @@ describe('writes that a gateway forwards', () => {
       const client = cluster.client(gateway.id)
       const put = async (name: string): Promise<unknown> => {
         const body = { header: client.header(), key: Buffer.from(name), value: { string: name } }
-        const { error } = await cluster.settled(client.answer({ put: body, timeoutMs: 100 }))
+        const { error } = await cluster.waitFor(client.exchange({ put: body, timeoutMs: 100 }))
         return error?.name
       }
-      await cluster.settled(client.put('connected', 'yes'))
+      await cluster.waitFor(client.put('connected', 'yes'))
       cluster.network.forwardWindowBytes = 1
       const end = begin(cluster, gateway, leader)
       assert.equal(await put('sent'), 'OUTCOME_UNKNOWN')
       assert.equal(await put('unsent'), 'DEADLINE')
       end()
-      await cluster.settled(client.put('drained', 'yes'))
-      assert.equal(await cluster.settled(client.get('sent')), 'sent')
-      assert.equal(await cluster.settled(client.get('unsent')), undefined)
+      await cluster.waitFor(client.put('drained', 'yes'))
+      assert.equal(await cluster.waitFor(client.get('sent')), 'sent')
+      assert.equal(await cluster.waitFor(client.get('unsent')), undefined)
       cluster.assertHealthy()
     })
   }

@@ -7,7 +7,7 @@ import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
 /** Time allowed from a new leader serving until every node knows it. */
-const HEARD_WITHIN_MS = 200
+const ANNOUNCED_WITHIN_MS = 200
 
 describe('leader announcements in a cluster', () => {
   for (const nodes of [4, 5, 7]) {
@@ -24,7 +24,7 @@ describe('leader announcements in a cluster', () => {
         )
       }
 
-      function isSettled(): boolean {
+      function isConverged(): boolean {
         const { running, shards } = cluster
         const isLed = shards.every((shard) =>
           running.some(({ node }) => node.store.replica(shard)?.serving === true),
@@ -33,12 +33,12 @@ describe('leader announcements in a cluster', () => {
       }
 
       it('reach every node', async () => {
-        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
+        await cluster.time.until(isConverged, 'all nodes to know every leader', 1_000)
       })
 
       for (const how of ['dies', 'is cut off'] as const) {
         it(`reach every node immediately when a node ${how}`, async () => {
-          await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
+          await cluster.time.until(isConverged, 'all nodes to know every leader', 1_000)
           const shard = cluster.shards[0]!
           const victim = cluster.leader(shard).node
           if (how === 'dies') cluster.crash(victim.id)
@@ -51,13 +51,13 @@ describe('leader announcements in a cluster', () => {
           await cluster.time.until(
             () => others.every(({ node }) => node.requests.router.leaderOf(shard)?.node === id),
             'every other node to know it',
-            HEARD_WITHIN_MS,
+            ANNOUNCED_WITHIN_MS,
           )
         })
       }
 
       it('make all nodes agree, while a partitioned node reports leaders as unknown', async () => {
-        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
+        await cluster.time.until(isConverged, 'all nodes to know every leader', 1_000)
         const descriptors = (at: RigNode) => {
           const { shards } = at.node.cluster.view
           return cluster.shards.map((shard) => shards.byShard(shard)!)
@@ -76,7 +76,7 @@ describe('leader announcements in a cluster', () => {
       })
 
       it('are retained when a stream breaks and the leader stays', async () => {
-        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
+        await cluster.time.until(isConverged, 'all nodes to know every leader', 1_000)
         for (const { node } of cluster.all) {
           for (const { id } of cluster.all) if (id !== node.self) node.handlers.peerLost(id)
         }
@@ -84,11 +84,11 @@ describe('leader announcements in a cluster', () => {
       })
 
       it('reach a restarted node', async () => {
-        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
+        await cluster.time.until(isConverged, 'all nodes to know every leader', 1_000)
         cluster.crash(nodes)
         await cluster.time.pass(3_000)
         await cluster.start(nodes)
-        await cluster.time.until(isSettled, 'all nodes to know every leader', 2_000)
+        await cluster.time.until(isConverged, 'all nodes to know every leader', 2_000)
         assert(knows(cluster.node(nodes)))
       })
     })

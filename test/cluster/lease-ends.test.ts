@@ -25,7 +25,7 @@ describe('the lease of a partitioned leader', () => {
       const reader = cluster.client(old.id)
       for (let passed = 0; passed < ELECTION_MS + 130 * seed; passed += 50) {
         // Requests keep the shard from hibernating.
-        assert.equal(await cluster.settled(reader.get('key')), undefined)
+        assert.equal(await cluster.waitFor(reader.get('key')), undefined)
         await time.pass(50)
       }
       assert.ok(replica.raft.hasLease(old.time.monotonicMs()))
@@ -57,7 +57,7 @@ describe('the lease of a leader that transfers leadership', () => {
     assert.ok(shard !== undefined)
     const { node: old, replica } = cluster.leader(shard)
     const reader = cluster.client(old.id)
-    await cluster.settled(reader.put('key', 'old'))
+    await cluster.waitFor(reader.put('key', 'old'))
 
     // It can send, but not receive.
     network.tap = ({ to }) => (to === old.id ? 'hold' : 'pass')
@@ -73,7 +73,7 @@ describe('the lease of a leader that transfers leadership', () => {
       if (!asked) heldBefore = network.heldPackets.length
       await time.pass(1)
     }
-    await cluster.settled(cluster.client(successor()!.id).put('key', 'new'))
+    await cluster.waitFor(cluster.client(successor()!.id).put('key', 'new'))
 
     const late = new Set(network.heldPackets.slice(0, heldBefore))
     network.release((packet) => late.has(packet))
@@ -82,7 +82,7 @@ describe('the lease of a leader that transfers leadership', () => {
     assert.equal(replica.raft.hasLease(old.time.monotonicMs()), false)
     network.tap = () => 'pass'
     network.release()
-    assert.equal(await cluster.settled(reader.get('key')), 'new')
+    assert.equal(await cluster.waitFor(reader.get('key')), 'new')
     cluster.assertHealthy()
   })
 })

@@ -62,17 +62,17 @@ describe('a node whose log was damaged while it was down', () => {
     const client = cluster.client(1)
     for (let round = 0; round < 8; round++) {
       for (const key of keysOfShards(cluster).values()) {
-        await cluster.settled(client.put(key, `${round}`))
+        await cluster.waitFor(client.put(key, `${round}`))
       }
     }
     await cluster.time.pass(WRITTEN_MS)
     frames = node.directory.raftLog.durableFrames
-    await cluster.settled(node.directory.engine.flush())
+    await cluster.waitFor(node.directory.engine.flush())
     for (const shard of cluster.shards) {
-      const row = await cluster.settled(node.directory.engine.get(metaKey(shard)))
+      const row = await cluster.waitFor(node.directory.engine.get(metaKey(shard)))
       applied.set(shard, decodeMeta(row!).appliedIndex)
     }
-    await cluster.settled(node.shutDown())
+    await cluster.waitFor(node.shutDown())
     whole = readLog(node)
     assert.ok(whole.size >= 2, 'there are several files')
   })
@@ -169,13 +169,13 @@ describe('a node whose engine does not match its log', () => {
     cluster = await RigCluster.started({ nodes: 3 })
     node = cluster.node(NODE)
     const client = cluster.client(1)
-    for (const key of keysOfShards(cluster).values()) await cluster.settled(client.put(key, '1'))
+    for (const key of keysOfShards(cluster).values()) await cluster.waitFor(client.put(key, '1'))
     await cluster.time.pass(WRITTEN_MS)
   })
 
   async function exit(batch: WriteBatch): Promise<FatalError> {
-    await cluster.settled(node.directory.engine.write(batch))
-    await cluster.settled(node.directory.engine.flush())
+    await cluster.waitFor(node.directory.engine.write(batch))
+    await cluster.waitFor(node.directory.engine.flush())
     // A graceful shutdown would write another checkpoint.
     cluster.crash(NODE)
     try {
@@ -208,7 +208,7 @@ describe('a node whose engine does not match its log', () => {
 
   it('exits with 68 and names the shard whose log ends before its applied index', async () => {
     const [shard] = cluster.shards
-    const row = (await cluster.settled(node.directory.engine.get(metaKey(shard!))))!
+    const row = (await cluster.waitFor(node.directory.engine.get(metaKey(shard!))))!
     const meta = decodeMeta(row)
     const later = encodeMeta({ ...meta, appliedIndex: meta.appliedIndex + 100 })
     const { exitCode, message } = await exit(new WriteBatch().put(metaKey(shard!), later))

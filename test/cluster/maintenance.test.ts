@@ -23,8 +23,8 @@ describe('maintenance', () => {
       seed: 3,
     })
     const labels = { rack: '7' }
-    const node = cluster.newcomer('127.0.0.1:7406', ['127.0.0.1:7401'], { labels })
-    await cluster.time.settled(node.start(), 'the joining node')
+    const node = cluster.addJoiningNode('127.0.0.1:7406', ['127.0.0.1:7401'], { labels })
+    await cluster.time.waitFor(node.start(), 'the joining node')
     await cluster.time.until(() => heldBy6() > 0, 'replicas on the joining node', 120_000)
     await cluster.time.pass(30_000)
     held = heldBy6()
@@ -40,10 +40,10 @@ describe('maintenance', () => {
   function set(rack: string, forMs: number, plan = false) {
     const labels = rack === '' ? [] : [{ name: 'rack', value: rack }]
     const request = new wire.SetMaintenanceRequest({ labels, forMs, plan })
-    return cluster.settled(setMaintenance(cluster.node(2).node, request))
+    return cluster.waitFor(setMaintenance(cluster.node(2).node, request))
   }
 
-  const list = () => cluster.settled(listMaintenance(cluster.node(1).node))
+  const list = () => cluster.waitFor(listMaintenance(cluster.node(1).node))
 
   it('suspends repair until it expires, also under the next placement leader', async () => {
     assert.deepEqual(await set('7', 90_000, true), { nodes: [6] })
@@ -77,13 +77,13 @@ describe('maintenance', () => {
   })
 
   it('is rejected if it matches no node or every node', async () => {
-    const refusals = [
+    const rejections = [
       [set('8', 1_000), 'NOT_FOUND'],
       [set('', 1_000), 'INVALID_ARGUMENT'],
       [set('7', 30 * 86_400_000), 'INVALID_ARGUMENT'],
     ] as const
-    for (const [refusal, code] of refusals) {
-      await assert.rejects(refusal, (error) => error instanceof RingKvError && error.code === code)
+    for (const [rejection, code] of rejections) {
+      await assert.rejects(rejection, (error) => error instanceof RingKvError && error.code === code)
     }
     assert.deepEqual(await list(), [])
   })

@@ -31,9 +31,9 @@ describe('the health of nodes', () => {
 
   const livenessOf = ({ id }: RigNode): string => leader.node.cluster.view.node(id)!.liveness
   const problems = (): string[] => {
-    const answering = { self: leader.id, rejection: undefined, knowsMap: true }
+    const responding = { self: leader.id, rejection: undefined, knowsMap: true }
     const reports = leader.node.membership.placementService.reports()
-    return clusterProblems({ ...answering, reports }).map(({ kind, text }) => `${kind}: ${text}`)
+    return clusterProblems({ ...responding, reports }).map(({ kind, text }) => `${kind}: ${text}`)
   }
 
   /** Calls to the node's advertised address fail. */
@@ -47,12 +47,12 @@ describe('the health of nodes', () => {
 
   it('reports a node that cannot be dialed, and gives it no replicas until it can', async () => {
     await start(3)
-    const joined = cluster.newcomer('127.0.0.1:7500', [leader.address])
+    const joined = cluster.addJoiningNode('127.0.0.1:7500', [leader.address])
     closeAddress(joined.address)
     // Raft messages travel on streams that their receivers dial.
     cluster.network.tap = ({ kind, from }) =>
       kind === 'raft' && from === joined.id ? 'drop' : 'pass'
-    await cluster.settled(joined.start())
+    await cluster.waitFor(joined.start())
     await cluster.time.pass(30_000)
     assert.equal(livenessOf(joined), 'suspect')
     assert.deepEqual(problems(), [
@@ -109,11 +109,11 @@ describe('the health of nodes', () => {
         .callThrough()
         .withArgs('localhost:7402')
         .resolves(peers.addressBook.contacts)
-      const joining = cluster.newcomer(address, [cluster.node(1).address])
+      const joining = cluster.addJoiningNode(address, [cluster.node(1).address])
       const stop = sinon.spy()
       joining.listen = () => Promise.resolve(stop)
       const failure = { kind: 'bad-configuration', message: reason }
-      await assert.rejects(cluster.settled(joining.start()), failure)
+      await assert.rejects(cluster.waitFor(joining.start()), failure)
       assert.equal(leader.node.cluster.view.nodes().length, 3)
       sinon.assert.calledOnce(stop)
     })

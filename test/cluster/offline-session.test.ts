@@ -5,7 +5,7 @@ import { OfflineSession } from '../../src/client/offline/offline-session.ts'
 import type { Value } from '../../src/client/wire/values.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
-import { tellStory } from '../../examples/offline-shopping-list.ts'
+import { runDemo } from '../../examples/offline-shopping-list.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 
@@ -14,7 +14,7 @@ let sdk: RigSdk
 let home: Client
 let line: Client
 
-const settled = <Result>(promise: Promise<Result>): Promise<Result> => cluster.settled(promise)
+const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
 async function start(nodes = 3): Promise<void> {
   cluster = await RigCluster.started({ nodes, seed: 9 })
@@ -27,19 +27,19 @@ const wallMicros = (): number => cluster.time.nowMs * 1000
 
 async function session(...keys: string[]): Promise<OfflineSession> {
   const made = new OfflineSession({ actor: 'tablet', wallMicros })
-  await settled(made.fetch(line, keys))
+  await waitFor(made.fetch(line, keys))
   return made
 }
 
 const stored = async (key: string): Promise<Value | undefined> =>
-  (await settled(home.get(key)))?.value
+  (await waitFor(home.get(key)))?.value
 
 /**
  * Commits, but loses the session before the response arrives. Returns a session restored from an
  * earlier export.
  */
-async function commitUnheard(edits: OfflineSession): Promise<void> {
-  await settled(edits.commit(line))
+async function commitWithLostResponse(edits: OfflineSession): Promise<void> {
+  await waitFor(edits.commit(line))
 }
 
 describe('an offline session', () => {
@@ -47,14 +47,14 @@ describe('an offline session', () => {
     await start()
     const keys = Array.from({ length: 20 }, (_, index) => `large:${index}`)
     const value = 'x'.repeat(1_000_000)
-    for (const key of keys) await settled(home.put(key, value))
+    for (const key of keys) await waitFor(home.put(key, value))
     const edits = await session(...keys)
     for (const key of keys) assert.equal((edits.get(key) as string).length, value.length)
   })
 
   it('checks out more keys than fit in one request', async () => {
     await start()
-    await settled(home.put('11000', 'last'))
+    await waitFor(home.put('11000', 'last'))
     const edits = await session(...Array.from({ length: 11_001 }, (_, index) => `${index}`))
     assert.equal(edits.get('11000'), 'last')
   })
@@ -62,16 +62,16 @@ describe('an offline session', () => {
   it('commits edits of many keys atomically, merged with concurrent writes', async () => {
     await start()
     const [first, second, third] = [...keysOfShards(cluster).values()]
-    await settled(home.put(first!, ['milk', 'eggs']))
-    await settled(home.put(second!, 10n))
+    await waitFor(home.put(first!, ['milk', 'eggs']))
+    await waitFor(home.put(second!, 10n))
     const edits = await session(first!, second!, third!)
     edits.listAppend(first!, ['flour'])
     edits.increment(second!, -2n)
     edits.put(third!, 'new')
     assert.deepEqual(edits.get(first!), ['milk', 'eggs', 'flour'])
-    await settled(home.listRemove(first!, ['milk']))
-    await settled(home.increment(second!, 5n))
-    const results = await settled(edits.commit(line))
+    await waitFor(home.listRemove(first!, ['milk']))
+    await waitFor(home.increment(second!, 5n))
+    const results = await waitFor(edits.commit(line))
     assert.deepEqual(
       results.map(({ key, outcome, value }) => [key, outcome, value]),
       [
@@ -83,20 +83,20 @@ describe('an offline session', () => {
     assert.deepEqual(await stored(first!), ['eggs', 'flour'])
     assert.equal(await stored(second!), 13n)
     assert.deepEqual(edits.pending, [])
-    assert.deepEqual(await settled(edits.commit(line)), [])
+    assert.deepEqual(await waitFor(edits.commit(line)), [])
     cluster.assertHealthy()
   })
 
   it('aborts entirely if a key cannot be merged, and explains each such key', async () => {
     await start()
     const [first, second, third] = [...keysOfShards(cluster).values()]
-    for (const key of [first!, second!]) await settled(home.put(key, 'base'))
-    await settled(home.put(third!, 1n))
+    for (const key of [first!, second!]) await waitFor(home.put(key, 'base'))
+    await waitFor(home.put(third!, 1n))
     const edits = await session(first!, second!, third!)
     edits.put(first!, 'mine')
     edits.put(second!, 'mine')
     edits.increment(third!)
-    for (const key of [first!, second!]) await settled(home.put(key, 'theirs'))
+    for (const key of [first!, second!]) await waitFor(home.put(key, 'theirs'))
     const conflicts = await sdk.conflictsOf(edits.commit(line))
     assert.deepEqual(conflicts.map(({ key }) => key).sort(), [first, second].sort())
     for (const { relation, reason, base, theirs, mine } of conflicts) {
@@ -109,8 +109,8 @@ describe('an offline session', () => {
     assert.equal(edits.pending.length, 3)
     assert.ok(edits.pending.every(({ inDoubt }) => !inDoubt))
     // One key takes the stored value; the other is decided by the edit times.
-    await settled(edits.takeTheirs(line, [first!]))
-    const results = await settled(edits.commit(line, { onConflict: 'lww' }))
+    await waitFor(edits.takeTheirs(line, [first!]))
+    const results = await waitFor(edits.commit(line, { onConflict: 'lww' }))
     assert.deepEqual(
       results.map(({ key, outcome, value }) => [key, outcome, value]),
       [
@@ -123,23 +123,23 @@ describe('an offline session', () => {
 
   it('redoes its edits on top of the stored values', async () => {
     await start(1)
-    await settled(home.put('list', ['a', 'b']))
+    await waitFor(home.put('list', ['a', 'b']))
     const edits = await session('list')
     edits.put('list', ['a', 'mine'])
     edits.listAppend('list', ['c'])
-    await settled(home.put('list', ['a', 'theirs']))
+    await waitFor(home.put('list', ['a', 'theirs']))
     await sdk.conflictsOf(edits.commit(line))
-    await settled(edits.redo(line, ['list']))
+    await waitFor(edits.redo(line, ['list']))
     assert.deepEqual(edits.get('list'), ['a', 'mine', 'c'])
-    const [result] = await settled(edits.commit(line))
+    const [result] = await waitFor(edits.commit(line))
     assert.equal(result?.outcome, 'APPLIED')
     assert.deepEqual(await stored('list'), ['a', 'mine', 'c'])
   })
 
   it('survives a program restart with its uncommitted edits', async () => {
     await start(1)
-    await settled(home.put('n', 5n))
-    await settled(home.put('list', ['x', Uint8Array.of(1, 255), 7n]))
+    await waitFor(home.put('n', 5n))
+    await waitFor(home.put('list', ['x', Uint8Array.of(1, 255), 7n]))
     const before = await session('n', 'list')
     before.increment('n', 3n)
     before.listPrepend('list', ['y'])
@@ -148,8 +148,8 @@ describe('an offline session', () => {
     assert.equal(after.export(), before.export())
     assert.deepEqual(after.pending, before.pending)
     after.increment('n', 1n)
-    await settled(home.increment('n', 10n))
-    const results = await settled(after.commit(line))
+    await waitFor(home.increment('n', 10n))
+    const results = await waitFor(after.commit(line))
     assert.deepEqual(
       results.map(({ outcome }) => outcome),
       ['MERGED', 'APPLIED', 'APPLIED'],
@@ -161,19 +161,19 @@ describe('an offline session', () => {
   it('can be committed again after an unknown outcome without applying anything twice', async () => {
     await start(3)
     const [first, second] = [...keysOfShards(cluster).values()]
-    await settled(home.put(first!, 10n))
-    await settled(home.put(second!, ['a']))
+    await waitFor(home.put(first!, 10n))
+    await waitFor(home.put(second!, ['a']))
     const edits = await session(first!, second!)
     edits.increment(first!, 5n)
     edits.listAppend(second!, ['b'])
     const kept = edits.export()
-    await settled(home.increment(first!, 100n))
-    await commitUnheard(edits)
+    await waitFor(home.increment(first!, 100n))
+    await commitWithLostResponse(edits)
     // The program crashed before the response. It restarts from its saved session, after other
     // clients have written.
-    await settled(home.increment(first!, 1000n))
+    await waitFor(home.increment(first!, 1000n))
     const again = OfflineSession.import(kept, { wallMicros })
-    const results = await settled(again.commit(line))
+    const results = await waitFor(again.commit(line))
     assert.deepEqual(
       results.map(({ value }) => value),
       [1115n, ['a', 'b']],
@@ -184,11 +184,11 @@ describe('an offline session', () => {
 
   it('continues without a gap after a commit whose response was lost', async () => {
     await start(1)
-    await settled(home.put('n', 10n))
+    await waitFor(home.put('n', 10n))
     const edits = await session('n')
     edits.increment('n', 5n)
     const kept = edits.export()
-    await commitUnheard(edits)
+    await commitWithLostResponse(edits)
     const again = OfflineSession.import(kept, { wallMicros })
     cluster.crash(1)
     const lost = await sdk.errorOf(again.commit(line, { timeoutMs: 500 }))
@@ -197,19 +197,19 @@ describe('an offline session', () => {
     await cluster.start(1)
     await cluster.ready()
     again.increment('n', 2n)
-    const [result] = await settled(again.commit(line))
+    const [result] = await waitFor(again.commit(line))
     assert.deepEqual([result?.outcome, result?.value], ['APPLIED', 17n])
     assert.equal(await stored('n'), 17n)
   })
 
   it('fails with BASE_GONE after a merge it has not seen, and redo applies only what is missing', async () => {
     await start(1)
-    await settled(home.put('n', 10n))
+    await waitFor(home.put('n', 10n))
     const edits = await session('n')
     edits.increment('n', 5n)
     const kept = edits.export()
-    await settled(home.increment('n', 100n))
-    await commitUnheard(edits)
+    await waitFor(home.increment('n', 100n))
+    await commitWithLostResponse(edits)
     const again = OfflineSession.import(kept, { wallMicros })
     cluster.crash(1)
     await sdk.errorOf(again.commit(line, { timeoutMs: 500 }))
@@ -218,90 +218,90 @@ describe('an offline session', () => {
     again.increment('n', 2n)
     const [conflict] = await sdk.conflictsOf(again.commit(line))
     assert.deepEqual([conflict?.reason, conflict?.theirs?.value], ['BASE_GONE', 115n])
-    await settled(again.redo(line, ['n']))
+    await waitFor(again.redo(line, ['n']))
     assert.equal(again.get('n'), 117n, 'the five are in it already')
-    await settled(again.commit(line))
+    await waitFor(again.commit(line))
     assert.equal(await stored('n'), 117n)
   })
 
   it('recognizes its redone edits in a commit that arrives late', async () => {
     await start(1)
-    await settled(home.put('n', 10n))
+    await waitFor(home.put('n', 10n))
     const edits = await session('n')
     edits.increment('n', 5n)
-    const underWay = edits.export()
+    const inFlight = edits.export()
     // The commit's outcome is unknown; the edit is redone on top of later writes.
-    await settled(home.increment('n', 100n))
-    await settled(edits.redo(line, ['n']))
+    await waitFor(home.increment('n', 100n))
+    await waitFor(edits.redo(line, ['n']))
     const kept = edits.export()
-    await commitUnheard(OfflineSession.import(underWay, { wallMicros }))
+    await commitWithLostResponse(OfflineSession.import(inFlight, { wallMicros }))
     const again = OfflineSession.import(kept, { wallMicros })
     again.increment('n', 2n)
     await sdk.conflictsOf(again.commit(line))
-    await settled(again.redo(line, ['n']))
-    await settled(again.commit(line))
+    await waitFor(again.redo(line, ['n']))
+    await waitFor(again.commit(line))
     assert.equal(await stored('n'), 117n, 'the five once')
   })
 
   it('redates edits that a fast clock dated in the future', async () => {
     await start(1)
-    await settled(home.put('n', 1n))
+    await waitFor(home.put('n', 1n))
     let ahead = 0
     const edits = new OfflineSession({ actor: 'tablet', wallMicros: () => wallMicros() + ahead })
-    await settled(edits.fetch(line, ['n']))
+    await waitFor(edits.fetch(line, ['n']))
     ahead = 3_600_000_000
     edits.increment('n', 1n)
-    await assert.rejects(settled(edits.commit(line)), { code: 'CLOCK_AHEAD' })
-    const [result] = await settled(edits.commit(line))
+    await assert.rejects(waitFor(edits.commit(line)), { code: 'CLOCK_AHEAD' })
+    const [result] = await waitFor(edits.commit(line))
     assert.deepEqual([result?.outcome, result?.value], ['APPLIED', 2n])
     edits.increment('n', 1n)
-    assert.equal((await settled(edits.commit(line)))[0]?.value, 3n)
+    assert.equal((await waitFor(edits.commit(line)))[0]?.value, 3n)
   })
 
   it('commits edits with their saved dates, so that none is applied twice', async () => {
     await start(1)
     const keys = ['from', 'to']
-    for (const key of keys) await settled(home.put(key, 100n))
+    for (const key of keys) await waitFor(home.put(key, 100n))
     const edits = await session(...keys)
     // Within one microsecond, so the second edit is dated after cluster time.
     edits.increment('from', -7n)
     edits.increment('to', 7n)
     const kept = edits.export()
-    await commitUnheard(edits)
-    for (const key of keys) await settled(home.put(key, 0n))
+    await commitWithLostResponse(edits)
+    for (const key of keys) await waitFor(home.put(key, 0n))
     const next = OfflineSession.import(kept, { wallMicros })
     next.increment('from', -1n)
     next.increment('to', 1n)
-    await settled(next.redo(line, keys))
-    await settled(next.commit(line))
+    await waitFor(next.redo(line, keys))
+    await waitFor(next.commit(line))
     assert.deepEqual(await Promise.all(keys.map(stored)), [-1n, 1n])
   })
 
   it('tracks a deleted key, and can delete and recreate it', async () => {
     await start(1)
-    await settled(home.put('k', 'x'))
-    await settled(home.delete('k'))
+    await waitFor(home.put('k', 'x'))
+    await waitFor(home.delete('k'))
     const edits = await session('k')
     assert.equal(edits.get('k'), undefined)
     edits.put('k', 'again')
-    assert.equal((await settled(edits.commit(line)))[0]?.outcome, 'APPLIED')
+    assert.equal((await waitFor(edits.commit(line)))[0]?.outcome, 'APPLIED')
     edits.delete('k')
-    assert.equal((await settled(edits.commit(line)))[0]?.outcome, 'APPLIED')
+    assert.equal((await waitFor(edits.commit(line)))[0]?.outcome, 'APPLIED')
     assert.equal(await stored('k'), undefined)
   })
 
   it('works in a given keyspace, also across restarts', async () => {
     await start(1)
     const { node } = cluster.node(1)
-    await settled(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'notes' })))
+    await waitFor(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'notes' })))
     const keyspace = 'notes'
-    await settled(home.put('n', 1n, { keyspace }))
+    await waitFor(home.put('n', 1n, { keyspace }))
     const first = new OfflineSession({ actor: 'tablet', keyspace, wallMicros })
-    await settled(first.fetch(line, ['n']))
+    await waitFor(first.fetch(line, ['n']))
     const edits = OfflineSession.import(first.export(), { wallMicros })
     edits.increment('n', 1n)
     edits.put('n', 'elsewhere', { keyspace: 'default' })
-    const results = await settled(edits.commit(line))
+    const results = await waitFor(edits.commit(line))
     assert.deepEqual(
       results.map((result) => [result.keyspace, result.outcome, result.value]),
       [
@@ -309,26 +309,26 @@ describe('an offline session', () => {
         ['default', 'APPLIED', 'elsewhere'],
       ],
     )
-    assert.equal((await settled(home.get('n', { keyspace })))?.value, 2n)
+    assert.equal((await waitFor(home.get('n', { keyspace })))?.value, 2n)
   })
 
   it('keeps edits made during a commit for the next commit', async () => {
     await start(1)
-    await settled(home.put('n', 1n))
+    await waitFor(home.put('n', 1n))
     const edits = await session('n')
     edits.increment('n', 1n)
     const committing = edits.commit(line)
     edits.increment('n', 10n)
-    await settled(committing)
+    await waitFor(committing)
     assert.equal(await stored('n'), 2n)
     assert.equal(edits.pending.length, 1)
-    await settled(edits.commit(line))
+    await waitFor(edits.commit(line))
     assert.equal(await stored('n'), 12n)
   })
 
   it('rejects another actor, a key that was not checked out, and malformed input', async () => {
     await start(1)
-    await settled(home.put('n', 1n))
+    await waitFor(home.put('n', 1n))
     const edits = await session('n')
     edits.increment('n')
     assert.match(
@@ -358,19 +358,19 @@ describe('the example of two tablets and one shopping list', () => {
   it('ends as documented: merged, rejected as a whole, resolved', async () => {
     await start(3)
     const lines: string[] = []
-    await settled(
-      tellStory(
+    await waitFor(
+      runDemo(
         (actor) => sdk.dial(actor),
         (said) => lines.push(said),
       ),
     )
-    const told = lines.join('\n')
+    const output = lines.join('\n')
     assert.match(
-      told,
+      output,
       /hall +shopping:list MERGED, shopping:stock:oats MERGED\n +list: candles, eggs, bread, flour +stock of oats: 14/,
     )
-    assert.match(told, /rejected: the write of key "shopping:list" conflicts with what is stored/)
-    assert.match(told, /OVERLAPPING_EDITS: both sides changed the same part/)
+    assert.match(output, /rejected: the write of key "shopping:list" conflicts with what is stored/)
+    assert.match(output, /OVERLAPPING_EDITS: both sides changed the same part/)
     assert.deepEqual(await stored('shopping:list'), ['candles', 'ten eggs', 'bread', 'flour'])
     assert.equal(await stored('shopping:stock:oats'), 17n)
   })

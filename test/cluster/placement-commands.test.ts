@@ -20,7 +20,7 @@ describe('a command to placement whose leader is deposed', () => {
     const request = wire.CreateKeyspaceRequest.decode(
       wire.CreateKeyspaceRequest.encode({ name: 'users' }).finish(),
     )
-    await cluster.settled(createKeyspace(old.node, request))
+    await cluster.waitFor(createKeyspace(old.node, request))
   })
 
   afterEach(() => cluster.assertHealthy())
@@ -39,7 +39,7 @@ describe('a command to placement whose leader is deposed', () => {
     const dropped = dropKeyspace(old.node, new wire.DropKeyspaceRequest({ name: 'users' }))
     await time.until(() => leader() !== undefined, 'another leader of placement')
     network.tap = () => 'pass'
-    return (await cluster.settled(dropped)).name
+    return (await cluster.waitFor(dropped)).name
   }
 
   it('reports its real outcome if the next leader has it', async () => {
@@ -64,7 +64,7 @@ describe('a command to placement whose response is lost', () => {
 
   it('fails with OUTCOME_UNKNOWN, because it was applied', async () => {
     const creating = createKeyspace(gateway.node, new wire.CreateKeyspaceRequest({ name: 'users' }))
-    await assert.rejects(cluster.settled(creating), { code: 'OUTCOME_UNKNOWN' })
+    await assert.rejects(cluster.waitFor(creating), { code: 'OUTCOME_UNKNOWN' })
     assert.notEqual(gateway.node.cluster.keyspace('users'), undefined)
   })
 
@@ -73,6 +73,6 @@ describe('a command to placement whose response is lost', () => {
     const proposing = proposeWithRetry(gateway.node, command)
     await cluster.time.pass(100)
     for (const { id } of cluster.running) if (id !== gateway.id) cluster.crash(id)
-    await assert.rejects(cluster.settled(proposing, 120_000), { code: 'OUTCOME_UNKNOWN' })
+    await assert.rejects(cluster.waitFor(proposing, 120_000), { code: 'OUTCOME_UNKNOWN' })
   })
 })

@@ -8,7 +8,7 @@ import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 import { splitShard } from './rig/split-shard.ts'
 
-const FOUNDERS = [1, 2, 3] as const
+const INITIAL_MEMBERS = [1, 2, 3] as const
 const LATER = [4, 5, 6] as const
 
 const AS_IT_SHOULD = () => ({ lost: false, copyAfterMs: undefined, overtakes: false })
@@ -20,12 +20,12 @@ describe('the placement group', () => {
   /**
    * Three initial members and three joined nodes. All are in one zone, so the group stays at three.
    */
-  async function begin(seed: number): Promise<void> {
+  async function start(seed: number): Promise<void> {
     const settings = { initialShards: 4, labels: { zone: 'a' } }
     cluster = await RigCluster.started({ nodes: 3, settings, seed })
     for (const id of LATER) {
-      const node = cluster.newcomer(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
-      await cluster.time.settled(node.start(), 'a start')
+      const node = cluster.addJoiningNode(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
+      await cluster.time.waitFor(node.start(), 'a start')
       assert.equal(node.id, id)
     }
     await cluster.time.until(
@@ -35,7 +35,7 @@ describe('the placement group', () => {
     puts = 0
   }
 
-  beforeEach(() => begin(1))
+  beforeEach(() => start(1))
 
   afterEach(() => cluster.assertHealthy())
 
@@ -49,13 +49,13 @@ describe('the placement group', () => {
 
   const group = (): Descriptor | undefined => leader()?.placement.descriptor
 
-  const holds = (id: number): boolean => cluster.node(id).node.store.placement !== undefined
+  const hasReplica = (id: number): boolean => cluster.node(id).node.store.placement !== undefined
 
   async function replace(add: number, from: number): Promise<Operator> {
     await cluster.time.until(() => leader() !== undefined, 'a leader')
     const remove = replicaOn(group()!, nodeId(from))!.replica
     const { node } = leader()!.at
-    const reply = await cluster.settled(
+    const reply = await cluster.waitFor(
       node.membership.placement.propose({
         kind: 'operator-add',
         at: node.clock.now(),
@@ -83,7 +83,7 @@ describe('the placement group', () => {
       30_000,
     )
     await cluster.time.until(
-      () => cluster.running.every(({ id }) => holds(id) === nodes.includes(id)),
+      () => cluster.running.every(({ id }) => hasReplica(id) === nodes.includes(id)),
       `replicas on ${wanted} only`,
       30_000,
     )
@@ -93,13 +93,13 @@ describe('the placement group', () => {
   async function works(): Promise<void> {
     for (const { id } of cluster.running) {
       const value = `${++puts}`
-      await cluster.settled(cluster.client(id).put(`by ${id}`, value))
-      assert.equal(await cluster.settled(cluster.client(id).get(`by ${id}`)), value)
+      await cluster.waitFor(cluster.client(id).put(`by ${id}`, value))
+      assert.equal(await cluster.waitFor(cluster.client(id).get(`by ${id}`)), value)
     }
   }
 
   it('moves from its initial members to other nodes, one by one, while shards are split', async () => {
-    for (const [step, from] of FOUNDERS.entries()) {
+    for (const [step, from] of INITIAL_MEMBERS.entries()) {
       const operator = await replace(LATER[step]!, from)
       await splitShard(cluster, cluster.shards[0]!)
       await done(operator)
@@ -112,10 +112,10 @@ describe('the placement group', () => {
       [4, 5, 6],
     )
     // Placement no longer depends on the initial members.
-    for (const id of FOUNDERS) cluster.crash(id)
+    for (const id of INITIAL_MEMBERS) cluster.crash(id)
     const { node } = cluster.node(4)
     const changes = { keyBytes: 2_000 }
-    const reply = await cluster.settled(
+    const reply = await cluster.waitFor(
       node.membership.placement.propose({ kind: 'set-settings', changes }),
     )
     assert.equal(reply.kind, 'done')
@@ -123,7 +123,7 @@ describe('the placement group', () => {
 
   it('is rediscovered after a full restart, also by nodes that missed its move', async () => {
     cluster.crash(1)
-    for (const [step, from] of FOUNDERS.entries()) await done(await replace(LATER[step]!, from))
+    for (const [step, from] of INITIAL_MEMBERS.entries()) await done(await replace(LATER[step]!, from))
     for (const { id } of cluster.running) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
@@ -144,7 +144,7 @@ describe('the placement group', () => {
       (on) => replicaOn(on, nodeId(4))?.role === 'voter' && !on.settled,
     ]
     for (const [at, isReached] of steps.entries()) {
-      if (at > 0) await begin(1 + at)
+      if (at > 0) await start(1 + at)
       const operator = await replace(4, 2)
       const isThere = (): boolean => {
         return cluster.running.some(({ node }) => {
@@ -166,7 +166,7 @@ describe('the placement group', () => {
 
   it('completes a change despite delayed, duplicated and lost messages', async () => {
     const random = cluster.random.fork()
-    cluster.network.behaviour = ({ envelopes }) => {
+    cluster.network.behavior = ({ envelopes }) => {
       const isRaft = envelopes.length > 0
       return {
         lost: isRaft && random.float() < 0.05,
@@ -174,8 +174,8 @@ describe('the placement group', () => {
         overtakes: random.float() < 0.1,
       }
     }
-    for (const [step, from] of FOUNDERS.entries()) await done(await replace(LATER[step]!, from))
-    cluster.network.behaviour = AS_IT_SHOULD
+    for (const [step, from] of INITIAL_MEMBERS.entries()) await done(await replace(LATER[step]!, from))
+    cluster.network.behavior = AS_IT_SHOULD
     await isOn(...LATER)
     await works()
   })
@@ -205,7 +205,7 @@ describe('the placement group', () => {
     }
     const { node } = leader()!.at
     const changes = { keyBytes: 2_000 }
-    await cluster.settled(node.membership.placement.propose({ kind: 'set-settings', changes }))
+    await cluster.waitFor(node.membership.placement.propose({ kind: 'set-settings', changes }))
     const knows = (id: number) => cluster.node(id).node.cluster.limits.keyBytes === 2_000
     await cluster.time.until(() => LATER.every(knows), 'the change on the maps of others', 8_000)
     cluster.network.heal()
@@ -213,7 +213,7 @@ describe('the placement group', () => {
 
   function set(id: number, to: 'draining' | 'member'): Promise<unknown> {
     const { node } = cluster.node(5)
-    return cluster.settled(
+    return cluster.waitFor(
       node.membership.placement.propose({ kind: 'set-node-intent', node: nodeId(id), to }),
     )
   }
@@ -221,13 +221,13 @@ describe('the placement group', () => {
   it('moves off drained nodes, including the leader, and nodes that stay down', async () => {
     const first: NodeId = leader()!.at.id
     await set(first, 'draining')
-    await isOn(4, ...FOUNDERS.filter((id) => id !== first))
-    const lost = FOUNDERS.find((id) => id !== first)!
+    await isOn(4, ...INITIAL_MEMBERS.filter((id) => id !== first))
+    const lost = INITIAL_MEMBERS.find((id) => id !== first)!
     cluster.crash(lost)
     await cluster.time.pass(320_000)
-    await isOn(4, 5, ...FOUNDERS.filter((id) => id !== first && id !== lost))
+    await isOn(4, 5, ...INITIAL_MEMBERS.filter((id) => id !== first && id !== lost))
     await cluster.start(lost)
-    await isOn(4, 5, ...FOUNDERS.filter((id) => id !== first && id !== lost))
+    await isOn(4, 5, ...INITIAL_MEMBERS.filter((id) => id !== first && id !== lost))
     await works()
   })
 })

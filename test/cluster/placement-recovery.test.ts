@@ -23,24 +23,24 @@ describe('recovered placement', () => {
     const settings = { initialShards: 4, labels: { zone: 'a' }, nodeDownAfter: DOWN_AFTER }
     cluster = await RigCluster.started({ nodes: 3, settings, seed: 5 })
     for (const id of [4, 5]) {
-      const node = cluster.newcomer(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
-      await cluster.time.settled(node.start(), 'a start')
+      const node = cluster.addJoiningNode(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
+      await cluster.time.waitFor(node.start(), 'a start')
     }
-    await cluster.settled(cluster.client(1).put('before', 'kept'))
+    await cluster.waitFor(cluster.client(1).put('before', 'kept'))
   })
 
   afterEach(() => cluster.assertHealthy())
 
-  const eraOn = ({ node }: RigNode): number => recoveryEpochOf(node.cluster.view.placement)
+  const recoveryEpochOn = ({ node }: RigNode): number => recoveryEpochOf(node.cluster.view.placement)
 
   /** Nodes 1 and 2 are lost; node 3 continues alone, and others join it. */
   async function recover(): Promise<void> {
     for (const id of [1, 2, 3]) cluster.crash(id)
-    const left = await cluster.time.settled(cluster.node(3).recoverPlacement(true), 'recovery')
+    const left = await cluster.time.waitFor(cluster.node(3).recoverPlacement(true), 'recovery')
     assert.deepEqual([...left.members], [1, 2, 3])
     await cluster.start(3)
     await cluster.time.until(
-      () => cluster.running.every((each) => eraOn(each) === EPOCH),
+      () => cluster.running.every((each) => recoveryEpochOn(each) === EPOCH),
       'the new recovery epoch on all maps',
       60_000,
     )
@@ -49,7 +49,7 @@ describe('recovered placement', () => {
   function propose(id: number, keyBytes: number) {
     const { node } = cluster.node(id)
     const change = { kind: 'set-settings', changes: { keyBytes } } as const
-    return cluster.settled(node.membership.placement.propose(change))
+    return cluster.waitFor(node.membership.placement.propose(change))
   }
 
   it('serves again, and adds new members automatically', async () => {
@@ -72,24 +72,24 @@ describe('recovered placement', () => {
       'the new map everywhere',
       60_000,
     )
-    const ofOldEra = ({ node }: RigNode): boolean => {
+    const ofOldEpoch = ({ node }: RigNode): boolean => {
       const { placement } = node.store
       return placement !== undefined && recoveryEpochOf(placement.descriptor) === 0
     }
-    await cluster.time.until(() => !cluster.running.some(ofOldEra), 'no old replica', 60_000)
+    await cluster.time.until(() => !cluster.running.some(ofOldEpoch), 'no old replica', 60_000)
     await cluster.ready()
-    assert.equal(await cluster.settled(cluster.client(1).get('before')), 'kept')
+    assert.equal(await cluster.waitFor(cluster.client(1).get('before')), 'kept')
   })
 
   it('is learned of by old members that kept running as a partitioned majority', async () => {
     cluster.network.isolate(nodeId(1), nodeId(2))
     cluster.crash(3)
-    await cluster.time.settled(cluster.node(3).recoverPlacement(true), 'recovery')
+    await cluster.time.waitFor(cluster.node(3).recoverPlacement(true), 'recovery')
     await cluster.start(3)
     await cluster.time.pass(5_000)
     cluster.network.heal()
     await cluster.time.until(
-      () => cluster.running.every((each) => eraOn(each) === EPOCH),
+      () => cluster.running.every((each) => recoveryEpochOn(each) === EPOCH),
       'the new recovery epoch on all maps',
       60_000,
     )
@@ -97,8 +97,8 @@ describe('recovered placement', () => {
 
   it('accepts nodes unknown to the survivor under their existing ids', async () => {
     cluster.crash(3)
-    const late = cluster.newcomer('127.0.0.1:7406', ['127.0.0.1:7401'])
-    await cluster.time.settled(late.start(), 'a start')
+    const late = cluster.addJoiningNode('127.0.0.1:7406', ['127.0.0.1:7401'])
+    await cluster.time.waitFor(late.start(), 'a start')
     assert.equal(late.id, 6)
     await recoverWithout(3)
     await cluster.time.until(
@@ -112,25 +112,25 @@ describe('recovered placement', () => {
   /** Like `recover`, for a node that is already down. */
   async function recoverWithout(survivor: number): Promise<void> {
     for (const id of [1, 2]) cluster.crash(id)
-    await cluster.time.settled(cluster.node(survivor).recoverPlacement(true), 'recovery')
+    await cluster.time.waitFor(cluster.node(survivor).recoverPlacement(true), 'recovery')
     await cluster.start(survivor)
   }
 
   it('starts one epoch, however often it is inspected or requested', async () => {
     for (const id of [1, 2, 3]) cluster.crash(id)
     const node = cluster.node(3)
-    const looked = await cluster.time.settled(node.recoverPlacement(false), 'an inspection')
-    const begun = await cluster.time.settled(node.recoverPlacement(true), 'recovery')
-    assert.equal(begun.lastIndex, looked.lastIndex)
+    const inspected = await cluster.time.waitFor(node.recoverPlacement(false), 'an inspection')
+    const begun = await cluster.time.waitFor(node.recoverPlacement(true), 'recovery')
+    assert.equal(begun.lastIndex, inspected.lastIndex)
     await assert.rejects(
-      cluster.time.settled(node.recoverPlacement(true), 'recovery'),
+      cluster.time.waitFor(node.recoverPlacement(true), 'recovery'),
       /node 3 is already the only member of the placement group/,
     )
     await cluster.start(3)
     cluster.crash(3)
     await cluster.start(3)
     await cluster.time.until(() => node.node.store.placement?.serving === true, 'a leader')
-    assert.equal(eraOn(node), EPOCH)
+    assert.equal(recoveryEpochOn(node), EPOCH)
   })
 })
 
@@ -139,23 +139,23 @@ describe('placement recovered from an old map', () => {
     const settings = { initialShards: 1, replicas: 1, nodeDownAfter: DOWN_AFTER }
     const cluster = await RigCluster.started({ nodes: 3, settings, seed: 5 })
     for (const id of [4, 5]) {
-      const node = cluster.newcomer(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
-      await cluster.time.settled(node.start(), 'a start')
+      const node = cluster.addJoiningNode(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
+      await cluster.time.waitFor(node.start(), 'a start')
     }
     const { node } = cluster.node(4)
     const move = async (shard: ShardId, to: NodeId): Promise<void> => {
       const place = (): ReplicaPlace => node.cluster.view.shards.byShard(shard)!.replicas[0]!
       if (place().node === to) return
       const request = { kind: 'replace', add: to, remove: place().replica } as const
-      await cluster.settled(
+      await cluster.waitFor(
         node.membership.placement.propose({
           ...{ kind: 'operator-add', at: node.clock.now(), shard, reason: 'asked', timeoutMs: 0 },
           request,
         }),
       )
       const isThere = (): boolean => {
-        const { replicas, settled } = node.cluster.view.shards.byShard(shard)!
-        return settled && replicas.length === 1 && place().node === to
+        const { replicas, settled: waitFor } = node.cluster.view.shards.byShard(shard)!
+        return waitFor && replicas.length === 1 && place().node === to
       }
       await cluster.time.until(isThere, `shard ${shard} on node ${to}`, 60_000)
     }
@@ -166,7 +166,7 @@ describe('placement recovered from an old map', () => {
     const child = await splitShard(cluster, shard)
     await move(child, nodeId(5))
     for (const id of [1, 2]) cluster.crash(id)
-    await cluster.time.settled(cluster.node(3).recoverPlacement(true), 'recovery')
+    await cluster.time.waitFor(cluster.node(3).recoverPlacement(true), 'recovery')
     await cluster.start(3)
     const onMap = (): boolean =>
       cluster.running.every((each) => {

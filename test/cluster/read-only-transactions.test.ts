@@ -22,14 +22,14 @@ async function readAll(client: RigClient, keys: readonly string[]): Promise<Read
 }
 
 async function confirm(client: RigClient, reads: Reads): Promise<boolean> {
-  const answer = await client.ask({ commit: { reads: [...reads] } })
-  return answer.transact!.succeeded ?? false
+  const response = await client.ask({ commit: { reads: [...reads] } })
+  return response.transact!.succeeded ?? false
 }
 
 async function startCluster(seed: number, settings = {}) {
   const cluster = await RigCluster.started({ nodes: 3, seed, settings })
   const keys = [...keysOfShards(cluster).values()]
-  for (const key of keys) await cluster.settled(cluster.client(1).put(key, 'first'))
+  for (const key of keys) await cluster.waitFor(cluster.client(1).put(key, 'first'))
   return { cluster, keys, client: cluster.client(2) }
 }
 
@@ -46,10 +46,10 @@ describe('a read-only transaction', () => {
     it(`is confirmed if nothing has changed, and leaves no state (${reads})`, async () => {
       const { cluster, keys, client } = await startCluster(1, { reads })
       const before = logged(cluster)
-      const seen = await cluster.settled(readAll(client, keys))
-      assert(await cluster.settled(confirm(client, seen)))
-      const one = await cluster.settled(readAll(client, keys.slice(0, 1)))
-      assert(await cluster.settled(confirm(client, one)), 'on one shard, too')
+      const seen = await cluster.waitFor(readAll(client, keys))
+      assert(await cluster.waitFor(confirm(client, seen)))
+      const one = await cluster.waitFor(readAll(client, keys.slice(0, 1)))
+      assert(await cluster.waitFor(confirm(client, one)), 'on one shard, too')
       assert.equal(logged(cluster), before)
       for (const shard of cluster.shards) {
         assert(cluster.leader(shard).replica.machine.locks.isEmpty)
@@ -61,9 +61,9 @@ describe('a read-only transaction', () => {
   it('must restart if one of its keys has changed, or an absent one now exists', async () => {
     const { cluster, keys, client } = await startCluster(2)
     for (const changed of [...keys, 'absent']) {
-      const seen = await cluster.settled(readAll(client, [...keys, 'absent']))
-      await cluster.settled(cluster.client(3).put(changed, `changed ${changed}`))
-      await assert.rejects(cluster.settled(confirm(client, seen)), {
+      const seen = await cluster.waitFor(readAll(client, [...keys, 'absent']))
+      await cluster.waitFor(cluster.client(3).put(changed, `changed ${changed}`))
+      await assert.rejects(cluster.waitFor(confirm(client, seen)), {
         code: 'RETRY',
         message: new RegExp(changed),
       })
@@ -73,7 +73,7 @@ describe('a read-only transaction', () => {
 
   it('waits for a transaction prepared on one of its keys, and restarts if that commits', async () => {
     const { cluster, keys, client } = await startCluster(3)
-    const seen = await cluster.settled(readAll(client, keys))
+    const seen = await cluster.waitFor(readAll(client, keys))
     // The decision is delayed, so the keys stay locked.
     let decided = false
     const locked = () =>
@@ -88,24 +88,24 @@ describe('a read-only transaction', () => {
     assert(!decided, 'half of the transaction could have been acknowledged')
     cluster.network.tap = () => 'pass'
     cluster.network.release()
-    assert(await cluster.settled(writing))
-    await assert.rejects(cluster.settled(confirming), { code: 'RETRY' })
+    assert(await cluster.waitFor(writing))
+    await assert.rejects(cluster.waitFor(confirming), { code: 'RETRY' })
     cluster.assertHealthy()
   })
 
   it('is not confirmed by a leader that has been replaced', async () => {
     const { cluster, keys, client } = await startCluster(4)
     const [key] = keys as [string]
-    const seen = await cluster.settled(readAll(client, [key]))
+    const seen = await cluster.waitFor(readAll(client, [key]))
     const old = cluster.leader(cluster.node(1).shardOf(key)).node
     const other = cluster.running.find(({ id }) => id !== old.id)!
     cluster.network.isolate(old.id)
-    await cluster.settled(cluster.client(other.id).put(key, 'behind its back'))
-    const answer = confirm(cluster.client(old.id), seen)
-    answer.catch(() => undefined)
+    await cluster.waitFor(cluster.client(other.id).put(key, 'behind its back'))
+    const response = confirm(cluster.client(old.id), seen)
+    response.catch(() => undefined)
     await cluster.time.pass(2_000)
     cluster.network.heal()
-    await assert.rejects(cluster.settled(answer), { code: 'RETRY' })
+    await assert.rejects(cluster.waitFor(response), { code: 'RETRY' })
     cluster.assertHealthy()
   })
 
@@ -114,14 +114,14 @@ describe('a read-only transaction', () => {
     const before = logged(cluster)
     const get = (key: string) => ({ get: { key: Buffer.from(key) } })
     const compare = { key: Buffer.from(keys[0]!), relation: EQUAL, value: { string: 'first' } }
-    const answer = await cluster.settled(
+    const response = await cluster.waitFor(
       client.ask({
         transact: { header: client.header(), compare: [compare], then: keys.map(get) },
       }),
     )
-    assert.equal(answer.transact!.succeeded, true)
+    assert.equal(response.transact!.succeeded, true)
     assert.deepEqual(
-      answer.transact!.results!.map(({ row }) => row!.value!.string),
+      response.transact!.results!.map(({ row }) => row!.value!.string),
       keys.map(() => 'first'),
     )
     assert.equal(logged(cluster), before)
@@ -144,9 +144,9 @@ describe('a read-only transaction', () => {
     let confirmed = 0
     for (let attempt = 0; attempt < 60; attempt++) {
       const client = cluster.client(1 + (attempt % 3))
-      const seen = await cluster.settled(readAll(client, keys))
+      const seen = await cluster.waitFor(readAll(client, keys))
       try {
-        await cluster.settled(confirm(client, seen))
+        await cluster.waitFor(confirm(client, seen))
       } catch {
         continue
       }
@@ -154,7 +154,7 @@ describe('a read-only transaction', () => {
       assert.equal(new Set(seen.map(({ timestamp }) => timestamp)).size, 1, 'half a transaction')
     }
     stop = true
-    await cluster.settled(writing)
+    await cluster.waitFor(writing)
     assert(confirmed > 0, 'none of 60 was confirmed')
     cluster.assertHealthy()
   })

@@ -29,7 +29,7 @@ const READS: Readonly<Record<string, Read>> = {
   'read-only transaction': async (client, keys) => {
     const then = keys.slice(0, 2).map((key) => ({ get: { key } }))
     for (;;) {
-      const { transact, error } = await client.answer({
+      const { transact, error } = await client.exchange({
         transact: { header: client.header(), then },
       })
       if (transact)
@@ -49,7 +49,7 @@ describe('the timestamp of a strict read', () => {
     cluster = await RigCluster.started({ nodes: 3, seed: 5 })
     cluster.network.latencyMs = () => cluster.random.integer(1, 5)
     keys = [...keysOfShards(cluster).values()].map((key) => Buffer.from(key))
-    for (const key of keys) await cluster.settled(cluster.client(1).put(key.toString(), 'first'))
+    for (const key of keys) await cluster.waitFor(cluster.client(1).put(key.toString(), 'first'))
   })
 
   afterEach(() => cluster.assertHealthy())
@@ -71,15 +71,15 @@ describe('the timestamp of a strict read', () => {
     try {
       for (let round = 0; round < ROUNDS; round++) {
         const client = cluster.client(1 + (round % 3))
-        const { rows, at } = await cluster.settled(read(client, keys))
+        const { rows, at } = await cluster.waitFor(read(client, keys))
         const again = { keys: rows.map(({ key }) => key!), at }
-        const { batchGet: snapshot } = await cluster.settled(client.ask({ batchGet: again }))
+        const { batchGet: snapshot } = await cluster.waitFor(client.ask({ batchGet: again }))
         assert.equal(versionsOf(rows), versionsOf(snapshot!.rows!), `round ${round}, at ${at}`)
         seen.add(versionsOf(rows))
       }
     } finally {
       isWriting = false
-      await cluster.settled(Promise.all(writers))
+      await cluster.waitFor(Promise.all(writers))
     }
     assert(seen.size > ROUNDS / 8, 'the reads met too few writes')
   }
@@ -103,7 +103,7 @@ describe('the timestamp of a strict read', () => {
     const client = cluster.client(node.id)
     const expiry = node.node.clock.peek() + 60_000
     const put = { header: client.header(), key, value: { int: 1n }, expiry }
-    await cluster.settled(client.ask({ put }))
+    await cluster.waitFor(client.ask({ put }))
     cluster.network.tap = ({ kind }) => (kind === 'raft' ? 'hold' : 'pass')
     const removal = { header: client.header(), key: Buffer.from(`{${key.toString()}}other`) }
     const inFlight = client.ask({ delete: removal })
@@ -111,7 +111,7 @@ describe('the timestamp of a strict read', () => {
     const reading = client.ask({ get: { key } })
     cluster.network.tap = () => 'pass'
     cluster.network.release()
-    const [{ get }] = await cluster.settled(Promise.all([reading, inFlight]))
+    const [{ get }] = await cluster.waitFor(Promise.all([reading, inFlight]))
     assert(!get!.row!.value)
     assert(get!.readAt! >= expiry)
   })

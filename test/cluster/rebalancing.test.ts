@@ -17,22 +17,22 @@ describe('a rebalancing plan', () => {
     await cluster.time.pass(2_000)
     const settings = [{ name: 'balance', value: 0 }]
     const request = new wire.ChangeSettingsRequest({ settings })
-    await cluster.settled(changeSettings(cluster.node(1).node, request))
+    await cluster.waitFor(changeSettings(cluster.node(1).node, request))
     await join('127.0.0.1:7404')
   })
 
   afterEach(() => cluster.assertHealthy())
 
   async function join(address: string): Promise<void> {
-    const node = cluster.newcomer(address, ['127.0.0.1:7401'])
-    await cluster.time.settled(node.start(), 'the joining node')
+    const node = cluster.addJoiningNode(address, ['127.0.0.1:7401'])
+    await cluster.time.waitFor(node.start(), 'the joining node')
     await cluster.time.pass(5_000)
   }
 
   const ask = (through: Rebalancing, apply = '') =>
-    cluster.settled(through.handle(new wire.RebalanceRequest({ apply, by: 'ada' })))
+    cluster.waitFor(through.handle(new wire.RebalanceRequest({ apply, by: 'ada' })))
   const at = (id: number) => new Rebalancing(cluster.node(id).node)
-  const tasks = () => cluster.settled(listTasks(cluster.node(1).node))
+  const tasks = () => cluster.waitFor(listTasks(cluster.node(1).node))
   const heldBy = (id: number): number => {
     const { shards } = cluster.node(1).node.cluster.view
     return [...shards.descriptors()].filter((one) => replicaOn(one, nodeId(id))).length
@@ -68,15 +68,15 @@ describe('a rebalancing plan', () => {
     const { planned } = await ask(gateway)
     const plan = planned!.plan!
     await join('127.0.0.1:7405')
-    const refused = await ask(gateway, plan)
-    assert.equal(refused.changed, true)
-    assert.notEqual(refused.planned?.plan, plan)
-    assert.ok(refused.added?.some(({ to }) => to === 5))
-    assert.ok(refused.gone?.every(({ to }) => to === 4))
+    const rejected = await ask(gateway, plan)
+    assert.equal(rejected.changed, true)
+    assert.notEqual(rejected.planned?.plan, plan)
+    assert.ok(rejected.added?.some(({ to }) => to === 5))
+    assert.ok(rejected.gone?.every(({ to }) => to === 4))
     // A node that did not produce the plan cannot show a difference, but also does nothing.
     const elsewhere = await ask(at(2), plan)
     assert.deepEqual([elsewhere.changed, elsewhere.gone], [true, []])
     assert.deepEqual(await tasks(), [])
-    assert.equal((await ask(at(2), refused.planned!.plan!)).planned?.task?.state, 'running')
+    assert.equal((await ask(at(2), rejected.planned!.plan!)).planned?.task?.state, 'running')
   })
 })

@@ -30,7 +30,7 @@ describe('recovery procedures', () => {
     cluster = await RigCluster.started({ nodes, settings: { ...SETTINGS, ...more } })
     operator = new RigOperator(cluster)
     keys = [...keysOfShards(cluster).values()]
-    for (const key of keys) await cluster.settled(cluster.client(1).put(key, 'kept'))
+    for (const key of keys) await cluster.waitFor(cluster.client(1).put(key, 'kept'))
     await cluster.time.pass(500)
   }
 
@@ -42,8 +42,8 @@ describe('recovery procedures', () => {
   async function assertServes(): Promise<void> {
     for (const key of keys) {
       const client = cluster.client(cluster.running.at(-1)!.id)
-      assert.equal(await cluster.settled(client.get(key)), 'kept')
-      await cluster.settled(client.put(key, 'kept'))
+      assert.equal(await cluster.waitFor(client.get(key)), 'kept')
+      await cluster.waitFor(client.put(key, 'kept'))
     }
   }
 
@@ -52,7 +52,7 @@ describe('recovery procedures', () => {
     await cluster.time.pass(2 * CHECKPOINT_MS + 1_000)
     const { running } = cluster
     for (const node of running) node.crash()
-    for (const node of running) await cluster.time.settled(node.start(), 'a start')
+    for (const node of running) await cluster.time.waitFor(node.start(), 'a start')
   }
 
   async function recoverShards(): Promise<void> {
@@ -187,7 +187,7 @@ describe('recovery procedures', () => {
     await cluster.time.until(() => leads(loser) && leads(winner), 'two placement leaders')
     const change = { kind: 'set-settings', changes: { keyBytes: 2_000 } } as const
     assert.equal(
-      (await cluster.settled(loser.node.membership.placement.propose(change))).kind,
+      (await cluster.waitFor(loser.node.membership.placement.propose(change))).kind,
       'done',
     )
     cluster.network.heal()

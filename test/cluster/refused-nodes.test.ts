@@ -36,7 +36,7 @@ describe('a node that placement rejects', () => {
   it('reports the rejection, is not ready, and adds nothing to the placement log', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const node = stranger(cluster, 9, '127.0.0.1:7409')
-    await cluster.time.settled(node.start(), 'its start')
+    await cluster.time.waitFor(node.start(), 'its start')
     await cluster.time.pass(3_000)
     const before = lastIndexOfPlacement(cluster)
     await cluster.time.pass(60_000)
@@ -64,34 +64,34 @@ describe('a node that placement rejects', () => {
 
   it('is reported again only after an interval, or for another reason', () => {
     const said: string[] = []
-    const refused = new RejectedNodes(({ reason }) => said.push(reason))
+    const rejected = new RejectedNodes(({ reason }) => said.push(reason))
     const one = { node: nodeId(9), address: 'a:1' }
     for (let second = 0; second < 600; second++) {
-      refused.add({ ...one, reason: 'unknown' }, second * 1000)
+      rejected.add({ ...one, reason: 'unknown' }, second * 1000)
     }
-    refused.add({ ...one, reason: 'removed' }, 600_000)
-    refused.add({ ...one, reason: 'removed' }, 601_000)
-    refused.add({ ...one, reason: 'removed' }, 1_300_000)
+    rejected.add({ ...one, reason: 'removed' }, 600_000)
+    rejected.add({ ...one, reason: 'removed' }, 601_000)
+    rejected.add({ ...one, reason: 'removed' }, 1_300_000)
     assert.deepEqual(said, ['unknown', 'removed', 'removed'])
   })
 
   it('is not a problem while it exits after its removal, only if it keeps returning', () => {
-    const refused = new RejectedNodes(() => undefined)
+    const rejected = new RejectedNodes(() => undefined)
     const gone = { node: nodeId(4), address: 'a:1', reason: 'removed' }
-    for (let ms = 0; ms <= 10_000; ms += 1000) refused.add(gone, ms, true)
-    assert.deepEqual(refused.list(10_000), [])
-    refused.add(gone, 11_000, true)
-    assert.deepEqual(refused.list(11_000), [gone])
+    for (let ms = 0; ms <= 10_000; ms += 1000) rejected.add(gone, ms, true)
+    assert.deepEqual(rejected.list(10_000), [])
+    rejected.add(gone, 11_000, true)
+    assert.deepEqual(rejected.list(11_000), [gone])
   })
 
   it('is reported however many others were rejected before', () => {
     const said: string[] = []
-    const refused = new RejectedNodes(({ address }) => said.push(address))
+    const rejected = new RejectedNodes(({ address }) => said.push(address))
     for (let port = 1; port <= 300; port++) {
-      refused.add({ node: nodeId(9), address: `a:${port}`, reason: 'unknown' }, port * 1000)
+      rejected.add({ node: nodeId(9), address: `a:${port}`, reason: 'unknown' }, port * 1000)
     }
     assert.equal(said.length, 300)
-    assert.ok(refused.list(300_000).length <= 11)
+    assert.ok(rejected.list(300_000).length <= 11)
   })
 })
 
@@ -109,7 +109,7 @@ describe('the problem list of a cluster', () => {
     healthFlags: HEALTHY,
     alarms: [],
   }
-  const well: ClusterReports = {
+  const healthy: ClusterReports = {
     notLeader: false,
     leader: nodeId(0),
     nodes: [report],
@@ -123,24 +123,24 @@ describe('the problem list of a cluster', () => {
     clusterProblems({ ...asked, ...by, reports }).map(({ kind, node }) => `${kind} ${node}`)
 
   it('is empty if all nodes are healthy', () => {
-    assert.deepEqual(kinds(well), [])
+    assert.deepEqual(kinds(healthy), [])
   })
 
   it('names a node with a disk, clock or memory problem, or one that is leaving', () => {
     const of = (changes: Partial<NodeReport>) =>
-      kinds({ ...well, nodes: [{ ...report, ...changes }] })
+      kinds({ ...healthy, nodes: [{ ...report, ...changes }] })
     assert.deepEqual(of({ healthFlags: { ...HEALTHY, diskFull: true } }), ['disk-full 2'])
     assert.deepEqual(of({ healthFlags: { ...HEALTHY, diskStalled: true } }), ['disk-stalled 2'])
     assert.deepEqual(of({ healthFlags: { ...HEALTHY, stopping: true } }), ['stopping 2'])
     assert.deepEqual(of({ memoryBytes: 2 ** 30 }), ['memory 2'])
     const alarm = { shard: shardId(4), node: nodeId(3), text: 'it differs' }
     assert.deepEqual(of({ alarms: [alarm] }), ['replicas-differ 3'])
-    const refused = [{ node: nodeId(9), address: 'a:1', reason: 'unknown' }]
-    assert.deepEqual(kinds({ ...well, refused }), ['stranger 9'])
+    const rejected = [{ node: nodeId(9), address: 'a:1', reason: 'unknown' }]
+    assert.deepEqual(kinds({ ...healthy, refused: rejected }), ['stranger 9'])
   })
 
   it('includes state that cannot be determined', () => {
-    const silent = { ...well, notLeader: true, nodes: [] }
+    const silent = { ...healthy, notLeader: true, nodes: [] }
     assert.deepEqual(kinds(silent), ['no-reports 0'])
     assert.deepEqual(kinds(silent, { knowsMap: false }), ['no-map 1'])
     const text = clusterProblems({

@@ -16,8 +16,8 @@ describe('a node of the placement group', () => {
     const common = { initialShards: 4, nodeDownAfter: `${DOWN_AFTER_MS}ms`, ...settings }
     cluster = await RigCluster.started({ nodes, settings: common, seed: 31 })
     for (let id = nodes + 1; id <= nodes + later; id++) {
-      const node = cluster.newcomer(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
-      await cluster.time.settled(node.start(), 'a start')
+      const node = cluster.addJoiningNode(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
+      await cluster.time.waitFor(node.start(), 'a start')
     }
     const wanted = nodes + later >= 5 ? 5 : 3
     await until(() => members().length === wanted, `${wanted} placement members`)
@@ -34,7 +34,7 @@ describe('a node of the placement group', () => {
   async function remove(id: number, lost = false): Promise<void> {
     const by = cluster.running.find((node) => node.id !== id)!.node
     const request = new wire.DrainNodeRequest({ node: id, remove: true, lost, by: 'ada' })
-    await cluster.settled(drainNode(by, request))
+    await cluster.waitFor(drainNode(by, request))
   }
 
   async function gone(...ids: readonly number[]): Promise<void> {

@@ -20,7 +20,7 @@ describe('a replica that is replaced', () => {
   afterEach(() => cluster.assertHealthy())
 
   const put = (key: string, value: string): Promise<number> =>
-    cluster.settled(cluster.client(1).put(key, value))
+    cluster.waitFor(cluster.client(1).put(key, value))
 
   function onMap(): Descriptor {
     return cluster.running[0]!.node.cluster.view.shards.byShard(shard)!
@@ -42,7 +42,7 @@ describe('a replica that is replaced', () => {
   ): Promise<Operator> {
     const remove = from === 0 ? 0 : replicaOn(onMap(), from)!.replica
     const { node } = cluster.running[0]!
-    const reply = await cluster.settled(
+    const reply = await cluster.waitFor(
       node.membership.placement.propose({
         kind: 'operator-add',
         at: node.clock.now(),
@@ -68,7 +68,7 @@ describe('a replica that is replaced', () => {
     await cluster.time.until(() => operator(id)?.state === 'done', `operator ${id} is done`, 60_000)
   }
 
-  function holds(node: NodeId): boolean {
+  function hasReplica(node: NodeId): boolean {
     return cluster.node(node).node.store.replica(shard) !== undefined
   }
 
@@ -77,7 +77,7 @@ describe('a replica that is replaced', () => {
       const places_ = places()
       const leaving = places_[who]
       await done(await replace(places_.free, leaving))
-      await cluster.time.until(() => !holds(leaving), 'the old replica is destroyed')
+      await cluster.time.until(() => !hasReplica(leaving), 'the old replica is destroyed')
       assert.deepEqual(
         onMap().replicas.map(({ role }) => role),
         ['voter', 'voter', 'voter'],
@@ -88,7 +88,7 @@ describe('a replica that is replaced', () => {
       const other = onMap().replicas.find(({ node }) => node !== places_.free)!.node
       cluster.crash(other)
       for (let i = 0; i < 20; i++) {
-        const value = await cluster.settled(cluster.client(places_.free).get(`{${name}}${i}`))
+        const value = await cluster.waitFor(cluster.client(places_.free).get(`{${name}}${i}`))
         assert.equal(value, `before ${i}`)
       }
     })
@@ -99,7 +99,7 @@ describe('a replica that is replaced', () => {
     const { engine } = cluster.node(node).directory
     let rows = 0
     const every = { gte: Buffer.of(0), lt: Buffer.of(255), limit: 10_000 }
-    for (const { key } of await cluster.settled(engine.iterate(every))) {
+    for (const { key } of await cluster.waitFor(engine.iterate(every))) {
       if (key.includes(Buffer.from(`{${name}}`))) rows++
     }
     return rows
@@ -116,14 +116,14 @@ describe('a replica that is replaced', () => {
     await done(operator)
     await cluster.start(follower)
     // It runs under its old id until it receives the new map.
-    assert.ok(holds(follower))
-    await cluster.time.until(() => !holds(follower), 'the old replica is destroyed')
+    assert.ok(hasReplica(follower))
+    await cluster.time.until(() => !hasReplica(follower), 'the old replica is destroyed')
     // Perhaps its rows are not deleted yet.
     cluster.crash(follower)
     await cluster.start(follower)
-    assert.ok(!holds(follower), 'its log says that it is gone')
+    assert.ok(!hasReplica(follower), 'its log says that it is gone')
     await cluster.time.pass(3_000)
-    assert.ok(!holds(follower))
+    assert.ok(!hasReplica(follower))
     assert.equal(await rowsOn(follower), 0)
   })
 
@@ -137,16 +137,16 @@ describe('a replica that is replaced', () => {
     await done(await replace(free, follower))
     cluster.crash(leader)
     cluster.network.tap = () => 'pass'
-    await cluster.settled(cluster.client(free).put(`{${name}}new`, 'by the new one'))
+    await cluster.waitFor(cluster.client(free).put(`{${name}}new`, 'by the new one'))
   })
 
   it('can return to its node under a new id', async () => {
     const { free, follower } = places()
     await done(await replace(free, follower))
     await done(await replace(follower, free))
-    await cluster.time.until(() => !holds(free), 'the second one is destroyed')
+    await cluster.time.until(() => !hasReplica(free), 'the second one is destroyed')
     assert.ok(replicaOn(onMap(), follower)!.replica > 4)
-    assert.equal(await cluster.settled(cluster.client(follower).get(`{${name}}7`)), 'before 7')
+    assert.equal(await cluster.waitFor(cluster.client(follower).get(`{${name}}7`)), 'before 7')
   })
 
   it('stays if the move is canceled, and the new one is removed', async () => {
@@ -160,9 +160,9 @@ describe('a replica that is replaced', () => {
       operator: id,
       reason: 'no',
     } as const
-    await cluster.settled(node.membership.placement.propose(cancel))
+    await cluster.waitFor(node.membership.placement.propose(cancel))
     await cluster.time.until(() => replicaOn(onMap(), free) === undefined, 'the learner is gone')
-    await cluster.time.until(() => !holds(free), 'its replica is destroyed')
+    await cluster.time.until(() => !hasReplica(free), 'its replica is destroyed')
     assert.ok(replicaOn(onMap(), follower) !== undefined)
   })
 
@@ -177,7 +177,7 @@ describe('a replica that is replaced', () => {
       await cluster.start(id)
     }
     await done(operator)
-    await cluster.time.until(() => !holds(follower), 'the old replica is destroyed')
+    await cluster.time.until(() => !hasReplica(follower), 'the old replica is destroyed')
   })
 })
 
@@ -198,7 +198,7 @@ describe('the only replica of a shard', () => {
       reason: 'asked',
       timeoutMs: 0,
     } as const
-    await cluster.settled(node.membership.placement.propose({ ...operator, at: node.clock.now() }))
+    await cluster.waitFor(node.membership.placement.propose({ ...operator, at: node.clock.now() }))
     const isThere = (): boolean => places().length === 1 && places()[0]!.node === to
     await cluster.time.until(isThere, `the replica is on node ${to}`, 60_000)
     cluster.assertHealthy()

@@ -25,7 +25,7 @@ const RETENTION_MS = 90_000
 async function started(seed: number, settings: Settings = ON_REQUEST, nodes = 3) {
   const cluster = await RigCluster.started({ nodes, seed, settings })
   const [{ node }] = cluster.running as [RigNode]
-  const kept = await cluster.settled(
+  const kept = await cluster.waitFor(
     node.membership.placement.propose({
       ...{ kind: 'alter-keyspace', name: 'default', id: 0, retentionMs: RETENTION_MS },
       ...{ policy: undefined, quotaBytes: undefined },
@@ -45,13 +45,13 @@ async function checked(cluster: RigCluster, shard: ShardId, via = 1): Promise<Ch
 async function checkedOnce(cluster: RigCluster, shard: ShardId, via = 1): Promise<CheckReport> {
   const ask = async (check: number): Promise<CheckReport> => {
     const request = new wire.CheckShardRequest({ shard, check })
-    const answer = await checkShard(cluster.node(via).node, request)
-    return decodeReport(new wire.CheckShardResponse(answer))
+    const response = await checkShard(cluster.node(via).node, request)
+    return decodeReport(new wire.CheckShardResponse(response))
   }
-  let report = await cluster.settled(ask(0))
+  let report = await cluster.waitFor(ask(0))
   while (report.state === 'running') {
     await cluster.time.pass(250)
-    report = await cluster.settled(ask(report.check))
+    report = await cluster.waitFor(ask(report.check))
   }
   return report
 }
@@ -60,7 +60,7 @@ async function checkedOnce(cluster: RigCluster, shard: ShardId, via = 1): Promis
 async function write(cluster: RigCluster, rounds: number): Promise<void> {
   const clients = cluster.running.map(({ id }) => cluster.client(id))
   for (let round = 0; round < rounds; round++) {
-    await cluster.settled(
+    await cluster.waitFor(
       Promise.allSettled(
         clients.flatMap((client, i) => [
           client.put(`own-${i}-${round % 5}`, `${round}`),
@@ -92,13 +92,13 @@ async function rowsOf({ directory }: RigNode, table: number): Promise<Row[]> {
 async function plant(cluster: RigCluster, id: number, change: (batch: WriteBatch) => void) {
   const batch = new WriteBatch()
   change(batch)
-  await cluster.settled(cluster.node(id).directory.engine.write(batch))
+  await cluster.waitFor(cluster.node(id).directory.engine.write(batch))
 }
 
 /** Waits until every replica has applied all entries and written them to its engine. */
 async function quiet(cluster: RigCluster): Promise<void> {
   await cluster.time.pass(3_000)
-  for (const { node } of cluster.running) await cluster.settled(node.driver.pump.caughtUp())
+  for (const { node } of cluster.running) await cluster.waitFor(node.driver.pump.caughtUp())
 }
 
 describe('a replica check', () => {
@@ -132,7 +132,7 @@ describe('a replica check', () => {
     const [shard] = cluster.shards
     await write(cluster, 10)
     const fresh = await checked(cluster, shard!)
-    const heads = (await cluster.settled(rowsOf(cluster.node(1), TABLE.heads))).length
+    const heads = (await cluster.waitFor(rowsOf(cluster.node(1), TABLE.heads))).length
     assert(fresh.versions > heads, `${fresh.versions} versions of ${heads} keys`)
     await cluster.time.pass(RETENTION_MS)
     const old = await checked(cluster, shard!)
@@ -181,19 +181,19 @@ describe('a replica check', () => {
 describe('a diverged replica', () => {
   const damages: Record<string, (cluster: RigCluster, id: number) => Promise<string>> = {
     'has a changed byte in a head': async (cluster, id) => {
-      const [row] = await cluster.settled(rowsOf(cluster.node(id), TABLE.heads))
+      const [row] = await cluster.waitFor(rowsOf(cluster.node(id), TABLE.heads))
       const value = Buffer.from(row!.value)
       value[value.length - 1]! ^= 1
       await plant(cluster, id, (batch) => batch.put(row!.key, value))
       return keyText(decodeHeadKey(row!.key).key)
     },
     'lacks a row of history': async (cluster, id) => {
-      const [row] = await cluster.settled(rowsOf(cluster.node(id), TABLE.history))
+      const [row] = await cluster.waitFor(rowsOf(cluster.node(id), TABLE.history))
       await plant(cluster, id, (batch) => batch.delete(row!.key))
       return ''
     },
     'has a key too many': async (cluster, id) => {
-      const [row] = await cluster.settled(rowsOf(cluster.node(id), TABLE.heads))
+      const [row] = await cluster.waitFor(rowsOf(cluster.node(id), TABLE.heads))
       const key = Buffer.concat([row!.key, Buffer.from('-more')])
       await plant(cluster, id, (batch) => batch.put(key, row!.value))
       return ''
@@ -224,7 +224,7 @@ describe('a diverged replica', () => {
 
   async function problems(cluster: RigCluster, via: number): Promise<string[]> {
     const { node } = cluster.node(via)
-    const reports = await cluster.settled(node.membership.placement.reports())
+    const reports = await cluster.waitFor(node.membership.placement.reports())
     const asked = { self: node.self, rejection: undefined, knowsMap: true, reports }
     // Simulated nodes exceed their memory.
     const found = clusterProblems(asked).filter(({ kind }) => kind !== 'memory')
@@ -232,7 +232,7 @@ describe('a diverged replica', () => {
   }
 
   async function loseRow(cluster: RigCluster, id: number): Promise<Row> {
-    const [row] = await cluster.settled(rowsOf(cluster.node(id), TABLE.heads))
+    const [row] = await cluster.waitFor(rowsOf(cluster.node(id), TABLE.heads))
     await plant(cluster, id, (batch) => batch.delete(row!.key))
     return row!
   }
@@ -286,10 +286,10 @@ describe('a diverged replica', () => {
     await cluster.time.pass(2_000)
     assert.deepEqual(await problems(cluster, other.id), ['replicas-differ 0'])
 
-    const heir = other.node.store.replica(shard!)!
-    leader.node.driver.replica(shard!)!.raft.transferLeader(heir.id)
+    const successor = other.node.store.replica(shard!)!
+    leader.node.driver.replica(shard!)!.raft.transferLeader(successor.id)
     leader.node.driver.touch(shard!)
-    await cluster.time.until(() => heir.serving, 'another leader')
+    await cluster.time.until(() => successor.serving, 'another leader')
     // Balancing eventually moves leadership back.
     await cluster.time.pass(30_000)
     const alarmed = cluster.running.filter(
@@ -308,7 +308,7 @@ describe('a diverged replica', () => {
     const [shard] = cluster.shards
     await write(cluster, 5)
     await quiet(cluster)
-    const [row] = await cluster.settled(rowsOf(cluster.node(1), TABLE.heads))
+    const [row] = await cluster.waitFor(rowsOf(cluster.node(1), TABLE.heads))
     await plant(cluster, 1, (batch) => batch.delete(row!.key))
     const report = await checked(cluster, shard!)
     assert.deepEqual(report.differences[0]!.nodes, [])
@@ -325,7 +325,7 @@ describe('the daily check', () => {
     const cluster = await started(8, { initialShards: 8, replicaCheckEvery: '600s' })
     const keys = [...keysOfShards(cluster).values()]
     const client = cluster.client(1)
-    await cluster.settled(Promise.all(keys.map((key) => client.put(key, key))))
+    await cluster.waitFor(Promise.all(keys.map((key) => client.put(key, key))))
     await quiet(cluster)
     await plant(cluster, 2, (batch) => {
       batch.deleteRange(Buffer.of(TABLE.heads), Buffer.of(TABLE.heads + 1))

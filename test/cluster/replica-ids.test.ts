@@ -17,8 +17,8 @@ describe('a replica that was removed from a node', () => {
 
     victim.node.driver.remove(shard)
     const removed = victim.directory.raftLog.drop(shard, replicaId(id + 1))
-    await cluster.settled(removed)
-    await cluster.settled(victim.shutDown())
+    await cluster.waitFor(removed)
+    await cluster.waitFor(victim.shutDown())
     await cluster.start(victim.id)
     await cluster.ready()
     await cluster.time.pass(5_000)
@@ -34,7 +34,7 @@ describe('a node that lost its disk', () => {
   for (const nodes of [3, 4]) {
     it(`recreates none of its replicas under their old ids (the last of ${nodes})`, async () => {
       const cluster = await RigCluster.started({ nodes, seed: 6 })
-      await cluster.settled(cluster.client(1).put('key', 'value'))
+      await cluster.waitFor(cluster.client(1).put('key', 'value'))
       const { shards } = cluster
       const wiped = cluster.node(nodes)
       cluster.crash(wiped.id)

@@ -51,19 +51,19 @@ describe('an exception while a request is served', () => {
       }
       runInScope(scope, () => node.node.requests.gateway.request(from, request))
     })
-    return cluster.settled(failure)
+    return cluster.waitFor(failure)
   }
 
   const put = (key: string) => ({ put: { key: Buffer.from(key), value: { string: 'new' } } })
-  const get = (key: string) => cluster.settled(cluster.client(1).get(key))
+  const get = (key: string) => cluster.waitFor(cluster.client(1).get(key))
 
   it('gives a write an unknown outcome with its id, at the leader and through another node', async () => {
     for (const node of cluster.all) {
       const { name, id } = await send(node, put(keys[0]!))
       assert.equal(name, 'OUTCOME_UNKNOWN')
       const resolve = { id: id!, keys: [{ key: Buffer.from(keys[0]!) }] }
-      const answer = await cluster.settled(cluster.client(1).ask({ resolve }))
-      assert.equal(answer.resolve!.outcome, wire.ResolveResponse.Outcome.OUTCOME_COMMITTED)
+      const response = await cluster.waitFor(cluster.client(1).ask({ resolve }))
+      assert.equal(response.resolve!.outcome, wire.ResolveResponse.Outcome.OUTCOME_COMMITTED)
     }
     assert.deepEqual(logged, [BUG, BUG, BUG])
     cluster.assertHealthy()

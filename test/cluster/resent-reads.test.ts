@@ -16,7 +16,7 @@ describe('a read-only transaction over several shards that is marked as resent',
     cluster = await RigCluster.started({ nodes: 3, seed: 11 })
     client = cluster.client(2)
     keys = [...keysOfShards(cluster).values()].slice(0, 2).map((key) => Buffer.from(key))
-    for (const key of keys) await cluster.settled(client.put(key.toString(), 'stored'))
+    for (const key of keys) await cluster.waitFor(client.put(key.toString(), 'stored'))
   })
 
   afterEach(() => cluster.assertHealthy())
@@ -27,7 +27,7 @@ describe('a read-only transaction over several shards that is marked as resent',
     keys.map((key) => ({ key, relation, value: { string } }))
 
   async function outcomeOf(body: wire.TransactRequest.$Properties): Promise<unknown[]> {
-    const { transact } = await cluster.settled(
+    const { transact } = await cluster.waitFor(
       client.ask({ transact: { ...body, header: header() } }),
     )
     return [transact!.succeeded, ...transact!.results!.map(({ row }) => row!.value!.string)]
@@ -45,13 +45,13 @@ describe('a read-only transaction over several shards that is marked as resent',
   })
 
   it('is confirmed when it is a Commit without writes', async () => {
-    const { rows, readAt } = (await cluster.settled(client.ask({ batchGet: { keys } }))).batchGet!
+    const { rows, readAt } = (await cluster.waitFor(client.ask({ batchGet: { keys } }))).batchGet!
     const reads = rows!.map(({ key, timestamp }) => ({
       key: key!,
       timestamp: timestamp!,
       readAt: readAt!,
     }))
-    const { transact } = await cluster.settled(client.ask({ commit: { header: header(), reads } }))
+    const { transact } = await cluster.waitFor(client.ask({ commit: { header: header(), reads } }))
     assert.equal(transact!.succeeded, true)
   })
 
@@ -70,7 +70,7 @@ describe('a read-only transaction over several shards that is marked as resent',
     await splitShard(cluster, shard)
     cluster.network.tap = () => 'pass'
     cluster.network.release()
-    assert.equal((await cluster.settled(asking)).transact!.results!.length, then.length)
+    assert.equal((await cluster.waitFor(asking)).transact!.results!.length, then.length)
   })
 
   it('does not count as read-only if the branch that is not taken writes', async () => {

@@ -22,7 +22,7 @@ describe('a cross-shard transaction that is marked as resent', () => {
   const assertNothingWritten = async (): Promise<void> => {
     const reader = cluster.client(3)
     for (const key of keys) {
-      assert.equal(await cluster.settled(reader.get(key.toString())), undefined)
+      assert.equal(await cluster.waitFor(reader.get(key.toString())), undefined)
     }
     cluster.assertHealthy()
   }
@@ -30,28 +30,28 @@ describe('a cross-shard transaction that is marked as resent', () => {
   it('is not prepared by the second gateway if it is interactive', async () => {
     const client = cluster.client(2)
     const commit = { header: { ...client.header(), resent: true }, writes: puts() }
-    await assert.rejects(cluster.settled(client.ask({ commit })), { code: 'RETRY' })
+    await assert.rejects(cluster.waitFor(client.ask({ commit })), { code: 'RETRY' })
     await assertNothingWritten()
   })
 
   it('is not prepared by the second gateway if it is a one-shot', async () => {
     const client = cluster.client(2)
     const transact = { header: { ...client.header(), resent: true }, then: puts() }
-    await assert.rejects(cluster.settled(client.ask({ transact })), { code: 'RETRY' })
+    await assert.rejects(cluster.waitFor(client.ask({ transact })), { code: 'RETRY' })
     await assertNothingWritten()
   })
 
   it('has the outcome of the first copy', async () => {
     const client = cluster.client(1)
     const header = client.header()
-    await cluster.settled(client.ask({ commit: { header, writes: puts() } }))
+    await cluster.waitFor(client.ask({ commit: { header, writes: puts() } }))
     const again = cluster.client(2)
     const id = { ...header.id!, client: Buffer.from(client.client, 'hex') }
     const commit = { header: { ...header, id, resent: true }, writes: puts() }
-    const answer = await cluster.settled(again.ask({ commit }))
-    assert.equal(answer.transact!.succeeded, true)
+    const response = await cluster.waitFor(again.ask({ commit }))
+    assert.equal(response.transact!.succeeded, true)
     for (const key of keys) {
-      assert.equal(await cluster.settled(again.get(key.toString())), 'written')
+      assert.equal(await cluster.waitFor(again.get(key.toString())), 'written')
     }
     cluster.assertHealthy()
   })
@@ -63,7 +63,7 @@ describe('the response to a resent transaction', () => {
   let cluster: RigCluster
   let client: RigClient
 
-  const settled = <Result>(promise: Promise<Result>): Promise<Result> => cluster.settled(promise)
+  const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 3, seed: 12 })
@@ -73,11 +73,11 @@ describe('the response to a resent transaction', () => {
   /** Returns a key's context after overwriting the key. */
   async function stale(key: string, base: bigint, theirs: bigint): Promise<Uint8Array> {
     const write = (int: bigint): Promise<wire.Response> =>
-      settled(
+      waitFor(
         client.ask({ put: { header: client.header(), key: Buffer.from(key), value: { int } } }),
       )
     await write(base)
-    const read = await settled(client.ask({ get: { key: Buffer.from(key) } }))
+    const read = await waitFor(client.ask({ get: { key: Buffer.from(key) } }))
     await write(theirs)
     return read.get!.row!.context!
   }
@@ -88,19 +88,19 @@ describe('the response to a resent transaction', () => {
     meanwhile: () => Promise<unknown> = () => Promise.resolve(),
   ): Promise<[unknown[], unknown[]]> {
     const header = client.header()
-    const told = async (resent: boolean): Promise<unknown[]> => {
+    const reported = async (resent: boolean): Promise<unknown[]> => {
       const transact = { header: { ...header, resent }, then: [...then] }
-      const answer = await settled(client.ask({ transact }))
-      assert.equal(answer.transact!.succeeded, true)
-      return (answer.transact!.results ?? []).map(({ written, row }) =>
+      const response = await waitFor(client.ask({ transact }))
+      assert.equal(response.transact!.succeeded, true)
+      return (response.transact!.results ?? []).map(({ written, row }) =>
         written
           ? [written.outcome, written.timestamp, plain(written.value)]
           : ['row', plain(row?.value)],
       )
     }
-    const first = await told(false)
-    await settled(meanwhile())
-    return [first, await told(true)]
+    const first = await reported(false)
+    await waitFor(meanwhile())
+    return [first, await reported(true)]
   }
 
   const plain = (value: wire.Value.$Properties | null | undefined): unknown =>
@@ -124,7 +124,7 @@ describe('the response to a resent transaction', () => {
         : [...keysOfShards(cluster).values()].slice(0, 4)
       const keys = names.map((name) => Buffer.from(name))
       const context = await stale(names[0]!, 10n, 15n)
-      await settled(client.put(names[3]!, 'there'))
+      await waitFor(client.put(names[3]!, 'there'))
       const operations = operationsOn(keys, context)
       const [first, again] = await twice(operations, async () => {
         for (const key of keys.slice(1, 3)) {

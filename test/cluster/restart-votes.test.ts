@@ -29,7 +29,7 @@ describe('a node that restarts', () => {
       const reader = cluster.client(old.id)
       for (let passed = 0; passed < 3 * ELECTION_MS; passed += 100) {
         // Requests keep the shard from hibernating.
-        assert.equal(await cluster.settled(reader.get('key')), undefined)
+        assert.equal(await cluster.waitFor(reader.get('key')), undefined)
         await time.pass(100)
       }
       assert.ok(replica.serving, 'the leader has a quorum')
@@ -45,8 +45,8 @@ describe('a node that restarts', () => {
       while (!elected()) {
         await time.pass(1)
         const now = old.time.monotonicMs()
-        const holds = replica.raft.hasLease(now)
-        assert.ok(!elected() || !holds, 'a new leader serves while the old one has a lease')
+        const hasLease = replica.raft.hasLease(now)
+        assert.ok(!elected() || !hasLease, 'a new leader serves while the old one has a lease')
         assert.ok(time.nowMs < 120_000, 'no new leader was elected')
       }
       cluster.assertHealthy()

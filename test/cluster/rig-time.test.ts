@@ -24,15 +24,15 @@ describe('simulated time', () => {
     const node = new NodeTime(time)
     await time.pass(32_886)
     const untilMs = node.monotonicMs() + 1e-12
-    const wait = (): void => void node.after(untilMs + 1e-11 - node.monotonicMs(), look)
-    let looks = 0
-    const look = (): void => {
-      looks++
+    const wait = (): void => void node.after(untilMs + 1e-11 - node.monotonicMs(), poll)
+    let polls = 0
+    const poll = (): void => {
+      polls++
       if (node.monotonicMs() < untilMs + 1e-11) wait()
     }
     wait()
     await time.pass(1)
-    assert.ok(looks <= 2, `polled ${looks} times`)
+    assert.ok(polls <= 2, `polled ${polls} times`)
   })
 
   it('runs no more tasks of a killed process', async () => {

@@ -16,7 +16,7 @@ describe('a cluster that changes', () => {
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 4, settings: { initialShards: 8 }, seed: 6 })
     keys = [...keysOfShards(cluster).values()]
-    for (const key of keys) await cluster.settled(cluster.client(1).put(key, key))
+    for (const key of keys) await cluster.waitFor(cluster.client(1).put(key, key))
   })
 
   afterEach(() => cluster.assertHealthy())
@@ -26,12 +26,12 @@ describe('a cluster that changes', () => {
   const countOn = (id: number): number =>
     shards().filter((shard) => nodesOf(shard).includes(nodeId(id))).length
   const isWhole = (): boolean =>
-    shards().every(({ replicas, settled }) => {
-      return settled && replicas.length === 3 && replicas.every(({ role }) => role === 'voter')
+    shards().every(({ replicas, settled: waitFor }) => {
+      return waitFor && replicas.length === 3 && replicas.every(({ role }) => role === 'voter')
     })
 
   async function propose(command: PlacementCommand): Promise<void> {
-    const reply = await cluster.settled(
+    const reply = await cluster.waitFor(
       cluster.running[0]!.node.membership.placement.propose(command),
     )
     assert.ok(reply.kind !== 'error', JSON.stringify(reply))
@@ -39,7 +39,7 @@ describe('a cluster that changes', () => {
 
   async function readAll(): Promise<void> {
     for (const key of keys) {
-      assert.equal(await cluster.settled(cluster.client(1).get(key)), key)
+      assert.equal(await cluster.waitFor(cluster.client(1).get(key)), key)
     }
   }
 

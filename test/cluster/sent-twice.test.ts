@@ -28,13 +28,13 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     assert(keys.length >= 4)
     one = cluster.client(1, IDENTITY)
     other = cluster.client(2, IDENTITY)
-    await settled(one.ask({ put: { header: one.header(), key: keys[0]!, value: { int: 5n } } }))
+    await waitFor(one.ask({ put: { header: one.header(), key: keys[0]!, value: { int: 5n } } }))
   })
 
   afterEach(() => cluster.assertHealthy())
 
-  const settled = <Value>(promise: Promise<Value>, withinMs?: number): Promise<Value> =>
-    cluster.settled(promise, withinMs)
+  const waitFor = <Value>(promise: Promise<Value>, withinMs?: number): Promise<Value> =>
+    cluster.waitFor(promise, withinMs)
 
   const put = (key: Buffer, text: string) => ({ put: { key, value: { string: text } } })
   const is5 = () => ({
@@ -42,9 +42,9 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     relation: wire.Compare.Relation.RELATION_EQUAL,
     value: { int: 5n },
   })
-  const bytesOf = (answer: wire.TransactResponse.$Properties): string =>
-    Buffer.from(encodeMessage(wire.TransactResponse, answer)).toString('hex')
-  const answerOf = ({ transact }: wire.Response): string => bytesOf(transact!)
+  const bytesOf = (response: wire.TransactResponse.$Properties): string =>
+    Buffer.from(encodeMessage(wire.TransactResponse, response)).toString('hex')
+  const responseOf = ({ transact }: wire.Response): string => bytesOf(transact!)
 
   /** Sends the request through two gateways in turn, and returns both responses. */
   async function twice(
@@ -52,15 +52,15 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     meanwhile: () => Promise<unknown> = () => Promise.resolve(),
   ): Promise<[wire.Response, wire.Response]> {
     const header = one.header()
-    const first = await settled(one.ask({ transact: { ...transact, header } }))
-    await settled(meanwhile())
-    return [first, await settled(other.ask({ transact: { ...transact, header } }))]
+    const first = await waitFor(one.ask({ transact: { ...transact, header } }))
+    await waitFor(meanwhile())
+    return [first, await waitFor(other.ask({ transact: { ...transact, header } }))]
   }
 
   /** Asserts that the key is not locked. */
   async function assertFree(key: Buffer): Promise<void> {
     const writer = cluster.client(3)
-    await settled(writer.put(key.toString(), 'free', writer.header()), AT_ONCE_MS)
+    await waitFor(writer.put(key.toString(), 'free', writer.header()), AT_ONCE_MS)
   }
 
   it('returns the executed branch, although its condition no longer holds', async () => {
@@ -70,10 +70,10 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
       otherwise: [put(keys[2]!, 'otherwise'), put(keys[3]!, 'otherwise')],
     })
     assert.equal(first.transact!.succeeded, true)
-    assert.equal(answerOf(again), answerOf(first))
+    assert.equal(responseOf(again), responseOf(first))
     const reader = cluster.client(3)
-    assert.equal(await settled(reader.get(keys[1]!.toString())), 'then')
-    assert.equal(await settled(reader.get(keys[2]!.toString()), AT_ONCE_MS), undefined)
+    assert.equal(await waitFor(reader.get(keys[1]!.toString())), 'then')
+    assert.equal(await waitFor(reader.get(keys[2]!.toString()), AT_ONCE_MS), undefined)
     await assertFree(keys[2]!)
     await assertFree(keys[3]!)
   })
@@ -85,8 +85,8 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
       otherwise: [put(keys[2]!, 'otherwise'), put(keys[3]!, 'otherwise')],
     })
     assert.equal(first.transact!.succeeded, true)
-    assert.equal(answerOf(again), answerOf(first))
-    assert.equal(await settled(cluster.client(3).get(keys[2]!.toString()), AT_ONCE_MS), undefined)
+    assert.equal(responseOf(again), responseOf(first))
+    assert.equal(await waitFor(cluster.client(3).get(keys[2]!.toString()), AT_ONCE_MS), undefined)
     await assertFree(keys[2]!)
   })
 
@@ -97,8 +97,8 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
       otherwise: [put(keys[0]!, 'otherwise'), { get: { key: keys[0]! } }],
     })
     assert.equal(first.transact!.succeeded, true)
-    assert.equal(answerOf(again), answerOf(first))
-    assert.equal(await settled(cluster.client(3).get(keys[0]!.toString())), 'then')
+    assert.equal(responseOf(again), responseOf(first))
+    assert.equal(await waitFor(cluster.client(3).get(keys[0]!.toString())), 'then')
   })
 
   it('does not write after its read-only branch was returned', async () => {
@@ -114,8 +114,8 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
       },
     )
     assert.equal(first.transact!.succeeded, true)
-    assert.equal(answerOf(again), answerOf(first))
-    assert.equal(await settled(cluster.client(3).get(keys[2]!.toString())), undefined)
+    assert.equal(responseOf(again), responseOf(first))
+    assert.equal(await waitFor(cluster.client(3).get(keys[2]!.toString())), undefined)
   })
 
   it('does not return its read-only branch after the other one has written', async () => {
@@ -125,11 +125,11 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
       otherwise: [{ get: { key: keys[0]! } }, { get: { key: keys[1]! } }],
     })
     assert.equal(first.transact!.succeeded, true)
-    assert.equal(answerOf(again), answerOf(first))
+    assert.equal(responseOf(again), responseOf(first))
   })
 
   it('returns the rows and values of the first response, not newer ones', async () => {
-    await settled(one.put(keys[3]!.toString(), 'before'))
+    await waitFor(one.put(keys[3]!.toString(), 'before'))
     const [first, again] = await twice(
       {
         then: [
@@ -152,7 +152,7 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
       return value?.int ?? value?.string ?? value?.list?.elements?.length
     })
     assert.deepEqual(values, [15n, 15n, 115n, 'before', undefined, 'after', 1, undefined])
-    assert.equal(answerOf(again), answerOf(first))
+    assert.equal(responseOf(again), responseOf(first))
   })
 
   it('reports when the results are no longer known', async () => {
@@ -160,8 +160,8 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     const key = Buffer.from('{one}n')
     const increment = { increment: { key, by: 1n } }
     const transact = { header, then: [increment, { get: { key } }, increment] }
-    const first = await settled(one.ask({ transact }))
-    const again = await settled(other.ask({ transact }))
+    const first = await waitFor(one.ask({ transact }))
+    const again = await waitFor(other.ask({ transact }))
     assert.equal(again.transact!.timestamp, first.transact!.timestamp)
     assert.equal(again.transact!.resultsForgotten, true)
     assert.deepEqual(again.transact!.results ?? [], [])
@@ -177,15 +177,15 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     const large = {
       put: { header: here!.header(), key, value: { bytes: Buffer.alloc(1_000_000) } },
     }
-    await settled(here!.ask(large))
+    await waitFor(here!.ask(large))
     const gets = new Array<object>(20).fill({ get: { key } })
     const ask = async (then: readonly object[]): Promise<wire.Response[]> => {
       const transact = { header: here!.header(), then: [...then] }
       return [
-        await settled(here!.answer({ transact })),
-        await settled(there!.answer({ transact })),
-        await settled(
-          there!.answer({
+        await waitFor(here!.exchange({ transact })),
+        await waitFor(there!.exchange({ transact })),
+        await waitFor(
+          there!.exchange({
             transact: { ...transact, header: { ...transact.header, resent: true } },
           }),
         ),
@@ -193,9 +193,9 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     }
     for (const { error } of await ask(gets)) assert.equal(error?.name, 'ANSWER_TOO_LARGE')
     const written = await ask([{ increment: { key: keys[1]!, by: 1n } }, ...gets])
-    for (const answer of written) {
-      assert.equal(answer.transact?.resultsTooLarge, true)
-      assert.equal(answerOf(answer), answerOf(written[0]!))
+    for (const response of written) {
+      assert.equal(response.transact?.resultsTooLarge, true)
+      assert.equal(responseOf(response), responseOf(written[0]!))
     }
   })
 
@@ -207,15 +207,15 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
         then: [{ increment: { key: keys[0]!, by: 1n } }, put(keys[1]!, `then ${round}`)],
         otherwise: [{ increment: { key: keys[0]!, by: -1n } }, put(keys[2]!, `else ${round}`)],
       }
-      const answers = await settled(
-        Promise.all([one.answer({ transact }), other.answer({ transact })]),
+      const responses = await waitFor(
+        Promise.all([one.exchange({ transact }), other.exchange({ transact })]),
       )
-      const told = answers.map(({ error, transact: done }) =>
+      const reported = responses.map(({ error, transact: done }) =>
         error ? `error ${error.code}` : bytesOf(done!),
       )
-      assert.equal(told[0], told[1], `round ${round}`)
+      assert.equal(reported[0], reported[1], `round ${round}`)
       for (const key of keys.slice(0, 3)) {
-        await settled(cluster.client(3).get(key.toString()), AT_ONCE_MS)
+        await waitFor(cluster.client(3).get(key.toString()), AT_ONCE_MS)
       }
     }
   })
@@ -229,22 +229,22 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     }
     const header = one.header()
     for (const client of [one, other]) {
-      await assert.rejects(settled(client.ask({ transact: { ...transact, header } })), RingKvError)
+      await assert.rejects(waitFor(client.ask({ transact: { ...transact, header } })), RingKvError)
     }
     await assertFree(keys[1]!)
   })
 
   it('gets the same conflicts again, for every key, with the context for a retry', async () => {
-    for (const key of keys.slice(0, 3)) await settled(one.put(key.toString(), 'there'))
+    for (const key of keys.slice(0, 3)) await waitFor(one.put(key.toString(), 'there'))
     const ifAbsent = (key: Buffer) => ({ put: { ...put(key, 'mine').put, ifAbsent: true } })
     const header = one.header()
     const transact = {
       header,
       then: [ifAbsent(keys[2]!), put(keys[3]!, 'fine'), ifAbsent(keys[1]!), put(keys[1]!, 'last')],
     }
-    const first = (await settled(one.answer({ transact }))).error!
-    await settled(one.put(keys[1]!.toString(), 'newer'))
-    const again = (await settled(other.answer({ transact }))).error!
+    const first = (await waitFor(one.exchange({ transact }))).error!
+    await waitFor(one.put(keys[1]!.toString(), 'newer'))
+    const again = (await waitFor(other.exchange({ transact }))).error!
     assert.deepEqual(
       first.conflicts!.map(({ key }) => Buffer.from(key!).toString()),
       [keys[2]!.toString(), keys[1]!.toString()],
@@ -253,26 +253,26 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     assert.deepEqual(encodeMessage(wire.Error, again), encodeMessage(wire.Error, first))
 
     const single = { header: one.header(), ...ifAbsent(keys[0]!).put }
-    const [refused, repeated] = [
-      await settled(one.answer({ put: single })),
-      await settled(other.answer({ put: single })),
+    const [rejected, repeated] = [
+      await waitFor(one.exchange({ put: single })),
+      await waitFor(other.exchange({ put: single })),
     ]
-    assert(refused.error!.conflicts![0]!.newestContext!.length > 0)
-    assert.deepEqual(repeated.error, refused.error)
+    assert(rejected.error!.conflicts![0]!.newestContext!.length > 0)
+    assert.deepEqual(repeated.error, rejected.error)
   })
 
   it('gets the same conflicts again from every participant, including those that voted yes', async () => {
     for (const wrong of keys.slice(0, 3)) {
-      await settled(one.put(wrong.toString(), 'no number'))
+      await waitFor(one.put(wrong.toString(), 'no number'))
       const then = keys.slice(0, 3).map((key) => ({ increment: { key, by: 1n } }))
       const transact = { header: one.header(), then }
-      const first = (await settled(one.answer({ transact }))).error!
+      const first = (await waitFor(one.exchange({ transact }))).error!
       assert.equal(first.name, 'TYPE_MISMATCH')
       for (let round = 0; round < 6; round++) {
         const client = round % 2 === 0 ? other : one
-        assert.deepEqual((await settled(client.answer({ transact }))).error, first)
+        assert.deepEqual((await waitFor(client.exchange({ transact }))).error, first)
       }
-      await settled(one.ask({ delete: { header: one.header(), key: wrong } }))
+      await waitFor(one.ask({ delete: { header: one.header(), key: wrong } }))
     }
   })
 
@@ -282,10 +282,10 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
       { increment: { key: keys[0]!, by: 1n } },
       { increment: { key: keys[1]!, by: 7n } },
     ]
-    const first = await settled(one.ask({ commit: { header, writes } }))
-    await settled(one.put(keys[1]!.toString(), 'newer'))
-    const again = await settled(other.ask({ commit: { header, writes } }))
-    assert.equal(answerOf(again), answerOf(first))
+    const first = await waitFor(one.ask({ commit: { header, writes } }))
+    await waitFor(one.put(keys[1]!.toString(), 'newer'))
+    const again = await waitFor(other.ask({ commit: { header, writes } }))
+    assert.equal(responseOf(again), responseOf(first))
     assert.equal(first.transact!.results![1]!.written!.value!.int, 7n)
   })
 })

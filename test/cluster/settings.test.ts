@@ -21,20 +21,20 @@ describe('the settings of a cluster', () => {
       { name: 'valueBytes', from: 1_048_576, to: 2048 },
       { name: 'clockActors', from: 64, to: 128 },
     ]
-    const planned = await cluster.settled(
+    const planned = await cluster.waitFor(
       changeSettings(cluster.node(2).node, change(wanted, true)),
     )
     assert.deepEqual(planned, { changes })
     await cluster.time.pass(2_000)
     assert.equal(valueOn(2, 'clockActors'), 64)
 
-    const changed = await cluster.settled(changeSettings(cluster.node(2).node, change(wanted)))
+    const changed = await cluster.waitFor(changeSettings(cluster.node(2).node, change(wanted)))
     assert.deepEqual(changed, { changes })
     assert.equal(valueOn(2, 'clockActors'), 128)
     await cluster.time.pass(2_000)
     assert.deepEqual([valueOn(1, 'valueBytes'), valueOn(3, 'valueBytes')], [2048, 2048])
     // Retry, as after a lost response.
-    const again = await cluster.settled(changeSettings(cluster.node(3).node, change(wanted)))
+    const again = await cluster.waitFor(changeSettings(cluster.node(3).node, change(wanted)))
     assert.deepEqual(again, { changes: [] })
     cluster.assertHealthy()
   })
@@ -44,9 +44,9 @@ describe('the settings of a cluster', () => {
     await cluster.time.pass(2_000)
     const { node } = cluster.node(1)
     const short = { name: 'short', retentionMs: 70_000, quotaBytes: 0 } as never
-    await cluster.settled(createKeyspace(node, short))
+    await cluster.waitFor(createKeyspace(node, short))
     const before = listSettings(node)
-    const refusals: [Readonly<Record<string, number>>, RegExp][] = [
+    const rejections: [Readonly<Record<string, number>>, RegExp][] = [
       [{ clockActors: 128, keyBytes: 0 }, /^keyBytes must be an integer from 1 to 65536, not 0$/],
       [{ clockActors: 1.5 }, /^clockActors must be an integer from 1 to 4096, not 1.5$/],
       [{ nonsense: 1 }, /^there is no setting nonsense$/],
@@ -54,8 +54,8 @@ describe('the settings of a cluster', () => {
       [{ transactionLifetimeMs: 80_000 }, /exceeds the retention of keyspace short, 70000 ms/],
       [{}, /specify at least one setting/],
     ]
-    for (const [values, message] of refusals) {
-      await assert.rejects(cluster.settled(changeSettings(node, change(values))), (error) => {
+    for (const [values, message] of rejections) {
+      await assert.rejects(cluster.waitFor(changeSettings(node, change(values))), (error) => {
         assert.ok(error instanceof RingKvError)
         assert.equal(error.code, 'INVALID_ARGUMENT')
         assert.match(error.message, message)

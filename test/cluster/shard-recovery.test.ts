@@ -38,7 +38,7 @@ describe('a shard that has lost its majority', () => {
   let survivor: NodeId
   let lost: readonly NodeId[]
   /** Acknowledged writes, by key, with their timestamps. */
-  let book: Map<string, number>
+  let acknowledged: Map<string, number>
 
   beforeEach(async () => {
     const settings = { initialShards: 2, nodeDownAfter: '20s' }
@@ -49,7 +49,7 @@ describe('a shard that has lost its majority', () => {
     const nodes = onMap(shard)!.replicas.map(({ node }) => node)
     survivor = nodes.find((node) => node !== leader)!
     lost = nodes.filter((node) => node !== survivor)
-    book = new Map()
+    acknowledged = new Map()
     for (let i = 0; i < 20; i++) await put(`before ${i}`)
     // Let all replicas receive a closed timestamp that covers these writes.
     await cluster.time.pass(500)
@@ -60,8 +60,8 @@ describe('a shard that has lost its majority', () => {
   const keyOf = (text: string): string => `{${name}}${text}`
 
   async function put(text: string): Promise<void> {
-    const at = await cluster.settled(cluster.client(lost[0] ?? 1).put(keyOf(text), text))
-    book.set(text, at)
+    const at = await cluster.waitFor(cluster.client(lost[0] ?? 1).put(keyOf(text), text))
+    acknowledged.set(text, at)
   }
 
   const living = (): RigNode =>
@@ -91,7 +91,7 @@ describe('a shard that has lost its majority', () => {
   }
 
   const ask = (plan: boolean) =>
-    cluster.settled(recoverShard(living().node, new wire.RecoverShardRequest({ shard, plan })))
+    cluster.waitFor(recoverShard(living().node, new wire.RecoverShardRequest({ shard, plan })))
 
   const isWhole = (id: ShardId): boolean => {
     const descriptor = onMap(id)
@@ -103,23 +103,23 @@ describe('a shard that has lost its majority', () => {
   }
 
   async function recovered(): Promise<ShardId> {
-    const heir = shardId((await ask(false)).heir!)
+    const replacement = shardId((await ask(false)).heir!)
     await cluster.time.until(
-      () => isWhole(heir),
+      () => isWhole(replacement),
       'the replacement shard has three replicas',
       SOON_MS,
     )
-    return heir
+    return replacement
   }
 
   /**
    * Asserts that all writes acknowledged up to `completeUpTo` exist. Returns how many later ones
    * are missing.
    */
-  async function checkBook(completeUpTo: number): Promise<number> {
+  async function checkAcknowledged(completeUpTo: number): Promise<number> {
     let missing = 0
-    for (const [text, at] of book) {
-      const found = await cluster.settled(cluster.client(survivor).get(keyOf(text)))
+    for (const [text, at] of acknowledged) {
+      const found = await cluster.waitFor(cluster.client(survivor).get(keyOf(text)))
       if (found === text) continue
       assert.equal(found, undefined)
       assert.ok(at > completeUpTo, `${text} of ${at} was promised to be there`)
@@ -138,42 +138,42 @@ describe('a shard that has lost its majority', () => {
       [survivor],
     )
     const completeUpTo = plan.survivors![0]!.completeUpTo!
-    assert.ok(completeUpTo >= book.get('before 19')!)
+    assert.ok(completeUpTo >= acknowledged.get('before 19')!)
     const before = onMap(shard)!
-    const heir = await recovered()
+    const replacement = await recovered()
     assert.equal(onMap(shard), undefined)
-    assert.deepEqual(onMap(heir)!.range, before.range)
-    assert.notEqual(onMap(heir)!.incarnation, before.incarnation)
-    assert.ok(onMap(heir)!.epoch.range > before.epoch.range)
-    assert.ok((await checkBook(completeUpTo)) > 0)
+    assert.deepEqual(onMap(replacement)!.range, before.range)
+    assert.notEqual(onMap(replacement)!.incarnation, before.incarnation)
+    assert.ok(onMap(replacement)!.epoch.range > before.epoch.range)
+    assert.ok((await checkAcknowledged(completeUpTo)) > 0)
     // New timestamps are above every earlier read.
-    const at = await cluster.settled(cluster.client(survivor).put(keyOf('after'), 'after'))
-    assert.ok(at > Math.max(...book.values()))
-    await cluster.assertEqualReplicas(heir)
+    const at = await cluster.waitFor(cluster.client(survivor).put(keyOf('after'), 'after'))
+    assert.ok(at > Math.max(...acknowledged.values()))
+    await cluster.assertEqualReplicas(replacement)
   })
 
   it('is replaced once, however often recovery is requested', async () => {
     await loseMajority()
-    const answers = await Promise.all([ask(false), ask(false)])
-    assert.equal(answers[0].heir, answers[1].heir)
-    const heir = await recovered()
-    assert.equal((await ask(false)).heir, heir)
+    const responses = await Promise.all([ask(false), ask(false)])
+    assert.equal(responses[0].heir, responses[1].heir)
+    const replacement = await recovered()
+    assert.equal((await ask(false)).heir, replacement)
     assert.equal(cluster.shards.length, 2)
   })
 
   it('cannot be recovered while it has, or may have, a majority', async () => {
-    const refused = async (): Promise<void> => {
+    const rejected = async (): Promise<void> => {
       await assert.rejects(
         ask(false),
         (error) => error instanceof RingKvError && error.code === 'CONFLICT',
       )
     }
     assert.match((await ask(true)).refusal!, /has not lost its majority/)
-    await refused()
+    await rejected()
     for (const node of lost) cluster.crash(node)
     await cluster.time.pass(10_000)
     assert.match((await ask(true)).refusal!, /not down/)
-    await refused()
+    await rejected()
     assert.ok(onMap(shard) !== undefined)
   })
 
@@ -182,7 +182,7 @@ describe('a shard that has lost its majority', () => {
     const free = cluster.all.find(({ id }) => !onMap(shard)!.replicas.some((r) => r.node === id))!
     const { node } = cluster.node(free.id)
     const remove = onMap(shard)!.replicas.find((place) => place.node === survivor)!.replica
-    await cluster.settled(
+    await cluster.waitFor(
       node.membership.placement.propose({
         ...{ kind: 'operator-add', at: node.clock.now(), shard, reason: 'asked', timeoutMs: 0 },
         request: { kind: 'replace', add: free.id, remove },
@@ -196,22 +196,22 @@ describe('a shard that has lost its majority', () => {
     const plan = await ask(true)
     assert.deepEqual([plan.refusal, plan.survivors!.map((each) => each.joint)], ['', [true, true]])
     await recovered()
-    assert.equal(await checkBook(0), 0)
+    assert.equal(await checkAcknowledged(0), 0)
   })
 
   it('is discarded by the failed nodes when they return', async () => {
     await loseMajority()
-    const heir = await recovered()
+    const replacement = await recovered()
     for (const node of lost) await cluster.start(node)
-    const holds = (): boolean =>
+    const hasReplica = (): boolean =>
       cluster.running.some(({ node }) => node.store.replica(shard) !== undefined)
-    await cluster.time.until(() => !holds(), 'its replicas are destroyed', SOON_MS)
+    await cluster.time.until(() => !hasReplica(), 'its replicas are destroyed', SOON_MS)
     for (const node of lost) {
       assert.equal(cluster.node(node).node.cluster.view.shards.byShard(shard), undefined)
-      const found = await cluster.settled(cluster.client(node).get(keyOf('before 3')))
+      const found = await cluster.waitFor(cluster.client(node).get(keyOf('before 3')))
       assert.equal(found, 'before 3')
     }
-    assert.ok(onMap(heir) !== undefined)
+    assert.ok(onMap(replacement) !== undefined)
   })
 
   for (const how of ['crash', 'pause'] as const) {
@@ -225,14 +225,14 @@ describe('a shard that has lost its majority', () => {
       }
       const serves = (): boolean =>
         lost.some((node) => cluster.node(node).node.store.replica(shard)?.serving === true)
-      for (let looks = 0; looks < 200; looks++) {
+      for (let polls = 0; polls < 200; polls++) {
         await cluster.time.pass(100)
-        assert.equal(serves(), false, `an old replica serves after poll ${looks}`)
+        assert.equal(serves(), false, `an old replica serves after poll ${polls}`)
       }
       cluster.network.heal()
-      const holds = (): boolean =>
+      const hasReplica = (): boolean =>
         cluster.running.some(({ node }) => node.store.replica(shard) !== undefined)
-      await cluster.time.until(() => !holds(), 'its replicas are destroyed', SOON_MS)
+      await cluster.time.until(() => !hasReplica(), 'its replicas are destroyed', SOON_MS)
     })
   }
 
@@ -253,9 +253,9 @@ describe('a shard that has lost its majority', () => {
     for (const node of lost) cluster.node(node).time.resume()
     const serves = (): boolean =>
       lost.some((node) => cluster.node(node).node.store.replica(shard)?.serving === true)
-    for (let looks = 0; looks < 200; looks++) {
+    for (let polls = 0; polls < 200; polls++) {
       await cluster.time.pass(100)
-      assert.equal(serves(), false, `an old replica serves after poll ${looks}`)
+      assert.equal(serves(), false, `an old replica serves after poll ${polls}`)
     }
   })
 
@@ -281,7 +281,7 @@ describe('a shard that has lost its majority', () => {
       SOON_MS,
     )
     await recovered()
-    assert.equal(await cluster.settled(cluster.client(survivor).get(keyOf('before 7'))), 'before 7')
+    assert.equal(await cluster.waitFor(cluster.client(survivor).get(keyOf('before 7'))), 'before 7')
   })
 
   for (const step of STEPS) {
@@ -303,7 +303,7 @@ describe('a shard that has lost its majority', () => {
       await cluster.start(survivor)
       await recovered()
       assert.equal(
-        await cluster.settled(cluster.client(survivor).get(keyOf('before 7'))),
+        await cluster.waitFor(cluster.client(survivor).get(keyOf('before 7'))),
         'before 7',
       )
       const { raftLog } = node.directory
@@ -314,23 +314,23 @@ describe('a shard that has lost its majority', () => {
   it('rejects watches that may have seen lost writes', async () => {
     const client = cluster.client(survivor)
     const watch = { watch: 1, keyspace: '', token: new Uint8Array() }
-    const begun = await cluster.settled(client.ask({ watch }))
+    const begun = await cluster.waitFor(client.ask({ watch }))
     const token = begun.watch!.token!
     await loseMajority()
-    const heir = await recovered()
+    const replacement = await recovered()
     const goOn = (from: Uint8Array) => client.ask({ watch: { ...watch, watch: 2, token: from } })
     await assert.rejects(
-      cluster.settled(goOn(token)),
+      cluster.waitFor(goOn(token)),
       (error) => error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD',
     )
     // A new watch works, also across a leader change.
-    const anew = await cluster.settled(client.ask({ watch: { ...watch, watch: 3 } }))
-    cluster.crash(cluster.leader(heir).node.id)
+    const anew = await cluster.waitFor(client.ask({ watch: { ...watch, watch: 3 } }))
+    cluster.crash(cluster.leader(replacement).node.id)
     await cluster.ready()
     const other = cluster.client(cluster.running[0]!.id)
     const next = other.ask({ watch: { ...watch, watch: 1, token: anew.watch!.token! } })
-    const change = cluster.settled(cluster.client(cluster.running[0]!.id).put(keyOf('new'), 'new'))
-    assert.ok((await cluster.settled(next)).watch !== undefined)
+    const change = cluster.waitFor(cluster.client(cluster.running[0]!.id).put(keyOf('new'), 'new'))
+    assert.ok((await cluster.waitFor(next)).watch !== undefined)
     await change
   })
 
@@ -338,7 +338,7 @@ describe('a shard that has lost its majority', () => {
     let other: string
     const both = (): Record<string, string> => ({ [keyOf('part')]: 'new', [other]: 'new' })
     const read = (key: string): Promise<string | undefined> =>
-      cluster.settled(cluster.client(survivor).get(key))
+      cluster.waitFor(cluster.client(survivor).get(key))
 
     beforeEach(async () => {
       const shards = keysOfShards(cluster)
@@ -350,7 +350,7 @@ describe('a shard that has lost its majority', () => {
         const isOver = replica.raft.lastIndex > end
         return isOver && to === survivor && kind === 'raft' && lost.includes(from) ? 'drop' : 'pass'
       }
-      assert.ok(await cluster.settled(cluster.client(lost[0]!).putAll(both())))
+      assert.ok(await cluster.waitFor(cluster.client(lost[0]!).putAll(both())))
       // Both have committed it by now, and receive the forget a little later.
       await cluster.time.pass(500)
       const unforgotten = (): unknown[] =>
@@ -367,7 +367,7 @@ describe('a shard that has lost its majority', () => {
       await declareDown()
       await recovered()
       assert.deepEqual([await read(keyOf('part')), await read(other)], ['new', 'new'])
-      assert.equal((await cluster.settled(listUndecided(living().node))).transactions!.length, 0)
+      assert.equal((await cluster.waitFor(listUndecided(living().node))).transactions!.length, 0)
     })
 
     for (const commit of [true, false]) {
@@ -375,18 +375,18 @@ describe('a shard that has lost its majority', () => {
         await declareDown()
         // The id expires, and with it the other shard's outcome record.
         await cluster.time.pass(90_000)
-        const heir = await recovered()
+        const replacement = await recovered()
         await cluster.time.pass(5_000)
         const held = (): number =>
-          [...cluster.leader(heir).replica.machine.preparedRecords()].length
+          [...cluster.leader(replacement).replica.machine.preparedRecords()].length
         assert.equal(held(), 1)
         const { node } = living()
-        const [found] = (await cluster.settled(listUndecided(node))).transactions!
-        assert.equal(found?.shard, heir)
+        const [found] = (await cluster.waitFor(listUndecided(node))).transactions!
+        assert.equal(found?.shard, replacement)
         assert.equal(Buffer.from(found.keys![0]!).toString(), keyOf('part'))
         const { client = '', sequence = 0 } = found
         const request = new wire.DecideTransactionRequest({ client, sequence, commit })
-        await cluster.settled(decideTransaction(node, request))
+        await cluster.waitFor(decideTransaction(node, request))
         assert.equal(await read(keyOf('part')), commit ? 'new' : undefined)
         assert.equal(held(), 0)
       })
@@ -399,17 +399,17 @@ describe('a shard that has lost its majority', () => {
     // No commit leaves the gateway, and the survivor receives nothing.
     cluster.network.tap = ({ from, to, envelopes, request }) => {
       const isCommit = request?.command !== undefined && isCommitCommand(request.command)
-      const isUnheard = to === survivor && envelopes.some((envelope) => envelope.shard === shard)
-      return (from === gateway && isCommit) || isUnheard ? 'drop' : 'pass'
+      const isMissed = to === survivor && envelopes.some((envelope) => envelope.shard === shard)
+      return (from === gateway && isCommit) || isMissed ? 'drop' : 'pass'
     }
     const texts = { [keyOf('part')]: 'new', [other[1]]: 'new' }
-    assert.ok(await cluster.settled(cluster.client(gateway).putAll(texts)))
+    assert.ok(await cluster.waitFor(cluster.client(gateway).putAll(texts)))
     for (const node of lost) cluster.crash(node)
     cluster.network.tap = () => 'pass'
     await declareDown()
     await recovered()
     for (const key of Object.keys(texts)) {
-      assert.equal(await cluster.settled(cluster.client(survivor).get(key), 60_000), undefined)
+      assert.equal(await cluster.waitFor(cluster.client(survivor).get(key), 60_000), undefined)
     }
   })
 })

@@ -30,7 +30,7 @@ async function lagging(seed: number): Promise<Lagging> {
   const isCut = (node: RigNode): boolean =>
     node.directory.raftLog.shard(shard).firstIndex() > last + 1
   for (let key = 0; !isCut(leader) || !isCut(third); key++) {
-    await cluster.settled(client.put(`key-${key}`, '.'.repeat(10_000)))
+    await cluster.waitFor(client.put(`key-${key}`, '.'.repeat(10_000)))
     await cluster.time.pass(50)
   }
   return { cluster, shard, leader, follower, third }
@@ -46,16 +46,16 @@ async function stallTransfer({ cluster, leader, follower }: Lagging): Promise<vo
 }
 
 async function handOver({ cluster, shard, leader, third }: Lagging): Promise<void> {
-  const heir = third.node.store.replica(shard)!
-  leader.node.store.replica(shard)!.raft.transferLeader(heir.id)
+  const successor = third.node.store.replica(shard)!
+  leader.node.store.replica(shard)!.raft.transferLeader(successor.id)
   leader.node.driver.touch(shard)
-  await cluster.time.until(() => heir.raft.isLeader, 'the new leader')
+  await cluster.time.until(() => successor.raft.isLeader, 'the new leader')
 }
 
 /** With the old leader gone, a write needs the follower. */
 async function assertWritable({ cluster, shard, leader, third }: Lagging): Promise<void> {
   cluster.network.isolate(leader.id)
-  await cluster.settled(cluster.client(third.id).put('after', 'the change'), PROMPT_MS)
+  await cluster.waitFor(cluster.client(third.id).put('after', 'the change'), PROMPT_MS)
   cluster.network.tap = () => 'pass'
   cluster.network.heal()
   cluster.network.release()

@@ -31,7 +31,7 @@ async function laggingCluster(seed: number, settings: Settings = {}) {
   assert(shard !== undefined)
   const { node: leader } = cluster.leader(shard)
   const follower = cluster.running.find(({ id }) => id !== leader.id && id !== 1) ?? cluster.node(1)
-  await cluster.settled(cluster.client(leader.id).put('first', 'of all'))
+  await cluster.waitFor(cluster.client(leader.id).put('first', 'of all'))
   const last = follower.directory.raftLog.shard(shard).lastIndex()
   cluster.crash(follower.id)
   await write(cluster, leader, 'while down')
@@ -45,7 +45,7 @@ async function write(cluster: RigCluster, gateway: RigNode, what: string): Promi
   const filler = what.padEnd(2_000, '.')
   for (let round = 0; round < 20; round++) {
     const puts = Array.from({ length: 10 }, (_, i) => client.put(`key-${i}`, `${round} ${filler}`))
-    for (const put of puts) await cluster.settled(put)
+    for (const put of puts) await cluster.waitFor(put)
   }
 }
 
@@ -65,11 +65,11 @@ describe('a follower far behind', () => {
     await cluster.assertEqualReplicas(shard)
     assert(follower.directory.raftLog.shard(shard).firstIndex() > last + 1, 'it came by a snapshot')
     // It continues from the log, and can lead.
-    await cluster.settled(cluster.client(leader.id).put('later', 'by log'))
+    await cluster.waitFor(cluster.client(leader.id).put('later', 'by log'))
     cluster.crash(leader.id)
     await cluster.ready()
-    assert.equal(await cluster.settled(cluster.client(follower.id).get('later')), 'by log')
-    assert.equal(await cluster.settled(cluster.client(follower.id).get('first')), 'of all')
+    assert.equal(await cluster.waitFor(cluster.client(follower.id).get('later')), 'by log')
+    assert.equal(await cluster.waitFor(cluster.client(follower.id).get('first')), 'of all')
     cluster.assertHealthy()
   })
 
@@ -173,7 +173,7 @@ describe('a follower far behind', () => {
       await cluster.assertEqualReplicas(shard, PATIENCE_MS)
       const { header } = await asked.lastCall.returnValue
       assert.equal(header.firstChunk, 0)
-      assert.equal((await cluster.settled(segmentsOf(follower))).size, 1)
+      assert.equal((await cluster.waitFor(segmentsOf(follower))).size, 1)
       cluster.assertHealthy()
     })
 
@@ -182,7 +182,7 @@ describe('a follower far behind', () => {
       cluster.crash(leader.id)
       await cluster.ready()
       await cluster.assertEqualReplicas(shard, PATIENCE_MS)
-      assert.equal((await cluster.settled(segmentsOf(follower))).size, 1)
+      assert.equal((await cluster.waitFor(segmentsOf(follower))).size, 1)
     })
   })
 
@@ -217,7 +217,7 @@ describe('a follower far behind', () => {
         await cluster.start(follower.id)
         await cluster.time.until(() => chunks > 0, 'a snapshot on its way')
         // Entries after the snapshot arrive too.
-        await cluster.settled(cluster.client(leader.id).put('later', 'by log'))
+        await cluster.waitFor(cluster.client(leader.id).put('later', 'by log'))
         await cluster.time.until(() => crashed, 'the crash')
         await cluster.start(follower.id)
         await cluster.assertEqualReplicas(shard)

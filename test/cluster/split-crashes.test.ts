@@ -19,7 +19,7 @@ async function filled(nodes: number, seed: number, settings = {}): Promise<RigCl
   const all = { ...ONE_SHARD, ...settings }
   const cluster = await RigCluster.started({ nodes, seed, settings: all })
   const client = cluster.client(1)
-  await cluster.settled(Promise.all(names.map((name) => client.put(name, name))))
+  await cluster.waitFor(Promise.all(names.map((name) => client.put(name, name))))
   return cluster
 }
 
@@ -41,7 +41,7 @@ describe('a crash around a split', () => {
       const latest = new Map<string, string>()
       const write = async (value: number): Promise<void> => {
         for (const name of names) {
-          await cluster.settled(client.put(name, String(value)))
+          await cluster.waitFor(client.put(name, String(value)))
           latest.set(name, String(value))
         }
       }
@@ -55,7 +55,7 @@ describe('a crash around a split', () => {
       await cluster.ready()
       const reader = cluster.client(1)
       for (const [name, value] of latest) {
-        assert.equal(await cluster.settled(reader.get(name)), value, name)
+        assert.equal(await cluster.waitFor(reader.get(name)), value, name)
       }
       cluster.assertHealthy()
     }
@@ -83,7 +83,7 @@ describe('a crash around a split', () => {
     await cluster.time.until(() => cluster.shards.length === 2, 'both halves on the map')
     await cluster.ready()
     const reader = cluster.client(1)
-    for (const name of names) assert.equal(await cluster.settled(reader.get(name)), name)
+    for (const name of names) assert.equal(await cluster.waitFor(reader.get(name)), name)
     cluster.assertHealthy()
   })
 })
@@ -130,13 +130,13 @@ describe('a node', () => {
     const child = await splitShard(cluster, shard!)
     await cluster.ready()
     const client = cluster.client(leader.id)
-    await cluster.settled(Promise.all(names.map((name) => client.put(name, 'newer'))))
-    await cluster.settled(node.node.driver.pump.checkpoint())
+    await cluster.waitFor(Promise.all(names.map((name) => client.put(name, 'newer'))))
+    await cluster.waitFor(node.node.driver.pump.checkpoint())
     // As after a crash while a snapshot advanced the parent past a split that the engine did not
     // have yet.
     const { engine } = node.directory
-    await cluster.settled(engine.write(new WriteBatch().delete(metaKey(child))))
-    await cluster.settled(engine.flush())
+    await cluster.waitFor(engine.write(new WriteBatch().delete(metaKey(child))))
+    await cluster.waitFor(engine.flush())
     cluster.crash(node.id)
     await cluster.start(node.id)
     const before = node.directory.raftLog.shard(child).replica
@@ -145,7 +145,7 @@ describe('a node', () => {
       'a replica with an id of its own',
       120_000,
     )
-    for (const name of names) assert.equal(await cluster.settled(client.get(name)), 'newer')
+    for (const name of names) assert.equal(await cluster.waitFor(client.get(name)), 'newer')
     cluster.assertHealthy()
   })
 
@@ -155,17 +155,17 @@ describe('a node', () => {
     const { node: leader } = cluster.leader(shard!)
     const node = cluster.running.find(({ id }) => id !== leader.id)!
     const expected = shardId(shard! + 1)
-    await cluster.settled(node.directory.raftLog.drop(expected, replicaId(1_000)))
+    await cluster.waitFor(node.directory.raftLog.drop(expected, replicaId(1_000)))
     assert.equal(await splitShard(cluster, shard!), expected)
     await cluster.ready()
     const client = cluster.client(leader.id)
-    for (const name of names) assert.equal(await cluster.settled(client.get(name)), name)
+    for (const name of names) assert.equal(await cluster.waitFor(client.get(name)), name)
     assert.equal(node.node.store.replica(expected), undefined)
-    await cluster.settled(node.node.driver.pump.caughtUp())
+    await cluster.waitFor(node.node.driver.pump.caughtUp())
     const { machine } = node.node.store.replica(shard!)!
     const { range } = cluster.running[0]!.node.cluster.view.shards.byShard(expected)!
     for (const bounds of versionRangesOf(machine.segment, [DEFAULT_KEYSPACE], range)) {
-      assert.deepEqual(await cluster.settled(node.directory.engine.iterate(bounds)), [])
+      assert.deepEqual(await cluster.waitFor(node.directory.engine.iterate(bounds)), [])
     }
     cluster.assertHealthy()
   })
@@ -176,9 +176,9 @@ describe('a node', () => {
     const node = crashFollower(cluster, shard!)
     const child = await splitShard(cluster, shard!)
     await cluster.ready()
-    let holdsBack = true
+    let isDelayed = true
     cluster.network.tap = ({ to, envelopes }) => {
-      if (!holdsBack || to !== node.id) return 'pass'
+      if (!isDelayed || to !== node.id) return 'pass'
       const kept = envelopes.filter((envelope) => envelope.shard !== shard)
       ;(envelopes as RaftEnvelope[]).splice(0, envelopes.length, ...kept)
       return 'pass'
@@ -190,7 +190,7 @@ describe('a node', () => {
     )
     await cluster.time.pass(5_000)
     assert.equal(node.node.store.replica(child), undefined)
-    holdsBack = false
+    isDelayed = false
     for (const one of [shard!, child]) await cluster.assertEqualReplicas(one)
     const segments = [shard!, child].map((one) => node.node.store.replica(one)!.machine.segment)
     assert.equal(segments[0], segments[1])

@@ -21,14 +21,14 @@ async function filled(seed: number, settings = {}): Promise<RigCluster> {
     settings: { ...ONE_SHARD, ...settings },
   })
   const client = cluster.client(1)
-  await cluster.settled(Promise.all(names.map((name) => client.put(name, name))))
+  await cluster.waitFor(Promise.all(names.map((name) => client.put(name, name))))
   return cluster
 }
 
 async function assertAll(cluster: RigCluster): Promise<void> {
   for (const { id } of cluster.running) {
     const client = cluster.client(id)
-    const found = await cluster.settled(Promise.all(names.map((name) => client.get(name))))
+    const found = await cluster.waitFor(Promise.all(names.map((name) => client.get(name))))
     assert.deepEqual(found, names)
   }
 }
@@ -86,7 +86,7 @@ describe('a transaction', () => {
   }
 
   const bothOf = async (cluster: RigCluster, keys: readonly string[]) =>
-    cluster.settled(Promise.all(keys.map((key) => cluster.client(3).get(key))))
+    cluster.waitFor(Promise.all(keys.map((key) => cluster.client(3).get(key))))
 
   it('of one shard, resent through another gateway after a split, gets the recorded outcome', async () => {
     const cluster = await filled(30)
@@ -94,14 +94,14 @@ describe('a transaction', () => {
     const first = cluster.client(1)
     const header = first.header()
     const texts = Object.fromEntries(keys.map((key) => [key, 'once']))
-    assert.equal(await cluster.settled(first.putAll(texts, header)), true)
+    assert.equal(await cluster.waitFor(first.putAll(texts, header)), true)
     await splitShard(cluster, cluster.shards[0]!)
     await cluster.ready()
     // Another client writes in between: a second application would show.
-    await cluster.settled(cluster.client(3).put(keys[0], 'later'))
+    await cluster.waitFor(cluster.client(3).put(keys[0], 'later'))
     const again = { ...header, resent: true }
     const other = Object.assign(cluster.client(2), { client: first.client })
-    assert.equal(await cluster.settled(other.putAll(texts, again)), true)
+    assert.equal(await cluster.waitFor(other.putAll(texts, again)), true)
     assert.deepEqual(await bothOf(cluster, keys), ['later', 'once'])
   })
 
@@ -114,8 +114,8 @@ describe('a transaction', () => {
     await cluster.ready()
     const texts = Object.fromEntries(keys.map((key) => [key, 'never']))
     for (let attempt = 0; attempt < 2; attempt++) {
-      const answer = client.putAll(texts, { ...header, resent: true })
-      await assert.rejects(cluster.settled(answer), { code: 'RETRY' })
+      const response = client.putAll(texts, { ...header, resent: true })
+      await assert.rejects(cluster.waitFor(response), { code: 'RETRY' })
     }
     assert.deepEqual(await bothOf(cluster, keys), keys)
   })
@@ -128,21 +128,21 @@ describe('a transaction', () => {
       await beginSplit(cluster, shard!)
       const client = cluster.client(2)
       let value = 0
-      let refused = 0
+      let rejected = 0
       const endMs = cluster.time.nowMs + 2_000
       while (cluster.time.nowMs < endMs) {
         const text = String(++value)
         const texts = Object.fromEntries(keys.map((key) => [key, text]))
         try {
-          await cluster.settled(client.putAll(texts))
+          await cluster.waitFor(client.putAll(texts))
         } catch {
-          refused++
+          rejected++
         }
         const found = await bothOf(cluster, keys)
         assert.equal(found[0], found[1])
       }
       assert.equal(cluster.shards.length, 2)
-      assert(refused <= 1, `${refused} of ${value} were rejected`)
+      assert(rejected <= 1, `${rejected} of ${value} were rejected`)
     }
   })
 
@@ -161,10 +161,10 @@ describe('a transaction', () => {
       return 'pass'
     }
     const texts = Object.fromEntries(keys.map((key) => [key, 'once']))
-    const answer = cluster.client(gateway!.id).putAll(texts)
+    const response = cluster.client(gateway!.id).putAll(texts)
     await cluster.time.until(() => cut, 'the request on its way')
     await cluster.time.pass(50)
-    const split = await cluster.settled(
+    const split = await cluster.waitFor(
       other!.node.membership.placement.propose({
         kind: 'operator-add',
         at: other!.node.clock.now(),
@@ -180,9 +180,9 @@ describe('a transaction', () => {
     await cluster.time.until(() => gateway!.node.cluster.view.shards.size === 2, 'the map update')
     // A leader change triggers the resend.
     cluster.crash(leader.id)
-    assert.equal(await cluster.settled(answer), true)
+    assert.equal(await cluster.waitFor(response), true)
     const found = keys.map((key) => cluster.client(gateway!.id).get(key))
-    assert.deepEqual(await cluster.settled(Promise.all(found)), ['once', 'once'])
+    assert.deepEqual(await cluster.waitFor(Promise.all(found)), ['once', 'once'])
   })
 
   it('that is prepared delays a split, and is recovered if its coordinator never finishes it', async () => {
@@ -193,11 +193,11 @@ describe('a transaction', () => {
     const id = operationId(1, now + 60 * SECOND)
     const participants = [{ shard: shard!, token: tokenOfName(low) }]
     const held = prepare(id, [put(low, 'held', { keyspace: DEFAULT_KEYSPACE })], { participants })
-    const vote = await cluster.settled(submit(cluster, shard!, held))
+    const vote = await cluster.waitFor(submit(cluster, shard!, held))
     assert.equal(vote.kind === 'participant' && vote.response.kind, 'prepared')
     const child = await splitShard(cluster, shard!)
     // All participants had voted yes, so it is committed.
-    assert.equal(await cluster.settled(cluster.client(2).get(low)), 'held')
+    assert.equal(await cluster.waitFor(cluster.client(2).get(low)), 'held')
     await cluster.ready()
     for (const one of [shard!, child]) await cluster.assertEqualReplicas(one)
   })
@@ -212,15 +212,15 @@ describe('reads across a split', () => {
     let cursor: Uint8Array = new Uint8Array(0)
     for (let page = 0; ; page++) {
       if (page === 2) await splitShard(cluster, shard!)
-      const answer = await cluster.settled(client.ask({ scan: { limit: 5, cursor } }))
-      for (const { key, value } of answer.scan!.rows ?? []) {
+      const response = await cluster.waitFor(client.ask({ scan: { limit: 5, cursor } }))
+      for (const { key, value } of response.scan!.rows ?? []) {
         assert.equal(Buffer.from(key!).toString(), value!.string)
         found.push(value!.string!)
       }
-      cursor = answer.scan!.cursor ?? cursor
+      cursor = response.scan!.cursor ?? cursor
       // Writes after the first page's timestamp must not appear.
-      await cluster.settled(client.put(names[page % names.length]!, names[page % names.length]!))
-      if (answer.scan!.cursor == null || answer.scan!.cursor.length === 0) break
+      await cluster.waitFor(client.put(names[page % names.length]!, names[page % names.length]!))
+      if (response.scan!.cursor == null || response.scan!.cursor.length === 0) break
     }
     assert.deepEqual(found.sort(), [...names].sort())
   })
@@ -229,16 +229,16 @@ describe('reads across a split', () => {
     const cluster = await filled(81)
     const [shard] = cluster.shards
     const client = cluster.client(1)
-    const before = await cluster.settled(client.put(names[0]!, 'before'))
-    await cluster.settled(Promise.all(names.map((name) => client.put(name, `${name} after`))))
+    const before = await cluster.waitFor(client.put(names[0]!, 'before'))
+    await cluster.waitFor(Promise.all(names.map((name) => client.put(name, `${name} after`))))
     await splitShard(cluster, shard!)
     await cluster.ready()
     for (const { id } of cluster.running) {
       const reader = cluster.client(id)
       for (const name of names.slice(1)) {
-        assert.equal(await cluster.settled(reader.get(name, before)), name)
+        assert.equal(await cluster.waitFor(reader.get(name, before)), name)
       }
-      assert.equal(await cluster.settled(reader.get(names[0]!, before)), 'before')
+      assert.equal(await cluster.waitFor(reader.get(names[0]!, before)), 'before')
     }
   })
 })
@@ -247,12 +247,12 @@ describe('a hibernating shard', () => {
   it('wakes to be split, and both halves hibernate afterwards', async () => {
     const cluster = await filled(90, { raftHibernateAfter: '500ms' })
     const [shard] = cluster.shards
-    const asleep = (): boolean => cluster.running.every(({ node }) => node.driver.awakeCount === 1)
-    await cluster.time.until(asleep, 'sleep', 60_000)
+    const hibernating = (): boolean => cluster.running.every(({ node }) => node.driver.awakeCount === 1)
+    await cluster.time.until(hibernating, 'sleep', 60_000)
     const child = await splitShard(cluster, shard!)
     await cluster.ready()
     await assertAll(cluster)
-    await cluster.time.until(asleep, 'both halves to hibernate', 60_000)
+    await cluster.time.until(hibernating, 'both halves to hibernate', 60_000)
     // While hibernating they still serve requests and detect a node failure.
     const { node: leader } = cluster.leader(child)
     cluster.crash(leader.id)
@@ -270,12 +270,12 @@ describe('garbage of both halves', () => {
     const { node } = cluster.node(1)
     const keep = { kind: 'alter-keyspace', name: 'default', id: 0, retentionMs: 10_000 } as const
     const changes = { transactionLifetimeMs: 1_000 }
-    await cluster.settled(node.membership.placement.propose({ kind: 'set-settings', changes }))
-    await cluster.settled(
+    await cluster.waitFor(node.membership.placement.propose({ kind: 'set-settings', changes }))
+    await cluster.waitFor(
       node.membership.placement.propose({ ...keep, policy: undefined, quotaBytes: undefined }),
     )
     for (let round = 0; round < 3; round++) {
-      await cluster.settled(Promise.all(names.map((name) => client.put(name, `${round}`))))
+      await cluster.waitFor(Promise.all(names.map((name) => client.put(name, `${round}`))))
     }
     const child = await splitShard(cluster, shard!)
     await cluster.ready()
@@ -287,12 +287,12 @@ describe('garbage of both halves', () => {
     const historyOf = async (id: number): Promise<number> => {
       const { engine } = cluster.node(id).directory
       const rows = engine.iterate({ gte: Buffer.of(0x11), lt: Buffer.of(0x12) })
-      return (await cluster.settled(rows)).length
+      return (await cluster.waitFor(rows)).length
     }
     assert.notEqual(await historyOf(1), 0)
     await cluster.time.pass(90_000)
     for (const { id } of cluster.running) assert.equal(await historyOf(id), 0)
-    await cluster.settled(Promise.all(names.map((name) => client.get(name))))
+    await cluster.waitFor(Promise.all(names.map((name) => client.get(name))))
     cluster.assertHealthy()
   })
 })
@@ -309,7 +309,7 @@ describe('a watch across a split', () => {
         if (i === 40) await beginSplit(cluster, shard!)
         if (i === 120 && round % 2 === 1) watch.stop()
         const name = names[i % names.length]!
-        await cluster.settled(client.put(name, String(i)))
+        await cluster.waitFor(client.put(name, String(i)))
         written.set(name, [...(written.get(name) ?? []), String(i)])
         await cluster.time.pass(10)
       }
@@ -356,9 +356,9 @@ describe('a follower that missed a split', () => {
     const client = cluster.client(leader.id)
     const filler = '.'.repeat(4_000)
     for (let round = 0; round < 30; round++) {
-      await cluster.settled(Promise.all(names.map((name) => client.put(`${name}!`, filler))))
+      await cluster.waitFor(Promise.all(names.map((name) => client.put(`${name}!`, filler))))
     }
-    await cluster.settled(Promise.all(names.map((name) => client.put(name, name))))
+    await cluster.waitFor(Promise.all(names.map((name) => client.put(name, name))))
     await cluster.time.pass(2_000)
     assert(leader.directory.raftLog.shard(shard!).firstIndex() > last + 1)
     await cluster.start(follower.id)
@@ -385,7 +385,7 @@ describe('a follower that missed a split', () => {
     const client = cluster.client(leader.id)
     const filler = '.'.repeat(4_000)
     for (let round = 0; round < 30; round++) {
-      await cluster.settled(Promise.all(names.map((name) => client.put(`${name}!`, filler))))
+      await cluster.waitFor(Promise.all(names.map((name) => client.put(`${name}!`, filler))))
     }
     await cluster.time.until(() => log.firstIndex() > last + 1, 'the log is behind the follower')
     // The child's leader stays down, so the follower can learn of the child only from the third
@@ -407,7 +407,7 @@ describe('a follower that missed a split', () => {
     const child = await splitShard(cluster, shard!)
     await cluster.ready()
     const client = cluster.client(leader.id)
-    await cluster.settled(Promise.all(names.map((name) => client.put(name, name))))
+    await cluster.waitFor(Promise.all(names.map((name) => client.put(name, name))))
     await cluster.start(follower.id)
     for (const one of [shard!, child]) await cluster.assertEqualReplicas(one)
     const segmentOf = (one: ShardId) => follower.node.store.replica(one)!.machine.segment

@@ -14,20 +14,20 @@ describe('the status of a cluster', () => {
     const service = adminService(node, { clock: time, scheduler: time })
     const call = { request: {}, getDeadline: () => Infinity } as never
     const nodes = new Promise<wire.NodeInfo.$Properties[]>((resolve) => {
-      const answered = (_: unknown, answer: wire.ListNodesResponse.$Properties): void =>
-        resolve(answer.nodes ?? [])
-      service.ListNodes(call, answered as never)
+      const responded = (_: unknown, response: wire.ListNodesResponse.$Properties): void =>
+        resolve(response.nodes ?? [])
+      service.ListNodes(call, responded as never)
     })
-    const states = (await cluster.settled(nodes)).map(({ id, liveness }) => [id, liveness])
+    const states = (await cluster.waitFor(nodes)).map(({ id, liveness }) => [id, liveness])
     assert.deepEqual(states, [
       [1, 'unknown'],
       [2, 'unknown'],
       [3, 'up'],
     ])
     const status = new Promise<wire.StatusResponse.$Properties>((resolve) => {
-      service.Status(call, ((_: unknown, answer: never) => resolve(answer)) as never)
+      service.Status(call, ((_: unknown, response: never) => resolve(response)) as never)
     })
-    assert.equal((await cluster.settled(status)).nodesUp, 1)
+    assert.equal((await cluster.waitFor(status)).nodesUp, 1)
     cluster.assertHealthy()
   })
 
@@ -39,9 +39,9 @@ describe('the status of a cluster', () => {
       const service = adminService(node, { clock: time, scheduler: time })
       const call = { request: {}, getDeadline: () => Infinity } as never
       const status = new Promise<wire.StatusResponse.$Properties>((resolve) => {
-        service.Status(call, ((_: unknown, answer: never) => resolve(answer)) as never)
+        service.Status(call, ((_: unknown, response: never) => resolve(response)) as never)
       })
-      return (await cluster.settled(status)).nodesUp
+      return (await cluster.waitFor(status)).nodesUp
     }
     assert.deepEqual([await upAs(1), await upAs(2), await upAs(3)], [3, 3, 3])
     cluster.crash(3)

@@ -18,7 +18,7 @@ describe('a suspended machine', () => {
     cluster = await RigCluster.started({ nodes, settings: SETTINGS })
     await cluster.time.pass(2_000)
     leader = cluster.leader(cluster.shards[0]!).node
-    await cluster.settled(cluster.client(leader.id).put('key', 'old'))
+    await cluster.waitFor(cluster.client(leader.id).put('key', 'old'))
   }
 
   afterEach(() => cluster.assertHealthy())
@@ -38,7 +38,7 @@ describe('a suspended machine', () => {
     leader.time.suspend()
     cluster.network.isolate(leader.id)
     await cluster.time.pass(5_000)
-    await cluster.settled(cluster.client(others()[0]!.id).put('key', 'new'))
+    await cluster.waitFor(cluster.client(others()[0]!.id).put('key', 'new'))
     await cluster.time.pass(3_000)
     leader.time.wake()
   }
@@ -46,16 +46,16 @@ describe('a suspended machine', () => {
   it('serves no strict read from the lease that it had before', async () => {
     await start(3)
     await overwriteDuringSuspend()
-    await assert.rejects(cluster.settled(cluster.client(leader.id).get('key')))
+    await assert.rejects(cluster.waitFor(cluster.client(leader.id).get('key')))
     cluster.network.heal()
-    assert.equal(await cluster.settled(cluster.client(leader.id).get('key')), 'new')
+    assert.equal(await cluster.waitFor(cluster.client(leader.id).get('key')), 'new')
   })
 
   it('serves no strict read if its wall clock was also set back too far', async () => {
     await start(3)
     await overwriteDuringSuspend()
     leader.time.wallOffsetMicros -= 60_000_000
-    await assert.rejects(cluster.settled(cluster.client(leader.id).get('key')))
+    await assert.rejects(cluster.waitFor(cluster.client(leader.id).get('key')))
   })
 
   it('gets no lease from heartbeat responses that were buffered before the suspend', async () => {
@@ -68,7 +68,7 @@ describe('a suspended machine', () => {
     await cluster.time.pass(5)
     await overwriteDuringSuspend()
     await cluster.time.pass(1)
-    await assert.rejects(cluster.settled(cluster.client(leader.id).get('key')))
+    await assert.rejects(cluster.waitFor(cluster.client(leader.id).get('key')))
   })
 
   it('counts the suspend against the staleness of stale and snapshot reads', async () => {
@@ -76,7 +76,7 @@ describe('a suspended machine', () => {
     await overwriteDuringSuspend()
     const read = async (options: wire.GetRequest.$Properties): Promise<unknown> => {
       const asked = cluster.client(leader.id).ask({ get: { key: KEY, ...options } })
-      return (await cluster.settled(asked)).get!.row?.value?.string
+      return (await cluster.waitFor(asked)).get!.row?.value?.string
     }
     const recent = { consistency: CONSISTENCY_STALE, maxStalenessMs: 2_000 }
     await assert.rejects(read(recent), { code: 'NO_QUORUM' })
@@ -93,12 +93,12 @@ describe('a suspended machine', () => {
     await start(3)
     const gateway = others()[0]!
     const scan = async (): Promise<unknown> => {
-      const { scan: page } = await cluster.settled(cluster.client(gateway.id).ask({ scan: {} }))
+      const { scan: page } = await cluster.waitFor(cluster.client(gateway.id).ask({ scan: {} }))
       return page!.rows![0]!.value!.string
     }
     gateway.time.suspend()
     await cluster.time.pass(5_000)
-    await cluster.settled(cluster.client(leader.id).put('key', 'new'))
+    await cluster.waitFor(cluster.client(leader.id).put('key', 'new'))
     await cluster.time.pass(3_000)
     gateway.time.wake()
     await assert.rejects(scan(), { code: 'NO_QUORUM' })
@@ -125,18 +125,18 @@ describe('a suspended machine', () => {
     const isVoter = ({ node }: RigNode): boolean => node.store.placement !== undefined
     await cluster.time.until(() => cluster.running.every(isVoter), 'five placement members', 60_000)
     leader = cluster.leader(shard).node
-    const sleepers = [leader, others().find(({ node }) => node.store.replica(shard) !== undefined)!]
-    for (const { time } of sleepers) time.suspend()
-    cluster.network.isolate(...sleepers.map(({ id }) => nodeId(id)))
+    const suspended = [leader, others().find(({ node }) => node.store.replica(shard) !== undefined)!]
+    for (const { time } of suspended) time.suspend()
+    cluster.network.isolate(...suspended.map(({ id }) => nodeId(id)))
     await cluster.time.pass(25_000)
-    for (const { time } of sleepers) time.wake()
+    for (const { time } of suspended) time.wake()
     const client = cluster.client(leader.id)
     const expiry = leader.node.clock.peek() + 30_000_000
     const header = { id: { sequence: 1, expiry }, lowWater: 0, resent: false }
     const early = [client.put('key', 'lost', header), client.get('key')]
     const late = new Promise((resolve) => leader.time.after(500, () => resolve(client.get('key'))))
     const results = Promise.allSettled([...early, late])
-    const states = (await cluster.settled(results)).map(({ status }) => status)
+    const states = (await cluster.waitFor(results)).map(({ status }) => status)
     assert.deepEqual(states, ['rejected', 'rejected', 'rejected'])
     const { raft } = leader.node.store.replica(shard)!
     await cluster.time.until(() => !raft.isLeader, 'the old leader steps down')
@@ -150,7 +150,7 @@ describe('a suspended machine', () => {
       const put = (sequence: number): Promise<unknown> => {
         const expiry = inAMinute()
         const header = { id: { sequence, expiry } }
-        return cluster.settled(
+        return cluster.waitFor(
           client.ask({ put: { header, key: KEY, value: { string: 'x' }, expiry } }),
         )
       }
@@ -159,10 +159,10 @@ describe('a suspended machine', () => {
       for (const { time } of cluster.running) time.suspend()
       await cluster.time.pass(3_600_000)
       for (const { time } of cluster.running) time.wake()
-      assert.equal(await cluster.settled(client.get('key')), undefined)
+      assert.equal(await cluster.waitFor(client.get('key')), undefined)
       await put(2)
       await cluster.time.pass(7_000)
-      assert.equal(await cluster.settled(client.get('key')), 'x')
+      assert.equal(await cluster.waitFor(client.get('key')), 'x')
       assert.deepEqual(terms(), before)
     })
   }
@@ -172,11 +172,11 @@ describe('a suspended machine', () => {
     const client = cluster.client(leader.id)
     const expiry = leader.time.wallMicros() + 2_000_000
     const put = { header: client.header(), key: KEY, value: { string: 'x' }, expiry }
-    await cluster.settled(client.ask({ put }))
+    await cluster.waitFor(client.ask({ put }))
     for (const { time } of cluster.running) time.suspend()
     await cluster.time.pass(4_000)
     for (const { time } of cluster.running) time.wake()
-    assert.equal(await cluster.settled(client.get('key')), undefined)
+    assert.equal(await cluster.waitFor(client.get('key')), undefined)
   })
 
   for (const stepMs of [100, -100, 3_600_000]) {
@@ -184,7 +184,7 @@ describe('a suspended machine', () => {
       await start(3)
       const before = terms()
       for (const { time } of cluster.running) time.wallOffsetMicros += stepMs * 1000
-      assert.equal(await cluster.settled(cluster.client(leader.id).get('key')), 'old')
+      assert.equal(await cluster.waitFor(cluster.client(leader.id).get('key')), 'old')
       await cluster.time.pass(7_000)
       assert.deepEqual(terms(), before)
     })

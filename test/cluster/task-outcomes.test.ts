@@ -46,13 +46,13 @@ describe('the outcome of a move task', () => {
 
   it('is done when an only replica has moved, though both nodes had a voter meanwhile', async () => {
     const [move] = possibleMoves()
-    assert.deepEqual(await ended(await cluster.settled(begin(move!))), ['done', ''])
+    assert.deepEqual(await ended(await cluster.waitFor(begin(move!))), ['done', ''])
     assert.deepEqual(holders(), [move!.to])
   })
 
   it('is failed when another task took the replica elsewhere', async () => {
     const moves = possibleMoves()
-    const [first, second] = await cluster.settled(Promise.all(moves.map(begin)))
+    const [first, second] = await cluster.waitFor(Promise.all(moves.map(begin)))
     assert.deepEqual(await ended(first!), ['done', ''])
     const note = '1 of 1 moves were no longer applicable: the replicas of shard 1 changed'
     assert.deepEqual(await ended(second!), ['failed', note])

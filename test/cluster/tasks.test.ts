@@ -23,27 +23,27 @@ describe('the tasks of a cluster', () => {
   afterEach(() => cluster.assertHealthy())
 
   const gateway = (id = 4) => cluster.node(id).node
-  const settled = <Value>(promise: Promise<Value>): Promise<Value> => cluster.settled(promise)
+  const waitFor = <Value>(promise: Promise<Value>): Promise<Value> => cluster.waitFor(promise)
   const drain = (node: number, more: object = {}, through = 4) =>
-    settled(drainNode(gateway(through), new wire.DrainNodeRequest({ by: 'ada', node, ...more })))
+    waitFor(drainNode(gateway(through), new wire.DrainNodeRequest({ by: 'ada', node, ...more })))
   const move = (from: number, to: number, more: object = {}) => {
     const request = new wire.MoveReplicaRequest({ by: 'ada', shard, from, to, ...more })
-    return settled(moveReplica(gateway(), request))
+    return waitFor(moveReplica(gateway(), request))
   }
   const undrain = (node: number) =>
-    settled(undrainNode(gateway(), new wire.UndrainNodeRequest({ node })))
+    waitFor(undrainNode(gateway(), new wire.UndrainNodeRequest({ node })))
   const lead = (to: number, plan = false) => {
-    return settled(transferLeader(gateway(), new wire.TransferLeaderRequest({ shard, to, plan })))
+    return waitFor(transferLeader(gateway(), new wire.TransferLeaderRequest({ shard, to, plan })))
   }
   const cancel = (id: number) =>
-    settled(cancelTask(gateway(), new wire.CancelTaskRequest({ id, by: 'bob' })))
+    waitFor(cancelTask(gateway(), new wire.CancelTaskRequest({ id, by: 'bob' })))
 
   const onMap = (): Descriptor => gateway().cluster.view.shards.byShard(shard)!
   const holders = (): number[] => onMap().replicas.map(({ node }) => node)
   const free = (): number => [1, 2, 3, 4].find((id) => !holders().includes(id))!
   const intentOf = (id: number) => gateway().cluster.view.node(nodeId(id))?.intent
 
-  async function refused(promise: Promise<unknown>, code: ErrorCode, message: RegExp) {
+  async function rejected(promise: Promise<unknown>, code: ErrorCode, message: RegExp) {
     await assert.rejects(promise, (error) => {
       assert.ok(error instanceof RingKvError, String(error))
       assert.equal(error.code, code, error.message)
@@ -64,7 +64,7 @@ describe('the tasks of a cluster', () => {
     const failures = [planned.failuresBefore, planned.failuresDuring, planned.failuresAfter]
     assert.deepEqual(failures, [1, 1, 1])
     assert.equal(planned.task, undefined)
-    assert.deepEqual(await settled(listTasks(gateway())), [])
+    assert.deepEqual(await waitFor(listTasks(gateway())), [])
 
     const { task, existed } = await drain(4)
     assert.deepEqual([task?.state, task?.text, existed], ['running', 'drain node 4', false])
@@ -72,69 +72,69 @@ describe('the tasks of a cluster', () => {
     const again = await drain(4, {}, 1)
     assert.deepEqual([again.task?.id, again.existed], [task?.id, true])
     assert.equal(intentOf(4), 'draining')
-    const [listed] = await settled(listTasks(gateway(2)))
+    const [listed] = await waitFor(listTasks(gateway(2)))
     assert.equal(listed?.left, held.length)
 
     assert.deepEqual(await undrain(4), { task: task?.id })
     assert.equal(intentOf(4), 'member')
     assert.deepEqual(await undrain(4), { wasMember: true })
-    const [ended] = await settled(listTasks(gateway()))
+    const [ended] = await waitFor(listTasks(gateway()))
     assert.deepEqual([ended?.state, ended?.by], ['cancelled', 'ada'])
-    const last = (await settled(listEvents(gateway()))).findLast(({ kind }) => kind === 'task')
+    const last = (await waitFor(listEvents(gateway()))).findLast(({ kind }) => kind === 'task')
     assert.deepEqual([last?.text, last?.state], ['drain node 4', 'cancelled'])
   })
 
   it('are rejected immediately if they cannot finish, naming the shard', async () => {
-    await refused(drain(9), 'NOT_FOUND', /there is no node 9/)
-    await refused(drain(4, { remove: true, lost: true }), 'CONFLICT', /node 4 is up/)
-    await refused(undrain(9), 'NOT_FOUND', /there is no node 9/)
-    await refused(move(1, 9), 'NOT_FOUND', /there is no node 9/)
-    await refused(cancel(7), 'NOT_FOUND', /there is no task 7/)
-    await refused(lead(free()), 'CONFLICT', /has no voter/)
+    await rejected(drain(9), 'NOT_FOUND', /there is no node 9/)
+    await rejected(drain(4, { remove: true, lost: true }), 'CONFLICT', /node 4 is up/)
+    await rejected(undrain(9), 'NOT_FOUND', /there is no node 9/)
+    await rejected(move(1, 9), 'NOT_FOUND', /there is no node 9/)
+    await rejected(cancel(7), 'NOT_FOUND', /there is no task 7/)
+    await rejected(lead(free()), 'CONFLICT', /has no voter/)
     const [first, second] = holders()
-    await refused(move(first!, second!, { plan: true }), 'CONFLICT', /is on node \d already/)
-    await refused(move(first!, second!), 'CONFLICT', /is on node \d already/)
+    await rejected(move(first!, second!, { plan: true }), 'CONFLICT', /is on node \d already/)
+    await rejected(move(first!, second!), 'CONFLICT', /is on node \d already/)
     // With the fourth node draining, no node could take the replicas of a third one.
     await drain(4)
-    await refused(drain(3), 'CONFLICT', /no node is left to take the replica of shard \d/)
+    await rejected(drain(3), 'CONFLICT', /no node is left to take the replica of shard \d/)
     assert.equal(intentOf(3), 'member')
   })
 
   it('report which nodes can be removed', async () => {
     const check = async (...nodes: number[]) => {
       const request = new wire.CheckRemovalRequest({ nodes })
-      return (await settled(checkRemoval(gateway(), request))).problems ?? []
+      return (await waitFor(checkRemoval(gateway(), request))).problems ?? []
     }
     assert.deepEqual(await check(4), [])
     const problems = await check(1, 2)
     assert.deepEqual(problems[0], { code: 'NO_QUORUM', shard: 0, domain: '' })
     assert.ok(problems.length > 1)
-    await refused(check(4, 9), 'NOT_FOUND', /there is no node 9/)
-    await refused(check(), 'INVALID_ARGUMENT', /specify at least one node/)
+    await rejected(check(4, 9), 'NOT_FOUND', /there is no node 9/)
+    await rejected(check(), 'INVALID_ARGUMENT', /specify at least one node/)
   })
 
   it('transfer the leadership of a shard to a node, which keeps it', async () => {
     const before = cluster.leader(shard).node.id
-    const heir = holders().find((id) => id !== before)!
-    assert.deepEqual(await lead(heir, true), { from: before })
+    const transferee = holders().find((id) => id !== before)!
+    assert.deepEqual(await lead(transferee, true), { from: before })
     assert.equal(cluster.leader(shard).node.id, before)
-    assert.deepEqual(await lead(heir), { from: before })
-    assert.equal(cluster.leader(shard).node.id, heir)
+    assert.deepEqual(await lead(transferee), { from: before })
+    assert.equal(cluster.leader(shard).node.id, transferee)
     await cluster.time.pass(20_000)
-    assert.equal(cluster.leader(shard).node.id, heir)
+    assert.equal(cluster.leader(shard).node.id, transferee)
     // A retry finds it already done.
-    assert.deepEqual(await lead(heir), { from: heir })
+    assert.deepEqual(await lead(transferee), { from: transferee })
   })
 
   /** Turns automatic balancing off. */
   async function unbalanced(): Promise<void> {
     const settings = [{ name: 'balance', value: 0 }]
-    await settled(changeSettings(gateway(), new wire.ChangeSettingsRequest({ settings })))
+    await waitFor(changeSettings(gateway(), new wire.ChangeSettingsRequest({ settings })))
   }
 
   async function ended(id: number | null | undefined): Promise<wire.TaskInfo.$Properties> {
     for (;;) {
-      const task = (await settled(listTasks(gateway(1)))).find((each) => each.id === id)
+      const task = (await waitFor(listTasks(gateway(1)))).find((each) => each.id === id)
       if (task?.state !== 'running') return task!
       await cluster.time.pass(500)
     }
@@ -157,7 +157,7 @@ describe('the tasks of a cluster', () => {
     const late = await move(from, to)
     assert.match(late.nothing ?? '', /is on node \d already, and not on node \d/)
     assert.equal(late.task, undefined)
-    const texts = (await settled(listEvents(gateway()))).map(({ text }) => text)
+    const texts = (await waitFor(listEvents(gateway()))).map(({ text }) => text)
     assert.ok(texts.includes(`move shard ${shard} from node ${from} to node ${to}`))
   })
 
@@ -171,8 +171,8 @@ describe('the tasks of a cluster', () => {
       const { state } = await cancel(task!.id!)
       assert.equal((await cancel(task!.id!)).state, state)
       const isWhole = (): boolean => {
-        const { replicas, settled: isSettled } = onMap()
-        return isSettled && replicas.length === 3 && replicas.every(({ role }) => role === 'voter')
+        const { replicas, settled: isFinished } = onMap()
+        return isFinished && replicas.length === 3 && replicas.every(({ role }) => role === 'voter')
       }
       await cluster.time.pass(1_000)
       await cluster.time.until(isWhole, `three voters, cancelled after ${afterMs} ms`, 30_000)
@@ -205,7 +205,7 @@ describe('the tasks of a cluster', () => {
       assert.equal(again.nothing, 'node 4 has already been removed')
     }
     const request = new wire.UndrainNodeRequest({ node: 4 })
-    await refused(settled(undrainNode(gateway(1), request)), 'CONFLICT', /permanently removed/)
+    await rejected(waitFor(undrainNode(gateway(1), request)), 'CONFLICT', /permanently removed/)
   })
 
   it('replace a lost node at once', async () => {
@@ -216,30 +216,30 @@ describe('the tasks of a cluster', () => {
     assert.ok(cluster.time.nowMs < 120_000, 'long before five minutes have passed')
     await cluster.time.pass(3_000)
     // Its last report, such as a full disk, no longer counts as a cluster problem.
-    const { nodes } = await settled(gateway(1).membership.placement.reports())
+    const { nodes } = await waitFor(gateway(1).membership.placement.reports())
     assert.deepEqual(nodes.map(({ node }) => node).sort(), [1, 2, 3])
   })
 
   it('report an unknown outcome for a leader transfer that may still finish', async () => {
     const before = cluster.leader(shard).node.id
-    const heir = holders().find((id) => id !== before)!
-    const asker = [1, 2, 3, 4].find((id) => id !== before && id !== heir)!
+    const transferee = holders().find((id) => id !== before)!
+    const asker = [1, 2, 3, 4].find((id) => id !== before && id !== transferee)!
     let hasLed = false
     cluster.network.tap = ({ kind, to }) => {
-      hasLed ||= cluster.node(heir).node.requests.router.leaderOf(shard)?.node === heir
+      hasLed ||= cluster.node(transferee).node.requests.router.leaderOf(shard)?.node === transferee
       return kind === 'answer' && to === asker ? 'drop' : 'pass'
     }
-    const request = new wire.TransferLeaderRequest({ shard, to: heir })
-    await refused(settled(transferLeader(gateway(asker), request)), 'OUTCOME_UNKNOWN', /may still/)
+    const request = new wire.TransferLeaderRequest({ shard, to: transferee })
+    await rejected(waitFor(transferLeader(gateway(asker), request)), 'OUTCOME_UNKNOWN', /may still/)
     assert.ok(hasLed)
   })
 
   it('do not hang if the transferee is dead', async () => {
     const before = cluster.leader(shard).node.id
-    const heir = holders().find((id) => id !== before && id !== 4)!
-    cluster.crash(heir)
+    const transferee = holders().find((id) => id !== before && id !== 4)!
+    cluster.crash(transferee)
     await cluster.time.pass(2_000)
-    await refused(lead(heir), 'NO_QUORUM', /node \d is unresponsive/)
+    await rejected(lead(transferee), 'NO_QUORUM', /node \d is unresponsive/)
     assert.equal(cluster.leader(shard).node.id, before)
   })
 })

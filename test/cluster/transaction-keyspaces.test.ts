@@ -26,19 +26,19 @@ describe('a transaction in a keyspace that changes', () => {
   })
 
   afterEach(async () => {
-    await cluster.settled(kv.close())
+    await cluster.waitFor(kv.close())
     cluster.assertHealthy()
   })
 
   function create(partition: object): Promise<unknown> {
     const made = wire.CreateKeyspaceRequest.encode({ name: keyspace, partition }).finish()
     const request = wire.CreateKeyspaceRequest.decode(made)
-    return cluster.settled(createKeyspace(cluster.node(1).node, request))
+    return cluster.waitFor(createKeyspace(cluster.node(1).node, request))
   }
 
   function drop(): Promise<unknown> {
     const request = new wire.DropKeyspaceRequest({ name: keyspace, id: 0 })
-    return cluster.settled(dropKeyspace(cluster.node(1).node, request))
+    return cluster.waitFor(dropKeyspace(cluster.node(1).node, request))
   }
 
   async function recreate(partition: object): Promise<void> {
@@ -61,7 +61,7 @@ describe('a transaction in a keyspace that changes', () => {
     await cluster.time.until(() => gate.reached, 'the pause')
     await recreate({ kind: KIND_KEY })
     gate.open()
-    return cluster.settled(run)
+    return cluster.waitFor(run)
   }
 
   async function ownScan(tx: Transaction): Promise<string[]> {
@@ -79,23 +79,23 @@ describe('a transaction in a keyspace that changes', () => {
   ] as const) {
     it(`scans its own writes in a just-created one with the partition rule ${rule}`, async () => {
       await create(partition)
-      assert.deepEqual(await cluster.settled(kv.transact(ownScan)), seen)
+      assert.deepEqual(await cluster.waitFor(kv.transact(ownScan)), seen)
     })
   }
 
   it('scans its own writes by the new rule when its name was used before', async () => {
     await create({ kind: KIND_KEY })
-    await cluster.settled(kv.put('u:a', 'v', { keyspace }))
+    await cluster.waitFor(kv.put('u:a', 'v', { keyspace }))
     await cluster.time.pass(1_000)
     // The client receives no further route updates.
     kv.core.dispatcher.routes.apply = () => undefined
     await recreate(FIRST)
-    assert.deepEqual(await cluster.settled(kv.transact(ownScan)), ['u:a', 'u:b'])
+    assert.deepEqual(await cluster.waitFor(kv.transact(ownScan)), ['u:a', 'u:b'])
   })
 
   it('commits on a scan only if it scanned the keyspace that it writes to', async () => {
     await create(FIRST)
-    await cluster.settled(kv.put('u:old', 'v', { keyspace }))
+    await cluster.waitFor(kv.put('u:old', 'v', { keyspace }))
     let runs = 0
     await meanwhile(async (tx, pause) => {
       const rows = await tx.scan({ partitionOf: 'u', keyspace })
@@ -104,7 +104,7 @@ describe('a transaction in a keyspace that changes', () => {
       tx.put('count', BigInt(rows.length))
     })
     assert.equal(runs, 2)
-    assert.equal(await cluster.settled(kv.getInt('count')), 0n)
+    assert.equal(await cluster.waitFor(kv.getInt('count')), 0n)
   })
 
   it('commits on a read only if it read the keyspace that it writes to', async () => {
@@ -134,19 +134,19 @@ describe('a transaction in a keyspace that changes', () => {
   it('gets the original response when resent after its commit, with or without the flag', async () => {
     await create(FIRST)
     const client = cluster.client(1)
-    const at = (await cluster.settled(client.ask({ begin: {} }))).begin!.timestamp!
+    const at = (await cluster.waitFor(client.ask({ begin: {} }))).begin!.timestamp!
     const key = Buffer.from('u:a')
-    const { get } = await cluster.settled(client.ask({ get: { keyspace, key, at } }))
+    const { get } = await cluster.waitFor(client.ask({ get: { keyspace, key, at } }))
     const reads = [{ keyspace, key, readAt: at, keyspaceId: get!.keyspaceId! }]
     const writes = [{ increment: { key: Buffer.from('count'), by: 1n } }]
     const commit = { header: client.header(), reads, writes }
-    const first = await cluster.settled(client.ask({ commit }))
+    const first = await cluster.waitFor(client.ask({ commit }))
     await recreate(FIRST)
-    const again = await cluster.settled(client.ask({ commit }))
+    const again = await cluster.waitFor(client.ask({ commit }))
     assert.deepEqual(again.transact, first.transact)
     const late = client.ask({ commit: { ...commit, header: client.header() } })
     assert.equal((await sdk.errorOf(late)).code, 'RETRY')
-    assert.equal(await cluster.settled(kv.getInt('count')), 1n)
+    assert.equal(await cluster.waitFor(kv.getInt('count')), 1n)
   })
 
   it('finds a just-recreated one through a node that knows only of the drop', async () => {
@@ -159,7 +159,7 @@ describe('a transaction in a keyspace that changes', () => {
     const written = client.ask({ put })
     await create(FIRST)
     assert.equal(
-      (await cluster.settled(written)).written!.outcome,
+      (await cluster.waitFor(written)).written!.outcome,
       wire.WriteOutcome.WRITE_OUTCOME_APPLIED,
     )
   })
@@ -167,12 +167,12 @@ describe('a transaction in a keyspace that changes', () => {
   it('ends a scan of a dropped one instead of continuing in its successor', async () => {
     await create({ kind: KIND_KEY })
     const keys = Array.from({ length: 20 }, (_, i) => `key-${i}`)
-    for (const key of keys) await cluster.settled(kv.put(key, 'v', { keyspace }))
+    for (const key of keys) await cluster.waitFor(kv.put(key, 'v', { keyspace }))
     const rows = kv.scan({ keyspace, pageRows: 1 })
-    await cluster.settled(rows.next())
+    await cluster.waitFor(rows.next())
     await cluster.time.pass(100)
     await recreate({ kind: KIND_KEY })
-    await cluster.settled(kv.put('other', 'v', { keyspace }))
+    await cluster.waitFor(kv.put('other', 'v', { keyspace }))
     const rest: string[] = []
     const read = async (): Promise<void> => {
       for await (const { key } of rows) rest.push(key)

@@ -30,7 +30,7 @@ describe('a busy client with an unknown outcome', () => {
   async function putMany(count: number): Promise<void> {
     for (let done = 0; done < count; done += 50) {
       const puts = Array.from({ length: 50 }, (_, at) => kv.put(`key ${at}`, 'v'))
-      await cluster.settled(Promise.all(puts))
+      await cluster.waitFor(Promise.all(puts))
     }
   }
 
@@ -51,7 +51,7 @@ describe('a busy client with an unknown outcome', () => {
     }
     const other = await sdk.connect('other')
     for (const doubt of doubts) {
-      assert.equal((await cluster.settled(other.resolve(doubt))).outcome, 'committed')
+      assert.equal((await cluster.waitFor(other.resolve(doubt))).outcome, 'committed')
     }
   })
 })
@@ -61,12 +61,12 @@ describe('unary writes without ids', () => {
 
   function unary(body: wire.Request.$Properties): Promise<wire.Response.$Properties> {
     const request = wire.Request.decode(encodeMessage(wire.Request, { ...body, id: 1 }))
-    const answer = new Promise<wire.Response.$Properties>((resolve) => {
+    const response = new Promise<wire.Response.$Properties>((resolve) => {
       const respond = (_: number, response: wire.Response.$Properties): void => resolve(response)
       const from = { client: '', actor: '', peer: 'test', connected: true, respond }
       cluster.node(1).node.requests.gateway.request(from, request)
     })
-    return cluster.settled(answer)
+    return cluster.waitFor(response)
   }
 
   const putOf = (key: string) => ({ key: Buffer.from(key), value: { string: 'v' } })

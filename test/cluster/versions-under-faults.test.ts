@@ -85,7 +85,7 @@ class Upgrades {
     const hold = this.random.integer(0, 1) === 1
     // From here on a late request may undo the pin.
     if (!hold) this.heldAt = undefined
-    const info = await this.answer(finalizeVersion(node, { hold, plan: false }))
+    const info = await this.outcomeOf(finalizeVersion(node, { hold, plan: false }))
     if (hold && info !== undefined) this.heldAt = info.version!
   }
 
@@ -96,13 +96,13 @@ class Upgrades {
     const asked: Promise<unknown> = adds
       ? addUser(node, new wire.AddUserRequest({ name }))
       : dropUser(node, new wire.DropUserRequest({ name }))
-    if ((await this.answer(asked)) !== undefined) this.users.set(name, adds)
+    if ((await this.outcomeOf(asked)) !== undefined) this.users.set(name, adds)
   }
 
   /** Returns undefined if the request was rejected or its outcome is unknown. */
-  private async answer<Value>(asked: Promise<Value>): Promise<Value | undefined> {
+  private async outcomeOf<Value>(asked: Promise<Value>): Promise<Value | undefined> {
     try {
-      return await this.cluster.settled(asked)
+      return await this.cluster.waitFor(asked)
     } catch (error) {
       // A partitioned leader does not know the outcome, and responds only once it does.
       const isOpen = error instanceof assert.AssertionError && /not within/.test(error.message)
@@ -129,7 +129,7 @@ class Upgrades {
   /** Asserts that all nodes end with the newest version, the acknowledged users and equal state. */
   private async ends(): Promise<void> {
     const { cluster, users } = this
-    await cluster.settled(finalizeVersion(cluster.node(1).node, { hold: false, plan: false }))
+    await cluster.waitFor(finalizeVersion(cluster.node(1).node, { hold: false, plan: false }))
     const views = cluster.running.map(({ node }) => node.cluster.view)
     const isThere = (): boolean =>
       views.every(({ clusterVersion, access }) => {

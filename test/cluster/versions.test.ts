@@ -19,7 +19,7 @@ function versionsOf(cluster: RigCluster): number[] {
   return cluster.running.map(({ node }) => node.cluster.view.clusterVersion.number)
 }
 
-async function reaches(cluster: RigCluster, version: number): Promise<void> {
+async function waitForVersion(cluster: RigCluster, version: number): Promise<void> {
   const isThere = (): boolean => versionsOf(cluster).every((known) => known === version)
   await cluster.time.until(isThere, `version ${version} everywhere`)
 }
@@ -32,11 +32,11 @@ async function placementLeader(cluster: RigCluster): Promise<RigNode> {
 }
 
 async function finalize(cluster: RigCluster, id: number, hold = false): Promise<void> {
-  await cluster.settled(finalizeVersion(cluster.node(id).node, { hold, plan: false }))
+  await cluster.waitFor(finalizeVersion(cluster.node(id).node, { hold, plan: false }))
 }
 
 /** The error that stops a node with this release during or soon after startup. */
-async function refusalOf(cluster: RigCluster, id: number, release: Release): Promise<FatalError> {
+async function rejectionOf(cluster: RigCluster, id: number, release: Release): Promise<FatalError> {
   const node = cluster.node(id)
   node.failures.length = 0
   const failure = await cluster.install(id, release).then(
@@ -52,7 +52,7 @@ async function refusalOf(cluster: RigCluster, id: number, release: Release): Pro
 
 async function putEverywhere(cluster: RigCluster, by: number, value: string): Promise<void> {
   for (const key of keysOfShards(cluster).values()) {
-    await cluster.settled(cluster.client(by).put(key, value))
+    await cluster.waitFor(cluster.client(by).put(key, value))
   }
 }
 
@@ -68,7 +68,7 @@ describe('a node whose disk is full when the cluster version rises', () => {
     const recorded = (): string => full.media.contentOf(`${full.config.data}/node.json`).toString()
     full.leaveFree(10)
     await finalize(cluster, 3)
-    await reaches(cluster, PRESENT)
+    await waitForVersion(cluster, PRESENT)
     await cluster.time.pass(3_000)
     assert.doesNotMatch(recorded(), /clusterVersion/)
     full.capacityBytes = Infinity
@@ -93,7 +93,7 @@ describe('a new cluster', () => {
     await cluster.time.pass(60_000)
     assert.deepEqual(versionsOf(cluster), [1, 1, 1], 'software of before may come back')
     await finalize(cluster, 3)
-    await reaches(cluster, PRESENT)
+    await waitForVersion(cluster, PRESENT)
     cluster.assertHealthy()
   })
 })
@@ -110,7 +110,7 @@ describe('a rolling upgrade', function () {
       await cluster.install(id, NEXT)
       await cluster.ready()
     }
-    await reaches(cluster, RAISED)
+    await waitForVersion(cluster, RAISED)
     const { evaluationVersion } = cluster.node(1).node.cluster.shardSettings
     assert.equal(evaluationVersion, EVALUATION_VERSION + 1)
     await cluster.time.pass(2_000)
@@ -121,12 +121,12 @@ describe('a rolling upgrade', function () {
   it('is finalized on request, even right after a placement leader change', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 15 })
     const { node } = await placementLeader(cluster)
-    const heir = node === cluster.node(1).node ? 2 : 1
-    node.store.placement!.raft.transferLeader(replicaId(heir))
+    const successor = node === cluster.node(1).node ? 2 : 1
+    node.store.placement!.raft.transferLeader(replicaId(successor))
     node.driver.touch(PLACEMENT_SHARD)
-    const serves = (): boolean => cluster.node(heir).node.store.placement!.serving
+    const serves = (): boolean => cluster.node(successor).node.store.placement!.serving
     await cluster.time.until(serves, 'another leader')
-    await finalize(cluster, heir)
+    await finalize(cluster, successor)
     cluster.assertHealthy()
   })
 
@@ -157,7 +157,7 @@ describe('a rolling upgrade', function () {
     await cluster.ready()
     await cluster.time.pass(2_000)
     await finalize(cluster, 2)
-    await reaches(cluster, RAISED)
+    await waitForVersion(cluster, RAISED)
     cluster.assertHealthy()
   })
 
@@ -172,7 +172,7 @@ describe('a rolling upgrade', function () {
     const asked = replica.propose({ kind: 'set-cluster-version', ...held })
     // The command to hold the version is logged, but not yet applied.
     new VersionReconciler(NEXT).tick(replica, reports)
-    await cluster.settled(asked)
+    await cluster.waitFor(asked)
     await cluster.time.pass(5_000)
     const { number, held: isHeld } = node.cluster.view.clusterVersion
     assert.deepEqual([number, isHeld], [PRESENT, true])
@@ -184,7 +184,7 @@ describe('a rolling upgrade', function () {
     await cluster.install(1, NEXT)
     await cluster.install(2, NEXT)
     await cluster.time.pass(2_000)
-    const { version, reachable, holders } = await cluster.settled(showVersion(cluster.node(1).node))
+    const { version, reachable, holders } = await cluster.waitFor(showVersion(cluster.node(1).node))
     assert.deepEqual([version, reachable], [PRESENT, PRESENT])
     assert.deepEqual(
       holders!.map(({ node, newest }) => [node, newest]),
@@ -208,7 +208,7 @@ describe('a rolling upgrade', function () {
       for (const id of victims) cluster.crash(id)
       for (const id of victims) await cluster.start(id)
       await cluster.ready()
-      await reaches(cluster, RAISED)
+      await waitForVersion(cluster, RAISED)
       await putEverywhere(cluster, 2, `after ${crashMs}`)
       for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
       cluster.assertHealthy()
@@ -220,7 +220,7 @@ describe('a release that does not support the cluster version', () => {
   it('does not start on the data, names a release that does, and changes nothing', async () => {
     const cluster = await RigCluster.started({ nodes: 3, release: NEXT })
     await putEverywhere(cluster, 1, 'new')
-    const { kind, message } = await refusalOf(cluster, 2, RELEASE)
+    const { kind, message } = await rejectionOf(cluster, 2, RELEASE)
     assert.equal(kind, 'version-refused')
     assert.match(
       message,
@@ -251,7 +251,7 @@ describe('a release that does not support the cluster version', () => {
     cluster.crash(victim.id)
     cluster.network.heal()
     await putEverywhere(cluster, others[0]!.id, 'by new rules')
-    const { kind } = await refusalOf(cluster, victim.id, RELEASE)
+    const { kind } = await rejectionOf(cluster, victim.id, RELEASE)
     assert(kind === 'version-refused' || kind === 'format-unsupported', kind)
     await cluster.install(victim.id, NEXT)
     await cluster.ready()
@@ -261,9 +261,9 @@ describe('a release that does not support the cluster version', () => {
   it('cannot join the cluster, whether too old or too new', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const joins = async (listen: string, release: Release): Promise<unknown> => {
-      const node = cluster.newcomer(listen, ['127.0.0.1:7401'])
+      const node = cluster.addJoiningNode(listen, ['127.0.0.1:7401'])
       node.release = release
-      return cluster.settled(node.start()).catch((error: unknown) => error)
+      return cluster.waitFor(node.start()).catch((error: unknown) => error)
     }
     const old = await joins('127.0.0.1:7408', BEFORE)
     const far = await joins('127.0.0.1:7409', FAR)
@@ -319,7 +319,7 @@ describe('a command that a node does not know', () => {
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
     const held = { to: 1, software: '0.1.0', held: true, lives: [] }
-    const reply = await cluster.settled(
+    const reply = await cluster.waitFor(
       cluster.node(1).node.membership.placement.propose({ kind: 'set-cluster-version', ...held }),
     )
     assert(reply.kind === 'error' && reply.error === 'UNIMPLEMENTED', JSON.stringify(reply))
@@ -332,7 +332,7 @@ describe('a command that a node does not know', () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 7, release: FIRST })
     const leader = await placementLeader(cluster)
     const command = { kind: 'from-the-future' }
-    const { notLeader, reply } = await cluster.settled(
+    const { notLeader, reply } = await cluster.waitFor(
       leader.node.membership.placementService.propose(
         Buffer.from(JSON.stringify({ version: 2, command })),
       ),

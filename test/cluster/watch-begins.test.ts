@@ -39,7 +39,7 @@ describe('a watch that starts while two of five nodes are down', () => {
   afterEach(() => cluster.assertHealthy())
 
   function put(key: string, value: string): Promise<number> {
-    return cluster.settled(cluster.client(1).put(key, value))
+    return cluster.waitFor(cluster.client(1).put(key, value))
   }
 
   async function bothBack(): Promise<void> {
@@ -77,7 +77,7 @@ describe('a watch that starts while two of five nodes are down', () => {
       written.push(`${key} first`)
     })
     await bothBack()
-    await cluster.settled(Promise.all(waiting))
+    await cluster.waitFor(Promise.all(waiting))
     for (const [, key] of [...alive, ...stuck]) await write(key, `${key} after`)
     await cluster.time.until(() => written.every((value) => watch.values.includes(value)), 'all')
     assert.ok(!watch.values.includes('before'))
@@ -111,7 +111,7 @@ describe('a watch after a restart', () => {
     // An id minted before the nodes agree on the new time would already be expired.
     await cluster.time.pass(5_000)
     for (const key of keysOfShards(cluster).values()) {
-      await cluster.settled(cluster.client(1).put(key, 'of a minute ahead'))
+      await cluster.waitFor(cluster.client(1).put(key, 'of a minute ahead'))
     }
     // Leave no entry to replay that would reveal the earlier time.
     await cluster.time.pass(10_000)
@@ -133,7 +133,7 @@ describe('a watch from now on', () => {
     const watch = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     assert.equal(watch.resolvedSoFar[0], 0)
     for (const key of keysOfShards(cluster).values()) {
-      await cluster.settled(cluster.client(1).put(key, 'v'))
+      await cluster.waitFor(cluster.client(1).put(key, 'v'))
     }
     await cluster.time.until(() => watch.resolved > 1, 'something resolved')
     assert.deepEqual(
@@ -146,12 +146,12 @@ describe('a watch from now on', () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const sdk = new RigSdk(cluster)
     const [writer, reader] = [await sdk.connect('writer'), await sdk.connect('reader')]
-    await cluster.settled(writer.put('key-1', 'long before'))
+    await cluster.waitFor(writer.put('key-1', 'long before'))
     await cluster.time.pass(5_000)
     // Drop all responses for a while.
     const reads = cluster.network.tap
-    let heard = false
-    cluster.network.tap = (packet) => (packet.kind === 'session' && !heard ? 'drop' : 'pass')
+    let received = false
+    cluster.network.tap = (packet) => (packet.kind === 'session' && !received ? 'drop' : 'pass')
     const events: WatchEvent[] = []
     const stop = new AbortController()
     const watching = (async () => {
@@ -160,16 +160,16 @@ describe('a watch from now on', () => {
       }
     })().catch(() => undefined)
     await cluster.time.pass(50)
-    await cluster.settled(cluster.client(1).put('key-1', 'meanwhile'))
+    await cluster.waitFor(cluster.client(1).put('key-1', 'meanwhile'))
     await cluster.time.pass(4_000)
-    heard = true
+    received = true
     cluster.network.tap = reads
     const values = (): unknown[] => events.map((event) => event.type === 'put' && event.value)
     await cluster.time.until(() => values().includes('meanwhile'), 'what was written meanwhile')
     assert.deepEqual(values(), ['meanwhile'])
     stop.abort()
-    await cluster.settled(watching)
-    await cluster.settled(Promise.all([writer.close(), reader.close()]))
+    await cluster.waitFor(watching)
+    await cluster.waitFor(Promise.all([writer.close(), reader.close()]))
     cluster.assertHealthy()
   })
 

@@ -41,7 +41,7 @@ describe('a watch that catches up over several pages', () => {
   let restore = (): void => undefined
 
   const write = (key: string, value: string): Promise<number> =>
-    cluster.settled(cluster.client(leader).put(key, value))
+    cluster.waitFor(cluster.client(leader).put(key, value))
   const valuesOfFirst = ({ events }: Watching): unknown[] =>
     events.filter(({ key }) => key === FIRST).map(({ value }) => value)
 
@@ -109,7 +109,7 @@ describe('a watch that catches up over several pages', () => {
     const client = cluster.client(gateway)
     const ask = async (token: Uint8Array | null) => {
       const request = { watch: { watch: 1, prefix: PREFIX, from, token } }
-      const { watch } = await cluster.settled(client.ask(request))
+      const { watch } = await cluster.waitFor(client.ask(request))
       return { token: watch!.token!, keys: watch!.events!.map(({ key }) => String(key)) }
     }
     const { token } = await ask(null)

@@ -36,7 +36,7 @@ describe('many watches at one gateway', function () {
   })
 
   const write = (key: string, value: string): Promise<number> =>
-    cluster.settled(cluster.client(cluster.running[0]!.id).put(key, value))
+    cluster.waitFor(cluster.client(cluster.running[0]!.id).put(key, value))
   const watching = (prefix: string, fields: object = {}, node = 1): Watching =>
     new Watching(cluster, node, { prefix: Buffer.from(prefix), ...fields })
   const many = <Item>(count: number, make: (i: number) => Item): Item[] =>
@@ -96,7 +96,7 @@ describe('many watches at one gateway', function () {
     await cluster.time.until(() => atLeaders() === SHARDS, 'both watches to share a feed')
     cluster.network.tap = ({ kind, to }) =>
       kind === 'forward-answer' && to === 1 ? 'hold' : 'pass'
-    for (let i = 0; i < 12; i++) await cluster.settled(cluster.client(2).put(`c${i}`, 'before'))
+    for (let i = 0; i < 12; i++) await cluster.waitFor(cluster.client(2).put(`c${i}`, 'before'))
     assert.ok(cluster.network.heldPackets.length > 0)
     cluster.network.tap = () => 'pass'
     const watch = await watching('c').established()
@@ -218,15 +218,15 @@ describe('many watches at one gateway', function () {
     const full = many(300, () => new Watching(cluster, 1, { key: Buffer.from('other') }))
     await cluster.time.pass(1_000)
     assert.ok(full.some(({ error }) => error?.code === 'OVERLOADED'))
-    const refused = kv.watch({ prefix: 'beyond', progress: true }).next()
-    await assert.rejects(cluster.settled(refused), {
+    const rejected = kv.watch({ prefix: 'beyond', progress: true }).next()
+    await assert.rejects(cluster.waitFor(rejected), {
       code: 'OVERLOADED',
       message: /limit of watches/,
     })
     watchesOf(1).close()
-    const first = await cluster.settled(kv.watch({ prefix: 'beyond', progress: true }).next())
+    const first = await cluster.waitFor(kv.watch({ prefix: 'beyond', progress: true }).next())
     assert.ok(first.done !== true && first.value.type === 'progress')
-    await cluster.settled(kv.close())
+    await cluster.waitFor(kv.close())
   })
 
   it('frees gateway and leaders after return(), break, abort and close()', async () => {
@@ -236,7 +236,7 @@ describe('many watches at one gateway', function () {
     const returned = kv.watch({ prefix: 'quiet' })
     const pending = returned.next()
     const unread = kv.watch({ key: 'quiet', progress: true, signal: stop.signal })
-    await cluster.settled(unread.next())
+    await cluster.waitFor(unread.next())
     const left = (async () => {
       for await (const event of kv.watch({ prefix: 'busy' })) return event
       return undefined
@@ -245,9 +245,9 @@ describe('many watches at one gateway', function () {
     await cluster.time.until(() => atLeaders() === 2 * SHARDS + 2, 'four watches')
     await write('busy', '')
     stop.abort()
-    await cluster.settled(Promise.all([left, returned.return(), pending]))
+    await cluster.waitFor(Promise.all([left, returned.return(), pending]))
     await cluster.time.until(() => atGateways() === 1 && atLeaders() === 1, 'one watch', 1_000)
-    await cluster.settled(Promise.all([kv.close(), closed]))
+    await cluster.waitFor(Promise.all([kv.close(), closed]))
     await cluster.time.until(() => atGateways() + atLeaders() === 0, 'no watch', 1_000)
   })
 

@@ -23,12 +23,12 @@ describe('a watch', () => {
   afterEach(() => cluster.assertHealthy())
 
   function write(value: string, at = key, node = cluster.running[0]!.id): Promise<number> {
-    return cluster.settled(cluster.client(node).put(at, value))
+    return cluster.waitFor(cluster.client(node).put(at, value))
   }
 
   async function remove(at = key): Promise<void> {
     const client = cluster.client(cluster.running[0]!.id)
-    await cluster.settled(client.ask({ delete: { header: client.header(), key: bytes(at) } }))
+    await cluster.waitFor(client.ask({ delete: { header: client.header(), key: bytes(at) } }))
   }
 
   const watching = (fields: object = {}, node = 1): Watching =>
@@ -135,7 +135,7 @@ describe('a watch', () => {
   it('resolves no timestamp at or above an open prepare, and delivers its later commit', async () => {
     const watch = await watching().established()
     const id = operationId(77, T0 + 300 * SECOND)
-    const reply = await cluster.settled(submit(prepare(id, [put(key, 'prepared')])))
+    const reply = await cluster.waitFor(submit(prepare(id, [put(key, 'prepared')])))
     assert(reply.kind === 'participant' && reply.response.kind === 'prepared')
     const { prepareTimestamp } = reply.response
     const later = [...Array(20).keys()].map((i) => `${key}-${i}`)
@@ -144,7 +144,7 @@ describe('a watch', () => {
     assert.ok(at > prepareTimestamp)
     await cluster.time.pass(1_500)
     assert.ok(watch.resolved < prepareTimestamp, `${watch.resolved} is resolved, ${prepareTimestamp} is prepared`)
-    await cluster.settled(submit({ kind: 'commit', id, at: prepareTimestamp }))
+    await cluster.waitFor(submit({ kind: 'commit', id, at: prepareTimestamp }))
     await watch.until(1)
     assert.deepEqual(watch.values, ['prepared'])
     assert.equal(watch.events[0]!.timestamp, prepareTimestamp)
@@ -159,7 +159,7 @@ describe('a watch', () => {
     first.stop()
     const point = timestamp(await write('two'))
     await write('three')
-    await cluster.settled(submit({ kind: 'collect', keyspace: DEFAULT_KEYSPACE, point }))
+    await cluster.waitFor(submit({ kind: 'collect', keyspace: DEFAULT_KEYSPACE, point }))
     const second = watching({ token: first.token })
     await cluster.time.until(() => second.error !== undefined, 'the rejection')
     assert.equal(second.error!.code, 'SNAPSHOT_TOO_OLD')
@@ -197,7 +197,7 @@ describe('a watch', () => {
     await cluster.time.pass(40_000)
     assert.ok(watch.resolved > resolved + 20 * SECOND)
     assert.ok(replica.appliedIndex <= applied + 3)
-    assert.ok(watch.answers < 30)
+    assert.ok(watch.responses < 30)
     await write('woken')
     await watch.until(1)
   })
@@ -215,10 +215,10 @@ describe('a watch', () => {
   it('leaves no request in flight to delay a shutdown when its client is gone', async () => {
     const client = cluster.client(1)
     const { gateway } = cluster.node(1).node.requests
-    const first = await cluster.settled(client.ask({ watch: { watch: 1 } }))
-    const parked = client.answer({ watch: { watch: 1, token: first.watch!.token ?? null } })
+    const first = await cluster.waitFor(client.ask({ watch: { watch: 1 } }))
+    const parked = client.exchange({ watch: { watch: 1, token: first.watch!.token ?? null } })
     gateway.closed(client)
-    assert.equal((await cluster.settled(parked)).error?.name, 'SHUTTING_DOWN')
+    assert.equal((await cluster.waitFor(parked)).error?.name, 'SHUTTING_DOWN')
   })
 
   it('rejects a token of another cluster with WRONG_CLUSTER', async () => {

@@ -22,7 +22,7 @@ export class Watching {
   /** The resolved timestamp of each response, oldest first. */
   readonly resolvedSoFar: number[] = []
   error: RingKvError | undefined
-  answers = 0
+  responses = 0
   /** While set, the client reads no responses. */
   paused = false
   private stopped = false
@@ -75,7 +75,7 @@ export class Watching {
       ({ watch }) => {
         if (this.stopped) return
         this.isAsking = false
-        this.answers++
+        this.responses++
         for (const { key, value, timestamp } of watch!.events ?? []) {
           const text = value?.string ?? undefined
           this.events.push({

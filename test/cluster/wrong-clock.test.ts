@@ -29,7 +29,7 @@ describe('one wrong clock', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  const settled = <Result>(promise: Promise<Result>): Promise<Result> => cluster.settled(promise)
+  const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
   function trueMicros(): number {
     const { time } = cluster.node(1)
@@ -39,8 +39,8 @@ describe('one wrong clock', () => {
   async function putEverywhere(name: string, ttlMs?: number): Promise<void> {
     for (const key of keys) {
       const options = ttlMs === undefined ? {} : { ttlMs }
-      const { timestamp: stamp } = await settled(kv.put(`${name}/${key}`, name, options))
-      near(stamp, `the timestamp of ${name}/${key}`)
+      const { timestamp } = await waitFor(kv.put(`${name}/${key}`, name, options))
+      near(timestamp, `the timestamp of ${name}/${key}`)
     }
   }
 
@@ -52,7 +52,7 @@ describe('one wrong clock', () => {
   /** Number of these keys that have not expired. */
   async function alive(name: string): Promise<number> {
     let found = 0
-    for (const key of keys) if ((await settled(kv.get(`${name}/${key}`))) !== undefined) found++
+    for (const key of keys) if ((await waitFor(kv.get(`${name}/${key}`))) !== undefined) found++
     return found
   }
 
@@ -113,7 +113,7 @@ describe('one wrong clock', () => {
     for (const { node, time } of cluster.running) {
       const service = adminService(node, { clock: time, scheduler: time })
       // Round-trip through the wire encoding.
-      const answer = <Out>(method: 'Status' | 'ListNodes', through: (out: never) => Out) =>
+      const response = <Out>(method: 'Status' | 'ListNodes', through: (out: never) => Out) =>
         new Promise<Out>((resolve, reject) => {
           const call = { request: {}, getDeadline: () => Infinity } as never
           service[method](call, ((error: Error | null, out: never) => {
@@ -121,8 +121,8 @@ describe('one wrong clock', () => {
             else reject(error)
           }) as never)
         })
-      const status = await settled(
-        answer('Status', (out) =>
+      const status = await waitFor(
+        response('Status', (out) =>
           wire.StatusResponse.decode(wire.StatusResponse.encode(out).finish()),
         ),
       )
@@ -134,8 +134,8 @@ describe('one wrong clock', () => {
         ]),
         [[3, -30]],
       )
-      const { nodes } = await settled(
-        answer('ListNodes', (out) =>
+      const { nodes } = await waitFor(
+        response('ListNodes', (out) =>
           wire.ListNodesResponse.decode(wire.ListNodesResponse.encode(out).finish()),
         ),
       )
@@ -169,11 +169,11 @@ describe('one wrong clock', () => {
     cluster.node(2).time.wallOffsetMicros = 600 * SECOND
     await cluster.time.pass(500)
     const direct = cluster.client(2)
-    for (const key of keys) await settled(direct.put(key, 'through the wrong one'))
+    for (const key of keys) await waitFor(direct.put(key, 'through the wrong one'))
     cluster.crash(2)
     await cluster.start(2)
     await cluster.time.until(() => cluster.node(2).node.ready, 'node 2')
-    for (const key of keys) await settled(cluster.client(2).put(key, 'and after its restart'))
+    for (const key of keys) await waitFor(cluster.client(2).put(key, 'and after its restart'))
     assertUnharmed()
   })
 
@@ -231,7 +231,7 @@ describe('one wrong clock', () => {
     // Clients already send it requests.
     const early = kv.get('key', { consistency: 'snapshot' }).catch(() => undefined)
     await cluster.time.pass(15_000)
-    await cluster.settled(early)
+    await cluster.waitFor(early)
     await cluster.start(2)
     await cluster.ready()
     await putEverywhere('two')
@@ -262,19 +262,19 @@ describe('one wrong clock', () => {
     const read = kv.get(`before/${keys[0]}`, { consistency: 'snapshot', at: timestamp(from) })
     await cluster.time.pass(5_000)
     await cluster.start(2)
-    assert.ok((await settled(read)) !== undefined)
+    assert.ok((await waitFor(read)) !== undefined)
     await cluster.ready()
     await putEverywhere('after')
-    await settled(watched)
+    await waitFor(watched)
   })
 
   it('of all nodes, once corrected, leaves logs ahead: they are reported, and an administrator resumes time from there', async () => {
     for (const { time } of cluster.all) time.wallOffsetMicros = 30 * DAY
     await cluster.time.pass(12_000)
-    for (const key of keys) await settled(kv.put(`held/${key}`, 'held', { ttlMs: MINUTE_MS }))
+    for (const key of keys) await waitFor(kv.put(`held/${key}`, 'held', { ttlMs: MINUTE_MS }))
     for (const { time } of cluster.all) time.wallOffsetMicros = 0
     await cluster.time.pass(12_000)
-    await settled(kv.put('lock', 'taken', { ttlMs: 3_000 }))
+    await waitFor(kv.put('lock', 'taken', { ttlMs: 3_000 }))
     await cluster.time.pass(2 * MINUTE_MS)
     assert.equal(await alive('held'), keys.length, 'time stands still')
     const { node } = cluster.node(1)
@@ -283,7 +283,7 @@ describe('one wrong clock', () => {
     assert.ok(Math.abs(found.shardAheadMs * 1000 - 30 * DAY) < 10 * MINUTE_MS * 1000)
 
     const adopt = (apply: boolean) =>
-      settled(adoptClock(node, new wire.AdoptClockRequest({ apply })))
+      waitFor(adoptClock(node, new wire.AdoptClockRequest({ apply })))
     const plan = await adopt(false)
     assert.equal(plan.applied, false)
     assert.equal(node.cluster.view.settings.clockShiftMs, 0, 'a plan changes nothing')
@@ -295,16 +295,16 @@ describe('one wrong clock', () => {
     )
     // The client did not learn that time had stopped, and kept counting for a while.
     await cluster.time.pass(4_000 + 12_000)
-    assert.equal(await settled(kv.get('lock')), undefined, 'a lock of three seconds')
+    assert.equal(await waitFor(kv.get('lock')), undefined, 'a lock of three seconds')
     let before = 0
     for (const [ttlMs, passMs, left] of [
       [10_000, 7_000, keys.length],
       [10_000, 11_000, 0],
     ] as const) {
       for (const key of keys) {
-        const { timestamp: stamp } = await settled(kv.put(`new/${key}`, 'new', { ttlMs }))
-        assert.ok(stamp > before, 'timestamps increase')
-        before = stamp
+        const { timestamp } = await waitFor(kv.put(`new/${key}`, 'new', { ttlMs }))
+        assert.ok(timestamp > before, 'timestamps increase')
+        before = timestamp
       }
       await cluster.time.pass(passMs)
       assert.equal(await alive('new'), left)
@@ -316,8 +316,8 @@ describe('one wrong clock', () => {
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
     await cluster.time.pass(10_000)
-    const { timestamp: stamp } = await settled(kv.put('after', 'a restart'))
-    assert.ok(stamp > before + 5 * SECOND && stamp < before + 60 * SECOND)
+    const { timestamp } = await waitFor(kv.put('after', 'a restart'))
+    assert.ok(timestamp > before + 5 * SECOND && timestamp < before + 60 * SECOND)
   })
 
   it('is not adopted when a peer reports it', () => {

@@ -42,26 +42,26 @@ describe('configuration', () => {
     const secure = { ...LEAST, insecure: undefined, listen: '10.0.0.1:7400' }
     const files = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
     assert.equal(resolve({ ...secure, ...files }).tlsKey, 'node.key')
-    refuses({ ...secure, ...files, tlsKey: undefined }, {}, /tlsKey: must be given/)
-    refuses({ ...LEAST, ...files }, {}, /insecure: cannot be combined with TLS/)
-    refuses({ ...LEAST, tlsCa: 'ca.crt' }, {}, /insecure: cannot be combined with TLS/)
+    rejects({ ...secure, ...files, tlsKey: undefined }, {}, /tlsKey: must be given/)
+    rejects({ ...LEAST, ...files }, {}, /insecure: cannot be combined with TLS/)
+    rejects({ ...LEAST, tlsCa: 'ca.crt' }, {}, /insecure: cannot be combined with TLS/)
   })
 
   it('accepts a join token instead of the TLS files for a joining node', () => {
     const flags = { data: '/data', joinToken: 'secret' }
     assert.equal(resolveConfig(settingsOfFlags({ ...flags, join: 'a:1' })).tlsCert, undefined)
-    const refuses = (settings: object, reason: RegExp) =>
+    const rejects = (settings: object, reason: RegExp) =>
       assert.throws(() => resolveConfig(settingsOfFlags({ ...flags, ...settings })), reason)
-    refuses({}, /join: must be given with a join token/)
-    refuses({ join: 'a:1', insecure: true }, /--join-token: is for secure clusters/)
-    refuses({ join: 'a:1', joinTokenFile: 'file' }, /--join-token-file: cannot be combined/)
-    refuses({ join: 'a:1', tlsCa: 'ca.crt' }, /tlsCert: must be given/)
+    rejects({}, /join: must be given with a join token/)
+    rejects({ join: 'a:1', insecure: true }, /--join-token: is for secure clusters/)
+    rejects({ join: 'a:1', joinTokenFile: 'file' }, /--join-token-file: cannot be combined/)
+    rejects({ join: 'a:1', tlsCa: 'ca.crt' }, /tlsCert: must be given/)
   })
 
   it('does not treat insecure=false as true', () => {
-    refuses({ ...LEAST, insecure: undefined }, { insecure: 'false' }, /insecure: TLS/)
+    rejects({ ...LEAST, insecure: undefined }, { insecure: 'false' }, /insecure: TLS/)
     assert.equal(resolve({ ...LEAST, insecure: 'true' }).insecure, true)
-    refuses({ ...LEAST, insecure: 'maybe' }, {}, /insecure: expected true or false/)
+    rejects({ ...LEAST, insecure: 'maybe' }, {}, /insecure: expected true or false/)
   })
 
   it('accepts labels as a mapping and as text', () => {
@@ -70,7 +70,7 @@ describe('configuration', () => {
       rack: '7',
     })
     assert.deepEqual(resolve({ ...LEAST, labels: { zone: 'a' } }).labels, { zone: 'a' })
-    refuses({ ...LEAST, labels: 'zone' }, {}, /labels\.zone: expected NAME=VALUE/)
+    rejects({ ...LEAST, labels: 'zone' }, {}, /labels\.zone: expected NAME=VALUE/)
   })
 
   const wrong: readonly (readonly [Record<string, unknown>, RegExp])[] = [
@@ -93,7 +93,7 @@ describe('configuration', () => {
     [{ data: undefined }, /data: must be given/],
   ]
   for (const [settings, reason] of wrong) {
-    it(`rejects ${JSON.stringify(settings)}`, () => refuses({ ...LEAST, ...settings }, {}, reason))
+    it(`rejects ${JSON.stringify(settings)}`, () => rejects({ ...LEAST, ...settings }, {}, reason))
   }
 
   it('rejects a variable that resembles a setting, and ignores those of other programs', () => {
@@ -225,7 +225,7 @@ describe('memory', () => {
   })
 
   it('is rejected below the minimum that a node needs', () =>
-    refuses({ ...LEAST, memory: '100MiB' }, {}, /memory: expected 256MiB to 1TiB, got 100MiB/))
+    rejects({ ...LEAST, memory: '100MiB' }, {}, /memory: expected 256MiB to 1TiB, got 100MiB/))
 })
 
 describe('help', () => {
@@ -264,7 +264,7 @@ function messageOf(run: () => unknown): string {
   return assert.fail('nothing was rejected')
 }
 
-function refuses(
+function rejects(
   strong: Record<string, unknown>,
   weak: Record<string, unknown>,
   reason: RegExp,

@@ -83,7 +83,7 @@ function checkProperties(
   reached: Reached,
   result: number,
 ): void {
-  assert.equal(Math.min(slowlyReached(incoming, reached), slowlyReached(outgoing, reached)), result)
+  assert.equal(Math.min(naiveCommitIndex(incoming, reached), naiveCommitIndex(outgoing, reached)), result)
   assert.equal(committed(outgoing, incoming, reached), result, 'halves swapped')
   const alone = majorityReached(incoming, (id) => reached.get(id) ?? 0)
   assert.equal(committed(incoming, [], reached), alone, 'joint with an empty set')
@@ -98,7 +98,7 @@ function checkProperties(
 }
 
 /** A naive reference implementation: the largest index that a majority has acknowledged. */
-function slowlyReached(voters: readonly ReplicaId[], reached: Reached): number {
+function naiveCommitIndex(voters: readonly ReplicaId[], reached: Reached): number {
   if (voters.length === 0) return Infinity
   const candidates = [0, ...reached.values()]
   const held = candidates.filter(

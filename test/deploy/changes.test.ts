@@ -152,7 +152,7 @@ describe('the host scripts', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
   /** Installs a stub program that records its arguments. */
-  function stand(name: string, more = ''): void {
+  function stub(name: string, more = ''): void {
     const file = join(folder, name)
     writeFileSync(file, `#!/bin/sh\necho "${name} $*" >>"${folder}/calls"\n${more}\n`)
     chmodSync(file, 0o755)
@@ -165,7 +165,7 @@ describe('the host scripts', () => {
   }
 
   it('refresh the package index if a package is not found', () => {
-    stand(
+    stub(
       'apt-get',
       `[ "$1" = update ] || [ -e "${folder}/knows" ] || { : >"${folder}/knows"; exit 1; }`,
     )
@@ -178,12 +178,12 @@ describe('the host scripts', () => {
   })
 
   it('do not delete the data of another cluster or of a running node', () => {
-    stand('systemctl', '[ "$1" != is-active ]')
+    stub('systemctl', '[ "$1" != is-active ]')
     const identity = join(folder, 'node.json')
     writeFileSync(identity, '{"clusterId": "other", "nodeId": 1}')
     const variables = { NODES: `1:${folder}`, CLUSTER: 'test' }
     assert.throws(() => run('erase', variables), /belongs to cluster other/)
-    stand('systemctl')
+    stub('systemctl')
     assert.throws(() => run('erase', { ...variables, CLUSTER: 'other' }), /is still running/)
     assert.match(readFileSync(identity, 'utf8'), /other/)
   })

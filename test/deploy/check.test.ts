@@ -10,7 +10,7 @@ hosts: [{address: a, nodes: [{data: /data}]}]
   'cluster.yaml',
 )
 
-const WELL = `machine - Linux x86_64
+const HEALTHY = `machine - Linux x86_64
 kernel - 6.1.0-44-amd64
 libc - glibc 2.36
 cores - 8
@@ -36,7 +36,7 @@ function verdicts(text: string, offsetMs: number | undefined = 3): readonly stri
 }
 
 describe('the preflight check of a host', () => {
-  it('finds nothing on a healthy host', () => assert.deepEqual(verdicts(WELL), []))
+  it('finds nothing on a healthy host', () => assert.deepEqual(verdicts(HEALTHY), []))
 
   const changes: readonly (readonly [from: string, to: string, finding: string])[] = [
     ['x86_64', 'aarch64', 'machine: fail'],
@@ -57,12 +57,12 @@ describe('the preflight check of a host', () => {
   ]
   for (const [from, to, finding] of changes) {
     it(`reports "${finding}" for "${to}" instead of "${from}"`, () =>
-      assert.deepEqual(verdicts(WELL.replace(from, to)), [finding]))
+      assert.deepEqual(verdicts(HEALTHY.replace(from, to)), [finding]))
   }
 
   it('warns of a clock that is 0.3 s off, and fails one that is 10 s off', () => {
-    assert.deepEqual(verdicts(WELL, 300), ['clock: warn'])
-    assert.deepEqual(verdicts(WELL, -10_000), ['clock: fail'])
+    assert.deepEqual(verdicts(HEALTHY, 300), ['clock: warn'])
+    assert.deepEqual(verdicts(HEALTHY, -10_000), ['clock: fail'])
   })
 
   it('names the host from which a node cannot be reached', () => {

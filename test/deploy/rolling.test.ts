@@ -16,11 +16,11 @@ interface Unit {
   /** The time from which the node has all entries. */
   caughtUpMs: number
   version: string
-  rests: boolean
+  evictions: boolean
 }
 
 /** Simulates a crash of the administrator's machine: no further action takes effect. */
-class Death extends Error {}
+class Crash extends Error {}
 
 class World {
   readonly time = new FakeTime()
@@ -44,7 +44,7 @@ class World {
 
   constructor() {
     for (const address of ALL) {
-      this.units.set(address, { state: 'ready', caughtUpMs: 0, version: '1', rests: false })
+      this.units.set(address, { state: 'ready', caughtUpMs: 0, version: '1', evictions: false })
     }
   }
 
@@ -71,7 +71,7 @@ class World {
   }
 
   private step(): void {
-    if (this.steps-- <= 0) throw new Death()
+    if (this.steps-- <= 0) throw new Crash()
   }
 
   private lead(): void {
@@ -83,14 +83,14 @@ class World {
 
   private mayLead(id: number): boolean {
     const unit = this.units.get(`n${id}`)
-    return unit?.state === 'ready' && !unit.rests
+    return unit?.state === 'ready' && !unit.evictions
   }
 
   private readonly cluster: Cluster = {
     view: () => this.acting(() => this.view),
     evictLeaders: (node, forMs) =>
       this.acting(() => {
-        this.units.get(`n${node}`)!.rests = forMs > 0
+        this.units.get(`n${node}`)!.evictions = forMs > 0
         this.lead()
       }),
     transferLeader: (node, shard) =>
@@ -167,10 +167,10 @@ class World {
     }
   }
 
-  assertWell(): void {
-    for (const [address, { state, rests }] of this.units) {
+  assertHealthy(): void {
+    for (const [address, { state, evictions }] of this.units) {
       assert.equal(state, 'ready', address)
-      assert(!rests, `${address} still evicts leaders`)
+      assert(!evictions, `${address} still evicts leaders`)
     }
     assert.deepEqual(new Set(this.leaders.values()), new Set(NODES), 'all lead again')
   }
@@ -184,7 +184,7 @@ describe('a rolling restart', () => {
     assert.deepEqual(world.restarted, ['n2', 'n3', 'n1'])
     assert.deepEqual(world.leaders, before)
     assert.deepEqual(world.saved!.left, [])
-    world.assertWell()
+    world.assertHealthy()
   })
 
   it('does not start while another node is down or a task is running', async () => {
@@ -198,7 +198,7 @@ describe('a rolling restart', () => {
       /shards with fewer than 3 live replicas: 1, 2, 3, 4, 5 and 1 more; running task 4/,
     )
     assert.deepEqual(world.restarted, [])
-    assert(!world.units.get('n1')!.rests)
+    assert(!world.units.get('n1')!.evictions)
   })
 
   it('does not start if a shard needs all of its replicas for a quorum', async () => {
@@ -213,7 +213,7 @@ describe('a rolling restart', () => {
     world.units.get('n3')!.state = 'stopped'
     assert.equal(await world.begin(), true)
     assert.deepEqual(world.restarted, ['n3', 'n2', 'n1'])
-    world.assertWell()
+    world.assertHealthy()
   })
 
   it('aborts at a node that does not recover, and resumes there once it is fixed', async () => {
@@ -226,7 +226,7 @@ describe('a rolling restart', () => {
     )
     assert.deepEqual(world.restarted, ['n2', 'n3'])
     assert.equal(world.units.get('n1')!.version, '1')
-    assert(!world.units.get('n3')!.rests)
+    assert(!world.units.get('n3')!.evictions)
     world.broken.clear()
     assert.equal(await world.resume(), true)
     assert.deepEqual(world.restarted, ['n2', 'n3', 'n3', 'n1'])
@@ -234,7 +234,7 @@ describe('a rolling restart', () => {
       [...world.units.values()].map(({ version }) => version),
       ['2', '2', '2'],
     )
-    world.assertWell()
+    world.assertHealthy()
   })
 
   it('rolls back to the previous version after the new one breaks a node', async () => {
@@ -245,7 +245,7 @@ describe('a rolling restart', () => {
     const back = { command: 'upgrade 1', since: 'later', version: '1', left: ['n2'] }
     assert.equal(await world.run(supersede(back, world.saved)), true)
     assert.equal(world.units.get('n2')!.version, '1')
-    world.assertWell()
+    world.assertHealthy()
   })
 
   it('ends the leader eviction if the host becomes unreachable before the node stops', async () => {
@@ -253,17 +253,17 @@ describe('a rolling restart', () => {
     world.gone.add('n2')
     const ended = await world.begin()
     assert.match(String(ended), /n2 \(2 more not restarted\): no route to host/)
-    world.assertWell()
+    world.assertHealthy()
     world.gone.clear()
     assert.equal(await world.resume(), true)
-    world.assertWell()
+    world.assertHealthy()
   })
 
   it('ends the leader eviction when the command is interrupted', async () => {
     const world = new World()
-    world.isInterrupted = () => world.units.get('n2')!.rests
+    world.isInterrupted = () => world.units.get('n2')!.evictions
     assert.match(String(await world.begin()), /n2 .*: interrupted/)
-    world.assertWell()
+    world.assertHealthy()
     assert.deepEqual(world.restarted, [])
     world.isInterrupted = () => false
     assert.equal(await world.resume(), true)
@@ -281,7 +281,7 @@ describe('a rolling restart', () => {
       await world.time.pass(10_000)
       assert.equal(await world.resume(), true, `died after ${steps} steps`)
       for (const [address, { version }] of world.units) assert.equal(version, '2', address)
-      world.assertWell()
+      world.assertHealthy()
     }
     assert(interruptions > 30)
   })

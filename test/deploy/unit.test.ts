@@ -22,9 +22,9 @@ const EXPOSURE_MOST = 2
 describe('the systemd unit', () => {
   it('does not restart after failures that a restart cannot fix', () => {
     const codes = /^RestartPreventExitStatus=(.*)$/m.exec(UNIT)![1]!.split(' ').map(Number)
-    const mended = ['data-directory-unusable', 'data-directory-locked', 'log-write-failed']
-    mended.push('engine-failed', 'address-in-use')
-    const lasting = Object.entries(FATAL_EXIT_CODES).filter(([kind]) => !mended.includes(kind))
+    const restartable = ['data-directory-unusable', 'data-directory-locked', 'log-write-failed']
+    restartable.push('engine-failed', 'address-in-use')
+    const lasting = Object.entries(FATAL_EXIT_CODES).filter(([kind]) => !restartable.includes(kind))
     assert.deepEqual(
       codes,
       lasting.map(([, code]) => code),

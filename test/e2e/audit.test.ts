@@ -19,11 +19,11 @@ describe('the audit file of a running node', () => {
       ...['--initial-shards', '1', '--listen', address, '--data', join(directory, 'data')],
       ...['--audit-file', file, '--audit-required'],
     ])
-    await node.says('node started')
+    await node.waitForOutput('node started')
     const kvctl = async (...args: string[]) => {
       const child = new Child(kvctlProgram(), [...args, '--endpoints', address])
       const { code } = await child.exit()
-      return { code, said: child.stdout + child.stderr }
+      return { code, output: child.stdout + child.stderr }
     }
     assert.equal((await kvctl('keyspace', 'create', 'users')).code, 0)
     const entries = readFileSync(file, 'utf8')
@@ -36,9 +36,9 @@ describe('the audit file of a running node', () => {
     )
     rmSync(file)
     mkdirSync(file)
-    const refused = await kvctl('keyspace', 'create', 'orders')
-    assert.equal(refused.code, 1)
-    assert.match(refused.said, /cannot write its audit log/)
+    const rejected = await kvctl('keyspace', 'create', 'orders')
+    assert.equal(rejected.code, 1)
+    assert.match(rejected.output, /cannot write its audit log/)
     assert.equal((await kvctl('put', 'a', 'data writes still succeed')).code, 0)
     node.signal('SIGTERM')
     assert.equal((await node.exit()).code, 0)

@@ -13,7 +13,7 @@ import { channelCredentials, nameOfServer } from '../../src/net/grpc/tls.ts'
 import { ERROR_TRAILER } from '../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { readCredentials } from '../../src/security/credentials.ts'
-import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import {
   ADMIN_REQUESTS,
   anyMessage,
@@ -61,7 +61,7 @@ function bodyOf(method: string): string {
 }
 
 function sendEverything(nodes: number, isSecure: boolean): void {
-  let room: CertificateRoom
+  let certificates: CertificateSandbox
   let cluster: Cluster
   let client: Client
   let session: RawSession
@@ -69,26 +69,26 @@ function sendEverything(nodes: number, isSecure: boolean): void {
   let sequence = 0
 
   before(async () => {
-    room = new CertificateRoom()
-    const tls = { node: room.files('node-127.0.0.1'), client: room.files('client-admin') }
+    certificates = new CertificateSandbox()
+    const tls = { node: certificates.files('node-127.0.0.1'), client: certificates.files('client-admin') }
     if (isSecure) {
-      await room.store().createAuthority('test', DAY_MS)
-      await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
-      await room.store().create({ user: 'admin' }, DAY_MS)
+      await certificates.store().createAuthority('test', DAY_MS)
+      await certificates.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+      await certificates.store().create({ user: 'admin' }, DAY_MS)
     }
     cluster = await Cluster.start({ nodes, shards: 3, flags: FLAGS, ...(isSecure ? { tls } : {}) })
     const { listen } = cluster.node(1)
-    const shown = isSecure
+    const channel = isSecure
       ? channelCredentials(readCredentials(tls.client, Date.now()))
       : credentials.createInsecure()
-    client = new Client(listen, shown, nameOfServer(listen))
+    client = new Client(listen, channel, nameOfServer(listen))
   })
 
   // Each test gets a new session, because a change of users or roles closes the open ones.
   beforeEach(async () => {
     const stream = client.makeBidiStreamRequest('/ringkv.v1.Kv/Session', asIs, asIs)
     session = new RawSession(stream).hello('😀')
-    const { begin } = await session.ask({ begin: {} })
+    const { begin } = await session.request({ begin: {} })
     known = { now: begin!.timestamp!, shard: (await cluster.shardIds())[0]! }
   })
 
@@ -103,7 +103,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
   after(async () => {
     client.close()
     await cluster.destroy()
-    room.remove()
+    certificates.remove()
   })
 
   function encode(type: protobuf.Type, message: object): Buffer {
@@ -153,7 +153,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     const late = sleep(2 * TIMEOUT_MS, undefined, { ref: false }).then(() =>
       assert.fail(`no response to ${body} ${message.toString('hex', 0, 200)}`),
     )
-    return checked((await Promise.race([session.answer(id), ended, late])).error ?? undefined)
+    return checked((await Promise.race([session.responseTo(id), ended, late])).error ?? undefined)
   }
 
   /** On a session, each write needs an operation id and each watch needs a number. */
@@ -205,10 +205,10 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     send: (target: Target, bytes: Buffer) => Promise<Failure>,
   ): Promise<void> {
     const requests = targets.map((target) => anyMessage(typeOf(target)))
-    const property = fc.asyncProperty(fc.tuple(...requests), fc.nat(7), async (messages, dice) => {
+    const property = fc.asyncProperty(fc.tuple(...requests), fc.nat(7), async (messages, corrupted) => {
       const sent = targets.map((target, at) => {
         const bytes = encode(typeOf(target), messages[at]!)
-        return send(target, at % 8 === dice ? withInvalidUtf8(bytes) : bytes)
+        return send(target, at % 8 === corrupted ? withInvalidUtf8(bytes) : bytes)
       })
       await Promise.all(sent)
     })

@@ -55,8 +55,8 @@ describe('bad input', () => {
     return { id: { sequence: ++sequence, expiry: version + 60_000_000 } }
   }
 
-  async function isServed(on: RawSession): Promise<void> {
-    const { get } = await on.ask({ get: { key: KEY } })
+  async function assertServes(on: RawSession): Promise<void> {
+    const { get } = await on.request({ get: { key: KEY } })
     assert.equal(get?.row?.value?.string, 'unchanged')
   }
 
@@ -71,7 +71,7 @@ describe('bad input', () => {
   const big = (bytes: number) => ({ bytes: Buffer.alloc(bytes) })
   const list = (length: number) => ({ list: { elements: new Array(length).fill({ int: 1n }) } })
 
-  const wrong: readonly (readonly [string, ErrorCode, wire.Request.$Properties])[] = [
+  const invalid: readonly (readonly [string, ErrorCode, wire.Request.$Properties])[] = [
     ['an empty key', 'KEY_INVALID', put({ key: Buffer.alloc(0) })],
     ['a key of 4097 bytes', 'KEY_INVALID', put({ key: Buffer.alloc(4097, 1) })],
     ['a read of an empty key', 'KEY_INVALID', { get: { key: Buffer.alloc(0) } }],
@@ -139,7 +139,7 @@ describe('bad input', () => {
     resolve: KV_SERVICE.Resolve,
   } as const
 
-  for (const [what, code, request] of wrong) {
+  for (const [what, code, request] of invalid) {
     it(`rejects ${what} with ${code}`, async () => {
       const [body] = Object.keys(request) as (keyof typeof unaryMethods)[]
       const method = unaryMethods[body!] as Method<unknown, unknown>
@@ -148,8 +148,8 @@ describe('bad input', () => {
       // On a session, the actor comes from the hello message.
       if (what.startsWith('an actor')) return
       const header = 'header' in message ? message.header : newHeader()
-      assert.equal(errorOf(await session.ask({ [body!]: { ...message, header } })), code)
-      await isServed(session)
+      assert.equal(errorOf(await session.request({ [body!]: { ...message, header } })), code)
+      await assertServes(session)
     })
   }
 
@@ -157,11 +157,11 @@ describe('bad input', () => {
 
   it('closes only the affected session on a malformed frame', async () => {
     const other = client.session().hello()
-    await isServed(other)
+    await assertServes(other)
     session.sendBytes(Buffer.from([0x0f, 0xff, 0xff, 0xff, 0xff]))
     const { code, details } = await session.ended
     assert.equal(code, 3, details)
-    await isServed(other)
+    await assertServes(other)
     other.close()
   })
 
@@ -174,32 +174,32 @@ describe('bad input', () => {
   it('responds to a request with a malformed body by its id, and keeps the session open', async () => {
     // Field 2 of the frame contains id = 77, then a `get` (field 3) whose length exceeds the frame.
     session.sendBytes(Buffer.from([0x12, 0x06, 0x08, 77, 0x1a, 0x05, 0x0a, 0x7f]))
-    assert.equal(errorOf(await session.answer(77)), 'INVALID_ARGUMENT')
-    await isServed(session)
+    assert.equal(errorOf(await session.responseTo(77)), 'INVALID_ARGUMENT')
+    await assertServes(session)
   })
 
   it('rejects a request of an unknown kind with UNIMPLEMENTED', async () => {
     // First a message in field 1000, then a request without a body.
     session.sendBytes(Buffer.from([0x12, 0x06, 0x08, 78, 0xc2, 0x3e, 0x01, 0x00]))
-    assert.equal(errorOf(await session.answer(78)), 'UNIMPLEMENTED')
+    assert.equal(errorOf(await session.responseTo(78)), 'UNIMPLEMENTED')
     session.sendBytes(Buffer.from([0x12, 0x02, 0x08, 79]))
-    assert.equal(errorOf(await session.answer(79)), 'UNIMPLEMENTED')
-    await isServed(session)
+    assert.equal(errorOf(await session.responseTo(79)), 'UNIMPLEMENTED')
+    await assertServes(session)
   })
 
   it('ignores unknown fields', async () => {
     const future = Buffer.from([0xc2, 0x3e, 0x02, 0x01, 0x02])
     const get = Buffer.concat([encodeMessage(wire.GetRequest, { key: KEY }), future])
-    const answer = await client.callBytes(KV_SERVICE.Get.path, get)
-    assert.equal(wire.GetResponse.decode(answer).row?.value?.string, 'unchanged')
+    const response = await client.callBytes(KV_SERVICE.Get.path, get)
+    assert.equal(wire.GetResponse.decode(response).row?.value?.string, 'unchanged')
     session.sendBytes(future)
-    await isServed(session)
+    await assertServes(session)
   })
 
   it('closes a session that omits the hello message or sends it twice', async () => {
-    const rude = client.session()
-    void rude.ask({ get: { key: KEY } })
-    assert.equal((await rude.ended).code, 3)
+    const withoutHello = client.session()
+    void withoutHello.request({ get: { key: KEY } })
+    assert.equal((await withoutHello.ended).code, 3)
     session.hello()
     assert.equal((await session.ended).code, 3)
   })
@@ -230,12 +230,12 @@ describe('bad input', () => {
   })
 
   it('responds to every request of a flood of mostly invalid ones', async () => {
-    const asked = Array.from({ length: 3000 }, (_, index) =>
-      session.ask(index % 3 === 0 ? { get: { key: KEY } } : { get: { key: Buffer.alloc(0) } }),
+    const requests = Array.from({ length: 3000 }, (_, index) =>
+      session.request(index % 3 === 0 ? { get: { key: KEY } } : { get: { key: Buffer.alloc(0) } }),
     )
-    const answers = await Promise.all(asked)
-    answers.forEach((answer, index) => {
-      assert.equal(errorOf(answer), index % 3 === 0 ? undefined : 'KEY_INVALID')
+    const responses = await Promise.all(requests)
+    responses.forEach((response, index) => {
+      assert.equal(errorOf(response), index % 3 === 0 ? undefined : 'KEY_INVALID')
     })
   })
 
@@ -259,8 +259,8 @@ describe('bad input', () => {
   it('responds to health checks', async () => {
     for (const service of ['', 'ringkv.v1.Kv']) {
       const request = Buffer.concat([Buffer.from([0x0a, service.length]), Buffer.from(service)])
-      const answer = await client.callBytes('/grpc.health.v1.Health/Check', request)
-      assert.deepEqual([...answer], [0x08, 0x01], 'not SERVING')
+      const response = await client.callBytes('/grpc.health.v1.Health/Check', request)
+      assert.deepEqual([...response], [0x08, 0x01], 'not SERVING')
     }
   })
 
@@ -268,12 +268,12 @@ describe('bad input', () => {
     // A ServerReflectionRequest with list_services (field 7). The response has the names as plain
     // text.
     const stream = client.stream('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo')
-    const answer = new Promise<string>((resolve, reject) => {
+    const response = new Promise<string>((resolve, reject) => {
       stream.on('data', (bytes: Buffer) => resolve(bytes.toString('latin1')))
       stream.on('error', reject)
     })
     stream.write(Buffer.from([0x3a, 0x00]))
-    const names = await answer
+    const names = await response
     stream.end()
     for (const service of ['ringkv.v1.Kv', 'ringkv.v1.Admin']) assert(names.includes(service))
   })
@@ -286,13 +286,13 @@ describe('bad input', () => {
 
     afterEach(async () => {
       assert(node().running, node().log().split('\n').slice(-5).join('\n'))
-      await isServed(session)
+      await assertServes(session)
     })
 
     it('rejects callers from another cluster', async () => {
-      const stranger = { clusterId: 'another', node: 2 }
+      const outsider = { clusterId: 'another', node: 2 }
       const calls = [
-        client.call(INTERNAL_SERVICE.Heartbeat, stranger),
+        client.call(INTERNAL_SERVICE.Heartbeat, outsider),
         client.call(INTERNAL_SERVICE.ProposePlacement, { clusterId: 'another' }),
       ]
       for (const call of calls) {

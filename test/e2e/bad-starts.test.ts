@@ -16,7 +16,7 @@ describe('a node fails to start', () => {
   const cluster = useCluster()
 
   /** Asserts the exit code and the message, and that the running cluster is unaffected. */
-  async function refuses(child: Child, kind: FatalKind, reason: RegExp): Promise<void> {
+  async function assertStartFails(child: Child, kind: FatalKind, reason: RegExp): Promise<void> {
     const { code } = await child.exit()
     assert.equal(code, FATAL_EXIT_CODES[kind], child.stderr)
     assert.match(child.stderr, /^(kvd: [^\n]+\n)+$/)
@@ -30,23 +30,23 @@ describe('a node fails to start', () => {
   it('on a data directory that another process uses', async () => {
     const { pid } = cluster.current.node(1).process!
     const child = cluster.current.node(1).spawn()
-    await refuses(child, 'data-directory-locked', new RegExp(`in use .*${pid}`))
+    await assertStartFails(child, 'data-directory-locked', new RegExp(`in use .*${pid}`))
   })
 
   it("on another cluster's data directory", async () => {
     const child = cluster.current.node(1).spawn(['--cluster-id', 'another'])
-    await refuses(child, 'data-directory-foreign', /belongs to node 1 of cluster e2e-/)
+    await assertStartFails(child, 'data-directory-foreign', /belongs to node 1 of cluster e2e-/)
   })
 
   it("on another node's data directory", async () => {
     const child = cluster.current.node(1).spawn(['--node-id', '2'])
-    await refuses(child, 'data-directory-foreign', /belongs to node 1/)
+    await assertStartFails(child, 'data-directory-foreign', /belongs to node 1/)
   })
 
   it('on a port that is in use', async () => {
     const data = join(cluster.current.directory, 'port-in-use')
     const child = cluster.current.node(1).spawn(['--data', data])
-    await refuses(child, 'address-in-use', /cannot listen on 127\.0\.0\.1:\d+/)
+    await assertStartFails(child, 'address-in-use', /cannot listen on 127\.0\.0\.1:\d+/)
   })
 
   it('on an HTTP port that is in use', async () => {
@@ -59,14 +59,14 @@ describe('a node fails to start', () => {
         ...['--listen', `127.0.0.1:${port}`],
         ...['--http', cluster.current.node(2).listen],
       ])
-    await refuses(child, 'address-in-use', /cannot serve HTTP/)
+    await assertStartFails(child, 'address-in-use', /cannot serve HTTP/)
   })
 
   it('on a data directory path that is below a file', async () => {
     const file = join(cluster.current.directory, 'file')
     writeFileSync(file, 'not a directory')
     const child = cluster.current.node(1).spawn(['--data', join(file, 'data')])
-    await refuses(child, 'data-directory-unusable', /cannot be used.*not a directory/i)
+    await assertStartFails(child, 'data-directory-unusable', /cannot be used.*not a directory/i)
   })
 
   it('on a data directory that has lost its log', async () => {
@@ -94,7 +94,7 @@ describe('a node fails to start', () => {
   for (const [what, flags, reason] of wrongSettings) {
     it(`with ${what}`, async () => {
       const child = cluster.current.node(1).spawn(flags)
-      await refuses(child, 'bad-configuration', reason)
+      await assertStartFails(child, 'bad-configuration', reason)
     })
   }
 
@@ -104,24 +104,24 @@ describe('a node fails to start', () => {
     const file = join(directory, 'ringkv.yaml')
     writeFileSync(file, 'raftTick: 50ms\nraftHeartbeat: [\n')
     const broken = cluster.current.node(1).spawn(['--config', file])
-    await refuses(broken, 'bad-configuration', /ringkv\.yaml:\d/)
+    await assertStartFails(broken, 'bad-configuration', /ringkv\.yaml:\d/)
     writeFileSync(file, 'raftTock: 50ms\n')
     const unknown = cluster.current.node(1).spawn(['--config', file])
-    await refuses(unknown, 'bad-configuration', /raftTock/)
+    await assertStartFails(unknown, 'bad-configuration', /raftTock/)
   })
 
   it("as a member when it belongs to another cluster, even at a member's address", async () => {
     const { current } = cluster
-    const away = current.node(3)
+    const stopped = current.node(3)
     const kv = await current.connect()
     await kv.put('whose', 'ours')
-    await away.kill()
-    const stranger = away.spawn([
+    await stopped.kill()
+    const foreignNode = stopped.spawn([
       ...['--cluster-id', 'another'],
       ...['--data', join(current.directory, 'stranger')],
       ...['--log-file', join(current.directory, 'stranger.log')],
     ])
-    const admin = new AdminClient([away.listen], { timeoutMs: 2000 })
+    const admin = new AdminClient([stopped.listen], { timeoutMs: 2000 })
     try {
       const status = await eventually('the foreign node listens', () => admin.status())
       assert.equal(status.clusterId, 'another')
@@ -130,16 +130,16 @@ describe('a node fails to start', () => {
         return nodesUp === 2
       })
       await kv.put('whose', 'still ours')
-      const strange = await admin.status()
-      assert.deepEqual([strange.shards, strange.shardsWithLeader], [0, 0])
-      assert(stranger.running)
+      const foreignStatus = await admin.status()
+      assert.deepEqual([foreignStatus.shards, foreignStatus.shardsWithLeader], [0, 0])
+      assert(foreignNode.running)
     } finally {
       admin.close()
-      stranger.signal('SIGKILL')
-      await stranger.exited
+      foreignNode.signal('SIGKILL')
+      await foreignNode.exited
     }
-    away.start()
-    await current.whole()
+    stopped.start()
+    await current.waitUntilHealthy()
     assert.equal((await kv.get('whose'))?.value, 'still ours')
   })
 })

@@ -11,8 +11,8 @@ import { errorOf, RawClient, type RawSession } from './harness/raw-client.ts'
 
 /** The deadline of every call. It gives a response margin of 250 ms, which a busy machine needs. */
 const TIMEOUT_MS = 5_000
-const UNREACHED: readonly ErrorCode[] = ['NO_QUORUM', 'DEADLINE']
-const MAYBE: readonly ErrorCode[] = ['OUTCOME_UNKNOWN', ...UNREACHED]
+const UNAVAILABLE: readonly ErrorCode[] = ['NO_QUORUM', 'DEADLINE']
+const WRITE_FAILURES: readonly ErrorCode[] = ['OUTCOME_UNKNOWN', ...UNAVAILABLE]
 
 describe('call deadlines at a node that cannot reach its peers', () => {
   const cluster = useCluster()
@@ -38,7 +38,7 @@ describe('call deadlines at a node that cannot reach its peers', () => {
     client.close()
   })
 
-  async function refusal(call: Promise<unknown>): Promise<RingKvError> {
+  async function rejectionOf(call: Promise<unknown>): Promise<RingKvError> {
     try {
       await call
     } catch (error) {
@@ -51,9 +51,9 @@ describe('call deadlines at a node that cannot reach its peers', () => {
   /**
    * A read may succeed while the leader's lease lasts. Otherwise it must fail with an error code.
    */
-  async function answerOrRefusal(call: Promise<unknown>): Promise<RingKvError | undefined> {
+  async function rejectionIfAny(call: Promise<unknown>): Promise<RingKvError | undefined> {
     const [outcome] = await Promise.allSettled([call])
-    return outcome.status === 'fulfilled' ? undefined : refusal(call)
+    return outcome.status === 'fulfilled' ? undefined : rejectionOf(call)
   }
 
   const calls = (
@@ -63,33 +63,33 @@ describe('call deadlines at a node that cannot reach its peers', () => {
     const increments = keys.map((one) => ({ increment: { key: one, by: 1n } }))
     const gets = keys.map((one) => ({ get: { key: one } }))
     return [
-      ['Put', KV_SERVICE.Put, { key, value }, MAYBE],
-      ['Delete', KV_SERVICE.Delete, { key }, MAYBE],
-      ['Increment', KV_SERVICE.Increment, { key, by: 1n }, MAYBE],
-      ['ListAppend', KV_SERVICE.ListAppend, { key, elements: [value] }, MAYBE],
-      ['ListPrepend', KV_SERVICE.ListPrepend, { key, elements: [value] }, MAYBE],
-      ['ListRemove', KV_SERVICE.ListRemove, { key, elements: [value] }, MAYBE],
-      ['DeleteRange', KV_SERVICE.DeleteRange, { partitionOf: key }, MAYBE],
-      ['Transact', KV_SERVICE.Transact, { then: [{ put: { key, value } }] }, MAYBE],
-      ['Transact over all shards', KV_SERVICE.Transact, { then: increments }, MAYBE],
-      ['Transact that reads all shards', KV_SERVICE.Transact, { then: gets }, MAYBE],
-      ['Commit', KV_SERVICE.Commit, { writes: increments }, MAYBE],
-      ['Get', KV_SERVICE.Get, { key }, UNREACHED],
-      ['BatchGet', KV_SERVICE.BatchGet, { keys }, UNREACHED],
-      ['ScanPage', KV_SERVICE.ScanPage, {}, UNREACHED],
-      ['Conflicts', KV_SERVICE.Conflicts, { key }, UNREACHED],
-      ['History', KV_SERVICE.History, { key }, UNREACHED],
+      ['Put', KV_SERVICE.Put, { key, value }, WRITE_FAILURES],
+      ['Delete', KV_SERVICE.Delete, { key }, WRITE_FAILURES],
+      ['Increment', KV_SERVICE.Increment, { key, by: 1n }, WRITE_FAILURES],
+      ['ListAppend', KV_SERVICE.ListAppend, { key, elements: [value] }, WRITE_FAILURES],
+      ['ListPrepend', KV_SERVICE.ListPrepend, { key, elements: [value] }, WRITE_FAILURES],
+      ['ListRemove', KV_SERVICE.ListRemove, { key, elements: [value] }, WRITE_FAILURES],
+      ['DeleteRange', KV_SERVICE.DeleteRange, { partitionOf: key }, WRITE_FAILURES],
+      ['Transact', KV_SERVICE.Transact, { then: [{ put: { key, value } }] }, WRITE_FAILURES],
+      ['Transact over all shards', KV_SERVICE.Transact, { then: increments }, WRITE_FAILURES],
+      ['Transact that reads all shards', KV_SERVICE.Transact, { then: gets }, WRITE_FAILURES],
+      ['Commit', KV_SERVICE.Commit, { writes: increments }, WRITE_FAILURES],
+      ['Get', KV_SERVICE.Get, { key }, UNAVAILABLE],
+      ['BatchGet', KV_SERVICE.BatchGet, { keys }, UNAVAILABLE],
+      ['ScanPage', KV_SERVICE.ScanPage, {}, UNAVAILABLE],
+      ['Conflicts', KV_SERVICE.Conflicts, { key }, UNAVAILABLE],
+      ['History', KV_SERVICE.History, { key }, UNAVAILABLE],
     ]
   }
 
   it('rejects every unary call with a code, and reports an unknown outcome with its id', async () => {
     let unknown = 0
-    const asked = keys.slice(0, 3).flatMap((key) =>
+    const pending = keys.slice(0, 3).flatMap((key) =>
       calls(key).map(async ([name, method, request, expected]) => {
-        const error = await answerOrRefusal(
+        const error = await rejectionIfAny(
           client.call(method as typeof KV_SERVICE.Put, request, TIMEOUT_MS),
         )
-        if (error === undefined && expected === UNREACHED) return
+        if (error === undefined && expected === UNAVAILABLE) return
         assert(error, `${name}: succeeded unexpectedly`)
         assert(expected.includes(error.code), `${name}: ${error.code} ${error.message}`)
         if (error.code !== 'OUTCOME_UNKNOWN') return
@@ -98,7 +98,7 @@ describe('call deadlines at a node that cannot reach its peers', () => {
         assert((operation?.sequence ?? 0) > 0, `${name}: without the id to resolve`)
       }),
     )
-    await Promise.all(asked)
+    await Promise.all(pending)
     assert(unknown > 0, 'no write had reached a log')
   })
 
@@ -109,13 +109,13 @@ describe('call deadlines at a node that cannot reach its peers', () => {
       expiry: Date.now() * 1000 + 60_000_000,
     }
     const write = { header: { id }, key: keys[0]!, value: { int: 3n } }
-    const error = await refusal(client.call(KV_SERVICE.Put, write, TIMEOUT_MS))
+    const error = await rejectionOf(client.call(KV_SERVICE.Put, write, TIMEOUT_MS))
     if (error.code === 'OUTCOME_UNKNOWN') {
       const { operation } = error.details as { operation?: { sequence?: number } }
       assert.equal(operation?.sequence, 77)
     }
     const resolve = { id, keys: keys.map((key) => ({ key })) }
-    const { code } = await refusal(client.call(KV_SERVICE.Resolve, resolve, TIMEOUT_MS))
+    const { code } = await rejectionOf(client.call(KV_SERVICE.Resolve, resolve, TIMEOUT_MS))
     assert.equal(code, 'OUTCOME_UNKNOWN')
   })
 
@@ -126,15 +126,15 @@ describe('call deadlines at a node that cannot reach its peers', () => {
     for (const { error } of results) {
       assert(error, 'written without a quorum')
       if (error.name === 'OUTCOME_UNKNOWN') assert((error.id?.sequence ?? 0) > 0)
-      else assert(UNREACHED.includes(error.name as ErrorCode), String(error.name))
+      else assert(UNAVAILABLE.includes(error.name as ErrorCode), String(error.name))
     }
   })
 
   it('ends streams with a code in the trailers', async () => {
-    const scan = await refusal(client.readStream(KV_SERVICE.Scan, {}, TIMEOUT_MS))
-    assert(UNREACHED.includes(scan.code), scan.code)
-    const watch = await refusal(client.readStream(KV_SERVICE.Watch, {}, TIMEOUT_MS))
-    assert(UNREACHED.includes(watch.code), watch.code)
+    const scan = await rejectionOf(client.readStream(KV_SERVICE.Scan, {}, TIMEOUT_MS))
+    assert(UNAVAILABLE.includes(scan.code), scan.code)
+    const watch = await rejectionOf(client.readStream(KV_SERVICE.Watch, {}, TIMEOUT_MS))
+    assert(UNAVAILABLE.includes(watch.code), watch.code)
   })
 
   it('responds to session requests before their deadline', async () => {
@@ -144,17 +144,17 @@ describe('call deadlines at a node that cannot reach its peers', () => {
     })
     const key = keys[0]!
     const began = performance.now()
-    const answers = await Promise.all([
-      session.ask({ timeoutMs, put: { header: header(), key, value: { int: 5n } } }),
-      session.ask({ timeoutMs, get: { key } }),
-      session.ask({ timeoutMs, scan: {} }),
-      session.ask({ timeoutMs, watch: { watch: 1 } }),
+    const responses = await Promise.all([
+      session.request({ timeoutMs, put: { header: header(), key, value: { int: 5n } } }),
+      session.request({ timeoutMs, get: { key } }),
+      session.request({ timeoutMs, scan: {} }),
+      session.request({ timeoutMs, watch: { watch: 1 } }),
     ])
     assert(performance.now() - began < timeoutMs, 'too late')
     // A watch may start while shards are unavailable, and reports the ranges that have not
     // responded.
-    for (const answer of answers) {
-      if (!answer.watch && !answer.get) assert(MAYBE.includes(errorOf(answer)!), errorOf(answer))
+    for (const response of responses) {
+      if (!response.watch && !response.get) assert(WRITE_FAILURES.includes(errorOf(response)!), errorOf(response))
     }
   })
 
@@ -169,16 +169,16 @@ describe('call deadlines at a node that cannot reach its peers', () => {
         assert(read.reason instanceof RingKvError, String(read.reason))
     }
     const name = `deadlines-${process.pid}`
-    const { code } = await refusal(client.call(ADMIN_SERVICE.CreateKeyspace, { name }, TIMEOUT_MS))
+    const { code } = await rejectionOf(client.call(ADMIN_SERVICE.CreateKeyspace, { name }, TIMEOUT_MS))
     assert(['OUTCOME_UNKNOWN', 'NO_QUORUM'].includes(code), code)
   })
 
   it('keeps serving after calls with very short deadlines', async () => {
     for (const timeoutMs of [1, 5, 25]) {
-      const asked = keys.map((key) =>
+      const pending = keys.map((key) =>
         client.call(KV_SERVICE.Put, { key, value: { int: 6n } }, timeoutMs).catch(() => undefined),
       )
-      await Promise.all(asked)
+      await Promise.all(pending)
     }
     const { timestamp } = await client.call(KV_SERVICE.Begin, {}, TIMEOUT_MS)
     assert(timestamp > 0)

@@ -40,7 +40,7 @@ describe('a kvctl dev cluster', () => {
 
   async function started(port: number, ...args: string[]): Promise<Child> {
     const child = start('--base-port', String(port), ...args)
-    await child.says('RingKV is running', READY_TIMEOUT_MS)
+    await child.waitForOutput('RingKV is running', READY_TIMEOUT_MS)
     return child
   }
 
@@ -51,7 +51,7 @@ describe('a kvctl dev cluster', () => {
     return child.stdout
   }
 
-  async function refused(reason: RegExp, ...args: string[]): Promise<void> {
+  async function assertStartFails(reason: RegExp, ...args: string[]): Promise<void> {
     const child = start(...args)
     const { code } = await child.exit()
     assert.notEqual(code, 0)
@@ -66,17 +66,17 @@ describe('a kvctl dev cluster', () => {
   it('is not disturbed by a second start on the same or other ports', async () => {
     const before = endpoints()
     const other = String(await freeBasePort())
-    await refused(/already running \(node 1 at .*, process \d+/, '--base-port', other)
-    await refused(/already running/, '--base-port', String(basePort))
-    await refused(/has 3 nodes/, '--base-port', other, '--nodes', '2')
+    await assertStartFails(/already running \(node 1 at .*, process \d+/, '--base-port', other)
+    await assertStartFails(/already running/, '--base-port', String(basePort))
+    await assertStartFails(/has 3 nodes/, '--base-port', other, '--nodes', '2')
     assert.equal(endpoints(), before)
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
   })
 
   it('creates no files if its ports are unavailable', async () => {
     const data = join(directory, 'new', 'data')
-    await refused(/the port is in use/, '--base-port', String(basePort), '--data', data)
-    await refused(/--base-port must be at most/, '--base-port', '70000', '--data', data)
+    await assertStartFails(/the port is in use/, '--base-port', String(basePort), '--data', data)
+    await assertStartFails(/--base-port must be at most/, '--base-port', '70000', '--data', data)
     assert.equal(existsSync(join(directory, 'new')), false)
   })
 
@@ -85,7 +85,7 @@ describe('a kvctl dev cluster', () => {
     mkdirSync(data)
     writeFileSync(join(data, 'founded.json'), '{"nodes":')
     const port = String(await freeBasePort())
-    await refused(/founded\.json is corrupt/, '--data', data, '--base-port', port)
+    await assertStartFails(/founded\.json is corrupt/, '--data', data, '--base-port', port)
   })
 
   it('leaves no node behind when kvctl is killed before its nodes run', async () => {
@@ -115,14 +115,14 @@ describe('a kvctl dev cluster', () => {
 
   it('grows by a node that joins while it runs, and by --nodes at its next start', async () => {
     const join = new Child(kvctlProgram(), ['dev', 'join'], { cwd: directory })
-    await join.says('node 4 has joined')
+    await join.waitForOutput('node 4 has joined')
     assert.equal(endpoints().split(',').length, 4)
     assert.match(await kvctl('status'), /4 of 4 up/)
     for (const child of [join, dev]) {
       child.signal('SIGINT')
       await child.exited
     }
-    await refused(/has 4 nodes.*kvctl node remove/, '--nodes', '3')
+    await assertStartFails(/has 4 nodes.*kvctl node remove/, '--nodes', '3')
     dev = await started(basePort, '--nodes', '5')
     assert.match(await kvctl('status'), /5 of 5 up/)
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
@@ -138,7 +138,7 @@ describe('a kvctl dev cluster', () => {
 
   it('continues without a removed node, also after a restart', async () => {
     await kvctl('node', 'remove', '4', '--wait')
-    await dev.says('node 4 was removed')
+    await dev.waitForOutput('node 4 was removed')
     dev.signal('SIGINT')
     await dev.exited
     dev = await started(basePort)

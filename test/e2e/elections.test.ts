@@ -25,7 +25,7 @@ describe('elections', () => {
       const clients = survivors.map(({ listen }) => new RawClient(listen))
       try {
         await leader.kill()
-        const answers = clients.flatMap((client, index) => {
+        const responses = clients.flatMap((client, index) => {
           const own = keys.slice(index * REQUESTS_EACH, (index + 1) * REQUESTS_EACH)
           return own.flatMap((key) => [
             client.call(
@@ -36,7 +36,7 @@ describe('elections', () => {
             client.call(KV_SERVICE.Get, { key: Buffer.from(key) }, DEADLINE_MS),
           ])
         })
-        await Promise.all(answers)
+        await Promise.all(responses)
       } finally {
         clients.forEach((client) => client.close())
       }
@@ -57,7 +57,7 @@ describe('elections', () => {
     await assert.rejects(kv.get('quorum'), /leader|respon(d|se)/)
     second!.start()
     third!.start()
-    await current.whole()
+    await current.waitUntilHealthy()
     const { value } = (await kv.get('quorum', { timeoutMs: 10_000 }))!
     assert(value === 'before' || value === 'perhaps', String(value))
     await kv.put('quorum', 'after', { timeoutMs: 10_000 })

@@ -12,20 +12,20 @@ import { GatewayPuts } from './harness/probes.ts'
 import type { ClusterNode } from './harness/real-cluster.ts'
 
 /** The request timeout, far below the time after which an unresponsive connection is closed. */
-const PATIENCE_MS = 5_000
-const ASK_EVERY_MS = 100
-const WATCHED_MS = 3_000
+const TIMEOUT_MS = 5_000
+const REQUEST_INTERVAL_MS = 100
+const OBSERVATION_MS = 3_000
 
 const NETWORKS = namespacesAllowed()
 
 describe('a failover', () => {
   const stopped = (node: ClusterNode): void => node.pause()
   const isolated = (node: ClusterNode): void => node.isolate()
-  for (const [what, happens] of [
+  for (const [what, injectFault] of [
     ['is paused', stopped],
     ['is partitioned', isolated],
   ] as const) {
-    if (happens === isolated && !NETWORKS) {
+    if (injectFault === isolated && !NETWORKS) {
       it.skip('when a leader is partitioned: needs root and network namespaces')
       continue
     }
@@ -40,18 +40,18 @@ describe('a failover', () => {
         }
         const victim = await cluster.current.leaderOf((await cluster.current.shardIds())[0]!)
         const others = nodes.filter((node) => node !== victim)
-        const gateways = others.map(({ listen }) => new GatewayPuts(listen, PATIENCE_MS))
+        const gateways = others.map(({ listen }) => new GatewayPuts(listen, TIMEOUT_MS))
         try {
           const all: Promise<unknown>[] = []
-          const askAll = (): void => {
+          const sendAll = (): void => {
             for (const { put } of gateways) all.push(...keys.map((key) => put(key)))
           }
-          askAll()
+          sendAll()
           await Promise.all(all)
-          happens(victim)
-          for (let ms = 0; ms < WATCHED_MS; ms += ASK_EVERY_MS) {
-            askAll()
-            await new Promise((wake) => setTimeout(wake, ASK_EVERY_MS))
+          injectFault(victim)
+          for (let ms = 0; ms < OBSERVATION_MS; ms += REQUEST_INTERVAL_MS) {
+            sendAll()
+            await new Promise((wake) => setTimeout(wake, REQUEST_INTERVAL_MS))
           }
           const failed = (await Promise.allSettled(all)).filter(
             ({ status }) => status === 'rejected',

@@ -36,7 +36,7 @@ describe('nodes whose disks are nearly full', function () {
       mounted.push(node.data)
       execFileSync('cp', ['-a', `${node.data}.before/.`, node.data])
       node.start()
-      await current().whole()
+      await current().waitUntilHealthy()
     }
   })
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { copyFileSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { AdminClient } from '../../src/client/api/admin.ts'
-import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { Child, killAll } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
@@ -11,7 +11,7 @@ import { kvctlProgram, kvdProgram } from './harness/program.ts'
 import { Cluster } from './harness/real-cluster.ts'
 
 describe('an invited node', () => {
-  const room = new CertificateRoom()
+  const certificates = new CertificateSandbox()
   const children: Child[] = []
   let cluster: Cluster
   let listen: string
@@ -19,10 +19,10 @@ describe('an invited node', () => {
   let token: string
 
   before(async () => {
-    await room.store().createAuthority('test', 3650 * DAY_MS)
-    await room.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
-    await room.store().create({ user: 'admin' }, 365 * DAY_MS)
-    const tls = { node: room.files('node-127.0.0.1'), client: room.files('client-admin') }
+    await certificates.store().createAuthority('test', 3650 * DAY_MS)
+    await certificates.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
+    await certificates.store().create({ user: 'admin' }, 365 * DAY_MS)
+    const tls = { node: certificates.files('node-127.0.0.1'), client: certificates.files('client-admin') }
     cluster = await Cluster.start({ nodes: 3, shards: 2, tls })
     const [first, second] = await freePorts(2)
     listen = `127.0.0.1:${first}`
@@ -32,14 +32,14 @@ describe('an invited node', () => {
   after(async () => {
     await killAll(children)
     await cluster.destroy()
-    room.remove()
+    certificates.remove()
   })
 
   /** Runs kvctl with a password on standard input, for the commands that prompt for one. */
   async function kvctl(...args: string[]): Promise<string> {
-    const { ca, certificate, key } = room.files('client-admin')
+    const { ca, certificate, key } = certificates.files('client-admin')
     const child = new Child(kvctlProgram(), args, {
-      cwd: room.directory,
+      cwd: certificates.directory,
       environment: {
         RINGKV_ENDPOINTS: cluster.endpoints.join(','),
         ...{ RINGKV_TLS_CA: ca, RINGKV_TLS_CERT: certificate, RINGKV_TLS_KEY: key },
@@ -57,8 +57,8 @@ describe('an invited node', () => {
     return child
   }
 
-  async function answers(address: string): Promise<number> {
-    const admin = new AdminClient([address], { timeoutMs: 2_000, tls: room.files('client-admin') })
+  async function nodeIdAt(address: string): Promise<number> {
+    const admin = new AdminClient([address], { timeoutMs: 2_000, tls: certificates.files('client-admin') })
     try {
       return await eventually(
         `a node responds at ${address}`,
@@ -76,26 +76,26 @@ describe('an invited node', () => {
     }
     token = invited.token
     const child = kvd(listen, 'invited', '--join', invited.join.join(','), '--join-token', token)
-    assert.equal(await answers(listen), 4)
+    assert.equal(await nodeIdAt(listen), 4)
     const { mode } = statSync(join(cluster.directory, 'invited/tls/node.key'))
     assert.equal(mode & 0o777, 0o600)
     child.signal('SIGTERM')
     assert.equal((await child.exited).code, 0)
     assert.equal(child.stderr.includes(token), false)
     kvd(listen, 'invited')
-    assert.equal(await answers(listen), 4)
+    assert.equal(await nodeIdAt(listen), 4)
   })
 
   it('is rejected if its token is already used, mistyped, or for another host', async () => {
-    const refused = async (shown: string, address = other): Promise<string> => {
-      const child = kvd(address, 'refused', '--join', cluster.endpoints[0]!, '--join-token', shown)
+    const rejection = async (joinToken: string, address = other): Promise<string> => {
+      const child = kvd(address, 'refused', '--join', cluster.endpoints[0]!, '--join-token', joinToken)
       assert.equal((await child.exit()).code, 64, child.stderr)
       return child.stderr
     }
-    assert.match(await refused(token), /has been used by another data directory/)
-    assert.match(await refused(`${token.slice(0, -1)}!`), /join token is mistyped/)
+    assert.match(await rejection(token), /has been used by another data directory/)
+    assert.match(await rejection(`${token.slice(0, -1)}!`), /join token is mistyped/)
     const elsewhere = (await kvctl('node', 'invite', 'db9.example', '-o', 'name')).trim()
-    assert.match(await refused(elsewhere), /is for db9\.example, and others reach this node at 127/)
+    assert.match(await rejection(elsewhere), /is for db9\.example, and others reach this node at 127/)
     assert.match(await kvctl('node', 'invite', '--list'), /127\.0\.0\.1 .* used[^]*db9\.example/)
   })
 
@@ -104,38 +104,38 @@ describe('an invited node', () => {
     const password = 'correct horse battery'
     const added = await kvctl('user', 'add', 'ada', '--role', 'root', '--password')
     assert.match(added, /password/)
-    const { ca } = room.files('client-admin')
+    const { ca } = certificates.files('client-admin')
     const ada = await cluster.connect({ tls: { ca }, user: 'ada', password })
     await ada.put('by', 'password')
     const invited = children[1]!
     assert.equal(invited.stderr.includes('peer-disconnected'), false)
     assert.match(await kvctl('cert', 'revoke', own), /^OK revoked node 127\.0\.0\.1 [0-9A-F]+\n$/)
     assert.match(await kvctl('cert', 'revoked'), /node 127\.0\.0\.1/)
-    await invited.says('peer-disconnected')
-    await invited.says('the cluster rejects this node: this certificate has been revoked')
-    const silent = async () => {
+    await invited.waitForOutput('peer-disconnected')
+    await invited.waitForOutput('the cluster rejects this node: this certificate has been revoked')
+    const isDown = async () => {
       const nodes = await cluster.node(1).admin.listNodes()
       return nodes.find(({ id }) => id === 4)!.liveness !== 'up'
     }
-    await eventually('the other nodes no longer consider it up', silent, 15_000)
+    await eventually('the other nodes no longer consider it up', isDown, 15_000)
     const kv = await cluster.connect()
     await kv.put('still', 'served')
     // The revocation invalidates all access tokens, so the SDK has to log in again.
     await eventually('ada is served', () => ada.put('by', 'the next token').catch(() => undefined))
     await kvctl('cert', 'renew', 'node-127.0.0.1-2.crt')
-    const { certificate, key } = room.files('node-127.0.0.1-2')
+    const { certificate, key } = certificates.files('node-127.0.0.1-2')
     copyFileSync(key, own.replace('.crt', '.key'))
     copyFileSync(certificate, own)
-    await invited.says('the cluster now accepts this node')
+    await invited.waitForOutput('the cluster now accepts this node')
   })
 
   it("rejects revoking the caller's or the serving node's own certificate", async () => {
-    const refused = /^4: .*you are using this certificate/
-    assert.match(await kvctl('cert', 'revoke', 'client-admin.crt'), refused)
+    const rejection = /^4: .*you are using this certificate/
+    assert.match(await kvctl('cert', 'revoke', 'client-admin.crt'), rejection)
     assert.match(
       await kvctl('cert', 'revoke', 'node-127.0.0.1.crt'),
       /^4: .*renew their certificates first/,
     )
-    assert.equal(readFileSync(room.files('node-127.0.0.1').key, 'utf8').includes('PRIVATE'), true)
+    assert.equal(readFileSync(certificates.files('node-127.0.0.1').key, 'utf8').includes('PRIVATE'), true)
   })
 })

@@ -53,7 +53,7 @@ describe('a joining node', () => {
     }
   }
 
-  async function refused(child: Child, kind: FatalKind): Promise<void> {
+  async function assertStartFails(child: Child, kind: FatalKind): Promise<void> {
     const { code } = await child.exit()
     assert.equal(code, FATAL_EXIT_CODES[kind], child.stderr)
     const lines = child.stderr.split('\n').filter((line) => line.startsWith('kvd: '))
@@ -77,7 +77,7 @@ describe('a joining node', () => {
     const child = kvd(`127.0.0.1:${own}`, 'unreachable', ...flags)
     const admin = new AdminClient(cluster.endpoints, { timeoutMs: 5_000 })
     try {
-      await child.says(`cannot reach it at its advertised address 127.0.0.1:${unused}`)
+      await child.waitForOutput(`cannot reach it at its advertised address 127.0.0.1:${unused}`)
       const addresses = (await admin.listNodes()).map(({ address }) => address)
       assert(!addresses.includes(`127.0.0.1:${unused}`))
       // A client that connects before the node has joined gets a retryable error.
@@ -95,7 +95,7 @@ describe('a joining node', () => {
     cpSync(join(cluster.directory, 'joined'), join(cluster.directory, 'copy'), { recursive: true })
     const original = kvd(listen, 'joined')
     assert.equal(await serves(listen), 4)
-    await refused(kvd(other, 'copy'), 'data-directory-copied')
+    await assertStartFails(kvd(other, 'copy'), 'data-directory-copied')
     assert(original.running)
     original.signal('SIGTERM')
     await original.exited
@@ -103,13 +103,13 @@ describe('a joining node', () => {
 
   it('does not start if it expects another cluster, or is given none', async () => {
     const flags = ['--join', cluster.endpoints[0]!, '--cluster-id', 'another']
-    await refused(kvd(other, 'foreign', ...flags), 'cluster-foreign')
-    await refused(kvd(other, 'nothing'), 'bad-configuration')
+    await assertStartFails(kvd(other, 'foreign', ...flags), 'cluster-foreign')
+    await assertStartFails(kvd(other, 'nothing'), 'bad-configuration')
   })
 
   it('stops immediately on SIGTERM while it waits for a cluster', async () => {
     const child = kvd(other, 'waiting', '--join', listen)
-    await child.says('waiting to join the cluster')
+    await child.waitForOutput('waiting to join the cluster')
     child.signal('SIGTERM')
     assert.deepEqual(await child.exited, { code: 0, signal: null })
   })

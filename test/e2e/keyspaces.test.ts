@@ -21,7 +21,7 @@ describe('kvctl keyspace', () => {
   it('creates a keyspace that is usable immediately, then shows, alters and drops it', async () => {
     // The cluster is shared, so other tests may have left keyspaces.
     const before = await names()
-    const made = await kvctl(
+    const created = await kvctl(
       'keyspace',
       'create',
       'users',
@@ -30,8 +30,8 @@ describe('kvctl keyspace', () => {
       '--quota',
       '1GiB',
     )
-    assert.equal(made.code, EXIT_OK, made.stderr)
-    assert.match(made.stdout, /users .*first:2 .*auto .*1h .*1\.0 GiB/)
+    assert.equal(created.code, EXIT_OK, created.stderr)
+    assert.match(created.stdout, /users .*first:2 .*auto .*1h .*1\.0 GiB/)
     assert.equal((await kvctl('put', 'user:1:name', 'Ada', '--keyspace', 'users')).code, EXIT_OK)
     await kvctl('keyspace', 'alter', 'users', '--retention', '2h', '--policy', 'lww')
     const shown = await kvctl('keyspace', 'show', 'users', '-o', 'json')
@@ -71,9 +71,9 @@ describe('kvctl keyspace', () => {
       [['create', 'big', '--quota', 'lots'], EXIT_USAGE, /is not a size/],
     ]
     for (const [args, code, message] of cases) {
-      const refused = await kvctl('keyspace', ...args)
-      assert.equal(refused.code, code, `${args.join(' ')}: ${refused.stderr}`)
-      assert.match(refused.stderr, message)
+      const rejected = await kvctl('keyspace', ...args)
+      assert.equal(rejected.code, code, `${args.join(' ')}: ${rejected.stderr}`)
+      assert.match(rejected.stderr, message)
     }
   })
 })

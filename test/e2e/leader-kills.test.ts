@@ -66,7 +66,7 @@ async function killLeader(
   const gapMs = performance.now() - killedAt
   const startedAt = performance.now()
   leader.start()
-  await cluster.whole()
+  await cluster.waitUntilHealthy()
   return { gapMs, rejoinMs: performance.now() - startedAt }
 }
 

@@ -25,7 +25,7 @@ describe('loading real data', () => {
       await node.kill()
       assert.deepEqual(await scanned(), rows, `with node ${node.id} down`)
       node.start()
-      await current.whole()
+      await current.waitUntilHealthy()
     }
     assert.deepEqual(await scanned(), rows, 'at the end')
   })
@@ -40,7 +40,7 @@ describe('loading real data', () => {
     assert.equal(exit.code, 0, stderr)
     assert.equal((JSON.parse(stdout) as { stored: number }).stored, rows.size)
     current.node(2).start()
-    await current.whole()
+    await current.waitUntilHealthy()
     assert.deepEqual(await scanned('again:'), new Map([...rows].map(([k, v]) => [`again:${k}`, v])))
   })
 

@@ -55,7 +55,7 @@ describe('the log of a node', () => {
     fullPipe('audit')
     const child = node.start('exec 2>stderr', ['--audit-file', 'audit'])
     await node.ready()
-    await Promise.all([node.shows('log'), node.shows('audit')])
+    await Promise.all([node.waitForProblem('log'), node.waitForProblem('audit')])
     assert.equal(await node.metric('ringkv_audit_dropped_lines_total'), 1)
 
     let text = ''
@@ -86,12 +86,12 @@ describe('the log of a node', () => {
     symlinkSync('/dev/full', file)
     const child = node.start('', ['--log-file', 'log'])
     await node.ready()
-    await node.shows('log')
+    await node.waitForProblem('log')
     assert((await node.metric(DROPPED)) > 0)
 
     rmSync(file)
     child.signal('SIGHUP')
-    await node.shows('log', false)
+    await node.waitForProblem('log', false)
     const report = `"dropped":${await node.metric(DROPPED)},"msg":"log lines were dropped"`
     assert(readFileSync(file, 'utf8').includes(report))
 

@@ -11,7 +11,7 @@ import { kvctlProgram, kvdProgram } from './harness/program.ts'
 describe('shards that move to a newly joined node', function () {
   this.timeout(240_000)
   let cluster: Cluster
-  let newcomer: Child
+  let joinedNode: Child
 
   before(async () => {
     cluster = await Cluster.start({ shards: 2 })
@@ -19,7 +19,7 @@ describe('shards that move to a newly joined node', function () {
     const [port] = await freePorts(1)
     const place = ['--listen', `127.0.0.1:${port}`, '--data', join(cluster.directory, 'joined')]
     const flags = [...place, '--join', cluster.endpoints.join(','), '--insecure']
-    newcomer = new Child(kvdProgram(), flags)
+    joinedNode = new Child(kvdProgram(), flags)
     await eventually('the node is up', async () => {
       const nodes = (await json('node', 'list')) as { id: number; liveness: string }[]
       return nodes.some(({ id, liveness }) => id === 4 && liveness === 'up')
@@ -27,8 +27,8 @@ describe('shards that move to a newly joined node', function () {
   })
 
   after(async () => {
-    newcomer.signal('SIGKILL')
-    await newcomer.exited
+    joinedNode.signal('SIGKILL')
+    await joinedNode.exited
     await cluster.destroy()
   })
 
@@ -55,7 +55,7 @@ describe('shards that move to a newly joined node', function () {
     assert.deepEqual([planned.task, planned.moves.length], [undefined, 1])
 
     // The copy cannot finish while the node is paused, which leaves time to interrupt the wait.
-    newcomer.signal('SIGSTOP')
+    joinedNode.signal('SIGSTOP')
     const { task } = (await json(...move)) as { task: number }
     const args = ['task', 'wait', `${task}`, '--endpoints', cluster.endpoints.join(',')]
     const waiting = new Child(kvctlProgram(), args)
@@ -69,7 +69,7 @@ describe('shards that move to a newly joined node', function () {
       waiting.stderr,
       new RegExp(`task ${task} is still running; to wait for it, run "kvctl ${args.join(' ')}"`),
     )
-    newcomer.signal('SIGCONT')
+    joinedNode.signal('SIGCONT')
 
     await json('task', 'wait', `${task}`)
     assert.deepEqual(await holders(shard), [1, 2, 4])
@@ -82,7 +82,7 @@ describe('shards that move to a newly joined node', function () {
     const unsafe = await cluster.kvctl(['node', 'safe-to-remove', '1', '2'])
     assert.equal(unsafe.exit.code, 4, unsafe.stdout)
     await json('node', 'remove', '4', '--wait')
-    assert.equal((await newcomer.exit()).code, FATAL_EXIT_CODES['node-removed'])
+    assert.equal((await joinedNode.exit()).code, FATAL_EXIT_CODES['node-removed'])
     assert.deepEqual(await holders(shard), [1, 2, 3])
     const gone = (await json('node', 'remove', '4')) as { nothing: string }
     assert.equal(gone.nothing, 'node 4 has already been removed')

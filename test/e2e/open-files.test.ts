@@ -54,7 +54,7 @@ describe('a node with a low limit on open files', () => {
     await get(client)
     setLimit(3)
     const written = write(client)
-    await child.says('EMFILE')
+    await child.waitForOutput('EMFILE')
     setLimit(LIMIT)
     await written
   })
@@ -86,12 +86,12 @@ describe('a node with a low limit on open files', () => {
     await write(writer)
     assert.equal(await node.http('/livez'), 'ok\n')
     await newClient().callBytes(HEALTH_CHECK, Buffer.alloc(0), TIMEOUT_MS)
-    await node.shows('open-files')
+    await node.waitForProblem('open-files')
     assert((await node.metric('ringkv_connections_rejected_total')) > LIMIT)
 
     const listen = `127.0.0.1:${(await freePorts(1))[0]!}`
     const peer = node.spawn(['--listen', listen, '--data', 'second', '--join', node.address])
-    await peer.says('"msg":"node started"')
+    await peer.waitForOutput('"msg":"node started"')
     const throughPeer = new RawClient(listen)
     clients.push(throughPeer)
     await eventually('the new node serves', () => get(throughPeer), 60_000)

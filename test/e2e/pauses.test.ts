@@ -61,7 +61,7 @@ describe('pausing leaders', () => {
 class Register {
   acknowledged = 0
   reads = 0
-  private begun = 0
+  private started = 0
   private running = true
   private readonly key: Buffer
   private readonly loops: Promise<void>[] = []
@@ -72,7 +72,7 @@ class Register {
 
   writeBy(increment: () => Promise<{ value: bigint | undefined }>): void {
     this.loop(async () => {
-      this.begun++
+      this.started++
       const { value } = await increment()
       this.acknowledged++
       assert.equal(value ?? BigInt(this.acknowledged), BigInt(this.acknowledged))
@@ -93,7 +93,7 @@ class Register {
       }
       this.reads++
       assert(value >= BigInt(least), `read ${value} after ${least} was acknowledged`)
-      assert(value <= BigInt(this.begun), `read ${value} when only ${this.begun} were started`)
+      assert(value <= BigInt(this.started), `read ${value} when only ${this.started} were started`)
     })
   }
 

@@ -127,7 +127,7 @@ describe('the README and the guides', () => {
       cwd: directory,
       ownGroup: true,
     })
-    await dev.says('RingKV is running')
+    await dev.waitForOutput('RingKV is running')
     writeFileSync(join(directory, 'things.jsonl'), '{"key": "thing", "value": 1}\n')
     writeFileSync(join(directory, 'me.jpg'), Buffer.of(0xff, 0xd8, 0xff, 0xe0))
     // kvctl finds the cluster through the working directory.

@@ -24,7 +24,7 @@ describe('kvctl dev --secure', () => {
   async function start(...args: string[]): Promise<void> {
     const words = ['dev', '--nodes', '1', '--shards', '2', '--base-port', String(basePort)]
     dev = new Child(kvctlProgram(), [...words, ...args], { cwd: directory })
-    await dev.says('RingKV is running', 60_000)
+    await dev.waitForOutput('RingKV is running', 60_000)
   }
 
   async function kvctl(...args: string[]): Promise<string> {

@@ -53,7 +53,7 @@ describe('splitting shards under load', function () {
       cluster.current.shards = shards.length + 1
       if (round % 2 === 1) await leader.kill()
       leader.start()
-      await cluster.current.whole()
+      await cluster.current.waitUntilHealthy()
       assert((await cluster.current.shardIds()).includes(child))
     }
     for (const workload of workloads) await workload.stop()
@@ -75,7 +75,7 @@ describe('splitting shards under load', function () {
     const first = JSON.parse((await kvctl(id, '--at', at, '-o', 'json')).stdout) as Split
     cluster.current.shards++
     await eventually('every node knows the right-hand shard', async () => {
-      await cluster.current.whole()
+      await cluster.current.waitUntilHealthy()
       return true
     })
     const again = JSON.parse((await kvctl(id, '--at', at, '-o', 'json')).stdout) as Split

@@ -62,7 +62,7 @@ describe('stored data of earlier releases', () => {
 
   async function connect(): Promise<RingKvClient> {
     await kv?.close()
-    for (const node of nodes) await node.says('node started')
+    for (const node of nodes) await node.waitForOutput('node started')
     await eventually('the cluster is healthy', async () =>
       /\bhealthy\b/.test(await kvctl('status')),
     )
@@ -106,7 +106,7 @@ describe('stored data of earlier releases', () => {
     const original = identity()
     const interruptions = [
       () => eventually('node.json is rewritten', () => identity() !== original),
-      () => nodes[2]!.says('node started'),
+      () => nodes[2]!.waitForOutput('node started'),
       connect,
     ]
     for (const interruption of interruptions) {

@@ -4,7 +4,7 @@ import { AdminClient } from '../../src/client/api/admin.ts'
 import type { LoginOptions } from '../../src/client/api/login-options.ts'
 import { RingKv } from '../../src/client/index.ts'
 import { signToken } from '../../src/security/access-token.ts'
-import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { Child } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { kvctlProgram } from './harness/program.ts'
@@ -13,25 +13,25 @@ import { Cluster } from './harness/real-cluster.ts'
 const PASSWORD = 'correct horse battery'
 
 describe('users of a secure cluster', () => {
-  const room = new CertificateRoom()
+  const certificates = new CertificateSandbox()
   let cluster: Cluster
 
   before(async () => {
-    await room.store().createAuthority('test', 3650 * DAY_MS)
-    await room.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
-    for (const user of ['admin', 'ada']) await room.store().create({ user }, 365 * DAY_MS)
-    const tls = { node: room.files('node-127.0.0.1'), client: room.files('client-admin') }
+    await certificates.store().createAuthority('test', 3650 * DAY_MS)
+    await certificates.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
+    for (const user of ['admin', 'ada']) await certificates.store().create({ user }, 365 * DAY_MS)
+    const tls = { node: certificates.files('node-127.0.0.1'), client: certificates.files('client-admin') }
     cluster = await Cluster.start({ nodes: 3, shards: 2, tls })
   })
 
   after(async () => {
     await cluster.destroy()
-    room.remove()
+    certificates.remove()
   })
 
   /** Runs kvctl as this user. Returns its output, or the exit code and the error if it fails. */
   async function kvctl(user: string, args: readonly string[], input = ''): Promise<string> {
-    const { ca, certificate, key } = room.files(`client-${user}`)
+    const { ca, certificate, key } = certificates.files(`client-${user}`)
     const login = { RINGKV_USER: user, RINGKV_PASSWORD: PASSWORD }
     const child = new Child(kvctlProgram(), args, {
       cwd: cluster.directory,
@@ -47,7 +47,7 @@ describe('users of a secure cluster', () => {
   }
 
   const withoutCertificate = (login: LoginOptions) =>
-    cluster.connect({ tls: { ca: room.files('client-admin').ca }, ...login })
+    cluster.connect({ tls: { ca: certificates.files('client-admin').ca }, ...login })
 
   it('have the permissions of their roles, by certificate or password, and are told which they lack', async () => {
     assert.match(await kvctl('ada', ['get', 'a:1']), /^1: .*"ada" is not a user of this cluster/)
@@ -94,17 +94,17 @@ describe('users of a secure cluster', () => {
   })
 
   it('cannot be impersonated', async () => {
-    const refused = async (login: LoginOptions, reason: RegExp) => {
-      const asked = async () => (await withoutCertificate(login)).get('a:1')
-      await assert.rejects(asked(), (error: Error & { code?: string }) => {
+    const assertRejected = async (login: LoginOptions, reason: RegExp) => {
+      const read = async () => (await withoutCertificate(login)).get('a:1')
+      await assert.rejects(read(), (error: Error & { code?: string }) => {
         assert.equal(error.code, 'UNAUTHENTICATED')
         assert.match(error.message, reason)
         return true
       })
     }
-    await refused({}, /present a client certificate that the cluster trusts, or log in/)
-    await refused({ user: 'bob', password: 'a wrong one' }, /invalid user name or password/)
-    await refused({ user: 'eve', password: 'a wrong one' }, /invalid user name or password/)
+    await assertRejected({}, /present a client certificate that the cluster trusts, or log in/)
+    await assertRejected({ user: 'bob', password: 'a wrong one' }, /invalid user name or password/)
+    await assertRejected({ user: 'eve', password: 'a wrong one' }, /invalid user name or password/)
     const key = { id: 'aa'.repeat(8), secret: 'bb'.repeat(32) }
     const claims = {
       cluster: cluster.clusterId,
@@ -112,14 +112,14 @@ describe('users of a secure cluster', () => {
       since: 1,
       untilMs: Date.now() + DAY_MS,
     }
-    await refused({ token: signToken(claims, key) }, /not issued by this cluster/)
-    await refused(
+    await assertRejected({ token: signToken(claims, key) }, /not issued by this cluster/)
+    await assertRejected(
       { token: signToken({ ...claims, cluster: 'other' }, key) },
       /belongs to another cluster/,
     )
     const admin = new AdminClient(cluster.endpoints, {
       timeoutMs: 5_000,
-      tls: { ca: room.files('client-admin').ca },
+      tls: { ca: certificates.files('client-admin').ca },
       token: 'nonsense',
     })
     await assert.rejects(admin.status(), { code: 'UNAUTHENTICATED' })
@@ -138,7 +138,7 @@ describe('users of a secure cluster', () => {
     await assert.rejects(bob.get('a:2'), { code: 'UNAUTHENTICATED' })
     await assert.rejects(
       RingKv.connect(cluster.endpoints, {
-        tls: { ca: room.files('client-admin').ca },
+        tls: { ca: certificates.files('client-admin').ca },
         ...{ user: 'bob', password: PASSWORD },
       }),
       { code: 'UNAUTHENTICATED' },

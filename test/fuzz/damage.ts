@@ -50,7 +50,7 @@ export function damagedSample(target: Target, random: Random): Buffer {
   }
   // Copy the bytes, because the decoder may retain or modify them.
   const own = Buffer.from(bytes)
-  if (target.reseal !== undefined && random.float() < 0.9) target.reseal(own)
+  if (target.fixChecksum !== undefined && random.float() < 0.9) target.fixChecksum(own)
   return own
 }
 

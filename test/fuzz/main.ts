@@ -97,7 +97,7 @@ function usedBytes(): number {
 }
 
 /** Runs the job in a worker thread, and exits the process if it hangs. */
-function watchOver(job: Job): void {
+function runWithWatchdog(job: Job): void {
   const worker = new Worker(new URL(import.meta.url), { workerData: job })
   let last = ''
   let sinceMs = performance.now()
@@ -116,5 +116,5 @@ function watchOver(job: Job): void {
   })
 }
 
-if (isMainThread) watchOver(jobOf())
+if (isMainThread) runWithWatchdog(jobOf())
 else process.exitCode = (await run(workerData as Job)) === 0 ? 0 : 1

@@ -20,7 +20,7 @@ export interface Target {
   /** Returns valid or nearly valid input, different on each call. */
   readonly sample: (random: Random) => Uint8Array
   /** Recomputes the checksum after a mutation, so that the mutation reaches the decoder. */
-  readonly reseal?: (bytes: Buffer) => void
+  readonly fixChecksum?: (bytes: Buffer) => void
   readonly decode: (bytes: Buffer) => unknown
 }
 

@@ -47,8 +47,8 @@ export class Trials {
     const kind = (['error', 'survived'] as const).find((bad) =>
       verdicts.some((verdict) => verdict.kind === bad),
     )
-    const told = verdicts.filter((verdict) => kind === undefined || verdict.kind === kind)
-    return { kind: kind ?? 'caught', how: told.map(({ how }) => how).join('; ') }
+    const relevant = verdicts.filter((verdict) => kind === undefined || verdict.kind === kind)
+    return { kind: kind ?? 'caught', how: relevant.map(({ how }) => how).join('; ') }
   }
 
   private async ofSimulator(mutant: Mutant, options: SimOptions): Promise<Verdict> {
@@ -119,13 +119,13 @@ export class Trials {
 
   private simulate(options: SimOptions, first: number, seeds: number): Promise<Ended> {
     const { seconds = DEFAULT_SECONDS, nodes, shards, faults, workloads } = options
-    const given = {
+    const flags = {
       nodes,
       shards,
       faults: faults?.join() ?? undefined,
       workloads: workloads?.join(),
     }
-    const args = Object.entries(given).flatMap(([name, value]) =>
+    const args = Object.entries(flags).flatMap(([name, value]) =>
       value === undefined ? [] : [`--${name}`, String(value)],
     )
     return runNode(

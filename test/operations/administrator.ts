@@ -9,7 +9,7 @@ import { Child } from '../e2e/harness/child.ts'
 import type { Hosts } from '../e2e/harness/hosts.ts'
 import { deployProgram, kvctlProgram } from '../e2e/harness/program.ts'
 
-const WITHIN_MS = 180_000
+const TIMEOUT_MS = 180_000
 
 export class Administrator {
   readonly topology: string
@@ -41,13 +41,13 @@ export class Administrator {
 
   /** Runs a command of `ringkv-deploy`, and returns what it prints. */
   async deploy(...args: readonly string[]): Promise<string> {
-    return (await this.ends(EXIT_OK, ...args)).stdout
+    return (await this.expectExit(EXIT_OK, ...args)).stdout
   }
 
   /** Runs a `ringkv-deploy` command, and asserts that it exits with the given code. */
-  async ends(wanted: number, ...args: readonly string[]): Promise<Child> {
+  async expectExit(wanted: number, ...args: readonly string[]): Promise<Child> {
     const child = this.start(...args)
-    const { code } = await child.exit(WITHIN_MS)
+    const { code } = await child.exit(TIMEOUT_MS)
     assert.equal(code, wanted, `${args.join(' ')}: ${child.stdout}${child.stderr}`)
     return child
   }

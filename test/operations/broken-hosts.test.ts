@@ -20,7 +20,7 @@ import { Administrator } from './administrator.ts'
 const PACKAGE = `ringkv-${VERSION}-linux-x64.tar.gz`
 /** The host that fails, one of the three initial hosts. */
 const BROKEN = 2
-const NEWCOMER = 4
+const NEW_HOST = 4
 /** A `date` that is ten seconds behind, because the simulated hosts share this machine's clock. */
 const LATE = '#!/bin/sh\nexec /run/date --date "10 seconds ago" "$@"\n'
 
@@ -51,27 +51,27 @@ describe('a broken host', function () {
   })
 
   /** Asserts that the command has printed each of these texts to stderr. */
-  function says(child: Child, ...words: readonly string[]): void {
+  function assertPrinted(child: Child, ...words: readonly string[]): void {
     for (const each of words) assert(child.stderr.includes(each), `"${each}" in ${child.stderr}`)
   }
 
   /** Starts a command, and powers a host off as soon as the command prints `text`. */
-  async function vanishes(id: number, text: string, ...args: readonly string[]): Promise<Child> {
+  async function powerOffDuring(id: number, text: string, ...args: readonly string[]): Promise<Child> {
     const child = administrator.start(...args)
-    await child.says(text)
+    await child.waitForOutput(text)
     hosts.kill(id)
     const { code } = await child.exit()
     assert([EXIT_FAILED, EXIT_UNHEALTHY].includes(code!), `${child.stdout}${child.stderr}`)
-    load?.assertWell()
+    load?.assertHealthy()
     return child
   }
 
   /** Boots the host again, and asserts that the command now succeeds. */
-  async function finishes(id: number, ...args: readonly string[]): Promise<void> {
+  async function bootAndFinish(id: number, ...args: readonly string[]): Promise<void> {
     hosts.boot(id)
     await hosts.ready()
     await administrator.deploy(...args)
-    load?.assertWell()
+    load?.assertHealthy()
   }
 
   it('is named if it rejects the SSH key', async () => {
@@ -82,9 +82,9 @@ describe('a broken host', function () {
       ...[`Match host !${address},*`, key, 'Match all'],
     ]
     writeFileSync(hosts.sshConfig, config.replace(key, wrong.join('\n')))
-    const ended = await administrator.ends(EXIT_FAILED, 'deploy')
+    const ended = await administrator.expectExit(EXIT_FAILED, 'deploy')
     writeFileSync(hosts.sshConfig, config)
-    says(ended, `${address}: root@${address}: Permission denied`, `does "ssh ${address} true" work`)
+    assertPrinted(ended, `${address}: root@${address}: Permission denied`, `does "ssh ${address} true" work`)
   })
 
   it('is rejected before any change if its port is in use or its clock is wrong', async () => {
@@ -92,8 +92,8 @@ describe('a broken host', function () {
     hosts.run(3, `cp /bin/date /run; printf '%b' '${LATE}' >/run/late; chmod +x /run/late`)
     hosts.run(3, 'mount --bind /run/late /bin/date')
     await hosts.ready()
-    says(
-      await administrator.ends(EXIT_CONFLICT, 'deploy'),
+    assertPrinted(
+      await administrator.expectExit(EXIT_CONFLICT, 'deploy'),
       `${hosts.addressOf(1)}: port 7400: in use by another program`,
       `${hosts.addressOf(3)}: clock: `,
       'behind most hosts; synchronize it',
@@ -107,8 +107,8 @@ describe('a broken host', function () {
   it('is named if its disk is full', async () => {
     hosts.run(1, 'mount -t tmpfs -o size=4m tmpfs /var/tmp')
     hosts.run(3, 'mount -o remount,size=8m /opt')
-    const ended = await administrator.ends(EXIT_FAILED, 'deploy')
-    says(
+    const ended = await administrator.expectExit(EXIT_FAILED, 'deploy')
+    assertPrinted(
       ended,
       `${hosts.addressOf(1)}: install ${VERSION}: scp: `,
       'is there free space in /var/tmp?',
@@ -122,9 +122,9 @@ describe('a broken host', function () {
   })
 
   it('fails during deploy, which can be repeated', async () => {
-    const ended = await vanishes(BROKEN, `: install ${VERSION}`, 'deploy')
-    says(ended, `${address}: `, 'run the command again')
-    await finishes(BROKEN, 'deploy', '-o', 'json')
+    const ended = await powerOffDuring(BROKEN, `: install ${VERSION}`, 'deploy')
+    assertPrinted(ended, `${address}: `, 'run the command again')
+    await bootAndFinish(BROKEN, 'deploy', '-o', 'json')
     const tls = join(hosts.folder, 'broken-tls', 'certs')
     kv = await RingKv.connect(
       [1, 2, 3].map((id) => `${hosts.addressOf(id)}:7400`),
@@ -143,17 +143,17 @@ describe('a broken host', function () {
     administrator.write([1, 2, 3], 'defaults: {settings: {logLevel: debug}}')
     const node = `${address}:7400`
     const change = ['config', '--limit', address]
-    const ended = await vanishes(BROKEN, `${node}: transferring the leadership`, ...change)
-    says(ended, node, `"ringkv-deploy resume --file ${administrator.topology} --ssh-config `)
-    await finishes(BROKEN, 'resume')
+    const ended = await powerOffDuring(BROKEN, `${node}: transferring the leadership`, ...change)
+    assertPrinted(ended, node, `"ringkv-deploy resume --file ${administrator.topology} --ssh-config `)
+    await bootAndFinish(BROKEN, 'resume')
     assert.equal(await administrator.deploy(...change, '-o', 'name'), '')
   })
 
   it('fails during a rolling restart, which can be resumed', async () => {
     const again = ['rolling-restart', address]
-    const ended = await vanishes(BROKEN, `: restart ${address}`, ...again, '--wait', '2s')
-    says(ended, `${address}:7400`, `does "ssh ${address} true" work`, 'ringkv-deploy resume')
-    await finishes(BROKEN, 'resume')
+    const ended = await powerOffDuring(BROKEN, `: restart ${address}`, ...again, '--wait', '2s')
+    assertPrinted(ended, `${address}:7400`, `does "ssh ${address} true" work`, 'ringkv-deploy resume')
+    await bootAndFinish(BROKEN, 'resume')
   })
 
   it('fails during a certificate renewal, which can be repeated', async () => {
@@ -163,20 +163,20 @@ describe('a broken host', function () {
     await eventually('the new certificate is created', () => readFileSync(file, 'utf8') !== before)
     hosts.kill(BROKEN)
     assert.equal((await renewal.exit()).code, EXIT_FAILED)
-    says(renewal, address)
-    await finishes(BROKEN, 'certs', 'renew')
+    assertPrinted(renewal, address)
+    await bootAndFinish(BROKEN, 'certs', 'renew')
     const used = hosts.run(BROKEN, 'cat /etc/ringkv/7400.tls/node.crt')
     assert.equal(used, readFileSync(file, 'utf8'))
   })
 
   it('fails during scale-out and scale-in, which can be repeated', async () => {
-    administrator.write([1, 2, 3, NEWCOMER], 'defaults: {settings: {logLevel: debug}}')
-    const newcomer = hosts.addressOf(NEWCOMER)
-    says(await vanishes(NEWCOMER, `${newcomer}: install`, 'scale-out'), `${newcomer}: `)
-    await finishes(NEWCOMER, 'scale-out')
-    const leaving = ['scale-in', newcomer]
-    says(await vanishes(NEWCOMER, 'is draining', ...leaving), `${newcomer}: `)
-    await finishes(NEWCOMER, ...leaving)
-    assert.equal(hosts.run(NEWCOMER, 'ls /srv /opt'), '/opt:\n\n/srv:\n')
+    administrator.write([1, 2, 3, NEW_HOST], 'defaults: {settings: {logLevel: debug}}')
+    const newHost = hosts.addressOf(NEW_HOST)
+    assertPrinted(await powerOffDuring(NEW_HOST, `${newHost}: install`, 'scale-out'), `${newHost}: `)
+    await bootAndFinish(NEW_HOST, 'scale-out')
+    const leaving = ['scale-in', newHost]
+    assertPrinted(await powerOffDuring(NEW_HOST, 'is draining', ...leaving), `${newHost}: `)
+    await bootAndFinish(NEW_HOST, ...leaving)
+    assert.equal(hosts.run(NEW_HOST, 'ls /srv /opt'), '/opt:\n\n/srv:\n')
   })
 })

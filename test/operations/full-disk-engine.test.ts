@@ -33,8 +33,8 @@ describe('RocksDB on a full disk', function () {
   beforeEach(async () => {
     mountPoint = mkdtempSync(join(tmpdir(), 'ringkv-full-engine-'))
     const mount = `mount -t tmpfs -o size=${DISK_MIB}m tmpfs "$0" && echo mounted && exec cat`
-    holder = new Child('', [], { through: ['unshare', '--mount', 'sh', '-c', mount, mountPoint] })
-    await holder.says('mounted')
+    holder = new Child('', [], { wrapper: ['unshare', '--mount', 'sh', '-c', mount, mountPoint] })
+    await holder.waitForOutput('mounted')
     disk = `/proc/${holder.pid}/root${mountPoint}`
     engine = await open()
     rows = 0
@@ -94,16 +94,16 @@ describe('RocksDB on a full disk', function () {
       await engine.flush()
       await engine.compact(Buffer.from('a'), Buffer.from('z'))
     }
-    let goesOn = true
+    let isRunning = true
     const working = (async () => {
-      while (goesOn) await compactOnceMore()
+      while (isRunning) await compactOnceMore()
     })()
     await eventually(
       'a compaction fails',
       async () => (await engine.property('rocksdb.background-errors')) !== '0',
     )
     await new Promise((end) => setTimeout(end, 2_000))
-    goesOn = false
+    isRunning = false
     rmSync(join(disk, 'ballast'))
     await working
     await compactOnceMore()

@@ -51,9 +51,9 @@ describe('a node whose disk fills up', function () {
       ...['--disk-reserve', '8MiB', '--write-buffer', '2MiB', ...flags],
     ]
     node = new Child(kvdProgram(), settings, {
-      through: ['unshare', '--mount', 'sh', '-c', mount, directory],
+      wrapper: ['unshare', '--mount', 'sh', '-c', mount, directory],
     })
-    await node.says('node started')
+    await node.waitForOutput('node started')
     kv = await RingKv.connect([address], { timeoutMs: 3_000 })
     await eventually('the node accepts a write', () => put().then(() => true))
   }
@@ -109,7 +109,7 @@ describe('a node whose disk fills up', function () {
     const [key] = written.keys()
     const intoSmallDisk = 'mount -t tmpfs -o size=4k tmpfs "$0" && exec "$@" >"$0/output"'
     const kvctl = new Child(kvctlProgram(), ['get', key!, '--endpoints', address], {
-      through: ['unshare', '--mount', 'sh', '-c', intoSmallDisk, directory],
+      wrapper: ['unshare', '--mount', 'sh', '-c', intoSmallDisk, directory],
     })
     assert.equal((await kvctl.exit()).code, 1, kvctl.stderr)
     assert.match(kvctl.stderr, /cannot write the output: ENOSPC/)

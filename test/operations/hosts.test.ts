@@ -50,7 +50,7 @@ describe('a cluster on hosts', function () {
     administrator.write([1, 2, 3])
     hosts.run(2, 'sed -i "1i Port 22\\nPort 7500" /etc/ssh/sshd_config; kill -HUP 1')
     await hosts.ready()
-    const { stdout } = await administrator.ends(EXIT_UNHEALTHY, 'check', '-o', 'json')
+    const { stdout } = await administrator.expectExit(EXIT_UNHEALTHY, 'check', '-o', 'json')
     const found = JSON.parse(stdout) as { host: string; check: string; verdict: string }[]
     const failed = found.filter(({ verdict }) => verdict === 'fail')
     assert.deepEqual(
@@ -93,7 +93,7 @@ describe('a cluster on hosts', function () {
     hosts.run(3, `rm ${quick}`)
     assert.notEqual(pidOn(3), before)
     assert.match(await administrator.deploy('logs', node, '-n', '1000'), /node started/)
-    load.assertWell()
+    load.assertHealthy()
   })
 
   it('restarts a hung node', async () => {
@@ -103,7 +103,7 @@ describe('a cluster on hosts', function () {
     await eventually('it is ready again', () => {
       return hosts.run(3, 'systemctl is-active ringkv@7400') !== ''
     })
-    load.assertWell()
+    load.assertHealthy()
   })
 
   it('prints JSON for scripts, and text by default', async () => {
@@ -115,7 +115,7 @@ describe('a cluster on hosts', function () {
     assert.deepEqual(await data('restart', node), { restarted: [node] })
     assert.deepEqual(await data('resume'), { restarted: [] })
     assert.deepEqual(await data('upgrade', VERSION), { restarted: [] })
-    const { stderr } = await administrator.ends(EXIT_OK, 'upgrade', VERSION)
+    const { stderr } = await administrator.expectExit(EXIT_OK, 'upgrade', VERSION)
     assert.equal(stderr, `nothing to do: all nodes already run ${VERSION}\n`)
     const lines = (await data('logs', node, '-n', '1000')) as { message: string; level?: string }[]
     assert(lines.some(({ message, level }) => message === 'node started' && level === 'info'))
@@ -124,29 +124,29 @@ describe('a cluster on hosts', function () {
     await eventually('all nodes are up again', async () => {
       return (await administrator.start('status').exit()).code === EXIT_OK
     })
-    load.assertWell()
+    load.assertHealthy()
   })
 
   it('scales out to a host that was added to the topology file', async () => {
     administrator.write([1, 2, 3, 4])
     await administrator.deploy('scale-out')
-    load.assertWell()
+    load.assertHealthy()
   })
 
   it('rotates its CA in three steps, without a restart', async () => {
     for (const step of [1, 2, 3]) {
-      const said = await administrator.deploy('certs', 'rotate-ca')
-      assert.match(said, new RegExp(`step ${step} of 3`))
+      const output = await administrator.deploy('certs', 'rotate-ca')
+      assert.match(output, new RegExp(`step ${step} of 3`))
     }
-    load.assertWell()
+    load.assertHealthy()
   })
 
   it('replaces a dead host', async () => {
     hosts.kill(2)
-    assert.match((await administrator.ends(EXIT_UNHEALTHY, 'status')).stdout, /unreachable/)
+    assert.match((await administrator.expectExit(EXIT_UNHEALTHY, 'status')).stdout, /unreachable/)
     administrator.write([1, 3, 4, 5])
     await administrator.deploy('replace', hosts.addressOf(2))
-    load.assertWell()
+    load.assertHealthy()
   })
 
   it('scales in, and leaves no files on the removed host', async () => {
@@ -164,7 +164,7 @@ describe('a cluster on hosts', function () {
     bytes[bytes.length >> 1]! ^= 1
     writeFileSync(join(hosts.folder, 'damaged.tar.gz'), bytes)
     const limit = ['--limit', hosts.addressOf(1)]
-    await administrator.ends(EXIT_FAILED, 'upgrade', NEWER, '--package', 'damaged.tar.gz', ...limit)
+    await administrator.expectExit(EXIT_FAILED, 'upgrade', NEWER, '--package', 'damaged.tar.gz', ...limit)
     assert.equal(pidOn(1), before)
     assert.equal(hosts.run(1, 'ls /opt/ringkv'), `${VERSION}\ncurrent\n`)
   })
@@ -172,9 +172,9 @@ describe('a cluster on hosts', function () {
   it('resumes an upgrade after ringkv-deploy is killed', async () => {
     copyFileSync(join(hosts.folder, packageOf(VERSION)), join(hosts.folder, packageOf(NEWER)))
     const first = administrator.start('upgrade', NEWER)
-    await first.says('restarted and healthy (1 of 3)', 120_000)
+    await first.waitForOutput('restarted and healthy (1 of 3)', 120_000)
     first.signal('SIGKILL')
-    const { stderr } = await administrator.ends(EXIT_CONFLICT, 'resume')
+    const { stderr } = await administrator.expectExit(EXIT_CONFLICT, 'resume')
     assert.match(stderr, new RegExp(`has held the lock on .* since .*: upgrade ${NEWER}`))
     await administrator.deploy('resume', '--take-over')
     for (const id of [1, 3, 5]) {
@@ -183,7 +183,7 @@ describe('a cluster on hosts', function () {
     }
     assert(readFileSync(administrator.topology, 'utf8').includes(`version: ${NEWER},`))
     assert(!existsSync(`${administrator.topology}.rolling`))
-    load.assertWell()
+    load.assertHealthy()
   })
 
   it('rolls back to the version that is still installed', async () => {
@@ -192,7 +192,7 @@ describe('a cluster on hosts', function () {
   })
 
   it('is destroyed only if its name is confirmed', async () => {
-    await administrator.ends(EXIT_CONFLICT, 'destroy', '--yes', 'other')
+    await administrator.expectExit(EXIT_CONFLICT, 'destroy', '--yes', 'other')
     assert.equal((await administrator.kvctl('get', 'greeting')).trim(), 'hello')
     await administrator.deploy('destroy', '--yes', 'grown')
     assert(!existsSync(join(hosts.folder, 'grown-tls')))

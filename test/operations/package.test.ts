@@ -32,13 +32,13 @@ describe('package', () => {
     if (!hasNewestNode()) this.skip()
     directory = mkdtempSync(join(tmpdir(), 'ringkv-package-test-'))
     kvdProgram() // rebuilds dist/ if it is stale
-    installed = unpack(make('complete'))
+    installed = unpack(buildPackage('complete'))
   })
 
   after(() => rmSync(directory, { recursive: true, force: true }))
 
   /** @returns the directory that contains the archive */
-  function make(name: string, flags = '', umask = '022'): string {
+  function buildPackage(name: string, flags = '', umask = '022'): string {
     const out = join(directory, name)
     mkdirSync(out)
     const command = `umask ${umask}; exec npx tsx scripts/package.ts --out "$0" ${flags}`
@@ -56,7 +56,7 @@ describe('package', () => {
     return new Child(join(root, 'bin', program), args, {
       cwd: directory,
       environment: { PATH: `${path}/usr/bin:/bin` },
-      through: WITHOUT_NODE,
+      wrapper: WITHOUT_NODE,
     })
   }
 
@@ -107,7 +107,7 @@ describe('package', () => {
     const basePort = await freeBasePort()
     const dev = start('kvctl', ['dev', '--shards', '2', '--base-port', String(basePort)])
     try {
-      await dev.says('RingKV is running', READY_TIMEOUT_MS)
+      await dev.waitForOutput('RingKV is running', READY_TIMEOUT_MS)
       const put = await run('kvctl', 'put', 'greeting', 'hello')
       assert.equal(put.code, 0, put.stderr)
       assert.equal((await run('kvctl', 'get', 'greeting')).stdout, 'hello\n')
@@ -143,17 +143,17 @@ describe('package', () => {
     assert.equal((await run('verify')).code, 1)
     writeFileSync(file, packed)
 
-    const stranger = join(installed, 'node_modules', 'stranger.js')
-    writeFileSync(stranger, '')
+    const extraFile = join(installed, 'node_modules', 'stranger.js')
+    writeFileSync(extraFile, '')
     const more = await run('verify')
     assert.deepEqual([more.code, more.stdout], [1, './node_modules/stranger.js: was not packed\n'])
-    rmSync(stranger)
+    rmSync(extraFile)
     assert.equal((await run('verify')).code, 0)
   })
 
   it("uses the host's Node.js when built with --no-node, and is reproducible under any umask", async () => {
-    const first = make('first', '--no-node')
-    const second = make('second', '--no-node', '077')
+    const first = buildPackage('first', '--no-node')
+    const second = buildPackage('second', '--no-node', '077')
     assert(readFileSync(join(first, ARCHIVE)).equals(readFileSync(join(second, ARCHIVE))))
     const child = start('kvd', ['--version'], unpack(first), `${dirname(process.execPath)}:`)
     await child.exit()

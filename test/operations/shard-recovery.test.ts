@@ -58,7 +58,7 @@ describe('kvctl shard recover', function () {
     await kv.put('after', 'after')
     // The killed nodes return, and must not bring the old shard back.
     for (const node of lost) cluster.node(node).start()
-    await cluster.whole(120_000)
+    await cluster.waitUntilHealthy(120_000)
     assert.equal((await kv.get('after'))?.value, 'after')
   })
 })

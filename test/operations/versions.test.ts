@@ -21,7 +21,7 @@ describe('an upgrade from the previous release', function () {
   this.timeout(240_000)
   let older: OlderBuild
   let cluster: Cluster
-  const toEnd: (() => unknown)[] = []
+  const cleanups: (() => unknown)[] = []
 
   before(async function () {
     const build = olderBuild()
@@ -30,32 +30,32 @@ describe('an upgrade from the previous release', function () {
       return
     }
     older = build
-    toEnd.push(() => older.remove())
+    cleanups.push(() => older.remove())
     cluster = await Cluster.start({ program: older.kvd })
-    toEnd.unshift(() => cluster.destroy())
+    cleanups.unshift(() => cluster.destroy())
   })
   afterEach(function () {
     if (this.currentTest?.state === 'failed') cluster.showLogs()
   })
   after(async () => {
-    for (const end of toEnd) await end()
+    for (const end of cleanups) await end()
   })
 
   async function kvctl(
     program: string,
     ...args: string[]
-  ): Promise<{ code: number; said: string }> {
+  ): Promise<{ code: number; output: string }> {
     const child = new Child(program, [...args, '--endpoints', cluster.endpoints.join(',')])
     child.endInput()
     const { code } = await child.exit()
-    return { code: code!, said: child.stdout + child.stderr }
+    return { code: code!, output: child.stdout + child.stderr }
   }
 
   async function install(node: ClusterNode, program: string): Promise<void> {
     await node.stop()
     node.program = program
     node.start()
-    await cluster.whole()
+    await cluster.waitUntilHealthy()
   }
 
   it('loses no data, and can be rolled back until it is finalized but not afterwards', async () => {
@@ -76,7 +76,7 @@ describe('an upgrade from the previous release', function () {
     const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode]
     await install(first, kvdProgram())
     assert.equal((await kvctl(older.kvctl, 'put', 'by-old', 'to both')).code, 0)
-    assert.match((await kvctl(kvctlProgram(), 'get', 'by-old')).said, /to both/)
+    assert.match((await kvctl(kvctlProgram(), 'get', 'by-old')).output, /to both/)
     assert.equal((await kvctl(kvctlProgram(), 'cluster', 'finalize', '--hold')).code, 0)
     await install(second, kvdProgram())
     await putLarge()
@@ -86,26 +86,26 @@ describe('an upgrade from the previous release', function () {
 
     const { version, held } = await first.admin.showVersion()
     assert.deepEqual([version, held], [RELEASE.supported.newest - 1, true])
-    const { said } = await eventually('every node has reported its version', async () => {
-      const answer = await kvctl(kvctlProgram(), 'cluster', 'finalize')
-      return answer.code === 0 && answer
+    const { output } = await eventually('every node has reported its version', async () => {
+      const result = await kvctl(kvctlProgram(), 'cluster', 'finalize')
+      return result.code === 0 && result
     })
-    assert.match(said, new RegExp(`the cluster version is ${RELEASE.supported.newest}`))
-    assert.match((await kvctl(older.kvctl, 'get', 'by-old')).said, /to both/)
+    assert.match(output, new RegExp(`the cluster version is ${RELEASE.supported.newest}`))
+    assert.match((await kvctl(older.kvctl, 'get', 'by-old')).output, /to both/)
 
     await putLarge()
     await second.stop()
     second.program = older.kvd
     second.start()
     const { code } = await second.process!.exit()
-    const refusals = [FATAL_EXIT_CODES['format-unsupported'], FATAL_EXIT_CODES['version-refused']]
+    const expectedCodes = [FATAL_EXIT_CODES['format-unsupported'], FATAL_EXIT_CODES['version-refused']]
     assert(
-      refusals.some((known) => known === code),
+      expectedCodes.some((known) => known === code),
       `exit code ${code}`,
     )
     second.program = kvdProgram()
     second.start()
-    await cluster.whole()
+    await cluster.waitUntilHealthy()
 
     for (const workload of workloads) await workload.stop()
     const fresh = await cluster.connect({ timeoutMs: 20_000 })

@@ -190,19 +190,19 @@ describe('permissions', () => {
   }
 
   it('deny everything that no role grants', () => {
-    const rights = granted()
-    assert.equal(rights.coversKey('read', 'default', bytes('a')), false)
-    assert.equal(rights.allows('observe'), false)
+    const permissions = granted()
+    assert.equal(permissions.coversKey('read', 'default', bytes('a')), false)
+    assert.equal(permissions.allows('observe'), false)
   })
 
   it('cover keys with the prefix, and ranges entirely within it', () => {
-    const rights = granted(readUsers)
-    const key = (text: string) => rights.coversKey('read', 'default', bytes(text))
+    const permissions = granted(readUsers)
+    const key = (text: string) => permissions.coversKey('read', 'default', bytes(text))
     assert.deepEqual(['user:', 'user:1', 'user', 'uses:1'].map(key), [true, true, false, false])
-    assert.equal(rights.coversKey('write', 'default', bytes('user:1')), false)
-    assert.equal(rights.coversKey('read', 'other', bytes('user:1')), false)
+    assert.equal(permissions.coversKey('write', 'default', bytes('user:1')), false)
+    assert.equal(permissions.coversKey('read', 'other', bytes('user:1')), false)
     const range = (start: string, end: string) =>
-      rights.coversRange('read', 'default', bytes(start), bytes(end))
+      permissions.coversRange('read', 'default', bytes(start), bytes(end))
     assert.ok(range('user:', 'user;'))
     assert.ok(range('user:1', 'user:2'))
     assert.ok(!range('user:', 'user;\0'))
@@ -213,16 +213,16 @@ describe('permissions', () => {
   })
 
   it('cover unbounded ranges if the prefix has no upper bound', () => {
-    const rights = granted({ right: 'read', keyspace: 'default', prefix: '\xff\xff' })
-    assert.ok(rights.coversRange('read', 'default', bytes('\xff\xff'), bytes('')))
-    assert.ok(!rights.coversRange('read', 'default', bytes('\xff'), bytes('')))
+    const permissions = granted({ right: 'read', keyspace: 'default', prefix: '\xff\xff' })
+    assert.ok(permissions.coversRange('read', 'default', bytes('\xff\xff'), bytes('')))
+    assert.ok(!permissions.coversRange('read', 'default', bytes('\xff'), bytes('')))
   })
 
   it('on all keyspaces add to those on a specific one', () => {
-    const rights = granted(readUsers, { right: 'read', keyspace: '*', prefix: 'free:' })
-    assert.ok(rights.coversKey('read', 'default', bytes('free:1')))
-    assert.ok(rights.coversKey('read', 'default', bytes('user:1')))
-    assert.ok(rights.coversKey('read', 'new', bytes('free:1')))
-    assert.ok(!rights.coversKey('read', 'new', bytes('user:1')))
+    const permissions = granted(readUsers, { right: 'read', keyspace: '*', prefix: 'free:' })
+    assert.ok(permissions.coversKey('read', 'default', bytes('free:1')))
+    assert.ok(permissions.coversKey('read', 'default', bytes('user:1')))
+    assert.ok(permissions.coversKey('read', 'new', bytes('free:1')))
+    assert.ok(!permissions.coversKey('read', 'new', bytes('user:1')))
   })
 })

@@ -14,7 +14,7 @@ import {
   started,
 } from './commands.ts'
 
-function refused(reply: PlacementReply, error: ErrorCode, words: RegExp): void {
+function rejected(reply: PlacementReply, error: ErrorCode, words: RegExp): void {
   assert.ok(reply.kind === 'error', JSON.stringify(reply))
   assert.equal(reply.error, error)
   assert.match(reply.message, words)
@@ -47,7 +47,7 @@ describe('bootstrap', () => {
     assert.equal(send(machine, bootstrapCommand).kind, 'done')
     assert.equal(machine.version, 1)
     const other = { ...bootstrapCommand, clusterId: 'cluster-2' }
-    refused(send(machine, other), 'ALREADY_EXISTS', /cluster-1/)
+    rejected(send(machine, other), 'ALREADY_EXISTS', /cluster-1/)
   })
 
   it("raises the default keyspace's retention to the transaction lifetime", () => {
@@ -74,7 +74,7 @@ describe('bootstrap', () => {
   for (const [what, changes, words] of wrong) {
     it(`with ${what} is rejected`, () => {
       const machine = new PlacementMachine()
-      refused(send(machine, { ...bootstrapCommand, ...changes }), 'INVALID_ARGUMENT', words)
+      rejected(send(machine, { ...bootstrapCommand, ...changes }), 'INVALID_ARGUMENT', words)
       assert.equal(machine.cluster, undefined)
     })
   }
@@ -152,7 +152,7 @@ describe('the initial shards', () => {
     for (const id of [1, 2, 3]) {
       send(machine, { kind: 'set-node-liveness', node: nodeId(id), from: 'up', to: 'down' })
     }
-    refused(send(machine, { kind: 'create-initial-shards' }), 'NOT_FOUND', /no node/)
+    rejected(send(machine, { kind: 'create-initial-shards' }), 'NOT_FOUND', /no node/)
   })
 })
 
@@ -160,7 +160,7 @@ describe('settings', () => {
   it('change atomically', () => {
     const machine = started()
     const wrong = { keyBytes: 10, valueBytes: -1 }
-    refused(
+    rejected(
       send(machine, { kind: 'set-settings', changes: wrong }),
       'INVALID_ARGUMENT',
       /valueBytes must be an integer from 1 to \d+, not -1/,
@@ -173,12 +173,12 @@ describe('settings', () => {
 
   it('that do not exist are rejected by name', () => {
     const changes = { keyBites: 1 } as object
-    refused(
+    rejected(
       send(started(), { kind: 'set-settings', changes }),
       'INVALID_ARGUMENT',
       /no setting keyBites/,
     )
-    refused(
+    rejected(
       send(started(), { kind: 'set-settings', changes: { toString: 1 } as object }),
       'INVALID_ARGUMENT',
       /no setting toString/,
@@ -197,7 +197,7 @@ describe('settings', () => {
     const machine = started()
     send(machine, keyspaceCommand('brief', { retentionMs: 60_000 }))
     const changes = { transactionLifetimeMs: 60_001 }
-    refused(
+    rejected(
       send(machine, { kind: 'set-settings', changes }),
       'INVALID_ARGUMENT',
       /keyspace brief, 60000 ms/,

@@ -24,7 +24,7 @@ function held(reply: PlacementReply): ProtectedTimestamp {
   return reply.hold
 }
 
-function refusal(reply: PlacementReply): string | undefined {
+function rejection(reply: PlacementReply): string | undefined {
   return reply.kind === 'error' ? reply.error : undefined
 }
 
@@ -57,29 +57,29 @@ describe('protected timestamps', () => {
     const machine = started()
     const { id } = held(send(machine, take()))
     const late = { kind: 'renew-hold', at: after(60e6), hold: id, lifeMs: 60_000 } as const
-    assert.equal(refusal(send(machine, late)), 'NOT_FOUND')
+    assert.equal(rejection(send(machine, late)), 'NOT_FOUND')
     send(machine, { kind: 'release-hold', at: after(60e6), hold: 0 })
     assert.deepEqual(machine.view.protectedTimestamps, [])
   })
 
   it('last at most a day, however often they are renewed', () => {
     const machine = started()
-    let hold = held(send(machine, take({ lifeMs: 3_600_000 })))
-    for (let at = NOW + HOUR / 2; at < hold.expiresAt; at += HOUR / 2) {
-      const renewal = { kind: 'renew-hold', at: timestamp(at), hold: hold.id } as const
-      hold = held(send(machine, { ...renewal, lifeMs: 3_600_000 }))
+    let record = held(send(machine, take({ lifeMs: 3_600_000 })))
+    for (let at = NOW + HOUR / 2; at < record.expiresAt; at += HOUR / 2) {
+      const renewal = { kind: 'renew-hold', at: timestamp(at), hold: record.id } as const
+      record = held(send(machine, { ...renewal, lifeMs: 3_600_000 }))
     }
-    assert.equal(hold.expiresAt, NOW + PROTECTION_MS_MAX * 1000)
+    assert.equal(record.expiresAt, NOW + PROTECTION_MS_MAX * 1000)
   })
 
   it('must be within the retention of every keyspace that they cover', () => {
     const machine = started()
     send(machine, keyspaceCommand('brief', { retentionMs: 60_000 }))
     const past = timestamp(NOW - 100e6)
-    assert.equal(refusal(send(machine, take({ readAt: past }))), 'SNAPSHOT_TOO_OLD')
+    assert.equal(rejection(send(machine, take({ readAt: past }))), 'SNAPSHOT_TOO_OLD')
     held(send(machine, take({ readAt: past, keyspace: DEFAULT_KEYSPACE })))
-    assert.equal(refusal(send(machine, take({ readAt: after(HOUR) }))), 'CLOCK_AHEAD')
-    assert.equal(refusal(send(machine, take({ keyspace: 77 as never }))), 'KEYSPACE_UNKNOWN')
+    assert.equal(rejection(send(machine, take({ readAt: after(HOUR) }))), 'CLOCK_AHEAD')
+    assert.equal(rejection(send(machine, take({ keyspace: 77 as never }))), 'KEYSPACE_UNKNOWN')
   })
 
   it('with invalid contents are rejected without changing the state', () => {
@@ -95,7 +95,7 @@ describe('protected timestamps', () => {
     ]
     for (const changes of wrong) {
       const reply = send(machine, take(changes as never))
-      assert.equal(refusal(reply), 'INVALID_ARGUMENT', JSON.stringify(changes))
+      assert.equal(rejection(reply), 'INVALID_ARGUMENT', JSON.stringify(changes))
     }
     assert.deepEqual(machine.view.protectedTimestamps, [])
   })
@@ -103,7 +103,7 @@ describe('protected timestamps', () => {
   it('are limited in number', () => {
     const machine = started()
     for (let i = 0; i < PROTECTED_TIMESTAMPS_MAX; i++) held(send(machine, take()))
-    assert.equal(refusal(send(machine, take())), 'OVERLOADED')
+    assert.equal(rejection(send(machine, take())), 'OVERLOADED')
     held(send(machine, take({ at: after(61e6), readAt: after(61e6) })))
     assert.equal(machine.view.protectedTimestamps.length, 1)
   })
@@ -111,9 +111,9 @@ describe('protected timestamps', () => {
   it('are included in deltas and snapshots', () => {
     const machine = started()
     const { version } = machine
-    const hold = held(send(machine, take()))
-    assert.deepEqual(machine.deltaSince(version).holds, [hold])
+    const record = held(send(machine, take()))
+    assert.deepEqual(machine.deltaSince(version).holds, [record])
     assert.equal(machine.deltaSince(machine.version).holds, undefined)
-    assert.deepEqual(PlacementMachine.fromSnapshot(machine.toSnapshot()).view.protectedTimestamps, [hold])
+    assert.deepEqual(PlacementMachine.fromSnapshot(machine.toSnapshot()).view.protectedTimestamps, [record])
   })
 })

@@ -128,16 +128,16 @@ describe('keyspaces', () => {
   it('are full from reaching their quota until usage drops below it', () => {
     const machine = started()
     send(machine, keyspaceCommand('users', { quotaBytes: 100 }))
-    const judge = (usedBytes: number): number | undefined => {
+    const reportUsage = (usedBytes: number): number | undefined => {
       send(machine, { kind: 'judge-quota', keyspace: keyspaceId(2), usedBytes })
       return machine.view.keyspaceNamed('users')?.fullBytes
     }
-    assert.deepEqual([judge(99), judge(100)], [0, 100])
+    assert.deepEqual([reportUsage(99), reportUsage(100)], [0, 100])
     const { version } = machine
-    assert.equal(judge(101), 100)
+    assert.equal(reportUsage(101), 100)
     assert.equal(machine.version, version, 'remaining full creates no new version')
-    assert.equal(judge(7), 0)
-    judge(500)
+    assert.equal(reportUsage(7), 0)
+    reportUsage(500)
     send(machine, alter('users', { quotaBytes: 400 }))
     assert.equal(machine.view.keyspaceNamed('users')?.fullBytes, 500)
     send(machine, alter('users', { quotaBytes: 501 }))

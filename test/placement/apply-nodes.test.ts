@@ -21,7 +21,7 @@ function nodeOf(reply: PlacementReply): NodeRecord {
 const errorOf = (reply: PlacementReply): ErrorCode | undefined =>
   reply.kind === 'error' ? reply.error : undefined
 
-const judge = (machine: PlacementMachine, node: number, from: NodeLiveness, to: NodeLiveness) =>
+const setLiveness = (machine: PlacementMachine, node: number, from: NodeLiveness, to: NodeLiveness) =>
   send(machine, { kind: 'set-node-liveness', node: nodeId(node), from, to })
 
 const want = (machine: PlacementMachine, node: number, to: NodeIntent) =>
@@ -139,27 +139,27 @@ describe('registration', () => {
 describe('liveness of nodes in the registry', () => {
   it('changes as requested, and the reply contains the node', () => {
     const machine = started()
-    assert.equal(nodeOf(judge(machine, 1, 'up', 'suspect')).liveness, 'suspect')
-    assert.equal(nodeOf(judge(machine, 1, 'suspect', 'down')).liveness, 'down')
-    assert.equal(nodeOf(judge(machine, 1, 'down', 'up')).liveness, 'up')
+    assert.equal(nodeOf(setLiveness(machine, 1, 'up', 'suspect')).liveness, 'suspect')
+    assert.equal(nodeOf(setLiveness(machine, 1, 'suspect', 'down')).liveness, 'down')
+    assert.equal(nodeOf(setLiveness(machine, 1, 'down', 'up')).liveness, 'up')
   })
 
   it('does not change if the expected current value does not match', () => {
     const machine = started()
-    judge(machine, 1, 'up', 'suspect')
-    assert.equal(errorOf(judge(machine, 1, 'up', 'down')), 'CONFLICT')
+    setLiveness(machine, 1, 'up', 'suspect')
+    assert.equal(errorOf(setLiveness(machine, 1, 'up', 'down')), 'CONFLICT')
     assert.equal(machine.view.node(nodeId(1))?.liveness, 'suspect')
   })
 
   it('that already has the requested value does not create a new version', () => {
     const machine = started()
     const { version } = machine
-    assert.equal(nodeOf(judge(machine, 1, 'down', 'up')).liveness, 'up')
+    assert.equal(nodeOf(setLiveness(machine, 1, 'down', 'up')).liveness, 'up')
     assert.equal(machine.version, version)
   })
 
   it('of unknown nodes cannot be set', () => {
-    assert.equal(errorOf(judge(started(), 9, 'up', 'down')), 'NOT_FOUND')
+    assert.equal(errorOf(setLiveness(started(), 9, 'up', 'down')), 'NOT_FOUND')
   })
 })
 
@@ -167,7 +167,7 @@ describe('node intent', () => {
   it('is independent of liveness', () => {
     const machine = started()
     want(machine, 1, 'draining')
-    const { liveness, intent } = nodeOf(judge(machine, 1, 'up', 'down'))
+    const { liveness, intent } = nodeOf(setLiveness(machine, 1, 'up', 'down'))
     assert.deepEqual([liveness, intent], ['down', 'draining'])
     assert.equal(nodeOf(want(machine, 1, 'member')).liveness, 'down')
   })
@@ -185,6 +185,6 @@ describe('node intent', () => {
     assert.equal(errorOf(want(empty, 1, 'removed')), 'CONFLICT', 'it has a placement replica')
     assert.equal(nodeOf(want(empty, 4, 'removed')).intent, 'removed')
     assert.equal(errorOf(want(empty, 4, 'member')), 'CONFLICT')
-    assert.equal(errorOf(judge(empty, 4, 'up', 'down')), 'CONFLICT')
+    assert.equal(errorOf(setLiveness(empty, 4, 'up', 'down')), 'CONFLICT')
   })
 })

@@ -159,10 +159,10 @@ describe('descriptors from shard leaders', () => {
     const good = withReplica(shardOf(machine, 2), 4)
     assert.equal(errorOf(update(machine, good)), 'INVALID_ARGUMENT')
     send(machine, registerCommand('fresh'))
-    const stranger = { ...shardOf(machine, 1), shard: shardId(9) }
-    assert.equal(errorOf(update(machine, stranger)), 'INVALID_ARGUMENT')
+    const unknownNode = { ...shardOf(machine, 1), shard: shardId(9) }
+    assert.equal(errorOf(update(machine, unknownNode)), 'INVALID_ARGUMENT')
     const elsewhere = withReplica(shardOf(machine, 3), 5)
-    assert.deepEqual(accepted(update(machine, elsewhere, good, stranger)), [2])
+    assert.deepEqual(accepted(update(machine, elsewhere, good, unknownNode)), [2])
     assert.equal(shardOf(machine, 3).epoch.config, 1)
   })
 })

@@ -17,7 +17,7 @@ const FIVE = releaseOf([STEP, STEP, STEP, STEP, STEP])
 
 const upTo = (newest: number): VersionRange => ({ oldest: 1, newest })
 
-function said(node: number, newest: number, bootCounter = 1): VersionReport {
+function reported(node: number, newest: number, bootCounter = 1): VersionReport {
   return { node: nodeId(node), bootCounter, speaks: upTo(newest) }
 }
 
@@ -46,12 +46,12 @@ describe('the cluster version', () => {
     const machine = withNodes()
     assert.deepEqual(machine.view.clusterVersion, { number: 1, software: '0.1.0', held: true })
     assert.match(
-      JSON.stringify(raise(machine, 3, [said(1, 3), said(2, 3)])),
+      JSON.stringify(raise(machine, 3, [reported(1, 3), reported(2, 3)])),
       /node 3 has not reported support/,
     )
-    const older = [said(1, 3), said(2, 2), said(3, 3)]
+    const older = [reported(1, 3), reported(2, 2), reported(3, 3)]
     assert.match(JSON.stringify(raise(machine, 3, older)), /node 2 has not reported support/)
-    const reports = [said(1, 3), said(2, 5), said(3, 4)]
+    const reports = [reported(1, 3), reported(2, 5), reported(3, 4)]
     assert.equal(raise(machine, 3, reports).kind, 'done')
     assert.deepEqual(machine.view.clusterVersion, { number: 3, software: '9.9.9', held: false })
   })
@@ -59,14 +59,14 @@ describe('the cluster version', () => {
   it('is not raised if a node has restarted since its report', () => {
     const machine = withNodes()
     register(machine, 2, 2)
-    const reply = raise(machine, 2, [said(1, 2), said(2, 2), said(3, 2)])
+    const reply = raise(machine, 2, [reported(1, 2), reported(2, 2), reported(3, 2)])
     assert.match(JSON.stringify(reply), /CONFLICT.*node 2 has not reported support/)
     assert.equal(machine.view.clusterVersion.number, 1)
   })
 
   it('is never lowered, and keeps incompatible nodes from registering', () => {
     const machine = withNodes()
-    const reports = [said(1, 3), said(2, 3), said(3, 3)]
+    const reports = [reported(1, 3), reported(2, 3), reported(3, 3)]
     raise(machine, 3, reports)
     assert.match(JSON.stringify(raise(machine, 2, reports)), /CONFLICT.*cannot be lowered/)
     for (const speaks of [undefined, upTo(2), { oldest: 4, newest: 5 }]) {
@@ -80,7 +80,7 @@ describe('the cluster version', () => {
     const machine = withNodes()
     assert(!machine.toSnapshot().toString().includes('clusterVersion'))
     const { version } = machine
-    raise(machine, 2, [said(1, 2), said(2, 2), said(3, 2)])
+    raise(machine, 2, [reported(1, 2), reported(2, 2), reported(3, 2)])
     const { clusterVersion } = machine.view
     assert.deepEqual(machine.deltaSince(version).clusterVersion, clusterVersion)
     assert.deepEqual(machine.deltaSince(0).clusterVersion, clusterVersion)
@@ -96,17 +96,17 @@ describe('the reachable cluster version', () => {
   }
 
   it('is limited by the node with the oldest software, which is named', () => {
-    assert.deepEqual(outlook([said(1, 5), said(2, 5), said(3, 5)]), [5, []])
-    assert.deepEqual(outlook([said(1, 5), said(2, 2), said(3, 5)]), [2, [[2, 2]]])
+    assert.deepEqual(outlook([reported(1, 5), reported(2, 5), reported(3, 5)]), [5, []])
+    assert.deepEqual(outlook([reported(1, 5), reported(2, 2), reported(3, 5)]), [2, [[2, 2]]])
   })
 
   it('is unknown until every node has reported in its current process run', () => {
-    assert.deepEqual(outlook([said(1, 5), said(2, 5)]), [1, [[3, undefined]]])
-    assert.deepEqual(outlook([said(1, 5), said(2, 5), said(3, 5, 7)]), [1, [[3, undefined]]])
+    assert.deepEqual(outlook([reported(1, 5), reported(2, 5)]), [1, [[3, undefined]]])
+    assert.deepEqual(outlook([reported(1, 5), reported(2, 5), reported(3, 5, 7)]), [1, [[3, undefined]]])
   })
 
   it("is limited by the proposing node's own software", () => {
-    const reports = [said(1, 9), said(2, 9), said(3, 9)]
+    const reports = [reported(1, 9), reported(2, 9), reported(3, 9)]
     assert.deepEqual(outlook(reports), [5, []])
   })
 })

@@ -10,7 +10,7 @@ import { ClusterView } from '../../src/placement/view.ts'
 import { bootstrapCommand, machineAfter, registerCommand, send } from './commands.ts'
 
 /** Nodes 1 to 3 and a shard map. The log ends at entry 9. */
-function begun(): PlacementMachine {
+function beforeRecovery(): PlacementMachine {
   const machine = machineAfter([bootstrapCommand, { kind: 'create-initial-shards' }])
   machine.startRecoveryEpoch(9, nodeId(1))
   return PlacementMachine.fromSnapshot(machine.toSnapshot())
@@ -21,7 +21,7 @@ const register = (node: number, identity: string) =>
 
 describe('a recovery of the placement group', () => {
   it('leaves one member, and a config epoch that encodes the recovery epoch', () => {
-    const { placement } = begun().view
+    const { placement } = beforeRecovery().view
     assert.deepEqual(
       placement!.replicas.map(({ node, role }) => [node, role]),
       [[1, 'voter']],
@@ -32,7 +32,7 @@ describe('a recovery of the placement group', () => {
   })
 
   it('produces a map that every copy accepts, even one that is ahead of the survivor', () => {
-    const machine = begun()
+    const machine = beforeRecovery()
     const copy = new ClusterView()
     const before = machineAfter([bootstrapCommand, { kind: 'create-initial-shards' }])
     copy.apply({ ...before.view.toDelta(), version: 500 })
@@ -46,7 +46,7 @@ describe('a recovery of the placement group', () => {
   it('gives different survivors different epochs, however often each has recovered', () => {
     const owners = new Map<number, number>()
     for (const node of [1, 2, 3]) {
-      for (const machine of [machineAfter([bootstrapCommand]), begun()]) {
+      for (const machine of [machineAfter([bootstrapCommand]), beforeRecovery()]) {
         for (let round = 0; round < 3; round++) {
           const before = recoveryEpochOf(machine.view.placement)
           const announced = nextEpoch(machine.view, nodeId(node))
@@ -62,7 +62,7 @@ describe('a recovery of the placement group', () => {
   })
 
   it('gives the rival with the higher epoch the higher ids and the newer map', () => {
-    const [lower, higher] = [begun(), machineAfter([bootstrapCommand])]
+    const [lower, higher] = [beforeRecovery(), machineAfter([bootstrapCommand])]
     higher.startRecoveryEpoch(higher.appliedIndex, nodeId(2))
     const [low, high] = [lower, higher].map((machine) => {
       const reply = send(machine, register(0, 'new'))
@@ -75,13 +75,13 @@ describe('a recovery of the placement group', () => {
   })
 
   it('allocates no id that the lost members may have allocated', () => {
-    const machine = begun()
+    const machine = beforeRecovery()
     const reply = send(machine, register(0, 'new'))
     assert.ok(reply.kind === 'node' && reply.node.id > COUNTER_GAP, JSON.stringify(reply))
   })
 
   it('accepts nodes with ids that the lost members may have allocated, and no others', () => {
-    const machine = begun()
+    const machine = beforeRecovery()
     const known = send(machine, register(7, 'seven'))
     assert.ok(known.kind === 'node' && known.node.id === nodeId(7), JSON.stringify(known))
     assert.equal(send(machine, register(7, 'another')).kind, 'error')

@@ -36,7 +36,7 @@ describe('invitations', () => {
     return send(machine, { kind: 'change-access', change: wanted })
   }
 
-  function sealedFor(wanted: AccessChange): string {
+  function packetFor(wanted: AccessChange): string {
     const reply = change(wanted)
     if (reply.kind === 'error') return reply.message
     return reply.kind === 'access' ? (reply.sealed ?? 'nothing') : reply.kind
@@ -45,15 +45,15 @@ describe('invitations', () => {
   it('can be redeemed by one data directory, repeatedly until they expire', () => {
     change(invite())
     const packet = 'c2VhbGVk'
-    assert.equal(sealedFor(take('aaaaaaaa')), packet)
+    assert.equal(packetFor(take('aaaaaaaa')), packet)
     const { version } = machine
-    assert.equal(sealedFor(take('aaaaaaaa')), packet)
+    assert.equal(packetFor(take('aaaaaaaa')), packet)
     assert.equal(machine.version, version, 'a repeated request creates no new version')
-    assert.match(sealedFor(take('bbbbbbbb')), /has been used/)
+    assert.match(packetFor(take('bbbbbbbb')), /has been used/)
     machine = PlacementMachine.fromSnapshot(machine.toSnapshot())
-    assert.equal(sealedFor(take('aaaaaaaa')), packet)
-    assert.match(sealedFor(take('aaaaaaaa', 1000)), /has expired/)
-    assert.match(sealedFor(take('aaaaaaaa', 20, 'cd'.repeat(32))), /does not know/)
+    assert.equal(packetFor(take('aaaaaaaa')), packet)
+    assert.match(packetFor(take('aaaaaaaa', 1000)), /has expired/)
+    assert.match(packetFor(take('aaaaaaaa', 20, 'cd'.repeat(32))), /does not know/)
   })
 
   it('are idempotent, and are deleted together with their packets', () => {
@@ -65,7 +65,7 @@ describe('invitations', () => {
     assert.ok(before.includes('c2VhbGVk'))
     change({ kind: 'withdraw-invitation', secretHash: HASH })
     assert.equal(machine.toSnapshot().includes('c2VhbGVk'), false)
-    assert.match(sealedFor(take('aaaaaaaa')), /withdrawn/)
+    assert.match(packetFor(take('aaaaaaaa')), /withdrawn/)
     change(invite())
     change({ kind: 'forget-expired', at: timestamp(999) })
     assert.equal(machine.view.access!.invitations.length, 1)
@@ -76,8 +76,8 @@ describe('invitations', () => {
   it('are limited in number, not counting expired ones', () => {
     const hash = (number: number) => number.toString(16).padStart(64, '0')
     for (let number = 0; number < INVITATIONS_MAX; number++) change(invite(hash(number)))
-    assert.match(sealedFor(invite()), /withdraw some/)
-    assert.equal(sealedFor(invite(HASH, 1001)), 'nothing')
+    assert.match(packetFor(invite()), /withdraw some/)
+    assert.equal(packetFor(invite(HASH, 1001)), 'nothing')
   })
 
   it('that are malformed are rejected', () => {
@@ -101,7 +101,7 @@ describe('invitations', () => {
     const serials = () => machine.view.access!.revoked.map(({ serial }) => serial)
     assert.deepEqual(serials(), ['AB01', 'AB02'])
     const many = Array.from({ length: REVOKED_MAX }, (_, at) => at.toString(16).padStart(6, '0'))
-    assert.match(sealedFor(revoke(...many.map((serial) => serial.toUpperCase()))), /rotate the CA/)
+    assert.match(packetFor(revoke(...many.map((serial) => serial.toUpperCase()))), /rotate the CA/)
     change({ kind: 'forget-expired', at: timestamp(500) })
     assert.deepEqual(serials(), [])
   })

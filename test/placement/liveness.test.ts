@@ -98,16 +98,16 @@ describe('liveness', () => {
       fc.property(fc.array(anyEvent), (events) => {
         const liveness = livenessWith('up')
         let now = 0
-        let heard = 0
+        let reported = 0
         for (const { after, beats, applies } of events) {
           now += after
           if (beats) {
             liveness.heartbeat(NODE, now)
-            heard = now
+            reported = now
           }
           for (const { to } of liveness.due(now)) {
-            assert.equal(to === 'down', now - heard >= OPTIONS.downAfterMs)
-            assert.equal(to === 'up', now - heard < OPTIONS.suspectAfterMs)
+            assert.equal(to === 'down', now - reported >= OPTIONS.downAfterMs)
+            assert.equal(to === 'up', now - reported < OPTIONS.suspectAfterMs)
             if (applies) liveness.track(NODE, to, now)
           }
         }

@@ -20,7 +20,7 @@ describe('a lost shard', () => {
   }
   const onMap = (shard = SHARD): Descriptor | undefined => machine.view.shards.byShard(shard)
   const replicaOf = (node: number) => onMap()!.replicas.find((one) => one.node === node)!.replica
-  const giveUp = (replica: number): PlacementReply =>
+  const abandon = (replica: number): PlacementReply =>
     send(machine, {
       kind: 'give-up-shard',
       at: timestamp(9_000),
@@ -47,12 +47,12 @@ describe('a lost shard', () => {
 
   it('can be abandoned only if too few of its replicas can return', () => {
     const replica = replicaOf(1)
-    assert.equal(errorOf(giveUp(replica)), 'CONFLICT')
+    assert.equal(errorOf(abandon(replica)), 'CONFLICT')
     down(2)
-    assert.equal(errorOf(giveUp(replica)), 'CONFLICT')
+    assert.equal(errorOf(abandon(replica)), 'CONFLICT')
     down(3)
-    assert.equal(errorOf(giveUp(replicaOf(2))), 'CONFLICT')
-    assert.equal(lostOf(giveUp(replica)).node, 1)
+    assert.equal(errorOf(abandon(replicaOf(2))), 'CONFLICT')
+    assert.equal(lostOf(abandon(replica)).node, 1)
   })
 
   it('is checked against both voter sets of a joint configuration', () => {
@@ -67,37 +67,37 @@ describe('a lost shard', () => {
     send(machine, { kind: 'update-descriptor', descriptors: [joint] })
     // One of two is no quorum of the new voters, although two of three are one of the old.
     down(replicas[0]!.node)
-    assert.equal(lostOf(giveUp(replicas[1]!.replica)).node, replicas[1]!.node)
+    assert.equal(lostOf(abandon(replicas[1]!.replica)).node, replicas[1]!.node)
   })
 
   it('hands its tokens to one replacement shard, atomically', () => {
     down(2, 3)
     const replica = replicaOf(1)
     const before = onMap()!
-    const { heir } = lostOf(giveUp(replica))
+    const { heir } = lostOf(abandon(replica))
     assert.deepEqual(onMap(), before)
     assert.equal(errorOf(send(machine, splitCommand(SHARD, before.range.start + 9))), 'CONFLICT')
     assert.equal(errorOf(replace(replica, 2)), 'RETRY')
     assert.equal(lostOf(replace(replica)).heir, heir)
-    const founded = onMap(heir)!
-    assert.deepEqual(founded.range, before.range)
-    assert.ok(founded.epoch.range > before.epoch.range)
-    assert.notEqual(founded.incarnation, before.incarnation)
+    const replacement = onMap(heir)!
+    assert.deepEqual(replacement.range, before.range)
+    assert.ok(replacement.epoch.range > before.epoch.range)
+    assert.notEqual(replacement.incarnation, before.incarnation)
     assert.equal(onMap(), undefined)
     assert.equal(owned(), TOKEN_END)
-    assert.equal(lostOf(giveUp(replica)).heir, heir)
+    assert.equal(lostOf(abandon(replica)).heir, heir)
     assert.equal(lostOf(replace(replica)).heir, heir)
-    assert.deepEqual(onMap(heir), founded)
+    assert.deepEqual(onMap(heir), replacement)
   })
 
   it("is recovered from the same replica as long as that replica's node is not lost", () => {
     down(3)
     const [first, second] = [replicaOf(1), replicaOf(2)]
     down(2)
-    const { heir } = lostOf(giveUp(first))
+    const { heir: replacement } = lostOf(abandon(first))
     send(machine, { kind: 'set-node-liveness', node: nodeId(2), from: 'down', to: 'up' })
     down(1)
-    assert.equal(lostOf(giveUp(second)).heir, heir)
+    assert.equal(lostOf(abandon(second)).heir, replacement)
     assert.equal(errorOf(replace(first)), 'CONFLICT')
     assert.equal(lostOf(replace(second)).node, 2)
   })
@@ -111,7 +111,7 @@ describe('a lost shard', () => {
     const halves = halvesOf(onMap()!, token, child)
     down(2, 3)
     const replica = replicaOf(1)
-    const { heir } = lostOf(giveUp(replica))
+    const { heir: replacement } = lostOf(abandon(replica))
     replace(replica)
     const later = halves.map((half) => ({ ...half, epoch: { config: 9, range: 9 } }))
     for (const descriptors of [halves, later]) {
@@ -119,7 +119,7 @@ describe('a lost shard', () => {
       for (const half of descriptors) assert.equal(machine.view.shards.upsert(half), false)
     }
     assert.deepEqual([onMap(), onMap(child)], [undefined, undefined])
-    assert.deepEqual(onMap(heir)!.range, range)
+    assert.deepEqual(onMap(replacement)!.range, range)
     const copy = PlacementMachine.fromSnapshot(machine.toSnapshot())
     for (const half of later) assert.equal(copy.view.shards.upsert(half), false)
   })

@@ -99,8 +99,8 @@ describe('the placement state machine', () => {
           // completely random one.
           for (const name of Object.keys(command).filter((key) => key !== 'kind')) {
             const inner = (command as unknown as Record<string, unknown>)[name]
-            const spoilt = { ...command, ...extra, [name]: field, kind: command.kind }
-            send(machine, overTheWire(spoilt as PlacementCommand))
+            const corrupted = { ...command, ...extra, [name]: field, kind: command.kind }
+            send(machine, overTheWire(corrupted as PlacementCommand))
             if (typeof inner !== 'object' || inner === null) continue
             for (const part of Object.keys(inner)) {
               const value = Array.isArray(inner) ? [field] : { ...inner, [part]: field }

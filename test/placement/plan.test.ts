@@ -5,7 +5,7 @@ import { nodeId } from '../../src/base/ids.ts'
 import { FailureDomains, type PlacementNode } from '../../src/placement/failure-domains.ts'
 import type { PlanShard } from '../../src/placement/plan.ts'
 import {
-  carriedOut,
+  afterMoves,
   EVEN_CLUSTERS,
   LOAD_BOUND,
   loadsOf,
@@ -60,7 +60,7 @@ describe('a plan', () => {
         moves.length <= Math.ceil(minimum * MOVEMENT_BOUND),
         `${moves.length} moves, minimum ${minimum}`,
       )
-      const after = carriedOut(before, moves)
+      const after = afterMoves(before, moves)
       assertShares(after, nodes, replicas)
       const loads = loadsOf(after, nodes)
       const share = new FailureDomains(nodes, replicas).targets(shards, replicas).at(-1)!
@@ -81,7 +81,7 @@ describe('a plan', () => {
             minimum + moves.length <= Math.ceil(minimum * MOVEMENT_BOUND),
             `${moves.length} moves after ${minimum} repairs`,
           )
-          const after = carriedOut(whole, moves)
+          const after = afterMoves(whole, moves)
           assertShares(after, nodes, replicas)
           if (zones === 0) assert.ok(peakOverMean(loadsOf(after, nodes)) <= LOAD_BOUND)
         }
@@ -104,16 +104,16 @@ describe('a plan', () => {
         const joining = planOf(before, more, 3)
         const share = (count * perNode * 3) / (count + 1)
         assert.ok(joining.length <= Math.ceil(share * MOVEMENT_BOUND))
-        assertShares(carriedOut(before, joining), more, 3)
-        const leaver = all[gone % count]!.id
-        const remaining = all.filter(({ id }) => id !== leaver)
-        const whole = repaired(before, all, leaver, 3)
+        assertShares(afterMoves(before, joining), more, 3)
+        const leavingNode = all[gone % count]!.id
+        const remaining = all.filter(({ id }) => id !== leavingNode)
+        const whole = repaired(before, all, leavingNode, 3)
         const leaving = planOf(whole, remaining, 3)
         const had = loadsOf(before, all)[gone % count]!
         const isEven = zones === 0 || remaining.length % zones === 0
         const bound = isEven ? MOVEMENT_BOUND : UNEVEN_MOVEMENT_BOUND
         assert.ok(had + leaving.length <= Math.ceil(had * bound), `${leaving.length} after ${had}`)
-        assertShares(carriedOut(whole, leaving), remaining, 3)
+        assertShares(afterMoves(whole, leaving), remaining, 3)
       }),
       { numRuns: 10 },
     )
@@ -126,10 +126,10 @@ describe('a plan', () => {
     let moved = 0
     let minimum = 0
     for (let round = 0; round < 60; round++) {
-      const [leaver] = nodes
+      const [leavingNode] = nodes
       if (round % 3 === 2) {
-        const left = layout.filter((shard) => shard.nodes.includes(leaver!.id)).length
-        layout = repaired(layout, nodes, leaver!.id, replicas)
+        const left = layout.filter((shard) => shard.nodes.includes(leavingNode!.id)).length
+        layout = repaired(layout, nodes, leavingNode!.id, replicas)
         nodes = nodes.slice(1)
         minimum += left
         moved += left
@@ -139,7 +139,7 @@ describe('a plan', () => {
       }
       const moves = planOf(layout, nodes, replicas)
       moved += moves.length
-      layout = carriedOut(layout, moves)
+      layout = afterMoves(layout, moves)
       assert.ok(peakOverMean(loadsOf(layout, nodes)) <= LOAD_BOUND, `round ${round}`)
     }
     assert.ok(moved <= minimum * MOVEMENT_BOUND, `${moved} moved, minimum ${minimum}`)
@@ -163,7 +163,7 @@ describe('a plan', () => {
           ids.splice(ids.indexOf(from), 1, to)
           assert.ok(isInOrder(ids), `shard ${shard}: ${ids.join(' ')}`)
         }
-        assert.deepEqual(planOf(carriedOut(before, moves), nodes, 3), [])
+        assert.deepEqual(planOf(afterMoves(before, moves), nodes, 3), [])
       }),
     )
   })
@@ -180,7 +180,7 @@ describe('a plan', () => {
           const before = placed(shards, nodes.slice(2), 2)
           const moves = planOf(before, nodes, 2, takes)
           assert.ok(moves.every(({ to }) => to !== full))
-          assert.deepEqual(planOf(carriedOut(before, moves), nodes, 2, takes), [])
+          assert.deepEqual(planOf(afterMoves(before, moves), nodes, 2, takes), [])
         },
       ),
     )
@@ -194,7 +194,7 @@ describe('a plan', () => {
       ...shard,
       bytes: shard.nodes[0] === nodeId(1) ? 4 * GIB : GIB,
     }))
-    const after = carriedOut(before, planOf(before, nodes, 1))
+    const after = afterMoves(before, planOf(before, nodes, 1))
     const bytes = nodes.map(({ id }) => {
       return sumOf(after.filter((shard) => shard.nodes.includes(id)).map((shard) => shard.bytes))
     })

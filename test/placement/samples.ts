@@ -94,7 +94,7 @@ export function placed(
 }
 
 /** Applies a plan to a layout, checking that each move is valid at its turn. */
-export function carriedOut(
+export function afterMoves(
   shards: readonly PlanShard[],
   moves: readonly ReplicaMove[],
 ): PlanShard[] {

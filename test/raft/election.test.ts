@@ -27,14 +27,14 @@ const addVoter = (index: number, id: number): Entry => ({
  */
 function exchange(first: TestReplica, second: TestReplica): void {
   for (let pending = first.drain(); pending.length > 0;) {
-    const answers: Message[] = []
+    const responses: Message[] = []
     for (const sent of pending) {
       const receiver = [first, second].find(({ id }) => id === sent.to)
       if (receiver === undefined) continue
       receiver.node.step(sent, 0)
-      answers.push(...receiver.drain())
+      responses.push(...receiver.drain())
     }
-    pending = answers
+    pending = responses
   }
 }
 
@@ -100,7 +100,7 @@ describe('raft elections', () => {
 
   it('emit a vote only together with the hard state that records it', () => {
     const replica = new TestReplica()
-    replica.give('MsgVote', 2, { term: 3 })
+    replica.stepOnly('MsgVote', 2, { term: 3 })
     const ready = replica.node.ready()
     assert.deepEqual(ready.hardState, { term: 3, vote: 2, commit: 0 })
     assert.equal(ready.mustSync, true)
@@ -109,7 +109,7 @@ describe('raft elections', () => {
 
   it('send a vote only after the hard state is durable, with asynchronous storage', () => {
     const replica = new TestReplica({ config: { asyncStorageWrites: true } })
-    replica.give('MsgVote', 2, { term: 3 })
+    replica.stepOnly('MsgVote', 2, { term: 3 })
     const { messages } = replica.node.ready()
     assert.deepEqual(
       messages.map(({ type }) => type),
@@ -130,8 +130,8 @@ describe('raft elections', () => {
       typesOf(replica.node.ready().messages.slice(0, 2)),
       Array(2).fill('MsgPreVote'),
     )
-    replica.give('MsgPreVoteResp', 2, { term: 1 })
-    replica.give('MsgPreVoteResp', 3, { term: 1 })
+    replica.stepOnly('MsgPreVoteResp', 2, { term: 1 })
+    replica.stepOnly('MsgPreVoteResp', 3, { term: 1 })
     const { messages } = replica.node.ready()
     assert.deepEqual(typesOf(messages), ['MsgStorageAppend'])
     assert.deepEqual([messages[0]!.term, messages[0]!.vote], [1, 1])
@@ -142,11 +142,11 @@ describe('raft elections', () => {
     const config = { asyncStorageWrites: true }
     const replica = new TestReplica({ entries: log(1, 1), config })
     // Its disk stalls: the third entry, the new term and its own vote are not durable yet.
-    replica.give('MsgApp', 2, { index: 2, logTerm: 1, entries: [entry(1, 3)] })
+    replica.stepOnly('MsgApp', 2, { index: 2, logTerm: 1, entries: [entry(1, 3)] })
     replica.node.campaign(0)
     const { messages } = replica.node.ready()
     for (const { to, term } of ofType(messages, 'MsgVote')) {
-      replica.give('MsgVoteResp', to, { term })
+      replica.stepOnly('MsgVoteResp', to, { term })
     }
     assert.equal(replica.node.role, 'candidate', 'elected in a term that its disk does not have')
     for (const work of ofType(messages, 'MsgStorageAppend')) {
@@ -241,7 +241,7 @@ describe('raft elections', () => {
     const elapsed = (logTerm: number): string => {
       const replica = new TestReplica({ entries: log(1) })
       replica.node.setRandomizedElectionTimeout(ELECTION_TICKS)
-      replica.give('MsgApp', 3, { term: 2, index: 1, logTerm: 1 })
+      replica.stepOnly('MsgApp', 3, { term: 2, index: 1, logTerm: 1 })
       replica.node.forgetLeader()
       replica.node.setRandomizedElectionTimeout(ELECTION_TICKS)
       replica.tick(ELECTION_TICKS - 1)
@@ -285,14 +285,14 @@ describe('raft elections', () => {
     const stubborn = follower()
     assert.deepEqual(stubborn.receive('MsgVote', 3, { term: 2 }), [])
     assert.equal(stubborn.node.term, 1, 'the term is not adopted')
-    const [answer] = follower().receive('MsgVote', 3, { term: 2, transfer: true })
-    assert.equal(answer!.reject, false)
+    const [response] = follower().receive('MsgVote', 3, { term: 2, transfer: true })
+    assert.equal(response!.reject, false)
   })
 
   it('notify a leader of an older term, so that check-quorum and pre-vote do not deadlock', () => {
     const replica = new TestReplica({ term: 5, config: { checkQuorum: true, preVote: true } })
-    const [answer] = replica.receive('MsgHeartbeat', 2, { term: 3 })
-    assert.deepEqual([answer!.type, answer!.term], ['MsgAppResp', 5])
+    const [response] = replica.receive('MsgHeartbeat', 2, { term: 3 })
+    assert.deepEqual([response!.type, response!.term], ['MsgAppResp', 5])
     const leader = new TestReplica({ config: { checkQuorum: true } })
     leader.lead(2)
     leader.receive('MsgAppResp', 3, { term: 5 })
@@ -324,9 +324,9 @@ describe('raft elections', () => {
     candidate.node.campaign(0)
     const [request] = candidate.drain()
     removed.node.step(request!, 0)
-    const [refusal] = removed.drain()
-    assert.equal(refusal!.reject, true)
-    candidate.node.step(refusal!, 0)
+    const [rejection] = removed.drain()
+    assert.equal(rejection!.reject, true)
+    candidate.node.step(rejection!, 0)
     assert.equal(candidate.node.commit, 2)
   })
 
@@ -364,23 +364,23 @@ describe('raft elections', () => {
     // Replica 1 sends requests only to the voters that it knows, so 5 never learns the higher term
     // from them.
     const behind = new TestReplica({ conf: conf({ voters: [1, 2, 3] }), term: 9 })
-    const [answer] = behind.receive('MsgVote', 5, { term: 4, index: 9, logTerm: 3 })
-    assert.deepEqual([answer?.type, answer?.term, answer?.reject], ['MsgVoteResp', 9, true])
+    const [response] = behind.receive('MsgVote', 5, { term: 4, index: 9, logTerm: 3 })
+    assert.deepEqual([response?.type, response?.term, response?.reject], ['MsgVoteResp', 9, true])
     // Replica 2 will learn the term from a vote request.
     assert.deepEqual(behind.receive('MsgVote', 2, { term: 4, index: 9, logTerm: 3 }), [])
   })
 
   it('exchange commit indexes on rejections from lower terms too', () => {
-    const refusal = { term: 3, reject: true, commit: 1, logTerm: 1 }
+    const rejection = { term: 3, reject: true, commit: 1, logTerm: 1 }
     const candidate = new TestReplica({ entries: log(1, 1), term: 4, commit: 2 })
-    const [news, ...others] = candidate.receive('MsgPreVoteResp', 2, refusal)
+    const [update, ...others] = candidate.receive('MsgPreVoteResp', 2, rejection)
     assert.deepEqual(
-      [news!.type, news!.term, news!.commit, news!.logTerm],
+      [update!.type, update!.term, update!.commit, update!.logTerm],
       ['MsgCommitted', 0, 2, 1],
     )
     assert.deepEqual(others, [])
     const behind = new TestReplica({ entries: log(1, 1), term: 4 })
-    assert.deepEqual(behind.receive('MsgPreVoteResp', 2, refusal), [])
+    assert.deepEqual(behind.receive('MsgPreVoteResp', 2, rejection), [])
     assert.equal(behind.node.commit, 1)
   })
 

@@ -25,9 +25,9 @@ describe('raft log replication', () => {
         ofType(leader.node.ready().messages, 'MsgStorageAppend')
       leader.node.campaign(0)
       for (const append of storageAppends()) leader.finish(append)
-      leader.give('MsgVoteResp', 2)
+      leader.stepOnly('MsgVoteResp', 2)
       const [append] = storageAppends()
-      leader.give('MsgAppResp', 2, { index: 1 })
+      leader.stepOnly('MsgAppResp', 2, { index: 1 })
       assert.equal(leader.node.commit, 0, 'one of three disks')
       leader.finish(append!)
       assert.equal(leader.node.commit, 1)
@@ -39,7 +39,7 @@ describe('raft log replication', () => {
       for (const work of ofType(leader.node.ready().messages, 'MsgStorageAppend')) {
         leader.finish(work)
       }
-      leader.give('MsgVoteResp', 2)
+      leader.stepOnly('MsgVoteResp', 2)
       const { messages } = leader.node.ready()
       assert.deepEqual(
         messages.map(({ type }) => type),
@@ -187,8 +187,8 @@ describe('raft log replication', () => {
         config: { checkQuorum: true },
       })
       leader.leadAndCommit(2)
-      const electionTimeout = (...answering: number[]): void => {
-        for (const id of answering) leader.receive('MsgHeartbeatResp', id)
+      const electionTimeout = (...responding: number[]): void => {
+        for (const id of responding) leader.receive('MsgHeartbeatResp', id)
         leader.tick(10)
       }
       electionTimeout(2)
@@ -210,8 +210,8 @@ describe('raft log replication', () => {
     it('is not truncated by a stale or duplicate append', () => {
       const follower = new TestReplica({ entries: log(1, 1, 1), term: 1 })
       const old = { index: 0, logTerm: 0, entries: log(1) }
-      const [answer] = follower.receive('MsgApp', 2, old)
-      assert.deepEqual([answer!.index, follower.node.lastIndex], [1, 3])
+      const [response] = follower.receive('MsgApp', 2, old)
+      assert.deepEqual([response!.index, follower.node.lastIndex], [1, 3])
     })
 
     it('replaces conflicting entries and all later ones', () => {
@@ -239,7 +239,7 @@ describe('raft log replication', () => {
 
     it('acknowledges only what is durable, with asynchronous storage', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
-      follower.give('MsgApp', 2, { term: 1, index: 0, entries: log(1), commit: 1 })
+      follower.stepOnly('MsgApp', 2, { term: 1, index: 0, entries: log(1), commit: 1 })
       const { messages, committedEntries } = follower.node.ready()
       assert.deepEqual(
         messages.map(({ type, responses }) => [type, responses.map((sent) => sent.type)]),
@@ -250,7 +250,7 @@ describe('raft log replication', () => {
 
     it('applies only durable entries, with asynchronous storage', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
-      follower.give('MsgApp', 2, { term: 1, index: 0, entries: log(1, 1), commit: 2 })
+      follower.stepOnly('MsgApp', 2, { term: 1, index: 0, entries: log(1, 1), commit: 2 })
       const [append] = follower.node.ready().messages
       assert.equal(follower.node.commit, 2)
       assert.equal(follower.node.hasReady(), false)
@@ -260,9 +260,9 @@ describe('raft log replication', () => {
 
     it('ignores a storage acknowledgment of entries that another leader has replaced (ABA)', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
-      follower.give('MsgApp', 2, { term: 1, index: 0, entries: log(1, 1) })
+      follower.stepOnly('MsgApp', 2, { term: 1, index: 0, entries: log(1, 1) })
       const [old] = follower.node.ready().messages
-      follower.give('MsgApp', 3, { term: 2, index: 0, entries: log(2, 2), commit: 2 })
+      follower.stepOnly('MsgApp', 3, { term: 2, index: 0, entries: log(2, 2), commit: 2 })
       const [fresh] = ofType(follower.node.ready().messages, 'MsgStorageAppend')
       follower.finish(old!)
       assert.deepEqual(follower.node.ready().committedEntries, [], 'the old write proves nothing')
@@ -284,7 +284,7 @@ describe('raft log replication', () => {
 
     it('drops a message that is meant for another replica of this node', () => {
       const follower = new TestReplica({ id: 7, conf: conf({ voters: [2, 3, 7] }) })
-      follower.give('MsgHeartbeat', 2, { to: replicaId(1), term: 9 })
+      follower.stepOnly('MsgHeartbeat', 2, { to: replicaId(1), term: 9 })
       assert.equal(follower.node.term, 0)
     })
 

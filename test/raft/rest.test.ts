@@ -13,13 +13,13 @@ const COALESCED: Partial<RaftConfig> = {
 const LEADER = replicaId(1)
 
 /** Returns a leader whose followers 2 and 3 are caught up. */
-function settledLeader(options: { readonly preVote?: boolean } = {}): TestReplica {
+function idleLeader(options: { readonly preVote?: boolean } = {}): TestReplica {
   const leader = new TestReplica({ config: { ...COALESCED, preVote: options.preVote ?? false } })
   leader.leadAndCommit(2, 3)
   return leader
 }
 
-function answerRound(leader: TestReplica, ...peers: number[]): void {
+function ackRound(leader: TestReplica, ...peers: number[]): void {
   leader.node.beginRound(leader.nowMs)
   const round = leader.node.queuedRound
   for (const peer of peers) {
@@ -36,7 +36,7 @@ function follower(): TestReplica {
 
 describe('a raft leader may hibernate', () => {
   it('when all replicas are caught up and everything is applied', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     assert.equal(leader.node.canLeaderHibernate(), true)
   })
 
@@ -47,7 +47,7 @@ describe('a raft leader may hibernate', () => {
     assert.equal(leader.node.canLeaderHibernate(), false, 'its first entry is not committed')
     leader.receive('MsgAppResp', 2, { index: 1 })
     assert.equal(leader.node.canLeaderHibernate(), false, 'replica 3 lacks it')
-    leader.give('MsgAppResp', 3, { index: 1 })
+    leader.stepOnly('MsgAppResp', 3, { index: 1 })
     leader.drain()
     assert.equal(leader.node.canLeaderHibernate(), true)
     leader.node.propose(Buffer.from('x'))
@@ -64,7 +64,7 @@ describe('a raft leader may hibernate', () => {
       false,
       'a majority is unreachable',
     )
-    leader.give('MsgAppResp', 3, { index: 2 })
+    leader.stepOnly('MsgAppResp', 3, { index: 2 })
     leader.drain()
     assert.equal(leader.node.canLeaderHibernate(), true)
   })
@@ -100,7 +100,7 @@ describe('a raft leader may hibernate', () => {
   })
 
   it('not during a membership change, nor in a joint membership', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     const changes = parseChanges('r3')
     assert.ok(typeof changes !== 'string')
     leader.node.proposeConfChange({ transition: 'explicit', changes, context: Buffer.alloc(0) })
@@ -117,7 +117,7 @@ describe('a raft leader may hibernate', () => {
   })
 
   it('not during a transfer', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     leader.node.transferLeader(replicaId(2))
     leader.drain()
     assert.equal(leader.node.canLeaderHibernate(), false)
@@ -126,11 +126,11 @@ describe('a raft leader may hibernate', () => {
   })
 
   it('not while reads wait for their round', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     leader.node.readIndex(7, leader.nowMs)
     leader.drain()
     assert.equal(leader.node.canLeaderHibernate(), false)
-    answerRound(leader, 2)
+    ackRound(leader, 2)
     assert.deepEqual(leader.reads, [{ context: 7, index: 1 }])
     assert.equal(leader.node.canLeaderHibernate(), true)
   })
@@ -138,8 +138,8 @@ describe('a raft leader may hibernate', () => {
 
 describe('a raft leader that wakes from hibernation', () => {
   it('has no lease until a quorum has acknowledged a round that started afterwards', () => {
-    const leader = settledLeader()
-    answerRound(leader, 2, 3)
+    const leader = idleLeader()
+    ackRound(leader, 2, 3)
     assert.equal(leader.node.hasLease(leader.nowMs), true)
     leader.node.beginRound(leader.nowMs)
     const before = leader.node.queuedRound
@@ -148,14 +148,14 @@ describe('a raft leader that wakes from hibernation', () => {
     leader.node.wakeUp()
     leader.node.receiveHeartbeatResponse(replicaId(2), leader.node.term, before, leader.nowMs)
     assert.equal(leader.node.hasLease(leader.nowMs), false, 'that round began before')
-    answerRound(leader, 3)
+    ackRound(leader, 3)
     assert.equal(leader.node.hasLease(leader.nowMs), true)
   })
 
   it('has a whole election timeout to find its quorum, and steps down without one', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     leader.tick(ELECTION_TICKS - 1)
-    answerRound(leader, 2, 3)
+    ackRound(leader, 2, 3)
     leader.node.hibernate()
     leader.nowMs += 3_600_000
     leader.node.wakeUp()
@@ -166,11 +166,11 @@ describe('a raft leader that wakes from hibernation', () => {
   })
 
   it('serves reads with ReadIndex, like any leader without a lease', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     leader.node.hibernate()
     leader.node.wakeUp()
     assert.equal(leader.node.readIndex(9, leader.nowMs), true)
-    answerRound(leader, 2)
+    ackRound(leader, 2)
     assert.deepEqual(leader.reads, [{ context: 9, index: 1 }])
   })
 })
@@ -218,8 +218,8 @@ describe('a raft follower', () => {
     replica.nowMs += 3_600_000
     replica.node.wakeUp()
     replica.node.wakeForFailover(true)
-    const [answer] = replica.receive('MsgPreVote', 3, { term: 2, index: 1, logTerm: 1 })
-    assert.equal(answer?.reject, false)
+    const [response] = replica.receive('MsgPreVote', 3, { term: 2, index: 1, logTerm: 1 })
+    assert.equal(response?.reject, false)
     replica.tick(1)
     assert.equal(replica.node.role, 'pre-candidate')
   })
@@ -228,8 +228,8 @@ describe('a raft follower', () => {
     const replica = follower()
     replica.node.wakeUp()
     replica.node.wakeForFailover(false)
-    const [answer] = replica.receive('MsgPreVote', 3, { term: 2, index: 1, logTerm: 1 })
-    assert.equal(answer?.reject, false)
+    const [response] = replica.receive('MsgPreVote', 3, { term: 2, index: 1, logTerm: 1 })
+    assert.equal(response?.reject, false)
     replica.tick(ELECTION_TICKS - 1)
     assert.equal(replica.node.role, 'follower')
     replica.tick(ELECTION_TICKS)
@@ -245,7 +245,7 @@ describe('coalesced raft heartbeats', () => {
   }
 
   it('are not sent as messages, by ticks or by reads', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     const sent = leader.tick(3)
     leader.node.readIndex(1, leader.nowMs)
     sent.push(...leader.drain())
@@ -266,7 +266,7 @@ describe('coalesced raft heartbeats', () => {
   })
 
   it('share a round with reads that arrive before they are taken, but not with later ones', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     leader.node.beginRound(leader.nowMs)
     leader.node.readIndex(5, leader.nowMs)
     assert.equal(leader.node.queuedRound, 1)
@@ -293,15 +293,15 @@ describe('coalesced raft heartbeats', () => {
   })
 
   it('count for leases and reads if a member responds in the same term', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     leader.node.beginRound(leader.nowMs)
     const round = leader.node.queuedRound
-    const answer = (from: number, term: number) =>
+    const response = (from: number, term: number) =>
       leader.node.receiveHeartbeatResponse(replicaId(from), term, round, leader.nowMs)
-    assert.equal(answer(2, leader.node.term + 1), false)
-    assert.equal(answer(9, leader.node.term), false, 'a non-member')
+    assert.equal(response(2, leader.node.term + 1), false)
+    assert.equal(response(9, leader.node.term), false, 'a non-member')
     assert.equal(leader.node.hasLease(leader.nowMs), false)
-    assert.equal(answer(2, leader.node.term), true)
+    assert.equal(response(2, leader.node.term), true)
     assert.equal(leader.node.hasLease(leader.nowMs), true)
     assert.equal(
       leader.node.hasLease(leader.nowMs + (ELECTION_TICKS - 1) * TICK_MS),
@@ -311,7 +311,7 @@ describe('coalesced raft heartbeats', () => {
   })
 
   it('trigger an append to a lagging peer when it responds', () => {
-    const leader = settledLeader()
+    const leader = idleLeader()
     leader.node.propose(Buffer.from('lost'))
     leader.drain()
     leader.node.reportUnreachable(replicaId(3))
@@ -326,8 +326,8 @@ describe('coalesced raft heartbeats', () => {
 
 describe('a membership change', () => {
   it('does not restore the lease of a hibernating leader', () => {
-    const leader = settledLeader()
-    answerRound(leader, 2, 3)
+    const leader = idleLeader()
+    ackRound(leader, 2, 3)
     leader.node.hibernate()
     const changes = parseChanges('r3')
     assert.ok(typeof changes !== 'string')

@@ -42,7 +42,7 @@ export class SimGroup implements SimObserver {
   private readonly blocked = new Set<string>()
   private readonly nextTickMs = new Map<ReplicaId, number>()
   /** Per replica, the time until which it hibernates and receives no ticks. */
-  private readonly asleepUntilMs = new Map<ReplicaId, number>()
+  private readonly hibernatingUntilMs = new Map<ReplicaId, number>()
   /** Per replica, the time until which its disk is stalled. */
   private readonly stalledUntilMs = new Map<ReplicaId, number>()
   /**
@@ -52,7 +52,7 @@ export class SimGroup implements SimObserver {
   private readonly leaders = new Map<number, RawNode>()
   private readonly entries = new Map<string, { data: string; previousTerm: number | undefined }>()
   private readonly committed = new Map<number, Entry>()
-  private readonly readFloors = new Map<number, number>()
+  private readonly minReadIndexes = new Map<number, number>()
   private highestCommit = 0
   private highestLeaderTerm = 0
   private proposals = 0
@@ -185,8 +185,8 @@ export class SimGroup implements SimObserver {
   }
 
   read(_replica: SimReplica, { context, index }: ReadState): void {
-    const floor = this.readFloors.get(context)
-    assert.ok(floor !== undefined && index >= floor, `read ${context} at ${index} misses ${floor}`)
+    const minIndex = this.minReadIndexes.get(context)
+    assert.ok(minIndex !== undefined && index >= minIndex, `read ${context} at ${index} misses ${minIndex}`)
     this.reads++
   }
 
@@ -217,8 +217,8 @@ export class SimGroup implements SimObserver {
     for (const { id, node } of this.replicas) {
       if (node === undefined || this.nextTickMs.get(id)! > this.nowMs) continue
       this.nextTickMs.set(id, this.nowMs + TICK_MS)
-      if (this.asleepUntilMs.has(id)) {
-        if (this.asleepUntilMs.get(id)! <= this.nowMs) this.wake(id)
+      if (this.hibernatingUntilMs.has(id)) {
+        if (this.hibernatingUntilMs.get(id)! <= this.nowMs) this.wake(id)
         continue
       }
       node.tick(this.nowMs)
@@ -256,7 +256,7 @@ export class SimGroup implements SimObserver {
 
   /** A report that the leader has failed must be harmless even if it is wrong. */
   private wake(id: ReplicaId): void {
-    if (!this.asleepUntilMs.delete(id)) return
+    if (!this.hibernatingUntilMs.delete(id)) return
     const node = this.replicas[id - 1]!.node
     node?.wakeUp()
     if (node?.isLeader === false && this.chance(0.5)) node.wakeForFailover(this.chance(0.5))
@@ -296,8 +296,8 @@ export class SimGroup implements SimObserver {
     if (kind < 0.6) {
       this.propose()
     } else if (kind < 0.9) {
-      const context = this.readFloors.size + 1
-      this.readFloors.set(context, this.highestCommit)
+      const context = this.minReadIndexes.size + 1
+      this.minReadIndexes.set(context, this.highestCommit)
       node.readIndex(context, this.nowMs)
     } else if (kind < 0.97 && this.faulty) {
       this.proposeConfChange(leader!)
@@ -333,7 +333,7 @@ export class SimGroup implements SimObserver {
       victim.node?.reportUnreachable(replicaId(this.random.integer(1, REPLICAS)))
     } else if (kind < 0.05 && victim.node !== undefined) {
       victim.node.hibernate()
-      this.asleepUntilMs.set(victim.id, this.nowMs + this.random.integer(1, 300))
+      this.hibernatingUntilMs.set(victim.id, this.nowMs + this.random.integer(1, 300))
     } else if (kind < 0.06) {
       this.stalledUntilMs.set(victim.id, this.nowMs + this.random.integer(1, 300))
     } else if (kind < 0.062) {

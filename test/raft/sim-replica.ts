@@ -115,7 +115,7 @@ export class SimReplica {
       const previous = this.storage.term(entry.index - 1)
       this.observer.stored(entry, typeof previous === 'number' ? previous : undefined)
     }
-    return this.answer(work, nowMs)
+    return this.response(work, nowMs)
   }
 
   /** Applies the oldest pending batch of committed entries. */
@@ -133,7 +133,7 @@ export class SimReplica {
           : this.node!.applyConfChange(decodeConfChange(entry.data))
       this.machine = { applied: entry.index, term: entry.term, confState }
     }
-    this.answer(work, nowMs)
+    this.response(work, nowMs)
   }
 
   /** Whether any write or apply is pending. */
@@ -175,7 +175,7 @@ export class SimReplica {
     if (index > 0) this.storage.compact(index)
   }
 
-  private answer(work: Message, nowMs: number): readonly Message[] {
+  private response(work: Message, nowMs: number): readonly Message[] {
     const others: Message[] = []
     for (const response of work.responses) {
       if (response.to === this.id) this.node!.step(response, nowMs)

@@ -50,8 +50,8 @@ function runSeeds(): boolean {
     })
     if (!passed) failed++
   }
-  const told = Object.entries(totals).map(([what, count]) => `${what} ${count}`)
-  console.log(`${values.seeds} seeds, ${failed} failed; ${told.join(', ')}`)
+  const description = Object.entries(totals).map(([what, count]) => `${what} ${count}`)
+  console.log(`${values.seeds} seeds, ${failed} failed; ${description.join(', ')}`)
   return failed === 0
 }
 

@@ -122,11 +122,11 @@ describe('raft snapshots', () => {
     it('replaces log and membership, and is acknowledged', () => {
       const follower = new TestReplica({ id: 4, conf: conf({}) })
       const confState = conf({ voters: [1, 2], learners: [4] })
-      const [answer] = follower.receive('MsgSnap', 1, {
+      const [response] = follower.receive('MsgSnap', 1, {
         term: 3,
         snapshot: snapshotAt(9, 2, confState),
       })
-      assert.deepEqual([answer!.type, answer!.index], ['MsgAppResp', 9])
+      assert.deepEqual([response!.type, response!.index], ['MsgAppResp', 9])
       assert.deepEqual(follower.node.confState, confState)
       const { commit, applied, lastIndex } = follower.node
       assert.deepEqual([commit, applied, lastIndex], [9, 9, 9])
@@ -135,8 +135,8 @@ describe('raft snapshots', () => {
     it('advances the term if it was generated in a later term than its message', () => {
       const follower = new TestReplica({ entries: log(1), term: 1, commit: 1 })
       follower.drain()
-      const [answer] = follower.receive('MsgSnap', 2, { term: 1, snapshot: snapshotAt(9, 3) })
-      assert.deepEqual([answer!.term, answer!.index], [3, 9])
+      const [response] = follower.receive('MsgSnap', 2, { term: 1, snapshot: snapshotAt(9, 3) })
+      assert.deepEqual([response!.term, response!.index], [3, 9])
       assert.equal(follower.storage.initialState().hardState.term, 3)
     })
 
@@ -145,8 +145,8 @@ describe('raft snapshots', () => {
       follower.drain()
       follower.storage.compact(2)
       for (const index of [1, 2, 3]) {
-        const [answer] = follower.receive('MsgSnap', 2, { snapshot: snapshotAt(index, 1) })
-        assert.equal(answer!.index, 3)
+        const [response] = follower.receive('MsgSnap', 2, { snapshot: snapshotAt(index, 1) })
+        assert.equal(response!.index, 3)
       }
       assert.deepEqual([follower.storage.firstIndex(), follower.node.lastIndex], [3, 4])
     })
@@ -160,7 +160,7 @@ describe('raft snapshots', () => {
       })
       const [apply] = follower.node.ready().messages
       const confState = conf({ voters: [1, 2, 4] })
-      follower.give('MsgSnap', 2, { snapshot: snapshotAt(9, 1, confState) })
+      follower.stepOnly('MsgSnap', 2, { snapshot: snapshotAt(9, 1, confState) })
       assert.deepEqual(follower.node.confState.voters, [1, 2, 3])
       follower.node.applyConfChange(decodeConfChange(leaveThree.data))
       follower.finish(apply!)
@@ -170,8 +170,8 @@ describe('raft snapshots', () => {
 
     it('only advances the commit index if the log already contains its entries', () => {
       const follower = new TestReplica({ entries: log(1, 1, 1), term: 1 })
-      const [answer] = follower.receive('MsgSnap', 2, { snapshot: snapshotAt(2, 1) })
-      assert.deepEqual([answer!.index, follower.node.commit, follower.node.lastIndex], [2, 2, 3])
+      const [response] = follower.receive('MsgSnap', 2, { snapshot: snapshotAt(2, 1) })
+      assert.deepEqual([response!.index, follower.node.commit, follower.node.lastIndex], [2, 2, 3])
     })
 
     it('does not leave a conflicting tail behind', () => {
@@ -189,9 +189,9 @@ describe('raft snapshots', () => {
 
     it('blocks campaigning and applying until it is installed', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
-      follower.give('MsgSnap', 2, { term: 1, snapshot: snapshotAt(3, 1) })
+      follower.stepOnly('MsgSnap', 2, { term: 1, snapshot: snapshotAt(3, 1) })
       const entries = [entry(1, 4)]
-      follower.give('MsgApp', 2, { index: 3, logTerm: 1, entries, commit: 4 })
+      follower.stepOnly('MsgApp', 2, { index: 3, logTerm: 1, entries, commit: 4 })
       const ready = follower.node.ready()
       assert.deepEqual([ready.snapshot?.index, ready.entries.length], [3, 1])
       assert.deepEqual(ready.committedEntries, [])
@@ -203,9 +203,9 @@ describe('raft snapshots', () => {
 
     it('counts as installed even if the term has increased in the meantime', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
-      follower.give('MsgSnap', 2, { term: 1, snapshot: snapshotAt(3, 1) })
+      follower.stepOnly('MsgSnap', 2, { term: 1, snapshot: snapshotAt(3, 1) })
       const [append] = follower.node.ready().messages
-      follower.give('MsgVote', 3, { term: 2, index: 3, logTerm: 1 })
+      follower.stepOnly('MsgVote', 3, { term: 2, index: 3, logTerm: 1 })
       follower.finish(append!)
       assert.equal(follower.node.applied, 3)
     })

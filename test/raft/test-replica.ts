@@ -111,12 +111,12 @@ export class TestReplica {
    * work.
    */
   receive(type: MessageType, from: number, fields: Partial<Message> = {}): Message[] {
-    this.give(type, from, fields)
+    this.stepOnly(type, from, fields)
     return this.drain()
   }
 
   /** Like `receive`, but does not process the work. */
-  give(type: MessageType, from: number, fields: Partial<Message> = {}): void {
+  stepOnly(type: MessageType, from: number, fields: Partial<Message> = {}): void {
     this.node.step(
       message(type, { from: replicaId(from), to: this.id, term: this.node.term, ...fields }),
       this.nowMs,

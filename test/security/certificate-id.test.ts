@@ -74,7 +74,7 @@ describe('RevokeCertificates', () => {
     await cluster.time.until(() => node.access.isReady, 'the first user')
     const revoke = (serial: string, fingerprint = '') => {
       const request = { certificates: [{ serial, fingerprint, ofUser: true }] }
-      return cluster.settled(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
+      return cluster.waitFor(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
     }
     const rejected = () =>
       [first, second].map((fingerprint) => {

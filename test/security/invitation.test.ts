@@ -15,16 +15,16 @@ describe('a join token', () => {
   const token = encodeToken(secret)
 
   it('decrypts its packet, and no other secret does', () => {
-    const sealed = encryptPacket(PACKET, secret)
-    assert.deepEqual(decodePacket(sealed, decodeToken(`${token}\n`)), PACKET)
-    assert.equal(sealed.includes(PACKET.key), false)
-    assert.throws(() => decodePacket(sealed, newSecret()), /not encrypted with this join token/)
-    for (let at = 0; at < sealed.length; at += 7) {
-      const changed = Buffer.from(sealed)
+    const encrypted = encryptPacket(PACKET, secret)
+    assert.deepEqual(decodePacket(encrypted, decodeToken(`${token}\n`)), PACKET)
+    assert.equal(encrypted.includes(PACKET.key), false)
+    assert.throws(() => decodePacket(encrypted, newSecret()), /not encrypted with this join token/)
+    for (let at = 0; at < encrypted.length; at += 7) {
+      const changed = Buffer.from(encrypted)
       changed[at]! ^= 1
       assert.throws(() => decodePacket(changed, secret), { code: 'INVALID_ARGUMENT' })
     }
-    assert.throws(() => decodePacket(sealed.subarray(0, 20), secret), { code: 'INVALID_ARGUMENT' })
+    assert.throws(() => decodePacket(encrypted.subarray(0, 20), secret), { code: 'INVALID_ARGUMENT' })
   })
 
   it('differs from the hash by which the cluster identifies it', () => {

@@ -7,26 +7,26 @@ import { printedConfig, printedConfigJson } from '../../src/config/print.ts'
 import { encodeToken, newSecret } from '../../src/security/invitation.ts'
 import { openAuditLog } from '../../src/server/process/audit-log.ts'
 import { openTransportSecurity } from '../../src/server/process/links.ts'
-import { CertificateRoom, DAY_MS } from './support.ts'
+import { CertificateSandbox, DAY_MS } from './support.ts'
 
 describe('the private key of a node', () => {
-  const room = new CertificateRoom()
-  let files: ReturnType<CertificateRoom['files']>
+  const sandbox = new CertificateSandbox()
+  let files: ReturnType<CertificateSandbox['files']>
   let secret: string
   const said: string[] = []
   const log = (...all: unknown[]): void => void said.push(JSON.stringify(all))
 
   before(async () => {
-    await room.store().createAuthority('test', 365 * DAY_MS)
-    await room.store().create({ hosts: ['a.example'] }, 365 * DAY_MS)
-    await room.store().create({ hosts: ['b.example'] }, 365 * DAY_MS)
-    files = room.files('node-a.example')
+    await sandbox.store().createAuthority('test', 365 * DAY_MS)
+    await sandbox.store().create({ hosts: ['a.example'] }, 365 * DAY_MS)
+    await sandbox.store().create({ hosts: ['b.example'] }, 365 * DAY_MS)
+    files = sandbox.files('node-a.example')
     secret = readFileSync(files.key, 'utf8').split('\n')[1]!
   })
-  after(() => room.remove())
+  after(() => sandbox.remove())
 
   const settings = (changes: Readonly<Record<string, string>> = {}) => [
-    settingsOfFlags({ data: '/data', auditFile: `${room.directory}/audit`, ...changes }),
+    settingsOfFlags({ data: '/data', auditFile: `${sandbox.directory}/audit`, ...changes }),
     settingsOfEnvironment({
       RINGKV_TLS_CA: files.ca,
       RINGKV_TLS_CERT: files.certificate,
@@ -47,7 +47,7 @@ describe('the private key of a node', () => {
     const audit = openAuditLog(config, log)!
     const links = openTransportSecurity(config, log, audit.audit)
     // Write the key of another certificate, so that the files no longer match.
-    writeFileSync(files.certificate, readFileSync(room.files('node-b.example').certificate))
+    writeFileSync(files.certificate, readFileSync(sandbox.files('node-b.example').certificate))
     process.emit('SIGHUP')
     assert.match(links.alarms()[0]!.text, /changed certificate files are not used/)
     said.push(JSON.stringify(links.alarms()), readFileSync(config.auditFile, 'utf8'))
@@ -58,7 +58,7 @@ describe('the private key of a node', () => {
   it('and the join token are equally never printed', () => {
     const token = encodeToken(newSecret())
     const sources = [
-      settingsOfFlags({ data: '/data', join: 'a:1', auditFile: `${room.directory}/joining` }),
+      settingsOfFlags({ data: '/data', join: 'a:1', auditFile: `${sandbox.directory}/joining` }),
       settingsOfEnvironment({ RINGKV_JOIN_TOKEN: token }),
     ]
     const config = resolveConfig(...sources)

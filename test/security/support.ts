@@ -7,7 +7,7 @@ import { CertificateStore } from '../../src/security/store.ts'
 export const DAY_MS = 24 * 3600 * 1000
 
 /** A directory for one test, with a store of certificates in it. */
-export class CertificateRoom {
+export class CertificateSandbox {
   readonly directory = mkdtempSync(join(tmpdir(), 'ringkv-certs-'))
 
   /** @param authority names the CA that signs; each has a key of its own */

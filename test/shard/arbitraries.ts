@@ -347,13 +347,13 @@ export const aLoggedConflict: fc.Arbitrary<ConflictRecord> = fc
 
 const aCode = fc.constantFrom(...(Object.keys(ERROR_TABLE) as ErrorCode[]))
 
-const aRefusal: fc.Arbitrary<Rejection> = plain({
+const aRejection: fc.Arbitrary<Rejection> = plain({
   code: aCode,
   message: aText,
   conflicts: few(plain({ ...keyed, conflict: anExplanation, newest: someBytes })),
 })
 
-const anAnswer = fc.oneof(
+const aResponse = fc.oneof(
   plain({
     kind: fc.constant('prepared'),
     prepareTimestamp: aTimestamp,
@@ -370,7 +370,7 @@ const anAnswer = fc.oneof(
     participants: few(aParticipant),
     outcomes: few(anOutcome),
   }),
-  plain({ kind: fc.constant('refused'), rejection: aRefusal }),
+  plain({ kind: fc.constant('refused'), rejection: aRejection }),
   plain({ kind: fc.constant('other-list'), participants: few(aParticipant) }),
   plain({
     kind: fc.constant('no-vote'),
@@ -395,8 +395,8 @@ export const aReply = fc.oneof(
     at: aTimestamp,
     id: anId,
   }),
-  plain({ kind: fc.constant('refused'), rejection: aRefusal, recorded: fc.boolean() }),
-  plain({ kind: fc.constant('participant'), response: anAnswer }),
+  plain({ kind: fc.constant('refused'), rejection: aRejection, recorded: fc.boolean() }),
+  plain({ kind: fc.constant('participant'), response: aResponse }),
   plain({ kind: fc.constant('locked'), holder: anId, age: aTimestamp, ...keyed }),
   fc.constantFrom({ kind: 'stale-epoch' }, { kind: 'done' }),
   plain({ kind: fc.constant('range-deleted'), deleted: fc.nat(), timestamp: aTimestamp }),

@@ -32,7 +32,7 @@ const list = (...elements: string[]): Value => ({
 })
 
 /** A scenario with one key, `k`, and its writers. */
-class Story {
+class Scenario {
   readonly shard = new TestShard()
   private sequence = 0
 
@@ -75,7 +75,7 @@ class Story {
  * stale.
  */
 function stale(base: Value | string, theirs: Value | string | undefined) {
-  const story = new Story()
+  const story = new Scenario()
   story.put(base)
   const { context } = story
   const before = story.dot
@@ -89,29 +89,29 @@ function outcomeOf(reply: CommandReply): WriteOutcome {
   return reply.result.outcome
 }
 
-function refusedWith(reply: CommandReply) {
+function rejectedWith(reply: CommandReply) {
   assert(reply.kind === 'refused' && reply.rejection.code === 'CONFLICT', kindOf(reply))
-  const [refused] = reply.rejection.conflicts
-  assert(refused !== undefined)
-  return refused.conflict
+  const [rejected] = reply.rejection.conflicts
+  assert(rejected !== undefined)
+  return rejected.conflict
 }
 
 describe('conflict detection at apply', () => {
   it('overwrites unconditionally without a context', () => {
-    const story = new Story()
+    const story = new Scenario()
     story.put('a')
     assert.equal(outcomeOf(story.put(int(1))), 'APPLIED')
     assert.equal(story.value, '1')
   })
 
   it('accepts a write with the newest context', () => {
-    const story = new Story()
+    const story = new Scenario()
     story.put('a')
     assert.equal(outcomeOf(story.put('b', { context: story.context, policy: 'abort' })), 'APPLIED')
   })
 
   it('accepts own dots on the newest context without adding a dot of the store', () => {
-    const story = new Story()
+    const story = new Scenario()
     story.put('a')
     const { context, dot } = story
     const edit = { context, ownDots: [dot], policy: 'abort' } as const
@@ -121,7 +121,7 @@ describe('conflict detection at apply', () => {
   })
 
   it('reports a write whose own dot is already stored as applied, without effect', () => {
-    const story = new Story()
+    const story = new Scenario()
     story.put('a')
     const edit = { context: story.context, ownDots: [story.dot] }
     story.put('b', edit)
@@ -131,28 +131,28 @@ describe('conflict detection at apply', () => {
   })
 
   it('reports UNKNOWN for an own dot below the stored one', () => {
-    const story = new Story()
+    const story = new Scenario()
     const [first, second] = [story.dot, story.dot]
     story.put('b', { ownDots: [second] })
-    assert.equal(refusedWith(story.put('a', { ownDots: [first] })).reason, 'UNKNOWN_CONTEXT')
+    assert.equal(rejectedWith(story.put('a', { ownDots: [first] })).reason, 'UNKNOWN_CONTEXT')
   })
 
   it('reports STALE for an older context', () => {
     const { story, context } = stale('a', 'b')
-    assert.equal(refusedWith(story.put('c', { context })).relation, 'STALE')
+    assert.equal(rejectedWith(story.put('c', { context })).relation, 'STALE')
   })
 
   it('reports CONCURRENT for own dots on an older context', () => {
     const { story, context } = stale('a', 'b')
-    const { relation } = refusedWith(story.put('c', { context, ownDots: [story.dot] }))
+    const { relation } = rejectedWith(story.put('c', { context, ownDots: [story.dot] }))
     assert.equal(relation, 'CONCURRENT')
   })
 
   it('rejects ifAbsent on a live key under every policy, but not on an absent key or a tombstone', () => {
-    const story = new Story()
+    const story = new Scenario()
     assert.equal(outcomeOf(story.put('a', { ifAbsent: true })), 'APPLIED')
     for (const policy of ['auto', 'lww', 'abort', 'text'] as const) {
-      const { relation, reason } = refusedWith(story.put('a', { ifAbsent: true, policy }))
+      const { relation, reason } = rejectedWith(story.put('a', { ifAbsent: true, policy }))
       assert.deepEqual([relation, reason], ['EXISTS', 'EXISTS'])
     }
     story.delete()
@@ -161,13 +161,13 @@ describe('conflict detection at apply', () => {
 
   it('applies the same rules to deletes', () => {
     const { story, context } = stale('a', 'b')
-    assert.equal(refusedWith(story.delete({ context })).reason, 'INCOMPATIBLE')
+    assert.equal(rejectedWith(story.delete({ context })).reason, 'INCOMPATIBLE')
     assert.equal(outcomeOf(story.delete({ context: story.context })), 'APPLIED')
     assert.equal(outcomeOf(story.delete()), 'APPLIED')
   })
 
   it('applies operations to the newest version without conflicts', () => {
-    const story = new Story()
+    const story = new Scenario()
     assert.equal(outcomeOf(story.write(increment('k', 5))), 'APPLIED')
     story.delete()
     assert.equal(outcomeOf(story.write(increment('k', 2))), 'APPLIED')
@@ -179,7 +179,7 @@ describe('conflict detection at apply', () => {
   })
 
   it('rejects a dot too far in the future and changes nothing', () => {
-    const story = new Story()
+    const story = new Scenario()
     story.put('a')
     const ahead = story.shard.now + LIMITS.clockMaxAheadMicros + 10_000
     assert.equal(kindOf(story.put('b', { ownDots: [ahead] })), 'CLOCK_AHEAD')
@@ -190,9 +190,9 @@ describe('conflict detection at apply', () => {
 })
 
 describe('write outcomes', () => {
-  const outcomes: Record<WriteOutcome, () => [CommandReply, string | undefined, Story]> = {
+  const outcomes: Record<WriteOutcome, () => [CommandReply, string | undefined, Scenario]> = {
     APPLIED: () => {
-      const story = new Story()
+      const story = new Scenario()
       return [story.put('a'), 'a', story]
     },
     MERGED: () => {
@@ -243,7 +243,7 @@ describe('conflict reasons', () => {
     () => CommandReply
   > = {
     EXISTS: () => {
-      const story = new Story()
+      const story = new Scenario()
       story.put('a')
       return story.put('b', { ifAbsent: true })
     },
@@ -281,7 +281,7 @@ describe('conflict reasons', () => {
 
   for (const [reason, write] of Object.entries(reasons)) {
     it(`reports ${reason}`, () => {
-      const conflict = refusedWith(write())
+      const conflict = rejectedWith(write())
       assert.equal(conflict.reason, reason)
       assert.equal(conflict.mine.author, 'ada')
       assert.ok(conflict.theirs !== undefined)
@@ -293,7 +293,7 @@ describe('conflict reasons', () => {
     assert.equal(outcomeOf(unchanged.story.put('a', { context: unchanged.context })), 'MERGED')
     assert.equal(unchanged.story.value, undefined)
     const changed = stale('a', undefined)
-    const { reason } = refusedWith(changed.story.put('b', { context: changed.context }))
+    const { reason } = rejectedWith(changed.story.put('b', { context: changed.context }))
     assert.equal(reason, 'INCOMPATIBLE')
   })
 
@@ -302,7 +302,7 @@ describe('conflict reasons', () => {
     const first = story.dot
     assert.equal(outcomeOf(story.put(int(11), { context, ownDots: [first] })), 'MERGED')
     const next = { context, ownDots: [first, story.dot] }
-    assert.equal(refusedWith(story.put(int(12), next)).reason, 'BASE_GONE')
+    assert.equal(rejectedWith(story.put(int(12), next)).reason, 'BASE_GONE')
     assert.equal(story.value, '16')
   })
 })
@@ -310,12 +310,12 @@ describe('conflict reasons', () => {
 describe('unknown contexts', () => {
   const causes: Record<UnknownCause, () => CommandReply> = {
     MALFORMED: () => {
-      const story = new Story()
+      const story = new Scenario()
       story.put('a')
       return story.put('b', { context: story.context.subarray(1) })
     },
     OTHER_INCARNATION: () => {
-      const story = new Story()
+      const story = new Scenario()
       story.put('a')
       const { timestamp: at } = story.shard.row('k')
       const clock = { actors: ['@other'], counters: [at], dropped: 0 }
@@ -323,7 +323,7 @@ describe('unknown contexts', () => {
       return story.put('b', { context: encodeContext(KEYSPACE, keyOfText('k'), foreign) })
     },
     AHEAD: () => {
-      const story = new Story()
+      const story = new Scenario()
       story.put('a')
       const { incarnation } = story.shard.machine.descriptor
       const at = timestamp(story.shard.now + 1000)
@@ -332,20 +332,20 @@ describe('unknown contexts', () => {
       return story.put('b', { context: encodeContext(KEYSPACE, keyOfText('k'), future) })
     },
     PREVIOUS_DOT_MISSING: () => {
-      const story = new Story()
+      const story = new Scenario()
       story.put('a')
       const { context } = story
       story.put('b', { context, ownDots: [story.dot] })
       return story.put('c', { context, ownDots: [story.dot] })
     },
     OWN_DOT_OLD: () => {
-      const story = new Story()
+      const story = new Scenario()
       const [first, second] = [story.dot, story.dot]
       story.put('b', { ownDots: [second] })
       return story.put('a', { ownDots: [first] })
     },
     PRUNED: () => {
-      const story = new Story()
+      const story = new Scenario()
       story.shard.batchFields = { limits: { ...LIMITS, clockActors: 2 } }
       story.put('a')
       const { context } = story
@@ -356,7 +356,7 @@ describe('unknown contexts', () => {
       return story.put('b', { context, ownDots: [early] })
     },
     COLLECTED: () => {
-      const story = new Story()
+      const story = new Scenario()
       story.put('a')
       const { context } = story
       story.delete()
@@ -367,18 +367,18 @@ describe('unknown contexts', () => {
 
   for (const [cause, write] of Object.entries(causes)) {
     it(`reports ${cause} under every policy and writes nothing`, () => {
-      const { relation, reason, detail } = refusedWith(write())
+      const { relation, reason, detail } = rejectedWith(write())
       assert.deepEqual([relation, reason], ['UNKNOWN', 'UNKNOWN_CONTEXT'])
       assert.deepEqual(detail, { kind: 'unknown', cause })
     })
   }
 
   it('treats the context of another key as malformed', () => {
-    const story = new Story()
+    const story = new Scenario()
     story.put('a')
     story.write(put('other', text('x')))
     const { context } = story.shard.row('other')
-    assert.deepEqual(refusedWith(story.put('b', { context, policy: 'lww' })).detail, {
+    assert.deepEqual(rejectedWith(story.put('b', { context, policy: 'lww' })).detail, {
       kind: 'unknown',
       cause: 'MALFORMED',
     })

@@ -159,7 +159,7 @@ describe('garbage', () => {
     shard.one(write(id(), put('a', '1')))
     shard.one(write(id(), put('a', '2')))
     shard.collect()
-    const batch = shard.replica.seal()
+    const batch = shard.replica.stage()
     const sweep = garbage.begin()!
     assert.equal(shard.replica.engine.read(sweep.bounds).length, 0)
     garbage.takenAll(sweep)
@@ -206,15 +206,15 @@ describe('garbage', () => {
       const soon = dueOfHead(version(T0 + 60 * SECOND), timestamp(T0))!
       assert(soon >= T0 + 60 * SECOND && soon <= T0 + 70 * SECOND, `${soon - T0}`)
       let after = timestamp(T0)
-      let looks = 0
+      let checks = 0
       const expiry = T0 + 30 * 86_400 * SECOND
       while (after < expiry) {
         const next = dueOfHead(version(expiry), after)!
         assert(next > after)
         after = next
-        looks++
+        checks++
       }
-      assert(looks < 14, `${looks} checks`)
+      assert(checks < 14, `${checks} checks`)
     })
 
     it('that expire before their commit count as deleted at the commit, and stay until then', () => {

@@ -32,7 +32,7 @@ import {
   scanOf,
   SECOND,
   SHARD,
-  stampOf,
+  prepareTimestampOf,
   SyncEngine,
   T0,
   TestShard,
@@ -42,7 +42,7 @@ import {
 } from './replica.ts'
 import type { CommandReply } from '../../src/shard/messages/request.ts'
 
-function refusalOf(reply: CommandReply): Extract<CommandReply, { kind: 'refused' }>['rejection'] {
+function rejectionOf(reply: CommandReply): Extract<CommandReply, { kind: 'refused' }>['rejection'] {
   assert(reply.kind === 'refused', kindOf(reply))
   return reply.rejection
 }
@@ -58,16 +58,16 @@ describe('shard machine', () => {
   describe('writes', () => {
     it('supersede each other and stay readable at their timestamps', () => {
       const shard = new TestShard()
-      const stamps = ['one', 'two', 'three'].map((value, i) => {
+      const timestamps = ['one', 'two', 'three'].map((value, i) => {
         const reply = shard.one(write(operationId(i), put('a', value)))
         assert(reply.kind === 'written')
         return reply.result.timestamp
       })
       for (const flushed of [false, true]) {
         if (flushed) shard.replica.flush()
-        const seen = stamps.map((stamp) => plain(shard.rowAt('a', stamp).value))
+        const seen = timestamps.map((writeTimestamp) => plain(shard.rowAt('a', writeTimestamp).value))
         assert.deepEqual(seen, ['one', 'two', 'three'])
-        assert.equal(shard.rowAt('a', stamps[0]! - 1).timestamp, 0)
+        assert.equal(shard.rowAt('a', timestamps[0]! - 1).timestamp, 0)
       }
     })
 
@@ -87,7 +87,7 @@ describe('shard machine', () => {
       const ids = Array.from({ length: 50 }, (_, i) => operationId(i))
       shard.run(...ids.map((id) => write(id, increment('n'))))
       const heads: Buffer[] = []
-      shard.replica.seal().forEach({
+      shard.replica.stage().forEach({
         put: (key) => {
           if (key[0] === 0x10) heads.push(key)
         },
@@ -117,7 +117,7 @@ describe('shard machine', () => {
       const { context } = shard.row('a')
       shard.one(write(operationId(2), put('a', 'theirs')))
       const stale = write(operationId(3), put('a', 'mine', { context }))
-      const { code, conflicts } = refusalOf(shard.one(stale))
+      const { code, conflicts } = rejectionOf(shard.one(stale))
       assert.equal(code, 'CONFLICT')
       const { base, theirs, mine } = conflicts[0]!.conflict
       assert.deepEqual(
@@ -125,7 +125,7 @@ describe('shard machine', () => {
         ['base', 'theirs', 'mine'],
       )
       // A retry gets the same rejection, without the explanation.
-      const again = refusalOf(shard.one(stale))
+      const again = rejectionOf(shard.one(stale))
       assert.deepEqual([again.code, again.conflicts], ['CONFLICT', []])
       shard.replica.flush()
       const rows = shard.replica.engine.read(
@@ -175,7 +175,7 @@ describe('shard machine', () => {
       const between = { ...known, timestamp: timestamp(known.timestamp + 1) }
       const forged = encodeContext(KEYSPACE, keyOfText('n'), between)
       const stale = write(operationId(3), put('n', int(12), { context: forged }))
-      assert.equal(refusalOf(shard.one(stale)).code, 'CONFLICT')
+      assert.equal(rejectionOf(shard.one(stale)).code, 'CONFLICT')
     })
 
     it('a collected base is gone, whether or not its row still exists', () => {
@@ -196,13 +196,13 @@ describe('shard machine', () => {
           shard.replica.engine.write(batch)
         }
         const stale = write(operationId(3), put('n', int(12), { context }))
-        assert.equal(refusalOf(shard.one(stale)).code, 'CONFLICT', bytes)
+        assert.equal(rejectionOf(shard.one(stale)).code, 'CONFLICT', bytes)
       }
     })
   })
 
   it('a collected tombstone is not a base, whether or not its row still exists', () => {
-    const answers = [false, true].map((swept) => {
+    const rejections = [false, true].map((swept) => {
       const shard = new TestShard({ cacheBytes: swept ? 0 : 1 << 20 })
       shard.one(write(operationId(1), put('a', 'x')))
       shard.one(write(operationId(2), remove('a')))
@@ -219,10 +219,10 @@ describe('shard machine', () => {
         compares: [],
         otherwise: [],
       }
-      return refusalOf(shard.one({ kind: 'transact', id: operationId(3), then, ...nothing }))
+      return rejectionOf(shard.one({ kind: 'transact', id: operationId(3), then, ...nothing }))
     })
-    assert.equal(answers[0]!.code, 'CONFLICT')
-    assert.deepEqual(answers[1], answers[0])
+    assert.equal(rejections[0]!.code, 'CONFLICT')
+    assert.deepEqual(rejections[1], rejections[0])
   })
 
   it('the conflict log is bounded and drops its oldest rows first, also across a restart', () => {
@@ -253,32 +253,32 @@ describe('shard machine', () => {
   })
 
   describe('limits and keyspaces come from the entry', () => {
-    const refused = (operation: Parameters<typeof write>[1]): string => {
+    const rejected = (operation: Parameters<typeof write>[1]): string => {
       const shard = new TestShard()
       const id = operationId(1)
-      const { code } = refusalOf(shard.one(write(id, operation)))
+      const { code } = rejectionOf(shard.one(write(id, operation)))
       assert.equal(kindOf(shard.one(write(id, put('ok', 'x')))), code, 'the rejection is recorded')
       return code
     }
 
     it('a key must be 1 to `keyBytes` bytes long', () => {
-      assert.equal(refused(put('', 'x')), 'KEY_INVALID')
-      assert.equal(refused(put('k'.repeat(LIMITS.keyBytes + 1), 'x')), 'KEY_INVALID')
+      assert.equal(rejected(put('', 'x')), 'KEY_INVALID')
+      assert.equal(rejected(put('k'.repeat(LIMITS.keyBytes + 1), 'x')), 'KEY_INVALID')
       const shard = new TestShard()
       const longest = put('k'.repeat(LIMITS.keyBytes), 'x')
       assert.equal(kindOf(shard.one(write(operationId(1), longest))), 'written')
     })
 
     it('a value must not exceed `valueBytes`, including one that grows', () => {
-      assert.equal(refused(put('a', 'x'.repeat(LIMITS.valueBytes))), 'VALUE_TOO_LARGE')
+      assert.equal(rejected(put('a', 'x'.repeat(LIMITS.valueBytes))), 'VALUE_TOO_LARGE')
       const elements = [{ type: 'string', value: 'x'.repeat(LIMITS.valueBytes) }] as const
       const append = { op: 'append', keyspace: KEYSPACE, key: keyOfText('a'), elements } as const
-      assert.equal(refused(append), 'VALUE_TOO_LARGE')
+      assert.equal(rejected(append), 'VALUE_TOO_LARGE')
     })
 
     it('a keyspace without rules is unknown', () => {
       const foreign = { ...put('a', 'x'), keyspace: 99 as typeof KEYSPACE }
-      assert.equal(refused(foreign), 'KEYSPACE_UNKNOWN')
+      assert.equal(rejected(foreign), 'KEYSPACE_UNKNOWN')
     })
 
     it('a transaction is limited in operations, bytes and participants', () => {
@@ -304,11 +304,11 @@ describe('shard machine', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'before')))
       const id = operationId(2)
-      const stamp = stampOf(shard.one(prepare(id, [put('a', 'after'), increment('n', 3)])))
-      shard.one(commit(id, stamp + 500))
-      assert.equal(shard.row('a').timestamp, stamp + 500)
+      const writeTimestamp = prepareTimestampOf(shard.one(prepare(id, [put('a', 'after'), increment('n', 3)])))
+      shard.one(commit(id, writeTimestamp + 500))
+      assert.equal(shard.row('a').timestamp, writeTimestamp + 500)
       assert.equal(shard.value('n'), '3')
-      assert.equal(plain(shard.rowAt('a', stamp + 499).value), 'before')
+      assert.equal(plain(shard.rowAt('a', writeTimestamp + 499).value), 'before')
       const next = shard.one(
         write(operationId(3), put('a', 'later', { context: shard.row('a').context })),
       )
@@ -318,10 +318,10 @@ describe('shard machine', () => {
     it('a duplicate commit changes nothing', () => {
       const shard = new TestShard()
       const id = operationId(2)
-      const stamp = stampOf(shard.one(prepare(id, [increment('n', 3)])))
-      shard.one(commit(id, stamp))
+      const writeTimestamp = prepareTimestampOf(shard.one(prepare(id, [increment('n', 3)])))
+      shard.one(commit(id, writeTimestamp))
       shard.one(write(operationId(3), increment('n')))
-      shard.one(commit(id, stamp))
+      shard.one(commit(id, writeTimestamp))
       assert.equal(shard.value('n'), '4')
     })
 
@@ -346,9 +346,9 @@ describe('shard machine', () => {
     it('reports which locks were released', () => {
       const shard = new TestShard()
       const id = operationId(2)
-      const stamp = stampOf(shard.one(prepare(id, [put('a', 'x')])))
+      const writeTimestamp = prepareTimestampOf(shard.one(prepare(id, [put('a', 'x')])))
       assert.equal(shard.replica.released.length, 0)
-      shard.one(commit(id, stamp))
+      shard.one(commit(id, writeTimestamp))
       const [released] = shard.replica.released
       assert.deepEqual(released?.holder.id, id)
       assert.deepEqual(
@@ -361,10 +361,10 @@ describe('shard machine', () => {
       const shard = new TestShard({ cacheBytes: 1 })
       shard.one(write(operationId(1), put('a', 'before')))
       const id = operationId(2)
-      const stamp = stampOf(shard.one(prepare(id, [put('a', 'after')])))
+      const writeTimestamp = prepareTimestampOf(shard.one(prepare(id, [put('a', 'after')])))
       shard.replica.flush()
       const restarted = shard.replica.restarted(1)
-      const entry = shard.entry(commit(id, stamp))
+      const entry = shard.entry(commit(id, writeTimestamp))
       shard.replica.apply(entry)
       restarted.apply(entry)
       for (const replica of [shard.replica, restarted]) {
@@ -396,7 +396,7 @@ describe('shard machine', () => {
 
     it('have the same effect on a follower, which builds no rows for their reads', () => {
       const [leader, follower] = [new TestShard(), new TestShard()]
-      follower.replica.answers = false
+      follower.replica.needsReplies = false
       const replies = [leader, follower].map((shard) => {
         shard.run(write(operationId(1), put('a', 'old')), prepare(operationId(2), [put('b', 'x')]))
         const locked = shard.one(transact(3, { then: [get('b'), put('c', 'never')] }))
@@ -464,7 +464,7 @@ describe('shard machine', () => {
       const shard = new TestShard()
       for (const [i, name] of ['a', 'b'].entries()) shard.one(write(operationId(i), put(name, 'x')))
       const then = ['a', 'b', 'c'].map((name) => put(name, 'y', { ifAbsent: true }))
-      const { conflicts } = refusalOf(shard.one(transact(5, { then })))
+      const { conflicts } = rejectionOf(shard.one(transact(5, { then })))
       assert.deepEqual(
         conflicts.map(({ key }) => key),
         [keyOfText('a'), keyOfText('b')],

@@ -16,7 +16,7 @@ import {
   type MembershipChange,
 } from '../../src/shard/membership.ts'
 
-const FOUNDED: Descriptor = {
+const INITIAL: Descriptor = {
   shard: shardId(1),
   range: { start: 0, end: 1000 },
   epoch: { config: 1, range: 1 },
@@ -45,7 +45,7 @@ function applied(before: Descriptor, change: MembershipChange | 'leave'): Descri
 
 describe("a shard's members", () => {
   it('are replaced one at a time, and the new voter takes the position of the old one', () => {
-    const joined = applied(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
+    const joined = applied(INITIAL, { kind: 'add-learner', node: nodeId(9) })
     assert.equal(membersOf(joined), '1@1 voter, 2@2 voter, 3@3 voter, 4@9 learner')
     assert.ok(joined.settled, 'the voters are the same')
     const joint = applied(joined, { kind: 'swap', add: replicaId(4), remove: replicaId(1) })
@@ -58,19 +58,19 @@ describe("a shard's members", () => {
   })
 
   it('also grow and shrink through joint consensus', () => {
-    const joined = applied(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
+    const joined = applied(INITIAL, { kind: 'add-learner', node: nodeId(9) })
     const more = applied(applied(joined, { kind: 'swap', add: replicaId(4), remove: 0 }), 'leave')
     assert.equal(membersOf(more), '1@1 voter, 2@2 voter, 3@3 voter, 4@9 voter')
-    const settled = finalizedDescriptor(more)
-    const joint = applied(settled, { kind: 'swap', add: 0, remove: replicaId(2) })
+    const finalized = finalizedDescriptor(more)
+    const joint = applied(finalized, { kind: 'swap', add: 0, remove: replicaId(2) })
     assert.ok(!joint.settled)
     assert.equal(membersOf(applied(joint, 'leave')), '1@1 voter, 3@3 voter, 4@9 voter')
   })
 
   it('stay finalized when a learner is added and removed', () => {
-    const joined = applied(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
+    const joined = applied(INITIAL, { kind: 'add-learner', node: nodeId(9) })
     const gone = applied(joined, { kind: 'remove-learner', replica: replicaId(4) })
-    assert.deepEqual([gone.replicas, gone.settled], [FOUNDED.replicas, true])
+    assert.deepEqual([gone.replicas, gone.settled], [INITIAL.replicas, true])
     const next = applied(gone, { kind: 'add-learner', node: nodeId(9) })
     assert.equal(next.replicas.at(-1)?.replica, 5, 'no id is given twice')
   })
@@ -80,8 +80,8 @@ describe("a shard's members", () => {
     ['a split', { config: 1, range: 2 }],
   ] as const) {
     it(`are unchanged by an entry that ${what} has made stale`, () => {
-      const change = logChange(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
-      assert.equal(descriptorAfter({ ...FOUNDED, epoch }, change), undefined)
+      const change = logChange(INITIAL, { kind: 'add-learner', node: nodeId(9) })
+      assert.equal(descriptorAfter({ ...INITIAL, epoch }, change), undefined)
     })
   }
 

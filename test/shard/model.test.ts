@@ -15,7 +15,7 @@ import type { CommandReply } from '../../src/shard/messages/request.ts'
 import type { PrepareRecord } from '../../src/txn/types.ts'
 import { assertPointersMatch } from './pointers.ts'
 import { ReferenceModel, type ModelCommand, type ModelWrite } from './reference-model.ts'
-import { SettledDigests } from './settled-digests.ts'
+import { ResolvedDigests } from './settled-digests.ts'
 import {
   abort,
   commit,
@@ -84,7 +84,7 @@ const turn: fc.Arbitrary<Turn> = fc.record({
 
 class History {
   readonly model = new ReferenceModel()
-  readonly settled = new SettledDigests()
+  readonly digests = new ResolvedDigests()
   readonly shard = new TestShard({ cacheBytes: 1 << 24 })
   private tiny = new TestReplica({ cacheBytes: 1 })
   private crashing = new TestReplica({ cacheBytes: 2000 })
@@ -108,7 +108,7 @@ class History {
     this.disturb(events)
     for (const { engine } of [this.tiny, this.crashing]) assertPointersMatch(engine.stored())
     this.compareDigests()
-    this.settled.look([this.shard.replica, this.tiny, this.crashing])
+    this.digests.check([this.shard.replica, this.tiny, this.crashing])
   }
 
   private disturb(events: number): void {
@@ -254,8 +254,8 @@ class History {
         return { op: 'edit', key, value, seen: this.editable(key, seen) }
       }
       default: {
-        const lives = number % 11 === 0 ? this.shard.now + SECOND * (number % 30) : 0
-        return { op: 'put', key, value: number % 3 === 0 ? `${value}!` : value, expiry: lives }
+        const expiry = number % 11 === 0 ? this.shard.now + SECOND * (number % 30) : 0
+        return { op: 'put', key, value: number % 3 === 0 ? `${value}!` : value, expiry }
       }
     }
   }

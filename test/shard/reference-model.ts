@@ -67,12 +67,12 @@ export class ReferenceModel {
   private readonly marks = new Map<string, { mark: number; expiry: number }>()
 
   /** The expected reply, as one word followed by a timestamp if there is one. */
-  apply(command: ModelCommand, stamp: number): string {
+  apply(command: ModelCommand, writeTimestamp: number): string {
     switch (command.kind) {
       case 'nothing':
         return 'done'
       case 'collect':
-        this.collect(command.point, stamp)
+        this.collect(command.point, writeTimestamp)
         return 'done'
       case 'forget':
         for (const outcome of this.outcomes) {
@@ -83,17 +83,17 @@ export class ReferenceModel {
         return this.commit(command.id, command.at)
       case 'abort': {
         const held = this.take(command.id)
-        if (held !== undefined) return this.refuse(command.id, 'RETRY', 0, 'refused', stamp)
-        return this.known(command.id, stamp) ?? this.fence(command.id, stamp)
+        if (held !== undefined) return this.reject(command.id, 'RETRY', 0, 'refused', writeTimestamp)
+        return this.known(command.id, writeTimestamp) ?? this.fence(command.id, writeTimestamp)
       }
       case 'resolve':
         return (
-          this.vote(command.id) ?? this.known(command.id, stamp) ?? this.fence(command.id, stamp)
+          this.vote(command.id) ?? this.known(command.id, writeTimestamp) ?? this.fence(command.id, writeTimestamp)
         )
       case 'write':
       case 'transact':
       case 'prepare':
-        return this.evaluate(command, stamp)
+        return this.evaluate(command, writeTimestamp)
     }
   }
 
@@ -114,58 +114,58 @@ export class ReferenceModel {
    * The GC point stays below every version that a command or a prepared transaction has yet to
    * write.
    */
-  private collect(point: number, stamp: number): void {
-    const least = Math.min(stamp, ...this.prepared.map((held) => held.stamp))
+  private collect(point: number, writeTimestamp: number): void {
+    const least = Math.min(writeTimestamp, ...this.prepared.map((held) => held.stamp))
     this.gcPoint = Math.max(this.gcPoint, Math.min(point, least - 1))
   }
 
   private evaluate(
     command: Extract<ModelCommand, { kind: 'write' | 'transact' | 'prepare' }>,
-    stamp: number,
+    writeTimestamp: number,
   ): string {
     const { kind, id } = command
-    const known = this.known(id, stamp, kind !== 'prepare') ?? this.vote(id)
+    const known = this.known(id, writeTimestamp, kind !== 'prepare') ?? this.vote(id)
     if (known !== undefined) return known
-    if (this.isAnswered(id, stamp)) return kind === 'prepare' ? 'no-vote' : 'ALREADY_ANSWERED'
-    if (stamp > id.expiry) return kind === 'prepare' ? 'no-vote' : 'OUTCOME_EXPIRED'
-    const refused = (code: string): string => {
-      return this.refuse(id, code, command.lowWater, kind === 'prepare' ? 'refused' : code, stamp)
+    if (this.isAcknowledged(id, writeTimestamp)) return kind === 'prepare' ? 'no-vote' : 'ALREADY_ANSWERED'
+    if (writeTimestamp > id.expiry) return kind === 'prepare' ? 'no-vote' : 'OUTCOME_EXPIRED'
+    const rejected = (code: string): string => {
+      return this.reject(id, code, command.lowWater, kind === 'prepare' ? 'refused' : code, writeTimestamp)
     }
     if (command.reads.some(({ key }) => this.isWritten(key))) return 'locked'
     for (const { key, timestamp, readAt } of command.reads) {
-      if (!this.stillHolds(key, timestamp, readAt, stamp)) return refused('RETRY')
+      if (!this.isStillValid(key, timestamp, readAt, writeTimestamp)) return rejected('RETRY')
     }
     const staged = new Map<string, { value: string | undefined; expiry: number }>()
     let conflict = false
     for (const write of command.writes) {
       if (this.isWritten(write.key) || this.isRead(write.key)) return 'locked'
-      const result = this.result(write, staged, stamp)
+      const result = this.result(write, staged, writeTimestamp)
       if ('code' in result) {
-        if (result.code !== 'CONFLICT') return refused(result.code)
+        if (result.code !== 'CONFLICT') return rejected(result.code)
         conflict = true
       } else {
         staged.set(write.key, result)
       }
     }
-    if (conflict) return refused('CONFLICT')
+    if (conflict) return rejected('CONFLICT')
     if (kind === 'prepare') {
       const reads = command.reads.map(({ key }) => key)
-      this.prepared.push({ id, stamp, reads, writes: staged })
-      this.seen(id, command.lowWater, stamp)
-      return `prepared ${stamp}`
+      this.prepared.push({ id, stamp: writeTimestamp, reads, writes: staged })
+      this.seen(id, command.lowWater, writeTimestamp)
+      return `prepared ${writeTimestamp}`
     }
-    for (const [key, version] of staged) this.append(key, { timestamp: stamp, ...version })
-    this.record(id, 'applied', '', stamp, command.lowWater, stamp)
-    return kind === 'write' ? `written ${stamp}` : `transacted ${stamp}`
+    for (const [key, version] of staged) this.append(key, { timestamp: writeTimestamp, ...version })
+    this.record(id, 'applied', '', writeTimestamp, command.lowWater, writeTimestamp)
+    return kind === 'write' ? `written ${writeTimestamp}` : `transacted ${writeTimestamp}`
   }
 
   private result(
     write: ModelWrite,
     staged: ReadonlyMap<string, { value: string | undefined; expiry: number }>,
-    stamp: number,
+    writeTimestamp: number,
   ): Evaluated {
     const mine = staged.get(write.key)
-    const head = mine ?? this.head(write.key, stamp)
+    const head = mine ?? this.head(write.key, writeTimestamp)
     switch (write.op) {
       case 'put':
         return { value: write.value, expiry: write.expiry }
@@ -181,18 +181,18 @@ export class ReferenceModel {
       }
       case 'edit': {
         // No context has seen the transaction's own earlier writes.
-        const newest = this.head(write.key, stamp)?.timestamp
+        const newest = this.head(write.key, writeTimestamp)?.timestamp
         const equal = mine === undefined && newest === write.seen
         return equal ? { value: write.value, expiry: 0 } : { code: 'CONFLICT' }
       }
     }
   }
 
-  private stillHolds(key: string, timestamp: number, readAt: number, stamp: number): boolean {
-    const head = this.head(key, stamp)
+  private isStillValid(key: string, timestamp: number, readAt: number, writeTimestamp: number): boolean {
+    const head = this.head(key, writeTimestamp)
     if (head === undefined) return timestamp === 0 && this.gcPoint <= readAt
     if (head.timestamp !== timestamp) return false
-    return !(head.expiry > readAt && head.expiry <= stamp)
+    return !(head.expiry > readAt && head.expiry <= writeTimestamp)
   }
 
   private commit(id: OperationId, at: number): string {
@@ -209,19 +209,19 @@ export class ReferenceModel {
     this.versions.set(key, versions)
   }
 
-  private fence(id: OperationId, stamp: number): string {
-    if (stamp > id.expiry || this.isAnswered(id, stamp)) return 'gone'
-    return this.refuse(id, 'RETRY', 0, 'refused', stamp)
+  private fence(id: OperationId, writeTimestamp: number): string {
+    if (writeTimestamp > id.expiry || this.isAcknowledged(id, writeTimestamp)) return 'gone'
+    return this.reject(id, 'RETRY', 0, 'refused', writeTimestamp)
   }
 
-  private refuse(
+  private reject(
     id: OperationId,
     code: string,
     lowWater: number,
     say: string,
-    stamp: number,
+    writeTimestamp: number,
   ): string {
-    this.record(id, 'refused', code, 0, lowWater, stamp)
+    this.record(id, 'refused', code, 0, lowWater, writeTimestamp)
     return say
   }
 
@@ -231,25 +231,25 @@ export class ReferenceModel {
     code: string,
     at: number,
     lowWater: number,
-    stamp: number,
+    writeTimestamp: number,
   ): void {
-    this.seen(id, lowWater, stamp)
+    this.seen(id, lowWater, writeTimestamp)
     this.outcomes.push({ id, kind, code, at, forgotten: false })
   }
 
-  private seen(id: OperationId, lowWater: number, stamp: number): void {
-    const before = this.mark(id.client, stamp)
+  private seen(id: OperationId, lowWater: number, writeTimestamp: number): void {
+    const before = this.mark(id.client, writeTimestamp)
     const expiry = Math.ceil(id.expiry / 10_000_000) * 10_000_000
     const greatest = Math.max(this.marks.get(id.client)?.expiry ?? 0, expiry)
     this.marks.set(id.client, { mark: Math.max(before, lowWater), expiry: greatest })
   }
 
   /** @param whole whether the reply is to a single-shard write or transaction */
-  private known(id: OperationId, stamp: number, whole = false): string | undefined {
+  private known(id: OperationId, writeTimestamp: number, whole = false): string | undefined {
     const found = this.outcomes.findLast((outcome) => same(outcome.id, id))
     if (found === undefined) return undefined
     const done = found.kind !== 'committed' || found.forgotten
-    if (done && (found.id.expiry < stamp || this.isAnswered(id, stamp))) return undefined
+    if (done && (found.id.expiry < writeTimestamp || this.isAcknowledged(id, writeTimestamp))) return undefined
     if (found.kind === 'refused') return whole ? found.code : 'refused'
     return `${whole ? 'recorded' : 'committed'} ${found.at}`
   }
@@ -259,13 +259,13 @@ export class ReferenceModel {
     return held && `prepared ${held.stamp}`
   }
 
-  private isAnswered(id: OperationId, stamp: number): boolean {
-    return id.sequence < this.mark(id.client, stamp)
+  private isAcknowledged(id: OperationId, writeTimestamp: number): boolean {
+    return id.sequence < this.mark(id.client, writeTimestamp)
   }
 
-  private mark(client: string, stamp: number): number {
+  private mark(client: string, writeTimestamp: number): number {
     const mark = this.marks.get(client)
-    return mark === undefined || mark.expiry < stamp ? 0 : mark.mark
+    return mark === undefined || mark.expiry < writeTimestamp ? 0 : mark.mark
   }
 
   private take(id: OperationId): ModelPrepared | undefined {

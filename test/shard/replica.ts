@@ -182,7 +182,7 @@ export class TestReplica {
   budget: HeadCacheBudget
   released: readonly ReleasedLocks[] = []
   /** False on a follower. */
-  answers = true
+  needsReplies = true
   /** The right-hand shard, if the last entry was a split. */
   child: ShardMachine | undefined
   private sequence = 0
@@ -207,7 +207,7 @@ export class TestReplica {
     const index = this.machine.appliedIndex + 1
     for (let tries = 0; tries < 4; tries++) {
       const batch = entry && decodeBatch(entry)
-      const result = this.machine.apply(index, term, batch, this.answers)
+      const result = this.machine.apply(index, term, batch, this.needsReplies)
       if (result.kind === 'applied') {
         this.released = result.released
         this.child = result.child
@@ -223,7 +223,7 @@ export class TestReplica {
     this.machine.fill(fetch, values, this.engine.readAll(fetch.ranges))
   }
 
-  seal(): WriteBatch {
+  stage(): WriteBatch {
     const batch = new WriteBatch()
     this.sequence += 1
     this.machine.stage(this.sequence, batch)
@@ -236,7 +236,7 @@ export class TestReplica {
   }
 
   flush(): void {
-    this.written(this.seal())
+    this.written(this.stage())
   }
 
   /** The replica that a restart would load from the engine's current rows. */
@@ -262,7 +262,7 @@ export class TestReplica {
     replica.machine = this.child
     replica.sequence = this.sequence + 1
     if (!written) return replica
-    const batch = this.seal()
+    const batch = this.stage()
     replica.machine.stage(this.sequence, batch)
     this.written(batch)
     replica.machine.cleanUpTo(this.sequence)
@@ -554,7 +554,7 @@ export function scanOf(parts: Partial<ScanRead> = {}): ScanRead {
 }
 
 /** The prepare timestamp of a yes vote. */
-export function stampOf(reply: CommandReply | undefined): Timestamp {
+export function prepareTimestampOf(reply: CommandReply | undefined): Timestamp {
   assert(reply?.kind === 'participant' && reply.response.kind === 'prepared', kindOf(reply))
   return reply.response.prepareTimestamp
 }

@@ -24,7 +24,7 @@ interface Asked {
   digest: string | undefined
 }
 
-export class SettledDigests {
+export class ResolvedDigests {
   private asked: Asked[] = []
   /** Number of digests that were compared with an earlier one. */
   compared = 0
@@ -33,13 +33,13 @@ export class SettledDigests {
    * Requests digests from all replicas for the first replica's current state and for earlier
    * states.
    */
-  look(replicas: readonly TestReplica[]): void {
+  check(replicas: readonly TestReplica[]): void {
     const { machine } = replicas[0]!
-    const settled = resolvedState(machine)
-    for (const collectedUpTo of [machine.gcPoint(KEYSPACE), settled.settledAt]) {
+    const resolved = resolvedState(machine)
+    for (const collectedUpTo of [machine.gcPoint(KEYSPACE), resolved.settledAt]) {
       const range = { start: { token: 0, key: '' as Key }, end: undefined, cutBytes: 0 }
       const shard = { shard: SHARD, keyspace: KEYSPACE, rangeEpoch: machine.descriptor.epoch.range }
-      const request = { ...settled, ...shard, ...range, collectedUpTo: timestamp(collectedUpTo) }
+      const request = { ...resolved, ...shard, ...range, collectedUpTo: timestamp(collectedUpTo) }
       this.asked.push({ request, digest: undefined })
     }
     this.asked = this.asked.slice(-REQUESTS_MAX)

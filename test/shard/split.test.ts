@@ -36,7 +36,7 @@ import {
   SECOND,
   SHARD,
   split,
-  stampOf,
+  prepareTimestampOf,
   T0,
   TestReplica,
   TestShard,
@@ -160,7 +160,7 @@ describe('a split', () => {
   it('has no effect while a transaction is prepared', () => {
     const shard = filled()
     const id = operationId(100)
-    const at = stampOf(shard.one(prepare(id, [put(high, 'new')])))
+    const at = prepareTimestampOf(shard.one(prepare(id, [put(high, 'new')])))
     assert.equal(kindOf(shard.one(split(shard.machine, MIDDLE))), 'CONFLICT')
     assert.deepEqual(shard.machine.descriptor, descriptorOf())
     shard.one(commit(id, at))
@@ -227,11 +227,11 @@ describe('both halves of a split', () => {
     const shard = filled()
     shard.one(write(operationId(100), increment('n')))
     shard.one(write(operationId(101), increment(low)))
-    const refusedBefore = kindOf(shard.one(write(operationId(101), increment(low))))
+    const rejectedBefore = kindOf(shard.one(write(operationId(101), increment(low))))
     const child = splitShard(shard)
     for (const half of [shard, child]) {
       assert.equal(kindOf(half.one(write(operationId(100), increment('n')))), 'recorded')
-      assert.equal(kindOf(half.one(write(operationId(101), increment(low)))), refusedBefore)
+      assert.equal(kindOf(half.one(write(operationId(101), increment(low)))), rejectedBefore)
     }
   })
 
@@ -257,7 +257,7 @@ describe('both halves of a split', () => {
   it('inherit the shard time, the read bound and the GC points', () => {
     const shard = filled()
     const id = operationId(100)
-    const at = stampOf(shard.one(prepare(id, [put(low, 'new')])))
+    const at = prepareTimestampOf(shard.one(prepare(id, [put(low, 'new')])))
     shard.one(commit(id, at + 50))
     shard.collect()
     shard.machine.closeTimestamp(timestamp(at), shard.machine.appliedIndex)
@@ -339,7 +339,7 @@ describe('both halves of a split', () => {
       { shard: SHARD, token: tokenId(MIDDLE - 1) },
       { shard: shardId(8), token: tokenId(MIDDLE - 2) },
     ]
-    const at = stampOf(shard.one(prepare(id, [put(low, 'new')], { participants })))
+    const at = prepareTimestampOf(shard.one(prepare(id, [put(low, 'new')], { participants })))
     shard.one(commit(id, at))
     const child = splitShard(shard)
     const asked = (half: TestShard) => half.machine.unforgottenBefore(timestamp(Infinity), 9).length
@@ -356,7 +356,7 @@ describe('both halves of a split', () => {
 
 describe('garbage of a shard that was split', () => {
   /** A shard with superseded versions of every key and a GC point above them. */
-  function littered(): TestShard {
+  function shardWithGarbage(): TestShard {
     const shard = filled()
     names.forEach((name, i) => shard.one(write(operationId(1_000 + i), put(name, 'newer'))))
     shard.replica.flush()
@@ -367,7 +367,7 @@ describe('garbage of a shard that was split', () => {
     replica.engine.read({ gte: Buffer.from([0x11]), lt: Buffer.from([0x12]) }).length
 
   it('stays until the child has copied its part of the lists', () => {
-    const shard = littered()
+    const shard = shardWithGarbage()
     const child = splitShard(shard)
     shard.collect()
     assert.equal(shard.replica.sweep(), 0)
@@ -411,7 +411,7 @@ describe('replicas that apply a split', () => {
         fc.boolean(),
         (before, after, token, restarts) => {
           const shard = new TestShard({ cacheBytes: 1 })
-          const calm = new TestReplica()
+          const undisturbed = new TestReplica()
           const sums = new Map<string, bigint | undefined>()
           let sequence = 0
           const run = (half: TestShard, step: Step): void => {
@@ -424,12 +424,12 @@ describe('replicas that apply a split', () => {
           }
           for (const step of before) run(shard, step)
           shard.one(split(shard.machine, token))
-          for (const entry of shard.entries) calm.apply(entry)
+          for (const entry of shard.entries) undisturbed.apply(entry)
           const child = new TestShard()
           child.replica = shard.replica.childReplica()
-          const calmChild = calm.childReplica()
-          assert.equal(stateDigest(shard.machine), stateDigest(calm.machine))
-          assert.equal(stateDigest(child.machine), stateDigest(calmChild.machine))
+          const undisturbedChild = undisturbed.childReplica()
+          assert.equal(stateDigest(shard.machine), stateDigest(undisturbed.machine))
+          assert.equal(stateDigest(child.machine), stateDigest(undisturbedChild.machine))
           if (restarts) for (const half of [shard, child]) half.restart()
           const halfOf = (name: string) => (tokenOfName(name) < token ? shard : child)
           const entriesBefore = shard.entries.length
@@ -437,10 +437,10 @@ describe('replicas that apply a split', () => {
             if (step.kind !== 'flush') run(halfOf(step.name), step)
             else for (const half of [shard, child]) run(half, step)
           }
-          for (const entry of shard.entries.slice(entriesBefore)) calm.apply(entry)
-          for (const entry of child.entries) calmChild.apply(entry)
-          assert.equal(stateDigest(shard.machine), stateDigest(calm.machine))
-          assert.equal(stateDigest(child.machine), stateDigest(calmChild.machine))
+          for (const entry of shard.entries.slice(entriesBefore)) undisturbed.apply(entry)
+          for (const entry of child.entries) undisturbedChild.apply(entry)
+          assert.equal(stateDigest(shard.machine), stateDigest(undisturbed.machine))
+          assert.equal(stateDigest(child.machine), stateDigest(undisturbedChild.machine))
           for (const [name, sum] of sums) {
             const value = sum === undefined ? undefined : int(Number(sum))
             assert.equal(halfOf(name).value(name), plain(value), name)

@@ -16,42 +16,42 @@ export class ClientCrashed extends Error {
 }
 
 /** A dispatcher that records the writes that it starts. */
-export class WatchedDispatcher extends Dispatcher {
-  readonly begun: UnresolvedOperation[] = []
+export class RecordingDispatcher extends Dispatcher {
+  readonly started: UnresolvedOperation[] = []
 
   override submit(init: CallInit): Call {
     const { header, keyspace, key, keys } = init
     if (header !== undefined) {
       const id = this.ids.operationId(header.id)
-      this.begun.push({ id, keys: keys ?? [{ keyspace, key: keyBytes(key) }] })
+      this.started.push({ id, keys: keys ?? [{ keyspace, key: keyBytes(key) }] })
     }
     return super.submit(init)
   }
 }
 
-export class ClientLife {
+export class ClientProcess {
   readonly id: NodeId
   readonly client: Client
   isOver = false
   private readonly time: NodeTime
-  private readonly begun: UnresolvedOperation[]
+  private readonly started: UnresolvedOperation[]
   private readonly whenOver = new Set<() => void>()
 
-  constructor(id: NodeId, time: NodeTime, client: Client, begun: UnresolvedOperation[]) {
+  constructor(id: NodeId, time: NodeTime, client: Client, started: UnresolvedOperation[]) {
     this.id = id
     this.time = time
     this.client = client
-    this.begun = begun
+    this.started = started
   }
 
   /** Settles like the request, or throws `ClientCrashed` if the process dies first. */
-  during<Answer>(request: () => Promise<Answer>): Promise<Answer> {
+  during<Response>(request: () => Promise<Response>): Promise<Response> {
     return new Promise((resolve, reject) => {
       const over = (): void => reject(new ClientCrashed('the client crashed'))
       this.whenOver.add(over)
-      const settled = (): boolean => this.whenOver.delete(over)
+      const unsubscribe = (): boolean => this.whenOver.delete(over)
       request()
-        .finally(settled)
+        .finally(unsubscribe)
         .then(resolve, (error: unknown) =>
           reject(error instanceof Error ? error : new Error(String(error))),
         )
@@ -59,8 +59,8 @@ export class ClientLife {
   }
 
   /** The writes started since the last call, oldest first. */
-  takeBegun(): UnresolvedOperation[] {
-    return this.begun.splice(0)
+  takeStarted(): UnresolvedOperation[] {
+    return this.started.splice(0)
   }
 
   crash(): void {

@@ -11,7 +11,7 @@ import type { Report, RunSummary } from './report.ts'
 export interface SeedEnded {
   readonly summary: RunSummary
   /** The seed's output, for the parent to print. */
-  readonly said: readonly string[]
+  readonly output: readonly string[]
 }
 
 /** Seeds per worker process. High enough to amortize JIT warm-up. */
@@ -57,9 +57,9 @@ export class Fleet {
     for (let seed = this.nextSeed(); seed !== undefined; seed = this.nextSeed()) {
       worker ??= new SeedWorker()
       try {
-        const { summary, said } = await worker.run(seed)
+        const { summary, output } = await worker.run(seed)
         this.report.add(summary)
-        for (const text of said) console.log(text)
+        for (const text of output) console.log(text)
       } catch (error) {
         this.report.addLost(seed)
         console.log(`\nseed ${seed} FAILED: ${(error as Error).message}`)
@@ -98,21 +98,21 @@ class SeedWorker {
     const { child } = this
     this.seeds++
     return new Promise((resolve, reject) => {
-      const settle = (): void => {
+      const complete = (): void => {
         clearTimeout(timer)
         child.off('message', ended)
         child.off('exit', died)
       }
       const timer = setTimeout(() => {
-        settle()
+        complete()
         reject(new Error(`no end within ${SEED_HANGS_AFTER_MS / 60_000} minutes`))
       }, SEED_HANGS_AFTER_MS)
       const ended = (message: unknown): void => {
-        settle()
+        complete()
         resolve(message as SeedEnded)
       }
       const died = (code: number | null, signal: string | null): void => {
-        settle()
+        complete()
         reject(new Error(`its process ended with ${signal ?? `exit code ${code}`}`))
       }
       child.on('message', ended)

@@ -7,7 +7,7 @@ import type {
   ListStep,
   ListTransaction,
   Operation,
-  StoreAnswer,
+  StoreResponse,
   StoreCall,
 } from '../checkers/index.ts'
 
@@ -30,25 +30,25 @@ interface Request {
 
 /** Exports single-key operations. Different operations must have distinct times. */
 export function storeHistory(
-  operations: readonly Operation<StoreCall, StoreAnswer>[],
+  operations: readonly Operation<StoreCall, StoreResponse>[],
 ): RecordedHistory {
   const requests = operations.map(({ process, key, call, outcome, start, end }): Request => {
     const { f, ...asked } = call
     const value = 'by' in asked ? asked.by : 'elements' in asked ? asked.elements : undefined
     const invoke = { f, key, value, ...('by' in asked || 'elements' in asked ? {} : asked) }
-    const ended = outcome.type === 'ok' ? { f, key, ...answered(outcome.answer) } : { f, key }
+    const ended = outcome.type === 'ok' ? { f, key, ...completed(outcome.response) } : { f, key }
     return { process, start, end, type: outcome.type, invoke, ended }
   })
   return { kind: 'store', lines: linesOf(requests) }
 }
 
-function answered(answer: StoreAnswer): object {
-  switch (answer.type) {
+function completed(response: StoreResponse): object {
+  switch (response.type) {
     case 'read':
     case 'written':
-      return { value: answer.value ?? null, version: answer.version }
+      return { value: response.value ?? null, version: response.version }
     case 'conflict':
-      return { refused: 'conflict', version: answer.version }
+      return { refused: 'conflict', version: response.version }
     case 'refused':
       return { refused: 'type' }
   }
@@ -59,29 +59,29 @@ export function listHistory(transactions: readonly ListTransaction[]): RecordedH
   const requests = transactions.map(({ process, status, steps, start, end }): Request => {
     const f = 'txn'
     // A completion must contain the result of every read, so omit reads without one.
-    const told = steps.filter((step) => step.f === 'append' || step.elements !== undefined)
+    const reported = steps.filter((step) => step.f === 'append' || step.elements !== undefined)
     const invoke = { f, value: steps.map((step) => stepOf(step, false)) }
-    const ended = status === 'fail' ? { f } : { f, value: told.map((step) => stepOf(step, true)) }
+    const ended = status === 'fail' ? { f } : { f, value: reported.map((step) => stepOf(step, true)) }
     return { process, start, end, type: status, invoke, ended }
   })
   return { kind: 'list-append', lines: linesOf(requests) }
 }
 
-function stepOf(step: ListStep, isTold: boolean): readonly unknown[] {
+function stepOf(step: ListStep, isReported: boolean): readonly unknown[] {
   if (step.f === 'append') return ['append', step.key, step.element]
-  return ['r', step.key, isTold ? step.elements : null]
+  return ['r', step.key, isReported ? step.elements : null]
 }
 
 function linesOf(requests: readonly Request[]): string[] {
-  const lives = new Map<number | string, number>()
+  const generations = new Map<number | string, number>()
   const events: { readonly time: number; readonly line: string }[] = []
   const add = (time: number, event: object): void => {
     events.push({ time, line: JSON.stringify({ ...event, time }, plain) })
   }
   for (const { process, start, end, type, invoke, ended } of requests) {
-    const life = lives.get(process) ?? 1
-    const name = life === 1 ? process : `${process}.${life}`
-    if (type === 'info') lives.set(process, life + 1)
+    const generation = generations.get(process) ?? 1
+    const name = generation === 1 ? process : `${process}.${generation}`
+    if (type === 'info') generations.set(process, generation + 1)
     add(start, { process: name, type: 'invoke', ...invoke })
     add(end, { process: name, type, ...ended })
   }

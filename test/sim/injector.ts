@@ -65,7 +65,7 @@ const NODES_MIN = 3
 const REPLACE_TIMEOUT_MS = 20_000
 const LOG_DIRECTORY = '/data/raft'
 
-interface NodeCare {
+interface SupervisedNode {
   readonly node: RigNode
   readonly disk: DiskWeather
   /** The fatal errors that injected faults explain. */
@@ -75,7 +75,7 @@ interface NodeCare {
   /** Its permanent removal was requested. */
   leaves: boolean
   /** Its log has a corrupt byte. */
-  rotten: boolean
+  isCorrupt: boolean
   /** A start or a graceful shutdown is in progress. */
   busy: boolean
   reviveMs: number
@@ -86,7 +86,7 @@ export class Injector {
   /** The furthest that any wall clock has been ahead of true time. */
   mostAheadMs = 0
   private readonly options: InjectorOptions
-  private readonly nodes: NodeCare[] = []
+  private readonly nodes: SupervisedNode[] = []
   private noticeMs = 1
   private readonly ends = new Set<() => void>()
 
@@ -103,9 +103,9 @@ export class Injector {
   }
 
   /** Injects the fault now. */
-  strike(fault: Fault): void {
+  inject(fault: Fault): void {
     const { trace } = this.options
-    trace.note('fault', 0, 0, 0, JSON.stringify(fault))
+    trace.record('fault', 0, 0, 0, JSON.stringify(fault))
     this.counts.set(fault.kind, (this.counts.get(fault.kind) ?? 0) + 1)
     switch (fault.kind) {
       case 'delay':
@@ -133,46 +133,46 @@ export class Injector {
       case 'disk-error':
       case 'disk-full':
       case 'bit-rot':
-        this.hurtDisk(fault, this.careOf(fault.victim))
+        this.injectDiskFault(fault, this.supervisedOf(fault.victim))
         break
       case 'crash':
         this.crash(fault)
         break
       case 'crash-all':
-        this.nodes.forEach((care, i) => this.kill(care, fault.downMs[i] ?? 1, 1))
+        this.nodes.forEach((supervised, i) => this.kill(supervised, fault.downMs[i] ?? 1, 1))
         break
       case 'blackout':
         this.blackout(fault)
         break
       case 'restart':
-        void this.restart(this.careOf(fault.victim))
+        void this.restart(this.supervisedOf(fault.victim))
         break
       case 'rolling-restart':
         void this.rollingRestart()
         break
       case 'pause':
-        this.pause(fault, this.careOf(fault.victim).node)
+        this.pause(fault, this.supervisedOf(fault.victim).node)
         break
       case 'suspend':
-        this.suspend(fault, this.careOf(fault.victim).node)
+        this.suspend(fault, this.supervisedOf(fault.victim).node)
         break
       case 'clock-jump':
-        this.moveWallClock(this.careOf(fault.victim).node, Math.round(fault.byMs * 1000))
+        this.moveWallClock(this.supervisedOf(fault.victim).node, Math.round(fault.byMs * 1000))
         break
       case 'clock-drift': {
-        const { node } = this.careOf(fault.victim)
+        const { node } = this.supervisedOf(fault.victim)
         node.time.rate = fault.rate
         this.later(fault.forMs, () => (node.time.rate = 1))
         break
       }
       case 'wipe':
-        this.wipe(this.careOf(fault.victim))
+        this.wipe(this.supervisedOf(fault.victim))
         break
       case 'client-crash':
         this.options.clients.crash(fault.client, fault.noticeMs)
         break
       case 'reset':
-        this.options.clients.reset(this.careOf(fault.victim).node.id)
+        this.options.clients.reset(this.supervisedOf(fault.victim).node.id)
         break
       case 'transfer':
         this.transfer(this.shardOf(fault.of), fault.to)
@@ -187,10 +187,10 @@ export class Injector {
         this.join()
         break
       case 'drain':
-        this.drain(fault, this.careOf(fault.victim))
+        this.drain(fault, this.supervisedOf(fault.victim))
         break
       case 'give-up':
-        this.giveUp(fault, this.careOf(fault.victim))
+        this.giveUp(fault, this.supervisedOf(fault.victim))
         break
       default:
         unreachable(fault)
@@ -202,50 +202,50 @@ export class Injector {
     // Ending one fault may schedule another end.
     while (this.ends.size > 0) for (const end of [...this.ends]) end()
     this.noticeMs = 1
-    for (const care of this.nodes) {
-      care.disk.calm()
-      care.node.capacityBytes = Infinity
-      care.node.time.rate = 1
-      care.node.time.wallOffsetMicros = 0
-      this.revive(care, 1)
+    for (const supervised of this.nodes) {
+      supervised.disk.heal()
+      supervised.node.capacityBytes = Infinity
+      supervised.node.time.rate = 1
+      supervised.node.time.wallOffsetMicros = 0
+      this.revive(supervised, 1)
     }
     // Replicas that must leave a node need a target, so add nodes as an administrator would.
     while (this.staying.length < NODES_MIN) this.join()
   }
 
-  private take(node: RigNode): NodeCare {
+  private take(node: RigNode): SupervisedNode {
     const { cluster, random, trace } = this.options
     const disk = new DiskWeather(
       random.fork(),
       node,
       () => cluster.time.nowMs,
-      (name, first, second) => trace.note(name, first, second),
+      (name, first, second) => trace.record(name, first, second),
     )
-    const care: NodeCare = {
+    const supervised: SupervisedNode = {
       ...{ node, disk, explained: new Set(), reviveMs: REVIVE_MS },
-      ...{ lost: false, leaves: false, rotten: false, busy: false },
+      ...{ lost: false, leaves: false, isCorrupt: false, busy: false },
     }
-    node.died = (error) => this.died(care, error)
-    this.nodes.push(care)
-    return care
+    node.died = (error) => this.died(supervised, error)
+    this.nodes.push(supervised)
+    return supervised
   }
 
   /** Starts a node immediately. */
-  private start(care: NodeCare): void {
-    const { node } = care
-    if (care.lost || care.busy || node.isUp) return
-    care.busy = true
-    this.options.trace.note('start', node.id)
+  private start(supervised: SupervisedNode): void {
+    const { node } = supervised
+    if (supervised.lost || supervised.busy || node.isUp) return
+    supervised.busy = true
+    this.options.trace.record('start', node.id)
     const started = node.start()
-    const life = node.time
+    const boot = node.time
     started.then(
       () => {
-        if (node.time === life) care.busy = false
+        if (node.time === boot) supervised.busy = false
       },
       (error: unknown) => {
-        if (node.time !== life || !life.isAlive) return
+        if (node.time !== boot || !boot.isAlive) return
         node.crash()
-        this.died(care, error)
+        this.died(supervised, error)
       },
     )
   }
@@ -260,7 +260,7 @@ export class Injector {
 
   private touching(victim: Victim | undefined): (packet: Packet) => boolean {
     if (victim === undefined) return EVERYTHING
-    const { id } = this.careOf(victim).node
+    const { id } = this.supervisedOf(victim).node
     return ({ from, to }) => from === id || to === id
   }
 
@@ -283,7 +283,7 @@ export class Injector {
         }
         break
       case 'one-way': {
-        const { id } = this.careOf(fault.victim).node
+        const { id } = this.supervisedOf(fault.victim).node
         const links = this.linksAround(id)
         this.cutFor(
           links.filter(([from]) => (from === id) === fault.sends),
@@ -295,7 +295,7 @@ export class Injector {
         this.cutFor(fault.links, forMs)
         break
       case 'flap': {
-        const links = this.linksAround(this.careOf(fault.victim).node.id)
+        const links = this.linksAround(this.supervisedOf(fault.victim).node.id)
         for (let atMs = 0; atMs < forMs; atMs += 2 * fault.periodMs) {
           this.later(atMs, () => this.cutFor(links, fault.periodMs))
         }
@@ -306,11 +306,11 @@ export class Injector {
         const stepMs = forMs / (fault.cut.length + fault.mend.length)
         fault.cut.forEach(([from, to], step) => {
           const link = [nodeId(from), nodeId(to)] as const
-          const mendStep =
+          const restoreStep =
             fault.cut.length + fault.mend.findIndex(([a, b]) => a === from && b === to)
           this.later(step * stepMs, () => {
             weather.cut(...link)
-            this.later((mendStep - step) * stepMs, () => weather.mend(...link))
+            this.later((restoreStep - step) * stepMs, () => weather.restore(...link))
           })
         })
         break
@@ -323,7 +323,7 @@ export class Injector {
     clientsAt: 'everywhere' | 'outside' | 'split',
     forMs: number,
   ): void {
-    const inside = new Set<NodeId>(victims.map((victim) => this.careOf(victim).node.id))
+    const inside = new Set<NodeId>(victims.map((victim) => this.supervisedOf(victim).node.id))
     const outside = this.nodes.map(({ node }) => node.id).filter((id) => !inside.has(id))
     const clients = clientsAt === 'everywhere' ? [] : this.options.cluster.network.clients
     for (const client of clients) {
@@ -337,7 +337,7 @@ export class Injector {
     const { weather } = this.options
     for (const [from, to] of links) weather.cut(nodeId(from), nodeId(to))
     this.later(forMs, () => {
-      for (const [from, to] of links) weather.mend(nodeId(from), nodeId(to))
+      for (const [from, to] of links) weather.restore(nodeId(from), nodeId(to))
     })
   }
 
@@ -349,11 +349,11 @@ export class Injector {
 
   // ---- disks
 
-  private hurtDisk(
+  private injectDiskFault(
     fault: Extract<Fault, { kind: `disk-${string}` | 'bit-rot' }>,
-    care: NodeCare,
+    supervised: SupervisedNode,
   ): void {
-    const { disk, node, explained } = care
+    const { disk, node, explained } = supervised
     const { nowMs } = this.options.cluster.time
     switch (fault.kind) {
       case 'disk-slow': {
@@ -367,7 +367,7 @@ export class Injector {
         break
       case 'disk-error':
         for (const kind of DISK_ERRORS) explained.add(kind)
-        care.reviveMs = fault.downMs
+        supervised.reviveMs = fault.downMs
         disk.failNext = fault.operation
         break
       case 'disk-full':
@@ -377,15 +377,15 @@ export class Injector {
         break
       case 'bit-rot':
         for (const kind of DISK_ERRORS) explained.add(kind)
-        this.rot(care, fault.place, fault.mask)
+        this.rot(supervised, fault.place, fault.mask)
         break
     }
   }
 
   /** Corrupts one byte in the older half of the log. */
-  private rot(care: NodeCare, place: number, mask: number): void {
-    const { media } = care.node
-    const files = logFilesOf(care.node)
+  private rot(supervised: SupervisedNode, place: number, mask: number): void {
+    const { media } = supervised.node
+    const files = logFilesOf(supervised.node)
     const oldest = files[0]
     if (oldest === undefined) return
     const path = `${LOG_DIRECTORY}/${oldest}`
@@ -393,24 +393,24 @@ export class Injector {
     let used = content.length
     while (used > 0 && content[used - 1] === 0) used--
     if (used < 2 || !this.canSpareADisk) return
-    care.rotten = true
+    supervised.isCorrupt = true
     media.flipBits(path, Math.floor((place * used) / 2), mask)
     // The restart makes it read the whole log.
-    this.kill(care, 1, 1)
+    this.kill(supervised, 1, 1)
   }
 
   // ---- processes
 
   private crash(fault: Extract<Fault, { kind: 'crash' }>): void {
-    const care = this.careOf(fault.victim)
-    const kill = (): void => this.kill(care, fault.downMs, fault.noticeMs)
+    const supervised = this.supervisedOf(fault.victim)
+    const kill = (): void => this.kill(supervised, fault.downMs, fault.noticeMs)
     if (fault.after === undefined) kill()
-    else care.disk.setTrap(fault.after.operations, fault.after.of, kill)
+    else supervised.disk.setTrap(fault.after.operations, fault.after.of, kill)
   }
 
   private blackout(fault: Extract<Fault, { kind: 'blackout' }>): void {
     const { nowMs } = this.options.cluster.time
-    const last = this.careOf(fault.victim)
+    const last = this.supervisedOf(fault.victim)
     const lightMs = Math.min(fault.forMs, BLACKOUT_AFTER_MS)
     const aheadMicros = Math.round(fault.aheadMs * 1000)
     this.moveWallClock(last.node, aheadMicros)
@@ -421,9 +421,9 @@ export class Injector {
     this.later(lightMs, () => {
       // A machine corrects its clock when it boots.
       last.node.time.wallOffsetMicros -= aheadMicros
-      for (const care of this.nodes) {
-        this.kill(care, care === last ? fault.downMs : 1, 1)
-        care.disk.slow.add(slow)
+      for (const supervised of this.nodes) {
+        this.kill(supervised, supervised === last ? fault.downMs : 1, 1)
+        supervised.disk.slow.add(slow)
       }
       this.later(SLOW_AFTER_BLACKOUT_MS, () => {
         for (const { disk } of this.nodes) disk.slow.delete(slow)
@@ -431,37 +431,37 @@ export class Injector {
     })
   }
 
-  private kill(care: NodeCare, downMs: number, noticeMs: number): void {
+  private kill(supervised: SupervisedNode, downMs: number, noticeMs: number): void {
     this.noticeMs = noticeMs
-    this.options.trace.note('crash', care.node.id)
-    care.node.crash()
-    care.busy = false
+    this.options.trace.record('crash', supervised.node.id)
+    supervised.node.crash()
+    supervised.busy = false
     this.noticeMs = 1
-    this.revive(care, downMs)
+    this.revive(supervised, downMs)
   }
 
-  private revive(care: NodeCare, afterMs: number): void {
-    this.options.cluster.time.after(afterMs, () => this.start(care))
+  private revive(supervised: SupervisedNode, afterMs: number): void {
+    this.options.cluster.time.after(afterMs, () => this.start(supervised))
   }
 
-  private restart(care: NodeCare): Promise<void> {
-    const { node } = care
-    if (!node.isUp || care.busy) return Promise.resolve()
-    care.busy = true
+  private restart(supervised: SupervisedNode): Promise<void> {
+    const { node } = supervised
+    if (!node.isUp || supervised.busy) return Promise.resolve()
+    supervised.busy = true
     const down = new Promise<void>((resolve) => node.onDown(resolve))
     node.shutDown().catch((error: unknown) => {
       node.crash()
-      this.died(care, error)
+      this.died(supervised, error)
     })
     return down.then(() => {
-      care.busy = false
-      this.start(care)
+      supervised.busy = false
+      this.start(supervised)
     })
   }
 
   private async rollingRestart(): Promise<void> {
-    for (const care of this.nodes) {
-      await this.restart(care)
+    for (const supervised of this.nodes) {
+      await this.restart(supervised)
       await new Promise<void>((resolve) => this.options.cluster.time.after(500, resolve))
     }
   }
@@ -488,16 +488,16 @@ export class Injector {
    * Wipes the node's disk and restarts it with the same settings. The cluster must reject an
    * initial member, and treat any other node as a new one.
    */
-  private wipe(care: NodeCare): void {
-    const { node, explained } = care
+  private wipe(supervised: SupervisedNode): void {
+    const { node, explained } = supervised
     if (!this.canSpareADisk) return
-    this.options.trace.note('wiped', node.id)
+    this.options.trace.record('wiped', node.id)
     explained.add('data-directory-foreign')
     node.crash()
     node.wipe()
     if (node.config.nodeId === undefined) this.declareDead(node.id)
-    care.busy = false
-    this.revive(care, REVIVE_MS)
+    supervised.busy = false
+    this.revive(supervised, REVIVE_MS)
   }
 
   /** Whether every shard and the placement group would keep a majority without one more disk. */
@@ -514,25 +514,25 @@ export class Injector {
   }
 
   /** Handles a node that exited on its own. */
-  private died(care: NodeCare, error: unknown): void {
-    const { id } = care.node
-    care.busy = false
-    this.options.trace.note(
+  private died(supervised: SupervisedNode, error: unknown): void {
+    const { id } = supervised.node
+    supervised.busy = false
+    this.options.trace.record(
       'died',
       id,
       0,
       0,
       error instanceof Error ? error.message : String(error),
     )
-    if (!(error instanceof FatalError) || !care.explained.has(error.kind)) {
+    if (!(error instanceof FatalError) || !supervised.explained.has(error.kind)) {
       this.options.violation(error)
       return
     }
-    if (error.kind === 'log-corrupt' && care.rotten) care.lost = true
-    if (error.kind === 'data-directory-foreign') care.lost = true
-    if (care.lost) this.declareDead(id)
-    if (error.kind === 'node-removed') care.lost = true
-    this.revive(care, care.reviveMs)
+    if (error.kind === 'log-corrupt' && supervised.isCorrupt) supervised.lost = true
+    if (error.kind === 'data-directory-foreign') supervised.lost = true
+    if (supervised.lost) this.declareDead(id)
+    if (error.kind === 'node-removed') supervised.lost = true
+    this.revive(supervised, supervised.reviveMs)
   }
 
   /** Declares the node dead, as an administrator does who knows that it will not return. */
@@ -612,7 +612,7 @@ export class Injector {
     const intent = { kind: 'set-node-intent', node, to: 'draining' } as const
     membership.placement.propose(intent).catch(() => undefined)
     this.killLeaderLater(PLACEMENT_SHARD, fault)
-    this.later(fault.forMs, () => this.undrain(this.care(node)))
+    this.later(fault.forMs, () => this.undrain(this.supervised(node)))
   }
 
   private join(): void {
@@ -621,27 +621,27 @@ export class Injector {
     if (staying.length >= NODES_MAX) return
     const address = `127.0.0.1:${7401 + this.nodes.length}`
     const contacts = staying.map(({ node }) => node.address)
-    this.start(this.take(cluster.newcomer(address, contacts)))
+    this.start(this.take(cluster.addJoiningNode(address, contacts)))
   }
 
-  private drain(fault: Extract<Fault, { kind: 'drain' }>, care: NodeCare): void {
-    const gateway = this.nodeBeside(care)
+  private drain(fault: Extract<Fault, { kind: 'drain' }>, supervised: SupervisedNode): void {
+    const gateway = this.nodeBeside(supervised)
     const { leaves, forMs } = fault
-    if (gateway === undefined || care.lost || care.leaves) return
+    if (gateway === undefined || supervised.lost || supervised.leaves) return
     if (leaves && this.staying.length <= NODES_MIN) return
-    void this.remove(care, gateway, { remove: leaves })
-    if (!leaves) this.later(forMs, () => this.undrain(care))
+    void this.remove(supervised, gateway, { remove: leaves })
+    if (!leaves) this.later(forMs, () => this.undrain(supervised))
   }
 
-  private giveUp({ forMs }: Fault, care: NodeCare): void {
-    if (this.staying.length <= NODES_MIN || care.leaves || !this.canSpareADisk) return
+  private giveUp({ forMs }: Fault, supervised: SupervisedNode): void {
+    if (this.staying.length <= NODES_MIN || supervised.leaves || !this.canSpareADisk) return
     const { time } = this.options.cluster
     const endMs = time.nowMs + forMs
-    this.kill(care, forMs, 1)
+    this.kill(supervised, forMs, 1)
     const ask = (): void => {
-      const gateway = this.nodeBeside(care)
-      if (care.leaves || time.nowMs >= endMs) return
-      if (gateway !== undefined) void this.remove(care, gateway, { remove: true, lost: true })
+      const gateway = this.nodeBeside(supervised)
+      if (supervised.leaves || time.nowMs >= endMs) return
+      if (gateway !== undefined) void this.remove(supervised, gateway, { remove: true, lost: true })
       time.after(DECLARE_AGAIN_MS, ask)
     }
     ask()
@@ -649,19 +649,19 @@ export class Injector {
 
   /** Sends one request. A rejection changes nothing, and a gateway that dies may never respond. */
   private async remove(
-    care: NodeCare,
+    supervised: SupervisedNode,
     gateway: RigNode,
     how: { readonly remove: boolean; readonly lost?: boolean },
   ): Promise<void> {
-    const { node, explained } = care
-    care.leaves = how.remove
+    const { node, explained } = supervised
+    supervised.leaves = how.remove
     if (how.remove) explained.add('node-removed')
     const request = new wire.DrainNodeRequest({ ...how, node: node.id, by: 'simulation' })
     try {
       await drainNode(gateway.node, request)
     } catch (error) {
       if (!(error instanceof RingKvError)) this.options.violation(error)
-      else if (error.code !== 'NO_QUORUM') care.leaves = false
+      else if (error.code !== 'NO_QUORUM') supervised.leaves = false
     }
   }
 
@@ -669,15 +669,15 @@ export class Injector {
    * Retries until the node is a member again, whatever crashes. A gateway may never respond, and an
    * earlier drain request may arrive after this one.
    */
-  private undrain(care: NodeCare): void {
+  private undrain(supervised: SupervisedNode): void {
     const { time } = this.options.cluster
     const beganMs = time.nowMs
     const ask = (): void => {
       let isDone = false
-      const gateway = this.nodeBeside(care)
-      if (care.lost || care.leaves) return
+      const gateway = this.nodeBeside(supervised)
+      if (supervised.lost || supervised.leaves) return
       if (gateway !== undefined) {
-        undrainNode(gateway.node, new wire.UndrainNodeRequest({ node: care.node.id })).then(
+        undrainNode(gateway.node, new wire.UndrainNodeRequest({ node: supervised.node.id })).then(
           () => (isDone = time.nowMs - beganMs > INTENT_WITHIN_MS),
           () => undefined,
         )
@@ -689,8 +689,8 @@ export class Injector {
     ask()
   }
 
-  private nodeBeside(care: NodeCare): RigNode | undefined {
-    return this.options.cluster.running.find((node) => node !== care.node)
+  private nodeBeside(supervised: SupervisedNode): RigNode | undefined {
+    return this.options.cluster.running.find((node) => node !== supervised.node)
   }
 
   /** A node that will stay to respond. A removed node exits without responding. */
@@ -699,7 +699,7 @@ export class Injector {
   }
 
   /** The nodes that have an id and are not being removed. */
-  private get staying(): readonly NodeCare[] {
+  private get staying(): readonly SupervisedNode[] {
     return this.nodes.filter(({ lost, leaves }) => !lost && !leaves)
   }
 
@@ -720,7 +720,7 @@ export class Injector {
     if (crashAfterMs === undefined) return
     this.later(crashAfterMs, () => {
       const leader = this.leaderOf(shard)
-      if (leader !== undefined) this.kill(this.care(leader.id), forMs, 1)
+      if (leader !== undefined) this.kill(this.supervised(leader.id), forMs, 1)
     })
   }
 
@@ -735,18 +735,18 @@ export class Injector {
     this.options.cluster.time.after(afterMs, once)
   }
 
-  private careOf(victim: Victim): NodeCare {
-    if ('node' in victim) return this.care(nodeId(victim.node))
+  private supervisedOf(victim: Victim): SupervisedNode {
+    if ('node' in victim) return this.supervised(nodeId(victim.node))
     const leader = this.leaderOf(this.shardOf(victim.leaderOf))
     return leader === undefined
       ? this.nodes[victim.leaderOf % this.nodes.length]!
-      : this.care(leader.id)
+      : this.supervised(leader.id)
   }
 
-  private care(id: NodeId): NodeCare {
-    const care = this.nodes.find(({ node }) => node.id === id)
-    assert(care !== undefined, `there is no node ${id}`)
-    return care
+  private supervised(id: NodeId): SupervisedNode {
+    const supervised = this.nodes.find(({ node }) => node.id === id)
+    assert(supervised !== undefined, `there is no node ${id}`)
+    return supervised
   }
 
   private shardOf(number: number): ShardId {

@@ -45,8 +45,8 @@ interface Applied {
   readonly entry: number
   replies: number
   digest: string
-  readonly stamp: number
-  readonly ceiling: number
+  readonly timestamp: number
+  readonly readBound: number
 }
 
 /**
@@ -130,7 +130,7 @@ export class Invariants {
   }
 
   /** Runs the periodic checks, which are too expensive for every event. */
-  look(): void {
+  checkPeriodically(): void {
     this.checkOwners()
     for (const { id, node } of this.cluster.running) {
       const { shards } = node.cluster.view
@@ -155,7 +155,7 @@ export class Invariants {
     const known = this.children.get(child.shard)
     if (known === undefined) {
       this.children.set(child.shard, digest)
-      this.trace.note('split', child.shard, child.appliedIndex)
+      this.trace.record('split', child.shard, child.appliedIndex)
     } else assert.equal(digest, known, `shard ${child.shard} was split off differently`)
   }
 
@@ -187,7 +187,7 @@ export class Invariants {
       return
     }
     group.leaders.set(term, { node, core: leading })
-    this.trace.note('leads', shard, term, node)
+    this.trace.record('leads', shard, term, node)
     if (leading === undefined) return
     const { lastIndex } = leading
     const committed = group.committedBefore(term)
@@ -220,33 +220,33 @@ export class Invariants {
     const digest = entry.index % digestEvery === 0 ? stateDigest(machine) : ''
     if (show?.shard === shard && show.index === entry.index) show.text(stateText(machine))
     if (known === undefined) {
-      const { lastTimestamp: stamp, readBound } = machine
+      const { lastTimestamp: timestamp, readBound } = machine
       const before = group.applied.get(entry.index - 1)
       if (before !== undefined) {
         assert(
-          stamp >= before.stamp,
+          timestamp >= before.timestamp,
           `shard ${shard}: the write timestamp decreases at ${entry.index}`,
         )
         assert(
-          readBound >= before.ceiling,
+          readBound >= before.readBound,
           `shard ${shard}: the read-timestamp bound decreases at ${entry.index}`,
         )
       }
       const { term } = entry
-      group.applied.set(entry.index, { term, entry: hash, replies, digest, stamp, ceiling: readBound })
-      this.trace.note('applied', shard, entry.index, hash)
+      group.applied.set(entry.index, { term, entry: hash, replies, digest, timestamp, readBound })
+      this.trace.record('applied', shard, entry.index, hash)
       return
     }
     const where = `shard ${shard}, entry ${entry.index}`
     assert.equal(replies, known.replies, `${where}: two replicas reply differently`)
     assert.equal(
       machine.lastTimestamp,
-      known.stamp,
+      known.timestamp,
       `${where}: two replicas have different write timestamps`,
     )
     assert.equal(
       machine.readBound,
-      known.ceiling,
+      known.readBound,
       `${where}: two replicas have different read-timestamp bounds`,
     )
     if (digest === '') return
@@ -259,7 +259,7 @@ export class Invariants {
     const hash = this.entry(group, PLACEMENT_SHARD, entry)
     if (this.appliedBefore(group, PLACEMENT_SHARD, entry, hash) !== undefined) return
     const { term, index } = entry
-    group.applied.set(index, { term, entry: hash, replies: 0, digest: '', stamp: 0, ceiling: 0 })
+    group.applied.set(index, { term, entry: hash, replies: 0, digest: '', timestamp: 0, readBound: 0 })
   }
 
   private appliedBefore(

@@ -37,6 +37,6 @@ else {
   serveFleet(async (seed) => {
     const said: string[] = []
     const result = await runSeed(seed, (text) => said.push(text))
-    return { summary: summaryOf(result), said }
+    return { summary: summaryOf(result), output: said }
   })
 }

@@ -9,13 +9,13 @@ export interface RunSummary {
   readonly simulatedMs: number
   readonly processorMs: number
   readonly tasks: number
-  readonly requestsAnswered: number
+  readonly requestsCompleted: number
   readonly entriesApplied: number
   readonly struck: ReadonlyMap<FaultKind, number>
 }
 
 export function summaryOf(result: SimulationResult): RunSummary {
-  const { seed, simulatedMs, processorMs, tasks, requestsAnswered, entriesApplied, struck } = result
+  const { seed, simulatedMs, processorMs, tasks, requestsCompleted, entriesApplied, struck } = result
   const failed = result.violation !== undefined
   return {
     seed,
@@ -23,7 +23,7 @@ export function summaryOf(result: SimulationResult): RunSummary {
     simulatedMs,
     processorMs,
     tasks,
-    requestsAnswered,
+    requestsCompleted,
     entriesApplied,
     struck,
   }
@@ -40,7 +40,7 @@ export class Report {
   private simulatedMs = 0
   private processorMs = 0
   private tasks = 0
-  private answered = 0
+  private completed = 0
   private entries = 0
   private readonly struck = new Map<FaultKind, number>()
   private slowest: readonly RunSummary[] = []
@@ -50,7 +50,7 @@ export class Report {
     this.simulatedMs += run.simulatedMs
     this.processorMs += run.processorMs
     this.tasks += run.tasks
-    this.answered += run.requestsAnswered
+    this.completed += run.requestsCompleted
     this.entries += run.entriesApplied
     for (const [kind, count] of run.struck) {
       this.struck.set(kind, (this.struck.get(kind) ?? 0) + count)
@@ -83,7 +83,7 @@ export class Report {
     return [
       '',
       `faults: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ') || 'none'}`,
-      `${this.answered} requests completed, ${this.entries} log entries applied`,
+      `${this.completed} requests completed, ${this.entries} log entries applied`,
       `simulated ${(this.simulatedMs / 3_600_000).toFixed(2)} hours in ${(passedMs / 1000).toFixed(1)} s:` +
         ` ${(this.simulatedMs / passedMs).toFixed(0)} × real time,` +
         ` ${(this.simulatedMs / this.processorMs).toFixed(0)} × processor time,` +

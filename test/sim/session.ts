@@ -21,7 +21,7 @@ import type { NodeTime } from '../cluster/rig/rig-time.ts'
 export interface SessionHost {
   readonly network: RigNetwork
   /** The node's gateway in this boot; undefined if that boot has ended or is not up yet. */
-  gatewayOf(node: NodeId, life: NodeTime): SessionHandler | undefined
+  gatewayOf(node: NodeId, boot: NodeTime): SessionHandler | undefined
   /** The node's hybrid clock, which is sent with every frame. */
   clockOf(node: NodeId): number
   /** The sessions that are open or opening. */
@@ -108,11 +108,11 @@ export class SimSession implements Session {
   }
 
   /** Handles a frame from the node. */
-  received(answers: readonly Uint8Array[], routes: readonly Uint8Array[], clock: number): void {
+  received(responses: readonly Uint8Array[], routes: readonly Uint8Array[], clock: number): void {
     if (this.ended) return
     if (clock !== 0) this.events.clock(clock)
     for (const bytes of routes) this.events.routes(wire.Routes.decode(bytes))
-    for (const bytes of answers) {
+    for (const bytes of responses) {
       const response = wire.Response.decode(bytes)
       const receiver = this.waiting.get(response.id)
       this.waiting.delete(response.id)
@@ -131,8 +131,8 @@ export class SimSession implements Session {
   }
 
   /** Delivers a packet from the node to the client. */
-  fromNode(life: NodeTime, arrived: () => void): void {
-    if (life.isAlive) this.sendFrame(this.node, this.client, this.down, arrived)
+  fromNode(boot: NodeTime, arrived: () => void): void {
+    if (boot.isAlive) this.sendFrame(this.node, this.client, this.down, arrived)
   }
 
   private flush(): void {
@@ -230,14 +230,14 @@ class ServerEnd implements SessionRequester {
   constructor(
     session: SimSession,
     gateway: SessionHandler,
-    life: NodeTime,
+    boot: NodeTime,
     client: string,
     actor: string,
     clock: () => number,
   ) {
     this.session = session
     this.gateway = gateway
-    this.life = life
+    this.life = boot
     this.client = client
     this.actor = actor
     this.clock = clock
@@ -290,11 +290,11 @@ class ServerEnd implements SessionRequester {
   }
 
   private flush(): void {
-    const { answers, routes } = this
+    const { answers: responses, routes } = this
     this.answers = []
     this.routes = []
     if (!this.connected || !this.life.isAlive) return
     const clock = this.clock()
-    this.session.fromNode(this.life, () => this.session.received(answers, routes, clock))
+    this.session.fromNode(this.life, () => this.session.received(responses, routes, clock))
   }
 }

@@ -10,7 +10,7 @@ import { simulate, type SimulationOptions, type SimulationResult } from './simul
 const DURATION_MS = 6_000
 const SEEDS = 16
 
-async function simulateWell(options: SimulationOptions): Promise<SimulationResult> {
+async function simulateAndAssert(options: SimulationOptions): Promise<SimulationResult> {
   const result = await simulate(options)
   const { violation, seed, plan, lastEvents, description } = result
   if (violation === undefined) return result
@@ -28,8 +28,8 @@ describe('a simulated cluster', function () {
 
   for (let seed = 1; seed <= SEEDS; seed++) {
     it(`keeps its guarantees under the faults of seed ${seed}`, async () => {
-      const { requestsAnswered } = await simulateWell({ seed, durationMs: DURATION_MS })
-      assert(requestsAnswered > 0, 'no request completed')
+      const { requestsCompleted } = await simulateAndAssert({ seed, durationMs: DURATION_MS })
+      assert(requestsCompleted > 0, 'no request completed')
     })
   }
 
@@ -52,7 +52,7 @@ describe('a simulated cluster', function () {
       return { ...fault!, atMs: 300 * (number + 1), forMs: 250 }
     })
     const durationMs = 300 * (plan.length + 2)
-    const { struck } = await simulateWell({ seed: 7, nodes: 5, shards: 3, durationMs, plan })
+    const { struck } = await simulateAndAssert({ seed: 7, nodes: 5, shards: 3, durationMs, plan })
     for (const kind of FAULT_KINDS) assert.equal(struck.get(kind), 1, kind)
   })
 
@@ -64,7 +64,7 @@ describe('a simulated cluster', function () {
       kinds: ['crash', 'client-crash'],
       workloads,
     } as const
-    const { histories } = await simulateWell(options)
+    const { histories } = await simulateAndAssert(options)
     assert.deepEqual([...histories.keys()], workloads)
     for (const [workload, { kind, lines }] of histories) {
       assert(lines.length > 20, `${workload}: only ${lines.length} events`)
@@ -90,7 +90,7 @@ describe('a bug that the simulator found', function () {
 
   for (const { name, options } of REGRESSIONS) {
     it(`does not recur: ${name}`, async () => {
-      await simulateWell(options)
+      await simulateAndAssert(options)
     })
   }
 })

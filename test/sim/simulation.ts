@@ -24,7 +24,7 @@ import { RELEASE } from '../../src/base/release.ts'
 import { withLargeFrom } from '../cluster/rig/releases.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
-import type { ClientLife } from './client-life.ts'
+import type { ClientProcess } from './client-life.ts'
 import { choose, shuffled, FAULT_KINDS, makePlan, type Fault, type FaultKind } from './faults.ts'
 import type { RecordedHistory } from './history.ts'
 import { Injector } from './injector.ts'
@@ -71,7 +71,7 @@ export interface SimulationResult {
   /** CPU time of this process during the run. */
   readonly processorMs: number
   readonly struck: ReadonlyMap<FaultKind, number>
-  readonly requestsAnswered: number
+  readonly requestsCompleted: number
   readonly entriesApplied: number
   readonly description: string
   /**
@@ -87,11 +87,11 @@ const REPLICAS = 3
 /** Number of trace events kept for a failing run. */
 const SHOWN_EVENTS = 1_000
 /** Time for the last commits and forgets, which are sent once a second. */
-const SETTLE_MS = 3_000
+const DRAIN_MS = 3_000
 const DIGEST_EVERY = 32
 /** A large-value threshold low enough for the workloads' small values. */
 const MOSTLY_LARGE = withLargeFrom(4)
-const LOOK_EVERY_MS = 100
+const CHECK_EVERY_MS = 100
 /** Time allowed to quiesce after healing, including the longest request deadline. */
 const QUIET_WITHIN_MS = 60_000
 /** Repair time allowed per shard, since the replicas of a lost disk are rebuilt a few at a time. */
@@ -174,12 +174,12 @@ class Simulation implements World {
   }
 
   async newClient(): Promise<Client> {
-    const { client } = await this.newLife()
+    const { client } = await this.newClientProcess()
     return client
   }
 
-  newLife(actor?: string): Promise<ClientLife> {
-    return this.clients.make(actor)
+  newClientProcess(actor?: string): Promise<ClientProcess> {
+    return this.clients.create(actor)
   }
 
   pause(ms: number): Promise<void> {
@@ -190,7 +190,7 @@ class Simulation implements World {
     this.active = false
     if (this.failure !== undefined) return
     this.failure = error instanceof Error ? error : new Error(String(error))
-    this.trace.note('violation', 0, 0, 0, this.failure.message)
+    this.trace.record('violation', 0, 0, 0, this.failure.message)
   }
 
   // ----
@@ -206,12 +206,12 @@ class Simulation implements World {
     )
     this.invariants = invariants
     cluster.network.tap = (packet) => {
-      trace.note('sent', packet.from, packet.to, digestOf(packet), packet.kind)
+      trace.record('sent', packet.from, packet.to, digestOf(packet), packet.kind)
       invariants.sent(packet)
       if (showRaft !== undefined) showMessages(packet, showRaft, time.nowMs)
       return 'pass'
     }
-    cluster.network.arriving = ({ from, to, kind }) => trace.note('arrived', from, to, 0, kind)
+    cluster.network.arriving = ({ from, to, kind }) => trace.record('arrived', from, to, 0, kind)
     for (const node of cluster.all) {
       node.died = (error) => this.violation(error)
     }
@@ -224,7 +224,7 @@ class Simulation implements World {
     const injector = this.makeInjector()
     for (const fault of setup.plan) {
       cluster.time.after(fault.atMs, () => {
-        if (this.active) injector.strike(fault)
+        if (this.active) injector.inject(fault)
       })
     }
     let running = this.workloads.length
@@ -237,25 +237,25 @@ class Simulation implements World {
     await this.passUnder(this.options.durationMs ?? DURATION_MS)
     this.active = false
     injector.healAll()
-    this.trace.note('healed')
+    this.trace.record('healed')
     await this.until(() => running === 0, 'every request completed')
     await this.until(() => injector.allUp, 'every node up')
     await this.stopBalancing(injector)
     const workWithinMs = QUIET_WITHIN_MS + cluster.shards.length * REPAIRED_WITHIN_MS
     await this.until(() => this.workIsOver(), 'no task or operator in progress', workWithinMs)
-    await this.until(() => this.shardsAreWhole(), 'every shard with all its replicas')
+    await this.until(() => this.shardsAreReplicated(), 'every shard with all its replicas')
     await this.until(() => this.workIsOver(), 'no operator in progress again')
-    await this.until(() => this.membersAreSettled(), 'every membership change finalized')
+    await this.until(() => this.membershipIsFinal(), 'every membership change finalized')
     const { shards } = cluster
     await this.until(() => shards.every((shard) => this.isLed(shard)), 'every shard led')
     await this.until(() => this.unlocked(shards), 'no lock left')
     const booksWithinMs = QUIET_WITHIN_MS + Math.max(CAUGHT_UP_WITHIN_MS, injector.mostAheadMs)
     for (const workload of this.workloads) {
       const books = `the books of ${workload.name}`
-      await cluster.time.settled(workload.verify(), books, booksWithinMs)
+      await cluster.time.waitFor(workload.verify(), books, booksWithinMs)
     }
     // Let the commits and forgets of the last requests finish.
-    await cluster.time.pass(SETTLE_MS)
+    await cluster.time.pass(DRAIN_MS)
     await this.until(() => this.unlocked(shards), 'no lock left in the end')
     for (const shard of shards) await this.checkEqual(shard)
     this.look()
@@ -285,7 +285,7 @@ class Simulation implements World {
     const { clearMs } = network
     await this.until(() => time.nowMs > clearMs, 'the end of all delays')
     await this.until(() => this.allFollowPlacement(), 'every node follows the placement leader')
-    await time.settled(changeSettings(node, request), 'an end of balancing')
+    await time.waitFor(changeSettings(node, request), 'an end of balancing')
   }
 
   private allFollowPlacement(): boolean {
@@ -309,7 +309,7 @@ class Simulation implements World {
   }
 
   /** Whether every shard has as many replicas as possible on nodes that can host them. */
-  private shardsAreWhole(): boolean {
+  private shardsAreReplicated(): boolean {
     const { view } = this.cluster.running[0]!.node.cluster
     const hosts = new Set(view.nodes().flatMap((node) => (mayHoldReplicas(node) ? [node.id] : [])))
     const wanted = Math.min(REPLICAS, hosts.size)
@@ -319,7 +319,7 @@ class Simulation implements World {
   }
 
   /** Whether no replica is catching up, and every removed replica is deleted from disk. */
-  private membersAreSettled(): boolean {
+  private membershipIsFinal(): boolean {
     return this.cluster.running.every(({ id, node }) => {
       const { view } = node.cluster
       const { placement } = node.store
@@ -344,8 +344,8 @@ class Simulation implements World {
   }
 
   private async passUnder(ms: number): Promise<void> {
-    for (let passed = 0; passed < ms && this.failure === undefined; passed += LOOK_EVERY_MS) {
-      await this.cluster.time.pass(LOOK_EVERY_MS)
+    for (let passed = 0; passed < ms && this.failure === undefined; passed += CHECK_EVERY_MS) {
+      await this.cluster.time.pass(CHECK_EVERY_MS)
       this.look()
     }
     if (this.failure !== undefined) throw this.failure
@@ -362,14 +362,14 @@ class Simulation implements World {
       if (time.nowMs >= endMs) {
         assert.fail(`${what}: not within ${withinMs} ms\n${this.describe()}`)
       }
-      await time.pass(LOOK_EVERY_MS)
+      await time.pass(CHECK_EVERY_MS)
       this.look()
     }
     if (this.failure !== undefined) throw this.failure
   }
 
   private look(): void {
-    this.invariants?.look()
+    this.invariants?.checkPeriodically()
     for (const { id, failures } of this.cluster.all) {
       // The injector has already checked fatal errors; this checks those that a node only logged.
       for (const failure of failures.splice(0)) {
@@ -385,9 +385,9 @@ class Simulation implements World {
     const { running } = this.cluster
     const leader = running.find(({ node }) => node.store.placement?.serving === true)
     const endpoint = leader && this.cluster.network.nodeAt(leader.address)?.endpoint
-    const answer = endpoint?.handlers?.work().reply
+    const response = endpoint?.handlers?.work().reply
     const { tasks, operators } =
-      answer === undefined ? { tasks: [], operators: [] } : decodeWork(answer)
+      response === undefined ? { tasks: [], operators: [] } : decodeWork(response)
     const work = [
       ...operators.filter(({ state }) => state === 'running'),
       ...tasks.filter(({ task }) => task.state === 'running'),
@@ -444,7 +444,7 @@ class Simulation implements World {
       realMs: performance.now() - this.startedRealMs,
       processorMs: (processor.user + processor.system) / 1000,
       struck: this.injector?.counts ?? new Map<FaultKind, number>(),
-      requestsAnswered: trace.countOf('ok'),
+      requestsCompleted: trace.countOf('ok'),
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [
         `${setup.nodes} nodes, ${setup.shards} shards`,

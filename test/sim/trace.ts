@@ -33,7 +33,7 @@ export class Trace {
    *
    * @param name the event type, from a small fixed set
    */
-  note(name: string, first = 0, second = 0, third = 0, text = ''): void {
+  record(name: string, first = 0, second = 0, third = 0, text = ''): void {
     const place = this.count++ % SHOWN_EVENTS
     const nowMs = this.nowMs()
     this.times[place] = nowMs

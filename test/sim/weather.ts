@@ -24,7 +24,7 @@ export interface NetworkCondition {
   readonly overtakeRate?: number
 }
 
-const CALM: Treatment = { lost: false, copyAfterMs: undefined, overtakes: false }
+const BASELINE: Treatment = { lost: false, copyAfterMs: undefined, overtakes: false }
 
 export class NetworkWeather {
   readonly conditions = new Set<NetworkCondition>()
@@ -43,7 +43,7 @@ export class NetworkWeather {
     // The workloads' requests are small, so only a small window ever fills.
     network.forwardWindowBytes = choose(random, [1, 256, FORWARD_WINDOW_BYTES])
     network.latencyMs = (packet) => this.latencyMs(packet)
-    network.behaviour = (packet) => this.treatment(packet)
+    network.behavior = (packet) => this.treatment(packet)
   }
 
   cut(from: NodeId, to: NodeId): void {
@@ -52,11 +52,11 @@ export class NetworkWeather {
     this.network.cut(from, to)
   }
 
-  mend(from: NodeId, to: NodeId): void {
+  restore(from: NodeId, to: NodeId): void {
     const link = linkBetween(from, to)
     const left = (this.cuts.get(link) ?? 0) - 1
     this.cuts.set(link, Math.max(0, left))
-    if (left <= 0) this.network.mend(from, to)
+    if (left <= 0) this.network.restore(from, to)
   }
 
   private latencyMs(packet: Packet): number {
@@ -70,7 +70,7 @@ export class NetworkWeather {
   }
 
   private treatment(packet: Packet): Treatment {
-    if (this.conditions.size === 0) return CALM
+    if (this.conditions.size === 0) return BASELINE
     const { random } = this
     let lost = false
     let copyAfterMs: number | undefined
@@ -103,19 +103,19 @@ export class DiskWeather {
   private readonly random: SeededRandom
   private readonly nowMs: () => number
 
-  constructor(random: SeededRandom, node: RigNode, nowMs: () => number, note: Note) {
+  constructor(random: SeededRandom, node: RigNode, nowMs: () => number, record: RecordEvent) {
     this.random = random
     this.nowMs = nowMs
     node.diskLatencyMs = () => this.latencyMs(0.15)
     node.engineLatencyMs = () => this.latencyMs(0.2)
     node.diskFault = (operation) => {
-      note('disk', node.id, OPERATION_NUMBERS[operation])
-      return this.begins('disk', operation) ? 'EIO' : undefined
+      record('disk', node.id, OPERATION_NUMBERS[operation])
+      return this.onStart('disk', operation) ? 'EIO' : undefined
     }
     node.engineTap = () => undefined
     node.engineFault = (operation) => {
-      note('engine', node.id, operation.length)
-      return this.begins('engine', 'engine') ? 'injected' : undefined
+      record('engine', node.id, operation.length)
+      return this.onStart('engine', 'engine') ? 'injected' : undefined
     }
   }
 
@@ -124,7 +124,7 @@ export class DiskWeather {
   }
 
   /** Clears all faults. */
-  calm(): void {
+  heal(): void {
     this.slow.clear()
     this.stalledUntilMs = 0
     this.failNext = undefined
@@ -132,7 +132,7 @@ export class DiskWeather {
   }
 
   /** Called when an operation starts. Returns whether it must fail. */
-  private begins(of: 'disk' | 'engine', operation: DiskOperation | 'engine'): boolean {
+  private onStart(of: 'disk' | 'engine', operation: DiskOperation | 'engine'): boolean {
     const { trap } = this
     if (trap?.of === of && --trap.left <= 0) {
       this.trap = undefined
@@ -151,7 +151,7 @@ export class DiskWeather {
   }
 }
 
-type Note = (name: string, first: number, second: number) => void
+type RecordEvent = (name: string, first: number, second: number) => void
 
 const OPERATION_NUMBERS: Readonly<Record<DiskOperation, number>> = {
   open: 1,

@@ -9,7 +9,7 @@ import { Client } from '../../src/client/api/client.ts'
 import { resolveConnectOptions } from '../../src/client/api/options.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { NodeTime } from '../cluster/rig/rig-time.ts'
-import { ClientLife, WatchedDispatcher } from './client-life.ts'
+import { ClientProcess, RecordingDispatcher } from './client-life.ts'
 import { SimSession, type SessionHost } from './session.ts'
 import type { Trace } from './trace.ts'
 
@@ -27,7 +27,7 @@ export interface World {
   /** Creates an SDK client on the simulated network. Resolves when a node has responded to it. */
   newClient(): Promise<Client>
   /** Like `newClient`, for a client process that faults may crash. */
-  newLife(actor?: string): Promise<ClientLife>
+  newClientProcess(actor?: string): Promise<ClientProcess>
   /** Waits `ms` of true simulated time. */
   pause(ms: number): Promise<void>
   /** Fails the run. */
@@ -39,7 +39,7 @@ export class ClientFactory {
   private readonly cluster: RigCluster
   private readonly random: SeededRandom
   private readonly host: SessionHost
-  private readonly lives = new Set<ClientLife>()
+  private readonly instances = new Set<ClientProcess>()
   private count = 0
 
   constructor(cluster: RigCluster, random: SeededRandom) {
@@ -47,23 +47,23 @@ export class ClientFactory {
     this.random = random
     this.host = {
       network: cluster.network,
-      gatewayOf: (id, life) => {
+      gatewayOf: (id, instance) => {
         const node = cluster.node(id)
-        return node.isUp && node.time === life ? node.node.requests.gateway : undefined
+        return node.isUp && node.time === instance ? node.node.requests.gateway : undefined
       },
       clockOf: (id) => cluster.node(id).node.peers.clockReading,
       sessions: new Set(),
     }
   }
 
-  async make(actor?: string): Promise<ClientLife> {
+  async create(actor?: string): Promise<ClientProcess> {
     const number = this.count++
     const id = nodeId(FIRST_CLIENT + number)
     const time = new NodeTime(this.cluster.time)
     this.cluster.network.connectClient(id, time)
     const random = this.random.fork()
     const defaults = resolveConnectOptions({ actor: actor ?? `client-${number}` })
-    const dispatcher = new WatchedDispatcher({
+    const dispatcher = new RecordingDispatcher({
       clock: time,
       scheduler: time,
       random,
@@ -74,9 +74,9 @@ export class ClientFactory {
       clientId: Uint8Array.from({ length: 16 }, () => random.integer(0, 255)),
     })
     await new Promise<void>((resolve) => dispatcher.whenOpen(resolve))
-    const life = new ClientLife(id, time, new Client(dispatcher, defaults), dispatcher.begun)
-    this.lives.add(life)
-    return life
+    const instance = new ClientProcess(id, time, new Client(dispatcher, defaults), dispatcher.started)
+    this.instances.add(instance)
+    return instance
   }
 
   /** An unknown address maps to node 0, which does not exist. */
@@ -86,15 +86,15 @@ export class ClientFactory {
 
   /** Crashes one client process. Nodes notice after `noticeMs`. */
   crash(which: number, noticeMs: number): void {
-    const life = [...this.lives][which % Math.max(1, this.lives.size)]
-    if (life === undefined) return
-    this.lives.delete(life)
-    this.cluster.network.clientDown(life.id)
-    const sessions = [...this.host.sessions].filter(({ client }) => client === life.id)
+    const instance = [...this.instances][which % Math.max(1, this.instances.size)]
+    if (instance === undefined) return
+    this.instances.delete(instance)
+    this.cluster.network.clientDown(instance.id)
+    const sessions = [...this.host.sessions].filter(({ client }) => client === instance.id)
     this.cluster.time.after(noticeMs, () => {
       for (const session of sessions) session.abandoned()
     })
-    life.crash()
+    instance.crash()
   }
 
   /** Breaks every connection between clients and this node. Both sides keep running. */

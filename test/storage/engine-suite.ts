@@ -225,11 +225,11 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       await results
       await scan
       await snapshot.close()
-      const refused = (error: unknown): boolean =>
+      const rejected = (error: unknown): boolean =>
         error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      await assert.rejects(engine.get(bytes('a')), refused)
-      await assert.rejects(engine.write(new WriteBatch()), refused)
-      assert.throws(() => engine.snapshot(), refused)
+      await assert.rejects(engine.get(bytes('a')), rejected)
+      await assert.rejects(engine.write(new WriteBatch()), rejected)
+      assert.throws(() => engine.snapshot(), rejected)
       await engine.close()
     })
 

@@ -159,8 +159,8 @@ class Workload {
     const { random } = this
     const last = lastOf(model)
     const conflict = random.float() < 0.2
-    const floor = Math.max(model.hardState.commit, model.start.index) + 1
-    const first = conflict ? random.integer(Math.min(floor, last + 1), last + 1) : last + 1
+    const minIndex = Math.max(model.hardState.commit, model.start.index) + 1
+    const first = conflict ? random.integer(Math.min(minIndex, last + 1), last + 1) : last + 1
     const term = Math.max(1, model.hardState.term) + (conflict ? 1 : 0)
     const added: Entry[] = []
     for (let i = random.integer(0, 4); i > 0; i--) {
@@ -253,7 +253,7 @@ async function difference(
   return undefined
 }
 
-interface Life {
+interface ProcessRun {
   readonly world: World
   readonly crashed: boolean
   readonly counter: number
@@ -291,7 +291,7 @@ async function drive(
  * One process run: opens the log, runs the workload, and crashes at the disk operation that `armed`
  * selects.
  */
-async function live(plan: Plan, armed: Armed): Promise<Life> {
+async function runProcess(plan: Plan, armed: Armed): Promise<ProcessRun> {
   const { disk, queue } = plan
   const random = new SeededRandom(plan.seed)
   const state: { crashed: boolean; failure?: unknown; workload?: Workload } = { crashed: false }
@@ -334,7 +334,7 @@ async function findWorld(
 ): Promise<World> {
   const differences: string[] = []
   const found: World[] = []
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     const log = await openLog(plan.disk, { ...SETTINGS, scheduler: plan.queue })
     for (let i = worlds.length - 1; i >= acknowledged && found.length === 0; i--) {
       const reason = await difference(log, worlds[i]!, plan.compacted)
@@ -343,7 +343,7 @@ async function findWorld(
     }
     await log.close()
   }
-  assert.ok(await drive(plan.queue, look, () => false), 'recovery does not end')
+  assert.ok(await drive(plan.queue, check, () => false), 'recovery does not end')
   assert.equal(
     found.length,
     1,
@@ -381,7 +381,7 @@ async function runOnce(
   const armed: Armed = { crash: undefined, operations: 0, crashAt }
   const disk = makeDisk(queue, seed, armed)
   const plan = { disk, queue, seed, steps, world: new Map(), compacted: new Map(), counter: 0 }
-  const { crashed } = await live(plan, armed)
+  const { crashed } = await runProcess(plan, armed)
   return { operations: armed.operations, crashed }
 }
 
@@ -410,10 +410,10 @@ describe('Raft log under power failures', function () {
       let world: World = new Map()
       let counter = 0
       const compacted = new Map<string, number>()
-      for (let life = 0; life < 8; life++) {
+      for (let processRun = 0; processRun < 8; processRun++) {
         armed.crashAt = armed.operations + random.integer(1, 250)
-        const plan = { disk, queue, seed: seed * 100 + life, steps: 80, world, compacted, counter }
-        const outcome = await live(plan, armed)
+        const plan = { disk, queue, seed: seed * 100 + processRun, steps: 80, world, compacted, counter }
+        const outcome = await runProcess(plan, armed)
         world = outcome.world
         counter = outcome.counter
       }

@@ -34,7 +34,7 @@ function corrupt(path: string, offset: number): (error: unknown) => boolean {
   }
 }
 
-const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+const drain = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /**
  * Writes and closes a log with six one-page frames in its first file: a start and entries 1 … 5.
@@ -151,7 +151,7 @@ describe('Raft log recovery', () => {
       await fill(log, index, 5)
       index += 5
       log.compact(S1, index - 1)
-      await settle()
+      await drain()
     }
     await log.close()
     const names = await filesOf(disk)
@@ -201,7 +201,7 @@ describe('Raft log recovery', () => {
       await made.addZeros(name.endsWith('7.idle') ? PAGE : 16 * PAGE)
     }
     const log = await openLog(disk)
-    await settle()
+    await drain()
     const names = await filesOf(disk)
     assert.deepEqual(names, ['0000000001.wal', '0000000002.wal', '0000000008.idle'])
     await log.close()
@@ -221,7 +221,7 @@ describe('Raft log recovery', () => {
       })
       crash = () => disk.crash(random)
       const made = openLog(disk).then((log) => log.append([start(S1)]))
-      await Promise.race([made, settle().then(settle).then(settle)])
+      await Promise.race([made, drain().then(drain).then(drain)])
       if (operations < crashAt) disk.crash(random)
       crash = undefined
       const log = await openLog(disk)
@@ -247,8 +247,8 @@ describe('Raft log space', () => {
       const from = log.shard(S1).lastIndex() + 1
       await fill(log, from, 4)
       log.compact(S1, from + 3)
-      await settle()
-      await settle()
+      await drain()
+      await drain()
     }
   }
 
@@ -325,10 +325,10 @@ describe('Raft log space', () => {
       for (let i = 0; i < 50; i++) await new Promise((resolve) => setTimeout(resolve, 1))
       return writes > before
     }
-    for (let looks = 0; await busy(); looks++) assert.ok(looks < 20, `${writes} writes`)
+    for (let checks = 0; await busy(); checks++) assert.ok(checks < 20, `${writes} writes`)
     // Once the logs shrink, files are freed again.
     for (const shard of shards.slice(2)) log.compact(shard, 2)
-    for (let looks = 0; await busy(); looks++) assert.ok(looks < 20, `${writes} writes`)
+    for (let checks = 0; await busy(); checks++) assert.ok(checks < 20, `${writes} writes`)
     assert.ok(log.totalBytes <= 16 * PAGE, `${log.totalBytes} bytes`)
     for (const shard of shards.slice(0, 2)) assert.equal(log.shard(shard).lastIndex(), 2)
     await log.close()
@@ -344,7 +344,7 @@ describe('Raft log space', () => {
     assert.ok(log.bytesOverBudget > 0)
     assert.deepEqual(log.largestLogs(1), [{ shard: S2, liveBytes: 6000, pinsOldest: true }])
     log.compact(S2, 20)
-    for (let i = 0; i < 50; i++) await settle()
+    for (let i = 0; i < 50; i++) await drain()
     assert.ok((await oldestFile(disk)) > 1)
     assert.equal(log.bytesOverBudget, 0)
     assert.deepEqual(log.largestLogs(5), [])
@@ -371,7 +371,7 @@ describe('Raft log space', () => {
         afterTurn: () => assert.fail(),
       }
       await churn(log, 3)
-      for (let i = 0; i < 10; i++) await settle()
+      for (let i = 0; i < 10; i++) await drain()
       delete hooks.scheduler
       if ((await oldestFile(disk)) > 1) moves++
       assert.equal(log.shard(S2).lastIndex(), 5)
@@ -438,7 +438,7 @@ describe('Raft log space', () => {
     for (const run of held) run()
     // The requested entries were compacted in the meantime, but the read itself succeeded.
     assert.equal(await reading, 'compacted')
-    for (let i = 0; i < 50; i++) await settle()
+    for (let i = 0; i < 50; i++) await drain()
     assert.ok((await oldestFile(disk)) > 1)
     await log.close()
   })

@@ -27,7 +27,7 @@ export function participant(index: number): Participant {
   return { shard: shardId(index + 1), token: token(index * 100) }
 }
 
-export function refusal(code: Rejection['code'], message = 'said the participant'): Rejection {
+export function rejection(code: Rejection['code'], message = 'said the participant'): Rejection {
   return { code, message, conflicts: [] }
 }
 
@@ -81,7 +81,7 @@ export class ModelShard {
       case 'prepare':
         return this.prepare(request.list)
       case 'resolve':
-        return this.recorded(request.list) ?? this.refuse(refusal('RETRY', 'fenced'))
+        return this.recorded(request.list) ?? this.reject(rejection('RETRY', 'fenced'))
       case 'commit':
         return this.commit(request.at)
       case 'abort':
@@ -103,21 +103,21 @@ export class ModelShard {
   private prepare(list: readonly Participant[]): ParticipantResponse {
     if (this.row !== undefined) return this.recorded(list)!
     if (this.expired) return { kind: 'no-vote', code: 'OUTCOME_EXPIRED' }
-    if (this.random.float() < 0.1) return this.refuse(refusal('CONFLICT'))
-    const stamp = timestamp(this.clock)
+    if (this.random.float() < 0.1) return this.reject(rejection('CONFLICT'))
+    const prepareTimestamp = timestamp(this.clock)
     const leastExpiry =
-      this.random.float() < 0.8 ? timestamp(0) : timestamp(stamp + this.random.integer(1, 60))
-    const answer = {
+      this.random.float() < 0.8 ? timestamp(0) : timestamp(prepareTimestamp + this.random.integer(1, 60))
+    const response = {
       kind: 'prepared',
-      prepareTimestamp: stamp,
+      prepareTimestamp,
       leastExpiry,
       participants: list,
       succeeded: BRANCH,
       plan: NO_PLAN,
       results: [],
     } as const
-    this.row = { kind: 'prepared', answer }
-    return answer
+    this.row = { kind: 'prepared', answer: response }
+    return response
   }
 
   private commit(at: Timestamp): Reply {
@@ -135,9 +135,9 @@ export class ModelShard {
 
   private abort(list: readonly Participant[], why: AbortRecord): ParticipantResponse {
     if (this.row?.kind === 'prepared' && sameParticipants(this.row.answer.participants, list)) {
-      return this.refuse({ ...why, conflicts: [] }, true)
+      return this.reject({ ...why, conflicts: [] }, true)
     }
-    return this.recorded(list) ?? this.refuse({ ...why, conflicts: [] })
+    return this.recorded(list) ?? this.reject({ ...why, conflicts: [] })
   }
 
   /** The response from the outcome table; undefined if an abort record must be written. */
@@ -155,7 +155,7 @@ export class ModelShard {
       : { kind: 'other-list', participants }
   }
 
-  private refuse(why: Rejection, dropsRecord = false): ParticipantResponse {
+  private reject(why: Rejection, dropsRecord = false): ParticipantResponse {
     assert.ok(
       this.row === undefined || dropsRecord,
       'an abort record must not overwrite another record',
@@ -280,14 +280,14 @@ export class World {
     const times = new Set(this.shards.flatMap((shard) => shard.applied))
     assert.ok(times.size <= 1, 'ATOM: one commit timestamp')
     for (const shard of this.shards) assert.ok(shard.applied.length <= 1, 'ONCE: applied once')
-    const told = new Set(this.runners.map(({ outcome }) => outcome?.kind))
+    const reported = new Set(this.runners.map(({ outcome }) => outcome?.kind))
     assert.ok(
-      !(told.has('committed') && told.has('aborted')),
+      !(reported.has('committed') && reported.has('aborted')),
       'reported both committed and aborted',
     )
-    assert.ok(!(times.size > 0 && told.has('aborted')), 'reported aborted, but committed')
+    assert.ok(!(times.size > 0 && reported.has('aborted')), 'reported aborted, but committed')
     assert.ok(
-      !told.has('expired') || this.shards.some((shard) => shard.expired),
+      !reported.has('expired') || this.shards.some((shard) => shard.expired),
       'reported expired before any expiry',
     )
   }
@@ -394,7 +394,7 @@ export class World {
         break
       case 'hint':
         if (machine instanceof Recovery) machine.failed(nowMs, ticket)
-        else machine.rejectedUnlogged(nowMs, ticket, refusal('OVERLOADED'))
+        else machine.rejectedUnlogged(nowMs, ticket, rejection('OVERLOADED'))
         break
       case 'stale-epoch':
         if (machine instanceof Coordinator && this.random.float() < 0.5) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, timestamp } from '../../src/base/ids.ts'
 import type { Rejection } from '../../src/txn/types.ts'
 import type { ConflictSide } from '../../src/versions/version.ts'
-import { refusal, TIMING } from './commit-model.ts'
+import { rejection, TIMING } from './commit-model.ts'
 import { committed, CoordinatorScript, GONE, list, listOf, prepared } from './script.ts'
 
 const PAIR = list(2)
@@ -17,8 +17,8 @@ describe('coordinator', () => {
   it('responds as soon as all have voted yes, at the highest prepare timestamp', () => {
     const script = new CoordinatorScript(2)
     assert.deepEqual(script.take(), ['prepare 0', 'prepare 1'])
-    assert.deepEqual(script.answer(1, prepared(30, PAIR)), [])
-    assert.deepEqual(script.answer(0, prepared(20, PAIR)), [
+    assert.deepEqual(script.respond(1, prepared(30, PAIR)), [])
+    assert.deepEqual(script.respond(0, prepared(20, PAIR)), [
       'decided committed at 30',
       'commit 0 at 30',
       'commit 1 at 30',
@@ -32,7 +32,7 @@ describe('coordinator', () => {
     script.machine.acknowledged(0, script.ticketOf(1))
     assert.deepEqual(script.take(), [])
     assert.equal(script.machine.isDone, false)
-    assert.deepEqual(script.answer(0, committed(30, PAIR)), ['applied [0 1]', 'done'])
+    assert.deepEqual(script.respond(0, committed(30, PAIR)), ['applied [0 1]', 'done'])
     assert.equal(script.machine.wakeAtMs, Infinity)
   })
 
@@ -48,7 +48,7 @@ describe('coordinator', () => {
     assert.ok(times[1]! - times[0]! > times[0]!)
     script.machine.failed(script.nowMs, script.ticketOf(1))
     assert.deepEqual(script.wake(), ['commit 1 at 30'])
-    assert.deepEqual(script.answer(1, committed(30, PAIR)), ['applied [0 1]', 'done'])
+    assert.deepEqual(script.respond(1, committed(30, PAIR)), ['applied [0 1]', 'done'])
   })
 
   it('leaves the commit to sweeps after a while, without letting it be forgotten', () => {
@@ -57,12 +57,12 @@ describe('coordinator', () => {
     assert.equal(script.nowMs, 5_000 + TIMING.giveUpAfterMs)
     assert.equal(seen.at(-1), 'done')
     assert.ok(!seen.some((text) => text.startsWith('applied')))
-    assert.deepEqual(script.answer(0, committed(30, PAIR)), [])
+    assert.deepEqual(script.respond(0, committed(30, PAIR)), [])
   })
 
   describe('when a participant rejects with a conflict', () => {
     const conflict = (key: string): Rejection => ({
-      ...refusal('CONFLICT'),
+      ...rejection('CONFLICT'),
       conflicts: [
         {
           keyspace: DEFAULT_KEYSPACE,
@@ -84,9 +84,9 @@ describe('coordinator', () => {
     it('waits for the other votes and reports all conflicts', () => {
       const script = new CoordinatorScript(3)
       script.take()
-      assert.deepEqual(script.answer(1, { kind: 'refused', rejection: conflict('b') }), [])
-      assert.deepEqual(script.answer(0, prepared(20, list(3))), [])
-      assert.deepEqual(script.answer(2, { kind: 'refused', rejection: conflict('c') }), [
+      assert.deepEqual(script.respond(1, { kind: 'refused', rejection: conflict('b') }), [])
+      assert.deepEqual(script.respond(0, prepared(20, list(3))), [])
+      assert.deepEqual(script.respond(2, { kind: 'refused', rejection: conflict('c') }), [
         'decided aborted CONFLICT',
         'abort 0 [0 1 2] CONFLICT',
       ])
@@ -96,80 +96,80 @@ describe('coordinator', () => {
     it('waits only briefly', () => {
       const script = new CoordinatorScript(3)
       script.take()
-      script.answer(1, { kind: 'refused', rejection: conflict('b') })
-      script.answer(1, { kind: 'refused', rejection: conflict('b') })
-      const told = script.wake()
+      script.respond(1, { kind: 'refused', rejection: conflict('b') })
+      script.respond(1, { kind: 'refused', rejection: conflict('b') })
+      const reported = script.wake()
       assert.ok(script.nowMs < TIMING.voteTimeoutMs, `${script.nowMs} ms`)
-      assert.equal(told[0], 'decided aborted CONFLICT')
+      assert.equal(reported[0], 'decided aborted CONFLICT')
       assert.deepEqual(keysOf(script), ['b'])
     })
 
     it('stops waiting when a participant responds with something other than a vote', () => {
       const script = new CoordinatorScript(2)
       script.take()
-      script.answer(1, { kind: 'refused', rejection: conflict('b') })
-      script.machine.rejectedUnlogged(0, script.ticketOf(0), refusal('OVERLOADED'))
+      script.respond(1, { kind: 'refused', rejection: conflict('b') })
+      script.machine.rejectedUnlogged(0, script.ticketOf(0), rejection('OVERLOADED'))
       assert.equal(script.take()[0], 'decided aborted CONFLICT')
     })
   })
 
   it('reports aborted with the reason of a logged rejection, and aborts the others', () => {
     const script = new CoordinatorScript(3)
-    script.answer(0, prepared(20, list(3)))
+    script.respond(0, prepared(20, list(3)))
     script.take()
-    const told = script.answer(1, { kind: 'refused', rejection: refusal('CONFLICT') })
-    assert.deepEqual(told, [
+    const reported = script.respond(1, { kind: 'refused', rejection: rejection('CONFLICT') })
+    assert.deepEqual(reported, [
       'decided aborted CONFLICT',
       'abort 0 [0 1 2] CONFLICT',
       'abort 2 [0 1 2] CONFLICT',
     ])
-    script.answer(0, { kind: 'refused', rejection: refusal('CONFLICT') })
-    assert.deepEqual(script.answer(2, GONE), ['done'])
+    script.respond(0, { kind: 'refused', rejection: rejection('CONFLICT') })
+    assert.deepEqual(script.respond(2, GONE), ['done'])
   })
 
   it('ignores a yes vote that arrives after the decision to abort', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, { kind: 'refused', rejection: refusal('RETRY') })
-    assert.deepEqual(script.answer(1, prepared(20, PAIR)), [])
-    assert.deepEqual(script.answer(0, prepared(20, PAIR)), [])
+    script.respond(0, { kind: 'refused', rejection: rejection('RETRY') })
+    assert.deepEqual(script.respond(1, prepared(20, PAIR)), [])
+    assert.deepEqual(script.respond(0, prepared(20, PAIR)), [])
     assert.equal(script.machine.isDone, false)
   })
 
   it('fences after an unlogged rejection, and reports aborted only if the fence succeeds', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, prepared(20, PAIR))
-    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('TYPE_MISMATCH', 'not a list'))
+    script.respond(0, prepared(20, PAIR))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), rejection('TYPE_MISMATCH', 'not a list'))
     // This must be a resolve, not an abort: an earlier copy of the prepare may be in the log, and
     // then all have voted yes.
     assert.deepEqual(script.take(), ['resolve 1 [0 1]'])
-    const told = script.answer(1, { kind: 'refused', rejection: refusal('RETRY', 'fenced') })
-    assert.deepEqual(told, ['decided aborted TYPE_MISMATCH', 'abort 0 [0 1] TYPE_MISMATCH'])
+    const reported = script.respond(1, { kind: 'refused', rejection: rejection('RETRY', 'fenced') })
+    assert.deepEqual(reported, ['decided aborted TYPE_MISMATCH', 'abort 0 [0 1] TYPE_MISMATCH'])
   })
 
   it('commits if the fence after an unlogged rejection finds a yes vote', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, prepared(20, PAIR))
-    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
+    script.respond(0, prepared(20, PAIR))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), rejection('OVERLOADED'))
     script.take()
-    const told = script.answer(1, prepared(25, PAIR))
-    assert.equal(told[0], 'decided committed at 25')
+    const reported = script.respond(1, prepared(25, PAIR))
+    assert.equal(reported[0], 'decided committed at 25')
   })
 
   it('keeps waiting for the other votes while it fences one participant', () => {
     const script = new CoordinatorScript(3)
-    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), rejection('OVERLOADED'))
     script.take()
-    assert.deepEqual(script.answer(0, prepared(20, list(3))), [])
-    assert.deepEqual(script.answer(1, prepared(21, list(3))), [])
-    assert.equal(script.answer(2, prepared(22, list(3)))[0], 'decided committed at 22')
+    assert.deepEqual(script.respond(0, prepared(20, list(3))), [])
+    assert.deepEqual(script.respond(1, prepared(21, list(3))), [])
+    assert.equal(script.respond(2, prepared(22, list(3)))[0], 'decided committed at 22')
   })
 
   it('never advises retrying with an id that a fence has consumed', () => {
     const script = new CoordinatorScript(2)
-    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), rejection('OVERLOADED'))
     script.take()
-    const told = script.answer(1, { kind: 'refused', rejection: refusal('RETRY', 'fenced') })
-    assert.equal(told[0], 'decided aborted RETRY')
+    const reported = script.respond(1, { kind: 'refused', rejection: rejection('RETRY', 'fenced') })
+    assert.equal(reported[0], 'decided aborted RETRY')
   })
 
   it('does not resend a prepare without a response, because it may be waiting for locks', () => {
@@ -181,15 +181,15 @@ describe('coordinator', () => {
 
   it('recovers when a vote is late, instead of guessing', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, prepared(20, PAIR))
+    script.respond(0, prepared(20, PAIR))
     assert.deepEqual(script.wake(), ['resolve 1 [0 1]'])
     assert.equal(script.nowMs, TIMING.voteTimeoutMs)
-    assert.equal(script.answer(1, prepared(22, PAIR))[0], 'decided committed at 22')
+    assert.equal(script.respond(1, prepared(22, PAIR))[0], 'decided committed at 22')
   })
 
   it('resends an undelivered prepare a few times, then recovers', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, prepared(20, PAIR))
+    script.respond(0, prepared(20, PAIR))
     script.take()
     const seen: string[] = []
     for (let attempt = 0; attempt < 4; attempt++) {
@@ -203,49 +203,49 @@ describe('coordinator', () => {
   it('follows keys that moved together, under the same list', () => {
     const script = new CoordinatorScript(2)
     script.take()
-    assert.deepEqual(script.answer(1, { kind: 'stale-epoch' }), ['reroute 1'])
+    assert.deepEqual(script.respond(1, { kind: 'stale-epoch' }), ['reroute 1'])
     script.machine.rerouted(0, script.ticketOf(1), true)
     assert.deepEqual(script.take(), ['prepare 1'])
   })
 
   it('recovers when a split separates the keys, and commits if all had voted yes', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, prepared(20, PAIR))
-    script.answer(1, { kind: 'stale-epoch' })
+    script.respond(0, prepared(20, PAIR))
+    script.respond(1, { kind: 'stale-epoch' })
     script.machine.rerouted(0, script.ticketOf(1), false)
     assert.deepEqual(script.take(), ['resolve 1 [0 1]'])
-    assert.equal(script.answer(1, prepared(22, PAIR))[0], 'decided committed at 22')
+    assert.equal(script.respond(1, prepared(22, PAIR))[0], 'decided committed at 22')
   })
 
   it('reports RETRY after a route change only when recovery ended in abort', () => {
     const script = new CoordinatorScript(2)
     script.machine.rerouted(0, script.ticketOf(1), false)
     script.take()
-    const told = script.answer(1, { kind: 'refused', rejection: refusal('RETRY', 'fenced') })
-    assert.equal(told[0], 'decided aborted RETRY')
+    const reported = script.respond(1, { kind: 'refused', rejection: rejection('RETRY', 'fenced') })
+    assert.equal(reported[0], 'decided aborted RETRY')
   })
 
   it('recovers when a participant no longer retains the outcome', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, prepared(20, PAIR))
+    script.respond(0, prepared(20, PAIR))
     script.take()
-    const told = script.answer(1, { kind: 'no-vote', code: 'ALREADY_ANSWERED' })
-    assert.deepEqual(told, ['abort 0 [0 1] RETRY'])
-    assert.deepEqual(script.answer(0, committed(33, PAIR)).slice(0, 1), ['decided committed at 33'])
+    const reported = script.respond(1, { kind: 'no-vote', code: 'ALREADY_ANSWERED' })
+    assert.deepEqual(reported, ['abort 0 [0 1] RETRY'])
+    assert.deepEqual(script.respond(0, committed(33, PAIR)).slice(0, 1), ['decided committed at 33'])
   })
 
   it('reports expired when no participant has a record any more', () => {
     const script = new CoordinatorScript(2)
-    assert.deepEqual(script.answer(0, { kind: 'no-vote', code: 'OUTCOME_EXPIRED' }).slice(-1), [
+    assert.deepEqual(script.respond(0, { kind: 'no-vote', code: 'OUTCOME_EXPIRED' }).slice(-1), [
       'resolve 1 [0 1]',
     ])
-    assert.deepEqual(script.answer(1, GONE), ['decided expired', 'done'])
+    assert.deepEqual(script.respond(1, GONE), ['decided expired', 'done'])
   })
 
   it('adopts a recorded commit from an earlier recovery', () => {
     const script = new CoordinatorScript(2)
     script.take()
-    assert.deepEqual(script.answer(0, committed(40, PAIR)), [
+    assert.deepEqual(script.respond(0, committed(40, PAIR)), [
       'decided committed at 40',
       'commit 0 at 40',
       'commit 1 at 40',
@@ -259,8 +259,8 @@ describe('coordinator', () => {
       [29, 'aborted'],
     ] as const) {
       const script = new CoordinatorScript(2)
-      script.answer(0, prepared(20, PAIR, leastExpiry))
-      script.answer(1, prepared(30, PAIR))
+      script.respond(0, prepared(20, PAIR, leastExpiry))
+      script.respond(1, prepared(30, PAIR))
       assert.equal(script.outcome?.kind, verdict, `least expiry ${leastExpiry}`)
     }
   })
@@ -269,87 +269,87 @@ describe('coordinator', () => {
     const script = new CoordinatorScript(2)
     script.take()
     const other = listOf(0, 2)
-    assert.deepEqual(script.answer(0, prepared(20, other)), ['resolve 0 [0 2]', 'resolve 2 [0 2]'])
+    assert.deepEqual(script.respond(0, prepared(20, other)), ['resolve 0 [0 2]', 'resolve 2 [0 2]'])
     assert.equal(script.machine.results[0], undefined)
   })
 
   it('reports unknown once at the deadline, and still finishes', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, prepared(20, PAIR))
+    script.respond(0, prepared(20, PAIR))
     const seen: string[] = []
     while (script.nowMs < 5_000) seen.push(...script.wake())
     assert.deepEqual(
       seen.filter((text) => text.startsWith('decided')),
       ['decided unknown'],
     )
-    assert.equal(script.answer(1, prepared(22, PAIR))[0], 'commit 0 at 22')
+    assert.equal(script.respond(1, prepared(22, PAIR))[0], 'commit 0 at 22')
   })
 
   describe('when an earlier attempt of the request chose another branch', () => {
-    const WITNESS = 0
+    const ANCHOR = 0
     const first = listOf(0, 1)
-    const REFUSED = { kind: 'refused', rejection: refusal('RETRY', 'changed') } as const
+    const REJECTED = { kind: 'refused', rejection: rejection('RETRY', 'changed') } as const
 
     const sentAgain = () => {
-      const script = new CoordinatorScript(4, WITNESS)
+      const script = new CoordinatorScript(4, ANCHOR)
       script.take()
       return script
     }
 
     it("does not treat one branch's rejection as the outcome before the anchor has responded", () => {
       const script = sentAgain()
-      const seen = script.answer(2, REFUSED)
+      const seen = script.respond(2, REJECTED)
       assert.equal(script.outcome, undefined)
       assert.ok(seen.includes('abort 0 [0 1 2 3] RETRY'))
-      assert.equal(script.answer(0, committed(40, first))[0], 'decided committed at 40')
+      assert.equal(script.respond(0, committed(40, first))[0], 'decided committed at 40')
     })
 
     it('reports aborted once the anchor has a record of this attempt', () => {
       const script = sentAgain()
-      script.answer(2, REFUSED)
-      assert.deepEqual(script.answer(0, prepared(20, list(4))), ['decided aborted RETRY'])
+      script.respond(2, REJECTED)
+      assert.deepEqual(script.respond(0, prepared(20, list(4))), ['decided aborted RETRY'])
       const other = sentAgain()
-      other.answer(2, REFUSED)
-      assert.deepEqual(other.answer(0, REFUSED), ['decided aborted RETRY'])
+      other.respond(2, REJECTED)
+      assert.deepEqual(other.respond(0, REJECTED), ['decided aborted RETRY'])
     })
 
     it('reports aborted immediately if the anchor rejects', () => {
-      assert.equal(sentAgain().answer(0, REFUSED)[0], 'decided aborted RETRY')
+      assert.equal(sentAgain().respond(0, REJECTED)[0], 'decided aborted RETRY')
     })
 
     it('reports expired, not aborted, if the anchor has forgotten the id and an orphan is aborted', () => {
-      const script = new CoordinatorScript(2, WITNESS)
-      script.answer(0, { kind: 'no-vote', code: 'ALREADY_ANSWERED' })
-      script.answer(1, prepared(20, PAIR))
-      script.answer(1, REFUSED)
+      const script = new CoordinatorScript(2, ANCHOR)
+      script.respond(0, { kind: 'no-vote', code: 'ALREADY_ANSWERED' })
+      script.respond(1, prepared(20, PAIR))
+      script.respond(1, REJECTED)
       assert.equal(script.outcome?.kind, 'expired')
     })
 
     it("finds the anchor's outcome for the other branch while it aborts this one", () => {
       const script = sentAgain()
-      script.answer(2, REFUSED)
-      script.answer(0, { kind: 'other-list', participants: first })
-      script.answer(0, prepared(20, first))
-      assert.equal(script.answer(1, prepared(21, first))[0], 'decided committed at 21')
+      script.respond(2, REJECTED)
+      script.respond(0, { kind: 'other-list', participants: first })
+      script.respond(0, prepared(20, first))
+      assert.equal(script.respond(1, prepared(21, first))[0], 'decided committed at 21')
     })
 
     it('does not commit with votes for two different plans', () => {
       const script = new CoordinatorScript(2)
-      script.answer(0, prepared(20, PAIR, 0, 77))
-      assert.equal(script.answer(1, prepared(21, PAIR, 0, 78))[0], 'decided aborted RETRY')
+      script.respond(0, prepared(20, PAIR, 0, 77))
+      assert.equal(script.respond(1, prepared(21, PAIR, 0, 78))[0], 'decided aborted RETRY')
     })
 
     it("commits the other attempt's plan and keeps none of its results", () => {
       const script = new CoordinatorScript(2)
-      script.answer(0, prepared(20, PAIR, 0, 77))
-      assert.equal(script.answer(1, prepared(21, PAIR, 0, 77))[0], 'decided committed at 21')
+      script.respond(0, prepared(20, PAIR, 0, 77))
+      assert.equal(script.respond(1, prepared(21, PAIR, 0, 77))[0], 'decided committed at 21')
       assert.deepEqual(script.machine.results, [undefined, undefined])
     })
   })
 
   it('reports a contradiction if a participant disagrees with the decision', () => {
     const script = committing()
-    const seen = script.answer(0, { kind: 'refused', rejection: refusal('RETRY') })
+    const seen = script.respond(0, { kind: 'refused', rejection: rejection('RETRY') })
     assert.deepEqual(seen, ['contradiction'])
   })
 })
@@ -357,8 +357,8 @@ describe('coordinator', () => {
 /** Two participants have voted yes, and the commit at 30 is in flight. */
 function committing(): CoordinatorScript {
   const script = new CoordinatorScript(2)
-  script.answer(0, prepared(20, PAIR))
-  script.answer(1, prepared(30, PAIR))
+  script.respond(0, prepared(20, PAIR))
+  script.respond(1, prepared(30, PAIR))
   script.take()
   return script
 }

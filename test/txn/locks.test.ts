@@ -16,10 +16,10 @@ const B = keyOfText('b')
 const C = keyOfText('c')
 
 const id = (sequence: number): OperationId => ({ client: 'c', sequence, expiry: timestamp(9) })
-const holder = (sequence: number, age = sequence, stamp = 100): LockHolder => ({
+const holder = (sequence: number, age = sequence, prepareTimestamp = 100): LockHolder => ({
   id: id(sequence),
   age: timestamp(age),
-  prepareTimestamp: timestamp(stamp),
+  prepareTimestamp: timestamp(prepareTimestamp),
 })
 const point = (key: Key): { keyspace: typeof KEYSPACE; key: Key; token: typeof TOKEN } => ({
   keyspace: KEYSPACE,

@@ -23,7 +23,7 @@ import {
   remove,
   resolve,
   SECOND,
-  stampOf,
+  prepareTimestampOf,
   T0,
   TestShard,
   write,
@@ -55,7 +55,7 @@ function transact(
   }
 }
 
-function answerOf(reply: CommandReply): Extract<CommandReply, { kind: 'participant' }>['response'] {
+function responseOf(reply: CommandReply): Extract<CommandReply, { kind: 'participant' }>['response'] {
   assert(reply.kind === 'participant', kindOf(reply))
   return reply.response
 }
@@ -64,7 +64,7 @@ function answerOf(reply: CommandReply): Extract<CommandReply, { kind: 'participa
 function committed(): { shard: TestShard; id: OperationId; at: number } {
   const shard = new TestShard()
   const id = operationId(1)
-  const at = stampOf(shard.one(transfer(id))) + 10
+  const at = prepareTimestampOf(shard.one(transfer(id))) + 10
   shard.one(commit(id, at))
   return { shard, id, at }
 }
@@ -101,14 +101,14 @@ describe('participant: rules that the model checker proved necessary', () => {
       const shard = new TestShard()
       const id = operationId(1)
       const absent = [readCheck('b', 0, shard.now)]
-      const stamp = stampOf(shard.one(transfer(id, { reads: absent })))
-      assert.equal(stampOf(shard.one(transfer(id, { reads: [readCheck('b', 5, 5)] }))), stamp)
+      const prepareTimestamp = prepareTimestampOf(shard.one(transfer(id, { reads: absent })))
+      assert.equal(prepareTimestampOf(shard.one(transfer(id, { reads: [readCheck('b', 5, 5)] }))), prepareTimestamp)
     })
 
     it('a duplicate prepare after the commit gets the commit record', () => {
       const { shard, id, at } = committed()
-      const answer = answerOf(shard.one(transfer(id)))
-      assert.deepEqual(answer, {
+      const response = responseOf(shard.one(transfer(id)))
+      assert.deepEqual(response, {
         kind: 'committed',
         at,
         succeeded: true,
@@ -125,9 +125,9 @@ describe('participant: rules that the model checker proved necessary', () => {
         shard.one(transfer(id, { succeeded }))
         const branches = () =>
           [resolve(id), resolve(id, []), transfer(id, { succeeded: !succeeded })].map((asked) => {
-            const answer = answerOf(shard.one(asked))
-            assert(answer.kind === 'prepared' || answer.kind === 'committed', answer.kind)
-            return answer.succeeded
+            const response = responseOf(shard.one(asked))
+            assert(response.kind === 'prepared' || response.kind === 'committed', response.kind)
+            return response.succeeded
           })
         assert.deepEqual(branches(), [succeeded, succeeded, succeeded])
         shard.restart()
@@ -253,7 +253,7 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('not by expiry, nor by the mark, nor by forgetting, nor by a restart', () => {
       const shard = new TestShard()
       const id = operationId(1)
-      const stamp = stampOf(shard.one(transfer(id)))
+      const prepareTimestamp = prepareTimestampOf(shard.one(transfer(id)))
       shard.one({ kind: 'forget', ids: [id] })
       shard.one(write(operationId(9), put('z', 'z'), 9))
       shard.pass(120 * SECOND)
@@ -261,9 +261,9 @@ describe('participant: rules that the model checker proved necessary', () => {
       shard.replica.flush()
       const restarted = shard.replica.restarted()
       const entry = shard.entry(resolve(id))
-      assert.equal(stampOf(shard.replica.apply(entry)[0]), stamp)
-      assert.equal(stampOf(restarted.apply(entry)[0]), stamp)
-      shard.one(commit(id, stamp))
+      assert.equal(prepareTimestampOf(shard.replica.apply(entry)[0]), prepareTimestamp)
+      assert.equal(prepareTimestampOf(restarted.apply(entry)[0]), prepareTimestamp)
+      shard.one(commit(id, prepareTimestamp))
       assert.equal(shard.value('a'), 'new')
     })
   })
@@ -272,7 +272,7 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('a retry past expiry gets the outcome if it is still retained', () => {
       const { shard, id, at } = committed()
       shard.pass(120 * SECOND)
-      assert.deepEqual(answerOf(shard.one(transfer(id))), {
+      assert.deepEqual(responseOf(shard.one(transfer(id))), {
         kind: 'committed',
         at,
         succeeded: true,
@@ -290,9 +290,9 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('a prepare record past expiry is still a vote', () => {
       const shard = new TestShard()
       const id = operationId(1)
-      const stamp = stampOf(shard.one(transfer(id)))
+      const prepareTimestamp = prepareTimestampOf(shard.one(transfer(id)))
       shard.pass(120 * SECOND)
-      assert.equal(stampOf(shard.one(transfer(id))), stamp)
+      assert.equal(prepareTimestampOf(shard.one(transfer(id))), prepareTimestamp)
     })
   })
 
@@ -325,12 +325,12 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('a late prepare is not a vote', () => {
       const shard = new TestShard()
       shard.one(write(operationId(9), put('z', 'z'), 5))
-      assert.deepEqual(answerOf(shard.one(transfer(operationId(4)))), {
+      assert.deepEqual(responseOf(shard.one(transfer(operationId(4)))), {
         kind: 'no-vote',
         code: 'ALREADY_ANSWERED',
       })
       shard.now = EXPIRY + 1
-      assert.deepEqual(answerOf(shard.one(transfer(operationId(10)))), {
+      assert.deepEqual(responseOf(shard.one(transfer(operationId(10)))), {
         kind: 'no-vote',
         code: 'OUTCOME_EXPIRED',
       })
@@ -352,36 +352,36 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('a prepare record under another list is not a vote and does not change', () => {
       const shard = new TestShard()
       const id = operationId(1)
-      const stamp = stampOf(shard.one(transfer(id)))
+      const prepareTimestamp = prepareTimestampOf(shard.one(transfer(id)))
       for (const command of [
         transfer(id, { participants: OTHER_LIST }),
         resolve(id, OTHER_LIST),
         abort(id, OTHER_LIST),
       ]) {
-        assert.deepEqual(answerOf(shard.one(command)), {
+        assert.deepEqual(responseOf(shard.one(command)), {
           kind: 'other-list',
           participants: PARTICIPANTS,
         })
       }
-      assert.equal(stampOf(shard.one(resolve(id))), stamp)
+      assert.equal(prepareTimestampOf(shard.one(resolve(id))), prepareTimestamp)
     })
 
     it('an outcome is returned under any list', () => {
       const { shard, id } = committed()
       assert.equal(kindOf(shard.one(resolve(id, OTHER_LIST))), 'committed')
       assert.equal(kindOf(shard.one(abort(id, OTHER_LIST))), 'committed')
-      const refused = operationId(5)
-      shard.one(resolve(refused))
-      assert.equal(kindOf(shard.one(resolve(refused, OTHER_LIST))), 'refused')
+      const rejected = operationId(5)
+      shard.one(resolve(rejected))
+      assert.equal(kindOf(shard.one(resolve(rejected, OTHER_LIST))), 'refused')
     })
 
     it('a client that resolves by keys gets the record with its list', () => {
       const shard = new TestShard()
       const id = operationId(1)
       shard.one(transfer(id))
-      const answer = answerOf(shard.one(resolve(id, [])))
-      assert(answer.kind === 'prepared')
-      assert.deepEqual(answer.participants, PARTICIPANTS)
+      const response = responseOf(shard.one(resolve(id, [])))
+      assert(response.kind === 'prepared')
+      assert.deepEqual(response.participants, PARTICIPANTS)
     })
   })
 
@@ -472,20 +472,20 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('also at a read-only participant, and at one without a record', () => {
       const shard = new TestShard()
       const id = operationId(1)
-      const stamp = stampOf(shard.one(prepare(id, [], { reads: [readCheck('a', 0, T0)] })))
-      shard.one(commit(id, stamp + 5 * SECOND))
-      assert.equal(shard.machine.maxCommitTimestamp, stamp + 5 * SECOND)
-      shard.one(commit(operationId(77), stamp + 9 * SECOND))
-      assert.equal(shard.machine.maxCommitTimestamp, stamp + 9 * SECOND)
+      const prepareTimestamp = prepareTimestampOf(shard.one(prepare(id, [], { reads: [readCheck('a', 0, T0)] })))
+      shard.one(commit(id, prepareTimestamp + 5 * SECOND))
+      assert.equal(shard.machine.maxCommitTimestamp, prepareTimestamp + 5 * SECOND)
+      shard.one(commit(operationId(77), prepareTimestamp + 9 * SECOND))
+      assert.equal(shard.machine.maxCommitTimestamp, prepareTimestamp + 9 * SECOND)
       assert.equal(kindOf(shard.one(resolve(id))), 'committed')
     })
 
     it('a write timestamp at or below an applied commit timestamp fails an assertion', () => {
       const shard = new TestShard()
-      const stamp = stampOf(shard.one(transfer(operationId(1))))
-      shard.batchFields = { writeTimestamp: timestamp(stamp + 1) }
-      shard.one(commit(operationId(1), stamp + 1000))
-      shard.batchFields = { writeTimestamp: timestamp(stamp + 1000) }
+      const prepareTimestamp = prepareTimestampOf(shard.one(transfer(operationId(1))))
+      shard.batchFields = { writeTimestamp: timestamp(prepareTimestamp + 1) }
+      shard.one(commit(operationId(1), prepareTimestamp + 1000))
+      shard.batchFields = { writeTimestamp: timestamp(prepareTimestamp + 1000) }
       assert.throws(() => shard.one(write(operationId(3), put('z', 'x'))), /not above/)
     })
 
@@ -528,13 +528,13 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('a latest read waits for any exclusive lock, a read at T for those prepared at or below T', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'old')))
-      const stamp = stampOf(shard.one(transfer(operationId(2))))
+      const prepareTimestamp = prepareTimestampOf(shard.one(transfer(operationId(2))))
       const { replica } = shard
       const key = [keyOfText('a')]
       assert.equal(replica.newest(key, shard.now).kind, 'locked')
-      assert.equal(replica.at(key, stamp).kind, 'locked')
-      assert.equal(replica.at(key, stamp + 1).kind, 'locked')
-      assert.equal(replica.at(key, stamp - 1).kind, 'rows')
+      assert.equal(replica.at(key, prepareTimestamp).kind, 'locked')
+      assert.equal(replica.at(key, prepareTimestamp + 1).kind, 'locked')
+      assert.equal(replica.at(key, prepareTimestamp - 1).kind, 'rows')
     })
 
     it('a shared lock blocks no read', () => {
@@ -608,10 +608,10 @@ describe('participant: rules that the model checker proved necessary', () => {
       shard.one(write(operationId(1), put('a', 'x', { expiry: later })))
       shard.one(write(operationId(2), put('n', { type: 'int', value: 1n }, { expiry: soon })))
       const reads = [readCheck('a', shard.row('a').timestamp, shard.now)]
-      const onlyRead = answerOf(shard.one(prepare(operationId(3), [], { reads })))
+      const onlyRead = responseOf(shard.one(prepare(operationId(3), [], { reads })))
       assert(onlyRead.kind === 'prepared')
       assert.equal(onlyRead.leastExpiry, later)
-      const both = answerOf(shard.one(prepare(operationId(4), [increment('n')], { reads })))
+      const both = responseOf(shard.one(prepare(operationId(4), [increment('n')], { reads })))
       assert(both.kind === 'prepared')
       assert.equal(both.leastExpiry, soon)
     })

@@ -81,17 +81,17 @@ abstract class Script {
 export class CoordinatorScript extends Script {
   readonly machine: Coordinator
 
-  constructor(size: number, witness: AnchorParticipant = 'any') {
+  constructor(size: number, anchor: AnchorParticipant = 'any') {
     super()
     const options = {
-      ...{ id: ID, participants: list(size), plan: NO_PLAN, anchor: witness },
+      ...{ id: ID, participants: list(size), plan: NO_PLAN, anchor },
       ...{ deadlineMs: DEADLINE_MS, timing: TIMING },
     }
     this.machine = new Coordinator({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     this.machine.start(0)
   }
 
-  answer(index: number, response: ParticipantResponse): string[] {
+  respond(index: number, response: ParticipantResponse): string[] {
     this.machine.onResponse(this.nowMs, this.ticketOf(index), response)
     return this.take()
   }
@@ -104,18 +104,18 @@ export class RecoveryScript extends Script {
     participants: readonly Participant[],
     askedBy: 'list' | 'keys' = 'list',
     start = (machine: Recovery) => machine.start(0),
-    witness: AnchorParticipant = 'any',
+    anchor: AnchorParticipant = 'any',
   ) {
     super()
     const options = {
-      ...{ id: ID, participants, lookupBy: askedBy, anchor: witness },
+      ...{ id: ID, participants, lookupBy: askedBy, anchor },
       ...{ deadlineMs: DEADLINE_MS, timing: TIMING },
     }
     this.machine = new Recovery({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     start(this.machine)
   }
 
-  answer(index: number, response: ParticipantResponse, ticket = this.ticketOf(index)): string[] {
+  respond(index: number, response: ParticipantResponse, ticket = this.ticketOf(index)): string[] {
     this.machine.onResponse(this.nowMs, ticket, response)
     return this.take()
   }
@@ -130,19 +130,19 @@ export function listOf(...indexes: number[]): readonly Participant[] {
 }
 
 export function prepared(
-  stamp: number,
+  prepareTimestamp: number,
   participants: readonly Participant[],
   leastExpiry = 0,
   plan = NO_PLAN,
 ): ParticipantResponse {
   return {
     kind: 'prepared',
-    prepareTimestamp: timestamp(stamp),
+    prepareTimestamp: timestamp(prepareTimestamp),
     leastExpiry: timestamp(leastExpiry),
     participants,
     succeeded: true,
     plan,
-    results: [{ outcome: 'APPLIED', timestamp: timestamp(stamp), value: undefined }],
+    results: [{ outcome: 'APPLIED', timestamp: timestamp(prepareTimestamp), value: undefined }],
   }
 }
 

@@ -28,8 +28,8 @@ describe('messages that recovery stores in abort records', () => {
   }
 
   it('reports a participant that never prepared', () => {
-    script.answer(0, prepared(10, BOTH))
-    script.answer(1, GONE)
+    script.respond(0, prepared(10, BOTH))
+    script.respond(1, GONE)
     assertSent(
       'the transaction was given up: a participant had not prepared it in time',
       'the transaction was aborted because a participant did not prepare it in time',
@@ -37,8 +37,8 @@ describe('messages that recovery stores in abort records', () => {
   })
 
   it('reports a value that expires before the commit timestamp', () => {
-    script.answer(0, prepared(10, BOTH, 15))
-    script.answer(1, prepared(20, BOTH))
+    script.respond(0, prepared(10, BOTH, 15))
+    script.respond(1, prepared(20, BOTH))
     assertSent(
       'a version that the transaction read or built on expires before its commit timestamp',
       'a value that the transaction depends on expires before the commit timestamp',
@@ -46,8 +46,8 @@ describe('messages that recovery stores in abort records', () => {
   })
 
   it('reports votes for two plans', () => {
-    script.answer(0, prepared(10, BOTH, 0, 1))
-    script.answer(1, prepared(20, BOTH, 0, 2))
+    script.respond(0, prepared(10, BOTH, 0, 1))
+    script.respond(1, prepared(20, BOTH, 0, 2))
     assertSent(
       'two copies of the transaction were under way at once, and had read at different moments',
       'two attempts of the transaction ran concurrently and read different data',
@@ -55,7 +55,7 @@ describe('messages that recovery stores in abort records', () => {
   })
 
   it('reports a commit under another participant list', () => {
-    script.answer(0, committed(10, listOf()))
+    script.respond(0, committed(10, listOf()))
     assertSent(
       'another sending of the same transaction went another way',
       'another attempt of the same transaction used a different set of shards',

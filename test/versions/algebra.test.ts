@@ -5,20 +5,20 @@ import type { Evaluation } from '../../src/versions/evaluate.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
 import type { Context, Policy, VectorClock } from '../../src/versions/version.ts'
 import type { Value } from '../../src/versions/value.ts'
-import { contextOf, holds, int, KeyLife, list, printable, text } from './support.ts'
+import { contextOf, holds, int, KeyModel, list, printable, text } from './support.ts'
 
 const arbitrarySeed = fc.integer({ min: 1, max: 2 ** 31 })
 
 /** A random write by one of three clients, whose contexts may be of any age. */
-function randomWrite(random: SeededRandom, life: KeyLife, held: readonly (Context | 'none')[]) {
+function randomWrite(random: SeededRandom, model: KeyModel, held: readonly (Context | 'none')[]) {
   const pick = <One>(all: readonly One[]): One => all[random.integer(0, all.length - 1)]!
   const context = pick(held)
-  const floor = context === 'none' ? 0 : Math.max(0, ...context.clock.counters)
-  const isOffline = random.integer(0, 1) === 0 && floor < life.now
+  const minTimestamp = context === 'none' ? 0 : Math.max(0, ...context.clock.counters)
+  const isOffline = random.integer(0, 1) === 0 && minTimestamp < model.now
   return {
     context,
     actor: pick(['tablet', 'phone', 'laptop']),
-    ownDots: isOffline ? [random.integer(floor + 1, life.now)] : [],
+    ownDots: isOffline ? [random.integer(minTimestamp + 1, model.now)] : [],
     policy: pick<Policy>(['auto', 'lww', 'text', 'auto']),
     value: pick<Value | undefined>([
       undefined,
@@ -31,22 +31,22 @@ function randomWrite(random: SeededRandom, life: KeyLife, held: readonly (Contex
 }
 
 /** Runs a random history and reports every step: the previous head, the write and its result. */
-function leadLife(
+function runHistory(
   seed: number,
-  show: (life: KeyLife, write: ReturnType<typeof randomWrite>, evaluation: Evaluation) => void,
-): KeyLife {
+  show: (model: KeyModel, write: ReturnType<typeof randomWrite>, evaluation: Evaluation) => void,
+): KeyModel {
   const random = new SeededRandom(seed)
-  const life = new KeyLife()
+  const model = new KeyModel()
   const held: (Context | 'none')[] = ['none']
   for (let step = 0; step < 60; step++) {
-    life.now += 10
-    const write = randomWrite(random, life, held.slice(-4))
-    const evaluation = life.evaluate(write, life.now)
-    show(life, write, evaluation)
-    if (evaluation.kind === 'write') life.keep(evaluation.version)
-    if (random.integer(0, 1) === 0) held.push(life.context())
+    model.now += 10
+    const write = randomWrite(random, model, held.slice(-4))
+    const evaluation = model.evaluate(write, model.now)
+    show(model, write, evaluation)
+    if (evaluation.kind === 'write') model.keep(evaluation.version)
+    if (random.integer(0, 1) === 0) held.push(model.context())
   }
-  return life
+  return model
 }
 
 function dominates(a: VectorClock, b: VectorClock): boolean {
@@ -63,8 +63,8 @@ describe('comparison and resolution', () => {
   it('are deterministic', () => {
     holds(
       fc.property(arbitrarySeed, (seed) => {
-        leadLife(seed, (life, write, evaluation) => {
-          assert.deepEqual(life.evaluate(write, life.now), evaluation)
+        runHistory(seed, (model, write, evaluation) => {
+          assert.deepEqual(model.evaluate(write, model.now), evaluation)
         })
       }),
       100,
@@ -75,7 +75,7 @@ describe('comparison and resolution', () => {
     const seen: Record<string, number> = {}
     holds(
       fc.property(arbitrarySeed, (seed) => {
-        leadLife(seed, ({ head }, { context, actor, ownDots }, evaluation) => {
+        runHistory(seed, ({ head }, { context, actor, ownDots }, evaluation) => {
           if (evaluation.kind !== 'write') return
           seen[evaluation.outcome] = (seen[evaluation.outcome] ?? 0) + 1
           const { clock, dot } = evaluation.version
@@ -95,10 +95,10 @@ describe('comparison and resolution', () => {
   it('resolve a conflict once: neither ancestor conflicts with the result again', () => {
     holds(
       fc.property(arbitrarySeed, (seed) => {
-        leadLife(seed, (life, write, evaluation) => {
+        runHistory(seed, (model, write, evaluation) => {
           if (evaluation.kind !== 'write' || evaluation.conflict === undefined) return
-          const next = new KeyLife({ policy: 'abort' })
-          next.now = life.now
+          const next = new KeyModel({ policy: 'abort' })
+          next.now = model.now
           next.keep(evaluation.version)
           const again = next.evaluate({ ...write, policy: 'abort' })
           if (write.ownDots.length > 0) assert.equal(again.kind, 'duplicate')
@@ -115,13 +115,13 @@ describe('comparison and resolution', () => {
       fc.property(arbitrarySeed, (seed) => {
         const accepted: (Value | undefined)[] = []
         const log: (Value | undefined)[] = []
-        const life = leadLife(seed, (_, write, evaluation) => {
+        const model = runHistory(seed, (_, write, evaluation) => {
           if (evaluation.kind !== 'write') return
           accepted.push(write.value)
           const { conflict } = evaluation
           if (conflict !== undefined) log.push(conflict.mine.value, conflict.theirs?.value)
         })
-        const versions = [...life.history, life.head!].map(({ value }) => value)
+        const versions = [...model.history, model.head!].map(({ value }) => value)
         const known = new Set(
           [...versions, ...log].map((value) => JSON.stringify(value, printable)),
         )
@@ -139,12 +139,12 @@ describe('comparison and resolution', () => {
           [one, other],
           [other, one],
         ].map(([first, second]) => {
-          const life = new KeyLife()
-          life.written({ value: int(base) })
-          const context = life.context()
-          life.written({ value: int(first!), context })
-          const evaluation = life.write({ value: int(second!), context })
-          return evaluation.kind === 'write' ? life.head!.value : 'OVERFLOW'
+          const model = new KeyModel()
+          model.written({ value: int(base) })
+          const context = model.context()
+          model.written({ value: int(first!), context })
+          const evaluation = model.write({ value: int(second!), context })
+          return evaluation.kind === 'write' ? model.head!.value : 'OVERFLOW'
         })
         assert.deepEqual(results[0], results[1])
         const sum = one + other - base
@@ -157,10 +157,10 @@ describe('comparison and resolution', () => {
     holds(
       fc.property(arbitrarySeed, (seed) => {
         const random = new SeededRandom(seed)
-        const life = new KeyLife()
-        life.written({ value: int(0) })
-        const held = [contextOf(life.head!)]
-        const values = new Map([[life.head!.timestamp, 0n]])
+        const model = new KeyModel()
+        model.written({ value: int(0) })
+        const held = [contextOf(model.head!)]
+        const values = new Map([[model.head!.timestamp, 0n]])
         let expected = 0n
         for (let step = 0; step < 40; step++) {
           const context = held[random.integer(0, held.length - 1)]!
@@ -168,10 +168,10 @@ describe('comparison and resolution', () => {
           const value = int(values.get(context.timestamp)! + by)
           // Each edit has a different actor, because a second edit of one chain is rejected rather
           // than merged.
-          const floor = Math.max(...context.clock.counters)
-          const offline = { actor: `tablet-${step}`, ownDots: [floor + 1 + random.integer(0, 3)] }
+          const minTimestamp = Math.max(...context.clock.counters)
+          const offline = { actor: `tablet-${step}`, ownDots: [minTimestamp + 1 + random.integer(0, 3)] }
           const part = random.integer(0, 1) === 0 ? offline : {}
-          const { version } = life.written({ value, context, ...part })
+          const { version } = model.written({ value, context, ...part })
           expected += by
           assert.deepEqual(version.value, int(expected))
           values.set(version.timestamp, expected)
@@ -188,14 +188,14 @@ describe('comparison and resolution', () => {
     holds(
       fc.property(edits, (all) => {
         const results = orders(all).map((order) => {
-          const life = new KeyLife({ policy: 'lww' })
-          life.written({ value: text('base') })
-          const context = life.context()
+          const model = new KeyModel({ policy: 'lww' })
+          model.written({ value: text('base') })
+          const context = model.context()
           for (const { dot, actor } of order) {
             const value = text(`${actor} at ${dot}`)
-            life.written({ value, context, actor: `actor-${actor}`, ownDots: [dot] })
+            model.written({ value, context, actor: `actor-${actor}`, ownDots: [dot] })
           }
-          const { value, dot, clock, author } = life.head!
+          const { value, dot, clock, author } = model.head!
           return { value, dot, clock, author }
         })
         for (const result of results) assert.deepEqual(result, results[0])

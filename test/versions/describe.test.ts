@@ -16,7 +16,7 @@ import {
   explanationOf,
   holds,
   int,
-  KeyLife,
+  KeyModel,
   list,
   text,
 } from './support.ts'
@@ -95,13 +95,13 @@ describe('describeClock', () => {
 
 describe('describeConflict', () => {
   it('shows the base, both changes with author and time, the reason and advice', () => {
-    const life = new KeyLife({ policy: 'text' })
-    life.now = NOON
-    life.written({ value: text('a\nb\nc'), author: 'ada' })
-    const context = life.context()
-    life.written({ value: text('a\nX\nc'), author: 'bob' })
+    const model = new KeyModel({ policy: 'text' })
+    model.now = NOON
+    model.written({ value: text('a\nb\nc'), author: 'ada' })
+    const context = model.context()
+    model.written({ value: text('a\nX\nc'), author: 'bob' })
     const edit = { value: text('a\nY\nc'), context, actor: 'tablet-7', ownDots: [NOON + 12] }
-    const shown = describeConflict(explanationOf(life.write(edit)), 'doc:9')
+    const shown = describeConflict(explanationOf(model.write(edit)), 'doc:9')
     assert.deepEqual(shown.split('\n'), [
       'CONFLICT on "doc:9": an offline edit is concurrent with the stored version.',
       '',
@@ -132,12 +132,12 @@ describe('describeConflict', () => {
   })
 
   it('gives no advice for a resolved conflict', () => {
-    const life = new KeyLife()
-    life.now = NOON
-    life.written({ value: int(1) })
-    const context = life.context()
-    life.written({ value: int(5) })
-    const { conflict } = life.written({ value: int(2), context })
+    const model = new KeyModel()
+    model.now = NOON
+    model.written({ value: int(1) })
+    const context = model.context()
+    model.written({ value: int(5) })
+    const { conflict } = model.written({ value: int(2), context })
     const shown = describeConflict(conflict!, 'hits')
     assert.match(shown, /^Resolved conflict on "hits"/)
     assert.match(shown, /received 2026/)
@@ -172,7 +172,7 @@ describe('describeConflict', () => {
       'PRUNED',
       'COLLECTED',
     ]
-    const refusals: ConflictExplanation[] = reasons.map((reason) => ({
+    const rejections: ConflictExplanation[] = reasons.map((reason) => ({
       relation: 'STALE',
       reason,
       base: side,
@@ -182,7 +182,7 @@ describe('describeConflict', () => {
     for (const cause of causes) {
       const detail = { kind: 'unknown', cause } as const
       const reason = 'UNKNOWN_CONTEXT'
-      refusals.push({
+      rejections.push({
         relation: 'UNKNOWN',
         reason,
         base: undefined,
@@ -192,8 +192,8 @@ describe('describeConflict', () => {
       })
     }
     const seen = new Set<string>()
-    for (const refusal of refusals) {
-      const shown = describeConflict(refusal, 'k')
+    for (const rejection of rejections) {
+      const shown = describeConflict(rejection, 'k')
       const why = /reason {4}(\w+: .+)/.exec(shown)?.[1]
       assert.ok(why !== undefined && !seen.has(why), `own words: ${why ?? 'none'}`)
       seen.add(why)

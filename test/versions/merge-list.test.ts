@@ -107,19 +107,19 @@ function reference(higher: Script, lower: Script): string | undefined {
 
 describe('the merge of lists', () => {
   it('matches the merge rules applied to the known changes', () => {
-    let [merged, refused] = [0, 0]
+    let [merged, rejected] = [0, 0]
     holds(
       // The two alphabets share a letter, so both sides sometimes make the same change.
       fc.property(scriptOf('xys'), scriptOf('uvs'), (higher, lower) => {
         const result = merge(BASE, apply(lower), apply(higher))
         const expected = reference(higher, lower)
         assert.equal(letters(result), expected)
-        if (expected === undefined) refused++
+        if (expected === undefined) rejected++
         else merged++
       }),
       5000,
     )
-    assert.ok(merged > 500 && refused > 500, `${merged} merged, ${refused} rejected`)
+    assert.ok(merged > 500 && rejected > 500, `${merged} merged, ${rejected} rejected`)
   })
 
   it('does not depend on which side is called mine', () => {

@@ -68,7 +68,7 @@ describe('the merge of texts', () => {
     }
     const edited = (line: string, edit: string, at: number): string =>
       edit !== '' && at % 2 === 1 ? edit : edit + line
-    let [merged, refused] = [0, 0]
+    let [merged, rejected] = [0, 0]
     holds(
       fc.property(side('xys'), side('uvs'), (theirs, mine) => {
         const regions = diff3MergeRegions(Array.from(theirs), base, Array.from(mine))
@@ -80,7 +80,7 @@ describe('the merge of texts', () => {
         const result = merge(base.join(''), theirs, mine)
         if (expected.includes(undefined)) {
           assert.ok(typeof result !== 'string')
-          refused++
+          rejected++
         } else {
           assert.equal(result, expected.join(''))
           merged++
@@ -88,7 +88,7 @@ describe('the merge of texts', () => {
       }),
       2000,
     )
-    assert.ok(merged > 200 && refused > 200, `${merged} merged, ${refused} rejected`)
+    assert.ok(merged > 200 && rejected > 200, `${merged} merged, ${rejected} rejected`)
   })
 
   it('merges a text of a megabyte that was changed at both ends', () => {

@@ -6,13 +6,13 @@ import type { Scalar, Value } from '../../src/versions/value.ts'
 import { INT_MAX, INT_MIN } from '../../src/versions/value.ts'
 import { valueBytes } from '../../src/versions/value-codec.ts'
 import type { Version } from '../../src/versions/version.ts'
-import { assertSame, binary, clockOf, INCARNATION, int, KeyLife, list, text } from './support.ts'
+import { assertSame, binary, clockOf, INCARNATION, int, KeyModel, list, text } from './support.ts'
 
-const STAMP = timestamp(9000)
+const WRITE_TIMESTAMP = timestamp(9000)
 
 function holding(value: Value | undefined, expiry = 0): Version {
-  const life = new KeyLife()
-  return life.written({ value, expiry: timestamp(expiry) }).version
+  const model = new KeyModel()
+  return model.written({ value, expiry: timestamp(expiry) }).version
 }
 
 function elements(value: Value): readonly Scalar[] {
@@ -26,7 +26,7 @@ const VALUE_BYTE_LIMIT = 40
 function evaluate(current: Version | undefined, change: Edit) {
   const result = editValue(current?.value, change, VALUE_BYTE_LIMIT)
   if (result.kind === 'refused') return result
-  const version = editedVersion(current, result.value, STAMP, INCARNATION, 'ada')
+  const version = editedVersion(current, result.value, WRITE_TIMESTAMP, INCARNATION, 'ada')
   return { kind: 'write', version } as const
 }
 
@@ -65,10 +65,10 @@ describe('an increment', () => {
 
   it('is rejected for another type', () => {
     for (const value of [text('1'), binary(1), list(1)]) {
-      const refusal = increment(holding(value), 1n)
-      assert.ok(refusal.kind === 'refused' && refusal.code === 'TYPE_MISMATCH')
+      const rejection = increment(holding(value), 1n)
+      assert.ok(rejection.kind === 'refused' && rejection.code === 'TYPE_MISMATCH')
       assert.match(
-        refusal.message,
+        rejection.message,
         /increment needs an int, but the key holds (a string|bytes|a list)/,
       )
     }
@@ -81,13 +81,13 @@ describe('an increment', () => {
       [INT_MIN, -1n],
       [INT_MIN, INT_MIN],
     ] as const) {
-      const refusal = increment(holding(int(from)), by)
-      assert.ok(refusal.kind === 'refused' && refusal.code === 'OVERFLOW')
+      const rejection = increment(holding(int(from)), by)
+      assert.ok(rejection.kind === 'refused' && rejection.code === 'OVERFLOW')
     }
   })
 
   it("fails an assertion for a write timestamp at or below the head's", () => {
-    const head = { ...holding(int(1)), timestamp: STAMP }
+    const head = { ...holding(int(1)), timestamp: WRITE_TIMESTAMP }
     assert.throws(() => increment(head, 1n), /not above the head/)
   })
 })
@@ -113,18 +113,18 @@ describe('a list edit', () => {
   })
 
   it('is rejected for another type', () => {
-    const refusal = edit(holding(text('x')), 'prepend', list('a'))
-    assert.ok(refusal.kind === 'refused' && refusal.code === 'TYPE_MISMATCH')
-    assert.match(refusal.message, /prepend needs a list/)
+    const rejection = edit(holding(text('x')), 'prepend', list('a'))
+    assert.ok(rejection.kind === 'refused' && rejection.code === 'TYPE_MISMATCH')
+    assert.match(rejection.message, /prepend needs a list/)
   })
 
   it('is rejected beyond the encoded value size limit, and may reach it exactly', () => {
     const full = list('x'.repeat(36))
     assert.equal(valueBytes(full), 40)
     assert.deepEqual(versionOf(edit(undefined, 'append', full)).value, full)
-    const refusal = edit(holding(full), 'append', list(''))
-    assert.ok(refusal.kind === 'refused' && refusal.code === 'VALUE_TOO_LARGE')
-    assert.match(refusal.message, /42 bytes, the limit is 40/)
+    const rejection = edit(holding(full), 'append', list(''))
+    assert.ok(rejection.kind === 'refused' && rejection.code === 'VALUE_TOO_LARGE')
+    assert.match(rejection.message, /42 bytes, the limit is 40/)
   })
 
   it('may always remove, even from a list that exceeds a lowered limit', () => {

@@ -4,13 +4,13 @@ import { SeededRandom } from '../../src/base/random.ts'
 import { greatestCounter } from '../../src/versions/vector-clock.ts'
 import type { Context, Policy } from '../../src/versions/version.ts'
 import type { Evaluation } from '../../src/versions/evaluate.ts'
-import { holds, int, KeyLife, list, printable, text } from './support.ts'
+import { holds, int, KeyModel, list, printable, text } from './support.ts'
 
 const ACTORS = ['a', 'b', 'c', 'd', 'e', 'f']
 const POLICIES: Policy[] = ['auto', 'lww', 'abort', 'text']
 
 /** One reader's contexts, read at the same moment from the pruned and the unpruned history. */
-interface Held {
+interface ReaderState {
   readonly pruned: Context | 'none'
   readonly reference: Context | 'none'
   /** Each actor's offline edits since that read. */
@@ -22,17 +22,17 @@ interface Held {
  * faulty clients. A write that the pruned history rejects is omitted from both, so they differ only
  * in their clocks.
  */
-function leadTwoLives(seed: number, steps: number): Record<string, number> {
+function runTwoHistories(seed: number, steps: number): Record<string, number> {
   const random = new SeededRandom(seed)
   const pick = <One>(all: readonly One[]): One => all[random.integer(0, all.length - 1)]!
-  const pruned = new KeyLife({ clockActors: 3 })
-  const reference = new KeyLife({ clockActors: 1_000_000 })
-  const held: Held[] = []
+  const pruned = new KeyModel({ clockActors: 3 })
+  const reference = new KeyModel({ clockActors: 1_000_000 })
+  const held: ReaderState[] = []
   const seen: Record<string, number> = {}
-  const hold = (): void => {
+  const readContexts = (): void => {
     held.push({ pruned: pruned.context(), reference: reference.context(), chains: new Map() })
   }
-  hold()
+  readContexts()
   for (let step = 0; step < steps; step++) {
     pruned.now += 100
     reference.now = pruned.now
@@ -40,7 +40,7 @@ function leadTwoLives(seed: number, steps: number): Record<string, number> {
       pruned.collect()
       reference.collect()
     }
-    if (random.integer(0, 2) > 0) hold()
+    if (random.integer(0, 2) > 0) readContexts()
     const from = random.integer(0, 2) > 0 ? held.at(-1 - random.integer(0, 3)) : pick(held)
     if (from === undefined) continue
     const actor = pick(ACTORS)
@@ -55,7 +55,7 @@ function leadTwoLives(seed: number, steps: number): Record<string, number> {
     const plain = random.integer(0, 5) === 0
     const mine = pruned.evaluate({ ...part, context: plain ? 'none' : from.pruned })
     const theirs = reference.evaluate({ ...part, context: plain ? 'none' : from.reference })
-    compareLives(mine, theirs, seed, step)
+    compareHistories(mine, theirs, seed, step)
     const key = `${nameOf(theirs)} → ${nameOf(mine)}`
     seen[key] = (seen[key] ?? 0) + 1
     if (mine.kind === 'write' && theirs.kind === 'write') {
@@ -71,23 +71,23 @@ function leadTwoLives(seed: number, steps: number): Record<string, number> {
  * The own dots of a client that lists all its edits since the context, omits some, or repeats
  * itself.
  */
-function ownDotsOf(random: SeededRandom, from: Held, actor: string, now: number): number[] {
+function ownDotsOf(random: SeededRandom, from: ReaderState, actor: string, now: number): number[] {
   if (random.integer(0, 2) === 0) return []
   const chain = from.chains.get(actor) ?? []
-  const floor = Math.max(
+  const minTimestamp = Math.max(
     from.reference === 'none' ? 0 : greatestCounter(from.reference.clock),
     from.pruned === 'none' ? 0 : greatestCounter(from.pruned.clock),
     chain.at(-1) ?? 0,
   )
   if (random.integer(0, 5) > 0 || chain.length === 0) {
-    if (floor >= now) return []
-    chain.push(random.integer(floor + 1, now))
+    if (minTimestamp >= now) return []
+    chain.push(random.integer(minTimestamp + 1, now))
     from.chains.set(actor, chain)
   }
   return random.integer(0, 3) === 0 ? chain.slice(-1) : chain.slice()
 }
 
-function compareLives(mine: Evaluation, theirs: Evaluation, seed: number, step: number): void {
+function compareHistories(mine: Evaluation, theirs: Evaluation, seed: number, step: number): void {
   const where = (): string =>
     `seed ${seed} step ${step}: ${JSON.stringify({ pruned: mine, reference: theirs }, printable, 1)}`
   if (mine.kind === 'conflict') return
@@ -111,7 +111,7 @@ describe('pruned clocks', () => {
     const total: Record<string, number> = {}
     holds(
       fc.property(fc.integer({ min: 1, max: 2 ** 31 }), (seed) => {
-        const seen = leadTwoLives(seed, 200)
+        const seen = runTwoHistories(seed, 200)
         for (const [key, count] of Object.entries(seen)) total[key] = (total[key] ?? 0) + count
       }),
       100,

@@ -100,7 +100,7 @@ type WritePart = Partial<IncomingWrite> & { readonly policy?: Policy }
  * One key on one shard. It evaluates writes as apply would, with the history in memory, and stores
  * the results. Every version and context makes a round trip through its encoding.
  */
-export class KeyLife {
+export class KeyModel {
   head: Version | undefined
   readonly history: Version[] = []
   now = 1000
@@ -119,8 +119,8 @@ export class KeyLife {
   }
 
   /** Evaluates a write without storing the result. */
-  evaluate(part: WritePart, stamp = this.now + 1): Evaluation {
-    const input = this.input(part, stamp)
+  evaluate(part: WritePart, writeTimestamp = this.now + 1): Evaluation {
+    const input = this.input(part, writeTimestamp)
     const first = evaluateWrite(input)
     if (first.kind !== 'need-base') return first
     this.fetched.push(first.timestamp)
@@ -156,7 +156,7 @@ export class KeyLife {
     this.head = throughBytes(version)
   }
 
-  private input(part: WritePart, stamp: number): WriteInput {
+  private input(part: WritePart, writeTimestamp: number): WriteInput {
     const incoming: IncomingWrite = {
       value: undefined,
       expiry: timestamp(0),
@@ -171,7 +171,7 @@ export class KeyLife {
       current: this.head,
       incoming,
       policy: part.policy ?? this.options.policy ?? 'auto',
-      writeTimestamp: timestamp(stamp),
+      writeTimestamp: timestamp(writeTimestamp),
       incarnation: INCARNATION,
       clockActors: this.options.clockActors ?? 64,
       clockMaxAheadMicros: 500,

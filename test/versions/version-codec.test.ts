@@ -81,7 +81,7 @@ describe('the encoding of a version', () => {
 
   it('does not use the short form if the clock or the dot differs in any way', () => {
     const at = 1000
-    const unusual: Partial<Version>[] = [
+    const nonSimple: Partial<Version>[] = [
       { clock: clockOf({ [STORE]: at }, 1) },
       { clock: clockOf({ [STORE]: at + 1 }) },
       { clock: clockOf({ tablet: at }), dot: { actor: 'tablet', counter: at } },
@@ -90,7 +90,7 @@ describe('the encoding of a version', () => {
       { dot: { actor: 'tablet', counter: at } },
       { clock: clockOf({ '@other': at }) },
     ]
-    for (const part of unusual) {
+    for (const part of nonSimple) {
       const version = { ...plain(at), ...part }
       assertSame(throughBytes(version), version)
       assert.equal(encode(version)[0]! & 8, 0)

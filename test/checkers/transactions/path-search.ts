@@ -79,12 +79,12 @@ export class PathSearch {
   }
 
   private wayTo(from: number, to: number): readonly Edge[] {
-    const way: Edge[] = []
+    const path: Edge[] = []
     for (let at = to; ;) {
       const before = this.cameFrom[at]!
-      way.push({ from: before, to: at, label: this.graph.labels[this.edgeTo[at]!]! })
+      path.push({ from: before, to: at, label: this.graph.labels[this.edgeTo[at]!]! })
       at = before
-      if (at === from) return way.reverse()
+      if (at === from) return path.reverse()
     }
   }
 }
@@ -94,12 +94,12 @@ export class PathSearch {
  * participants.
  */
 export function cycleOf(
-  way: readonly Edge[],
+  path: readonly Edge[],
   participantOf: (node: number) => number | undefined,
 ): Cycle {
   // Start at a participant, so that no edge over relays is cut in two.
-  const start = way.findIndex(({ from }) => participantOf(from) !== undefined)
-  const turned = [...way.slice(start), ...way.slice(0, start)]
+  const start = path.findIndex(({ from }) => participantOf(from) !== undefined)
+  const turned = [...path.slice(start), ...path.slice(0, start)]
   const steps: Step[] = []
   let leaving: { from: number; label: number } | undefined
   for (const { from, to, label } of turned) {

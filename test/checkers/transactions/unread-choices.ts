@@ -136,7 +136,7 @@ class Chooser {
     const search = ++this.search
     const stack = [from * 2]
     this.metIn[from * 2] = search
-    const meet = (half: number): void => {
+    const visit = (half: number): void => {
       if (this.metIn[half] === search) return
       this.metIn[half] = search
       stack.push(half)
@@ -144,8 +144,8 @@ class Chooser {
     for (let half = stack.pop(); half !== undefined; half = stack.pop()) {
       if (half >> 1 === to) return true
       this.edgesSeen += offsets[half + 1]! - offsets[half]! + 1
-      for (let edge = offsets[half]!; edge < offsets[half + 1]!; edge++) meet(targets[edge]!)
-      for (const next of this.chosen.get(half >> 1) ?? []) meet(next * 2)
+      for (let edge = offsets[half]!; edge < offsets[half + 1]!; edge++) visit(targets[edge]!)
+      for (const next of this.chosen.get(half >> 1) ?? []) visit(next * 2)
     }
     return false
   }

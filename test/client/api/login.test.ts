@@ -25,12 +25,12 @@ describe('a login', () => {
     servers.push(server)
     const problem = new RingKvError('OVERLOADED', 'too many log in', { retryAfterMs: 1000 })
     server.addService(ADMIN_SERVICE, {
-      Login: (_call: unknown, answer: sendUnaryData<object>) => {
+      Login: (_call: unknown, response: sendUnaryData<object>) => {
         asked.push(name)
-        if (isBusy) answer({ ...statusOfError(encodeError(problem)), name: '', message: '' })
-        else answer(null, { token: `token of ${name}`, lifeMs: 60_000 })
+        if (isBusy) response({ ...statusOfError(encodeError(problem)), name: '', message: '' })
+        else response(null, { token: `token of ${name}`, lifeMs: 60_000 })
       },
-      WhoAmI: (_call: unknown, answer: sendUnaryData<object>) => answer(null, { user: 'ada' }),
+      WhoAmI: (_call: unknown, response: sendUnaryData<object>) => response(null, { user: 'ada' }),
     })
     const port = await new Promise<number>((resolve, reject) => {
       server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) => {
@@ -54,14 +54,14 @@ describe('a login', () => {
 
   it('fails with OVERLOADED and a retry delay when all nodes are overloaded', async () => {
     const addresses = [await node('a', true), await node('b', true)]
-    const isTold = (error: unknown): boolean => {
+    const isExpectedError = (error: unknown): boolean => {
       assert(error instanceof RingKvError)
       assert.deepEqual(error.details, { retryAfterMs: 1000 })
       return error.code === 'OVERLOADED'
     }
-    await assert.rejects(SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS), isTold)
+    await assert.rejects(SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS), isExpectedError)
     const admin = new AdminClient(addresses, { ...LOGIN, timeoutMs: WITHIN_MS })
-    await assert.rejects(admin.whoAmI(), isTold)
+    await assert.rejects(admin.whoAmI(), isExpectedError)
     admin.close()
     assert.deepEqual(asked, ['a', 'b', 'a', 'b'])
   })

@@ -257,9 +257,9 @@ describe('client: routes', () => {
 
   it('gives each put of a batch its own id and its own result', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.behaviour = ({ request, reply, refuse }) => {
+    cluster.behaviour = ({ request, reply, reject }) => {
       const key = Buffer.from(request.put!.key!).toString()
-      if (key === 'bad') refuse('TYPE_MISMATCH', 'no')
+      if (key === 'bad') reject('TYPE_MISMATCH', 'no')
       else reply({ written: { outcome: APPLIED, timestamp: 3 } })
     }
     const kv = await cluster.client()

@@ -89,9 +89,9 @@ describe('client: options and texts', () => {
   })
 
   it('shorten the reason why a node is unreachable', () => {
-    const refused =
+    const rejected =
       '14 UNAVAILABLE: No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7401. Resolution note: '
-    assert.equal(plainReason(refused), 'connection refused')
+    assert.equal(plainReason(rejected), 'connection refused')
     assert.equal(plainReason('14 UNAVAILABLE: Connection dropped'), 'Connection dropped')
     assert.equal(plainReason('no response for 3000 ms'), 'no response for 3000 ms')
   })

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { checkText } from '../../checkers/report.ts'
-import type { ClientLife } from '../../sim/client-life.ts'
+import type { ClientProcess } from '../../sim/client-life.ts'
 import { Trace } from '../../sim/trace.ts'
 import { WORKLOADS, type WorkloadName } from '../../sim/workloads/index.ts'
 import type { Workload } from '../../sim/workloads/workload.ts'
@@ -43,8 +43,8 @@ export class CheckedLoad implements World {
   async finish(): Promise<void> {
     const { cluster, workloads } = this
     this.active = false
-    await cluster.settled(this.running, ENDS_WITHIN_MS)
-    for (const workload of workloads) await cluster.settled(workload.verify(), ENDS_WITHIN_MS)
+    await cluster.waitFor(this.running, ENDS_WITHIN_MS)
+    for (const workload of workloads) await cluster.waitFor(workload.verify(), ENDS_WITHIN_MS)
     assert.equal(this.failure, undefined)
     for (const { name, history } of workloads.map((it) => ({
       name: it.name,
@@ -61,11 +61,11 @@ export class CheckedLoad implements World {
   }
 
   async newClient(): Promise<Client> {
-    return (await this.newLife()).client
+    return (await this.newClientProcess()).client
   }
 
-  newLife(actor?: string): Promise<ClientLife> {
-    return this.clients.make(actor)
+  newClientProcess(actor?: string): Promise<ClientProcess> {
+    return this.clients.create(actor)
   }
 
   pause(ms: number): Promise<void> {

@@ -24,7 +24,7 @@ class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost'
 }
 
-const ID_LIFE_MICROS = 60_000_000
+const ID_TTL_MICROS = 60_000_000
 
 export class RigClient implements SessionRequester {
   readonly client: string
@@ -37,7 +37,7 @@ export class RigClient implements SessionRequester {
   /** Number of times that a node has ended this session. */
   dismissals = 0
   private readonly host: ClientHost
-  private readonly waiting = new Map<number, (answer: wire.Response) => void>()
+  private readonly waiting = new Map<number, (exchange: wire.Response) => void>()
   private lastRequest = 0
   private lastSequence = 0
 
@@ -48,11 +48,11 @@ export class RigClient implements SessionRequester {
 
   respond(id: number, response: wire.Response.$Properties): void {
     // Round-trip through the wire encoding, as for a real client.
-    const answer = wire.Response.decode(encodeMessage(wire.Response, { ...response, id }))
+    const exchange = wire.Response.decode(encodeMessage(wire.Response, { ...response, id }))
     const waiting = this.waiting.get(id)
     if (waiting === undefined) throw new Error(`request ${id} got two responses`)
     this.waiting.delete(id)
-    waiting(answer)
+    waiting(exchange)
   }
 
   pushRoutes(): void {
@@ -74,21 +74,21 @@ export class RigClient implements SessionRequester {
   /** A header with a new operation id. */
   header(): wire.WriteHeader.$Properties {
     const sequence = ++this.lastSequence
-    const expiry = this.host.wallMicros() + ID_LIFE_MICROS
+    const expiry = this.host.wallMicros() + ID_TTL_MICROS
     return { id: { sequence, expiry }, lowWater: 0, resent: false }
   }
 
   /** @throws RingKvError, ConnectionLost */
   async ask(body: Body): Promise<wire.Response> {
-    const answer = await this.answer(body)
-    if (answer.error) {
-      throw new RingKvError(errorCodeOfWire(answer.error.code ?? 0), answer.error.message ?? '')
+    const exchange = await this.exchange(body)
+    if (exchange.error) {
+      throw new RingKvError(errorCodeOfWire(exchange.error.code ?? 0), exchange.error.message ?? '')
     }
-    return answer
+    return exchange
   }
 
   /** Like `ask`, but returns an error response instead of throwing it. */
-  async answer(body: Body): Promise<wire.Response> {
+  async exchange(body: Body): Promise<wire.Response> {
     const id = ++this.lastRequest
     const gateway = this.host.gateway()
     if (gateway === undefined) throw new ConnectionLost()
@@ -100,16 +100,16 @@ export class RigClient implements SessionRequester {
   }
 
   async put(key: string, value: string, header = this.header()): Promise<number> {
-    const answer = await this.ask({
+    const exchange = await this.ask({
       put: { header, key: Buffer.from(key), value: { string: value } },
     })
-    return answer.written!.timestamp ?? 0
+    return exchange.written!.timestamp ?? 0
   }
 
   /** The key's text, or undefined if it is absent. `at` 0 reads the newest version. */
   async get(key: string, at = 0): Promise<string | undefined> {
-    const answer = await this.ask({ get: { key: Buffer.from(key), at } })
-    return answer.get!.row?.value?.string ?? undefined
+    const exchange = await this.ask({ get: { key: Buffer.from(key), at } })
+    return exchange.get!.row?.value?.string ?? undefined
   }
 
   /** Puts all keys atomically. */
@@ -117,7 +117,7 @@ export class RigClient implements SessionRequester {
     const then = Object.entries(texts).map(([key, value]) => ({
       put: { key: Buffer.from(key), value: { string: value } },
     }))
-    const answer = await this.ask({ transact: { header, then } })
-    return answer.transact!.succeeded ?? false
+    const exchange = await this.ask({ transact: { header, then } })
+    return exchange.transact!.succeeded ?? false
   }
 }

@@ -76,7 +76,7 @@ export class RigCluster {
   }
 
   /** Adds a node that joins through the addresses in `join` when it is started. */
-  newcomer(listen: string, join: readonly string[], settings: Settings = {}): RigNode {
+  addJoiningNode(listen: string, join: readonly string[], settings: Settings = {}): RigNode {
     const own = { ...COMMON, ...this.settings, ...settings, listen, join }
     const config = resolveConfig(settingsOfFlags(own))
     const node = new RigNode(config, this.time, this.network, this.random.fork())
@@ -85,7 +85,7 @@ export class RigCluster {
   }
 
   async start(id: number): Promise<void> {
-    await this.time.settled(this.node(id).start(), `start of node ${id}`)
+    await this.time.waitFor(this.node(id).start(), `start of node ${id}`)
   }
 
   /** Restarts the node with `members` as its own and its peers' addresses. */
@@ -97,7 +97,7 @@ export class RigCluster {
   /** Shuts the node down gracefully and restarts it with another release. */
   async install(id: number, release: Release): Promise<void> {
     const node = this.node(id)
-    if (node.isUp) await this.time.settled(node.shutDown(), `stop of node ${id}`)
+    if (node.isUp) await this.time.waitFor(node.shutDown(), `stop of node ${id}`)
     node.release = release
     await this.start(id)
   }
@@ -143,14 +143,14 @@ export class RigCluster {
       {
         gateway: () => (node.isUp ? node.node.requests.gateway : undefined),
         onDown: (lost) => node.onDown(lost),
-        wallMicros: () => this.toldTime(node),
+        wallMicros: () => this.reportedTime(node),
       },
       identity,
     )
   }
 
   /** The current time as clients learn it: from their node or, if it has none yet, from another. */
-  private toldTime(own: RigNode): number {
+  private reportedTime(own: RigNode): number {
     for (const { node } of own.isUp ? [own, ...this.running] : this.running) {
       if (node.peers.time.known) return node.clock.peek()
     }
@@ -158,8 +158,8 @@ export class RigCluster {
   }
 
   /** Advances simulated time until the promise settles. */
-  async settled<Value>(promise: Promise<Value>, withinMs?: number): Promise<Value> {
-    return this.time.settled(promise, 'a response', withinMs)
+  async waitFor<Value>(promise: Promise<Value>, withinMs?: number): Promise<Value> {
+    return this.time.waitFor(promise, 'a response', withinMs)
   }
 
   /**
@@ -178,7 +178,7 @@ export class RigCluster {
       const before = indexes().join()
       const digests: string[] = []
       for (const host of this.hostsOf(shard)) {
-        digests.push(await this.time.settled(host.digest(shard), 'a digest'))
+        digests.push(await this.time.waitFor(host.digest(shard), 'a digest'))
       }
       // Digests take time, so entries applied meanwhile are in only some of them.
       if (indexes().join() !== before) continue

@@ -24,7 +24,7 @@ export interface ForwardLink {
   readonly send: (
     request: ForwardRequest,
     consumed: () => void,
-    responded: (answer: ForwardResponse) => void,
+    responded: (response: ForwardResponse) => void,
   ) => void
 }
 
@@ -51,7 +51,7 @@ export class RigForwardConnection {
     this.queue = new ForwardQueue(peer, stream, { clock: time, scheduler: time })
   }
 
-  forward(request: ForwardRequest, done: (answer: ForwardResponse) => void): void {
+  forward(request: ForwardRequest, done: (response: ForwardResponse) => void): void {
     this.queue.add(request, done)
     this.scheduleSweep()
   }
@@ -67,8 +67,8 @@ export class RigForwardConnection {
       if (this.isBlocked) this.time.after(0, () => this.queue.flush())
     }
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs))
-    this.link.send({ ...request, timeoutMs }, consumed, (answer) =>
-      this.queue.responded(id, answer),
+    this.link.send({ ...request, timeoutMs }, consumed, (response) =>
+      this.queue.responded(id, response),
     )
   }
 

@@ -46,7 +46,7 @@ export interface Packet {
   /** The messages of a Raft frame; empty for other packets. */
   readonly envelopes: readonly RaftEnvelope[]
   /** The peer heartbeats of a Raft frame. */
-  readonly beats?: readonly PeerHeartbeat[]
+  readonly heartbeats?: readonly PeerHeartbeat[]
   /** Set for a forwarded request. */
   readonly request?: ForwardRequest
 }
@@ -69,7 +69,7 @@ export interface Treatment {
   readonly overtakes: boolean
 }
 
-const AS_IT_SHOULD: Treatment = { lost: false, copyAfterMs: undefined, overtakes: false }
+const NORMAL_DELIVERY: Treatment = { lost: false, copyAfterMs: undefined, overtakes: false }
 
 /** A network endpoint: one boot of a node, or a client, which has no handlers. */
 export interface Endpoint {
@@ -97,7 +97,7 @@ export class RigNetwork {
   /** One-way latency of a packet. */
   latencyMs: (packet: Packet) => number = () => 1
   /** Loss, duplication and reordering of a packet in flight. */
-  behaviour: (packet: Packet) => Treatment = () => AS_IT_SHOULD
+  behavior: (packet: Packet) => Treatment = () => NORMAL_DELIVERY
   /** Called for every packet that arrives at a live node or client. */
   arriving: (packet: Packet) => void = () => undefined
   /** Time until peers notice that their streams to a downed node are broken. */
@@ -174,7 +174,7 @@ export class RigNetwork {
     this.cutLinks.add(linkBetween(from, to))
   }
 
-  mend(from: NodeId, to: NodeId): void {
+  restore(from: NodeId, to: NodeId): void {
     this.cutLinks.delete(linkBetween(from, to))
     this.retransmit()
   }
@@ -197,11 +197,11 @@ export class RigNetwork {
   }
 
   /** A call from a process without a node id to whichever node listens at the address. */
-  callAt<Answer>(
+  callAt<Response>(
     address: string,
     time: NodeTime,
-    run: (handlers: NodeHandlers) => Promise<Answer>,
-  ): Promise<Answer> {
+    run: (handlers: NodeHandlers) => Promise<Response>,
+  ): Promise<Response> {
     return new Promise((resolve, reject) => {
       const lost = (): void => reject(new RingKvError('NO_QUORUM', `no node listens at ${address}`))
       time.after(CALL_TIMEOUT_MS, lost)
@@ -211,8 +211,8 @@ export class RigNetwork {
           lost()
           return
         }
-        void run(handlersOf(endpoint)).then((answer) => {
-          if (endpoint.time.isAlive) time.after(1, () => resolve(answer))
+        void run(handlersOf(endpoint)).then((response) => {
+          if (endpoint.time.isAlive) time.after(1, () => resolve(response))
         })
       })
     })
@@ -255,7 +255,7 @@ export class RigNetwork {
     return this.endpoints.has(node)
   }
 
-  reaches(from: NodeId, to: NodeId): boolean {
+  isReachable(from: NodeId, to: NodeId): boolean {
     return this.finds(from, to) && !this.isCut({ from, to })
   }
 
@@ -290,7 +290,7 @@ export class RigNetwork {
   }
 
   private travel(packet: Sending): void {
-    const { lost, copyAfterMs, overtakes } = this.behaviour(packet)
+    const { lost, copyAfterMs, overtakes } = this.behavior(packet)
     if (lost) {
       packet.lost()
       return
@@ -320,7 +320,7 @@ export class RigNetwork {
       return
     }
     const endpoint = this.endpoints.get(to)
-    if (endpoint === undefined || !this.reaches(from, to)) {
+    if (endpoint === undefined || !this.isReachable(from, to)) {
       packet.lost()
       return
     }
@@ -334,7 +334,7 @@ export class RigNetwork {
 /** Messages for one peer, sent together at the end of the event loop turn. */
 interface RaftFrame {
   readonly envelopes: RaftEnvelope[]
-  readonly beats: PeerHeartbeat[]
+  readonly heartbeats: PeerHeartbeat[]
 }
 
 class RigTransport implements Transport {
@@ -363,10 +363,10 @@ class RigTransport implements Transport {
   }
 
   sendPeerHeartbeat(to: NodeId, beat: PeerHeartbeat): void {
-    this.frameTo(to).beats.push(beat)
+    this.frameTo(to).heartbeats.push(beat)
   }
 
-  forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardResponse) => void): void {
+  forward(to: NodeId, request: ForwardRequest, done: (sendResponse: ForwardResponse) => void): void {
     const process = this.network.processOf(to)
     // A cut link does not fail the call: the connection looks healthy from this side.
     if (process === undefined || !this.network.finds(this.self, to)) {
@@ -451,7 +451,7 @@ class RigTransport implements Transport {
       }
       const forgetBreak = this.network.onBreak([from, this.self], () => this.time.after(0, end))
       cancelled.addEventListener('abort', end)
-      if (!this.network.reaches(this.self, from)) {
+      if (!this.network.isReachable(this.self, from)) {
         this.time.after(0, end)
         return
       }
@@ -463,7 +463,7 @@ class RigTransport implements Transport {
           // A stream that loses a packet breaks.
           const broken = (): void => void this.time.after(BREAK_MS, end)
           const push = (update: MapUpdate): void =>
-            this.answer(at, from, 'map-update', () => take(update), broken)
+            this.sendResponse(at, from, 'map-update', () => take(update), broken)
           handlersOf(at).watchMap(since, push, stop.signal)
         },
         lost: () => void this.time.after(BREAK_MS, end),
@@ -486,8 +486,8 @@ class RigTransport implements Transport {
             // A connection does not outlive the process that accepted it.
             if (at.time !== process) return
             consumed()
-            handlersOf(at).forward(this.self, request, (answer) => {
-              this.answer(at, to, 'forward-answer', () => responded(answer))
+            handlersOf(at).forward(this.self, request, (sendResponse) => {
+              this.sendResponse(at, to, 'forward-answer', () => responded(sendResponse))
             })
           },
         }),
@@ -504,7 +504,7 @@ class RigTransport implements Transport {
     if (this.outbox.size === 0) this.time.afterTurn(() => this.sendFrames())
     let frame = this.outbox.get(to)
     if (frame === undefined) {
-      frame = { envelopes: [], beats: [] }
+      frame = { envelopes: [], heartbeats: [] }
       this.outbox.set(to, frame)
     }
     return frame
@@ -513,16 +513,16 @@ class RigTransport implements Transport {
   private sendFrames(): void {
     const frames = this.outbox
     this.outbox = new Map()
-    for (const [to, { envelopes, beats }] of frames) {
+    for (const [to, { envelopes, heartbeats }] of frames) {
       const reading = this.clockReading()
       this.send(to, 'raft', {
         envelopes,
-        beats,
+        heartbeats,
         arrived: (at) => {
           const handlers = handlersOf(at)
           handlers.clockReading(reading)
           if (envelopes.length > 0) handlers.raft(this.self, envelopes)
-          for (const beat of beats) handlers.peerHeartbeat(this.self, beat)
+          for (const beat of heartbeats) handlers.peerHeartbeat(this.self, beat)
         },
       })
     }
@@ -548,11 +548,11 @@ class RigTransport implements Transport {
   }
 
   /** A unary call. Rejects if the request or the response is lost. */
-  private call<Answer>(
+  private call<Response>(
     to: NodeId,
     kind: PacketKind,
-    run: (handlers: NodeHandlers) => Promise<Answer>,
-  ): Promise<Answer> {
+    run: (handlers: NodeHandlers) => Promise<Response>,
+  ): Promise<Response> {
     return new Promise((resolve, reject) => {
       const lost = (): void => {
         forgetBreak()
@@ -561,19 +561,19 @@ class RigTransport implements Transport {
       const forgetBreak = this.network.onBreak([to], () => this.time.after(0, lost))
       const timer = this.time.after(CALL_TIMEOUT_MS, lost)
       const settle = (at: Endpoint, finish: () => void): void =>
-        this.answer(at, to, 'answer', () => {
+        this.sendResponse(at, to, 'answer', () => {
           timer.cancel()
           forgetBreak()
           finish()
         })
-      if (!this.network.reaches(this.self, to)) {
+      if (!this.network.isReachable(this.self, to)) {
         this.time.after(0, lost)
         return
       }
       this.send(to, kind, {
         arrived: (at) => {
           run(handlersOf(at)).then(
-            (answer) => settle(at, () => resolve(answer)),
+            (sendResponse) => settle(at, () => resolve(sendResponse)),
             (error: unknown) =>
               settle(at, () => reject(error instanceof Error ? error : new Error(String(error)))),
           )
@@ -601,7 +601,7 @@ class RigTransport implements Transport {
   }
 
   /** Sends a response from the boot of `to` that received the request. */
-  private answer(
+  private sendResponse(
     at: Endpoint,
     to: NodeId,
     kind: PacketKind,

@@ -36,7 +36,7 @@ import { RaftLog } from '../../../src/storage/raft-log.ts'
 import type { RigNetwork } from './rig-network.ts'
 import { NodeTime, type RigTime } from './rig-time.ts'
 
-interface Life {
+interface Boot {
   readonly node: Node
   readonly directory: DataDirectory
 }
@@ -80,8 +80,8 @@ export class RigNode {
   private readonly random: SeededRandom
   private disk: MemoryDisk
   private store = new MemoryStore()
-  private life: Life | undefined
-  private lives = 0
+  private boot: Boot | undefined
+  private boots = 0
   private downListeners: (() => void)[] = []
 
   constructor(config: Config, time: RigTime, network: RigNetwork, random: SeededRandom) {
@@ -99,31 +99,31 @@ export class RigNode {
   }
 
   get isUp(): boolean {
-    return this.life !== undefined
+    return this.boot !== undefined
   }
 
   get node(): Node {
-    assert(this.life !== undefined, `node ${this.id} is down`)
-    return this.life.node
+    assert(this.boot !== undefined, `node ${this.id} is down`)
+    return this.boot.node
   }
 
   /** The engine and the log of the current boot. */
   get directory(): DataDirectory {
-    assert(this.life !== undefined, `node ${this.id} is down`)
-    return this.life.directory
+    assert(this.boot !== undefined, `node ${this.id} is down`)
+    return this.boot.directory
   }
 
   /** Needs simulated time to advance. Never settles if the node crashes meanwhile. */
   async start(): Promise<void> {
-    assert(this.life === undefined, `node ${this.id} runs already`)
+    assert(this.boot === undefined, `node ${this.id} runs already`)
     const time = new NodeTime(this.rigTime)
     time.wallOffsetMicros = this.time.wallOffsetMicros
     time.rate = this.time.rate
     time.thrown = (error) => this.fatal(error, time)
     this.time = time
-    this.lives++
+    this.boots++
     const directory = await this.open(time)
-    const bootId = `${directory.directoryId.slice(0, 8)}.${this.lives}`
+    const bootId = `${directory.directoryId.slice(0, 8)}.${this.boots}`
     const config = await joinCluster({
       config: this.config,
       directory,
@@ -166,14 +166,14 @@ export class RigNode {
       }),
       fatal: (error) => this.fatal(error, time),
     })
-    this.life = { node, directory }
+    this.boot = { node, directory }
     await node.start()
   }
 
   /** Simulates a power failure. */
   crash(): void {
     this.time.kill()
-    this.life = undefined
+    this.boot = undefined
     this.disk.crash(this.random)
     this.store.crash(this.random)
     this.gone()
@@ -188,7 +188,7 @@ export class RigNode {
     await directory.close()
     if (!time.isAlive) return
     time.kill()
-    this.life = undefined
+    this.boot = undefined
     this.gone()
   }
 
@@ -196,7 +196,7 @@ export class RigNode {
    * Does what `kvd placement-recover` does. The node must be down. Needs simulated time to advance.
    */
   async recoverPlacement(apply: boolean): Promise<SurvivingPlacement> {
-    assert(this.life === undefined, `node ${this.id} runs`)
+    assert(this.boot === undefined, `node ${this.id} runs`)
     const time = new NodeTime(this.rigTime)
     this.time = time
     const directory = await this.open(time)
@@ -210,7 +210,7 @@ export class RigNode {
 
   /** Replaces the disk with an empty one. The node must be down. */
   wipe(): void {
-    assert(this.life === undefined, `node ${this.id} runs`)
+    assert(this.boot === undefined, `node ${this.id} runs`)
     this.disk = this.newDisk()
     this.store = new MemoryStore()
   }
@@ -311,7 +311,7 @@ export class RigNode {
       },
       release: this.release,
       newDirectoryId: () => this.randomHex(),
-      processId: this.lives,
+      processId: this.boots,
       openEngine: () =>
         Promise.resolve(
           store.open({
@@ -339,8 +339,8 @@ export class RigNode {
   }
 
   /** A real process would exit here. */
-  private fatal(error: unknown, life: NodeTime): void {
-    if (!life.isAlive) return
+  private fatal(error: unknown, boot: NodeTime): void {
+    if (!boot.isAlive) return
     this.failures.push(error)
     this.crash()
     this.died(error)

@@ -43,9 +43,9 @@ export class RigOperator {
   /** Stops the node, applies `kvd placement-recover`, and starts it. Returns the epoch. */
   async recoverPlacement(node: RigNode): Promise<number> {
     const { time } = this.cluster
-    if (node.isUp) await time.settled(node.shutDown(), 'a stop', 60_000)
-    const { epoch } = await time.settled(node.recoverPlacement(true), 'placement-recover')
-    await time.settled(node.start(), 'a start')
+    if (node.isUp) await time.waitFor(node.shutDown(), 'a stop', 60_000)
+    const { epoch } = await time.waitFor(node.recoverPlacement(true), 'placement-recover')
+    await time.waitFor(node.start(), 'a start')
     return epoch
   }
 
@@ -60,8 +60,8 @@ export class RigOperator {
   /** `kvd --join` on an empty directory, at the address of a lost node. */
   async replace({ address }: RigNode): Promise<RigNode> {
     const { cluster } = this
-    const node = cluster.newcomer(address, [cluster.running[0]!.address])
-    await cluster.time.settled(node.start(), 'a join', STEP_SECONDS * 1000)
+    const node = cluster.addJoiningNode(address, [cluster.running[0]!.address])
+    await cluster.time.waitFor(node.start(), 'a join', STEP_SECONDS * 1000)
     return node
   }
 
@@ -115,6 +115,6 @@ export class RigOperator {
       }
       handler({ request, getDeadline: () => Infinity } as never, done as never)
     })
-    return this.cluster.settled(response, 60_000)
+    return this.cluster.waitFor(response, 60_000)
   }
 }

@@ -17,12 +17,12 @@ export class RigSdk {
   }
 
   connect(actor: string): Promise<Client> {
-    return this.cluster.settled(this.dial(actor))
+    return this.cluster.waitFor(this.dial(actor))
   }
 
   /** Like `connect`, but the caller advances simulated time. */
   async dial(actor: string): Promise<Client> {
-    return (await this.factory.make(actor)).client
+    return (await this.factory.create(actor)).client
   }
 
   /** Asserts that the write is rejected, and returns its conflicts. */
@@ -37,7 +37,7 @@ export class RigSdk {
       () => undefined,
       (error: unknown) => error as RingKvError,
     )
-    const error = await this.cluster.settled(settled)
+    const error = await this.cluster.waitFor(settled)
     if (error === undefined) throw new Error('the call was not rejected')
     return error
   }

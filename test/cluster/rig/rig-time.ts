@@ -42,9 +42,9 @@ export class RigTime {
   }
 
   /** @param boot the process run that owns the task, if any; the task is dropped when it dies */
-  after(delayMs: number, run: () => void, life?: NodeTime): Task {
+  after(delayMs: number, run: () => void, boot?: NodeTime): Task {
     const waitMs = delayMs > 0 ? Math.max(STEP_MIN_MS, delayMs) : 0
-    const task = new Task(this.now + waitMs, this.order++, run, life)
+    const task = new Task(this.now + waitMs, this.order++, run, boot)
     this.tasks.add(task, this.now)
     return task
   }
@@ -63,7 +63,7 @@ export class RigTime {
   }
 
   /** Advances time until the promise settles, and returns its value or throws its error. */
-  async settled<Value>(promise: Promise<Value>, what: string, withinMs?: number): Promise<Value> {
+  async waitFor<Value>(promise: Promise<Value>, what: string, withinMs?: number): Promise<Value> {
     let over = false
     const end = (): void => {
       over = true
@@ -103,8 +103,8 @@ export class RigTime {
       assert(ofInstant < TASKS_OF_INSTANT_MAX, `time stands still at ${this.now} ms`)
       this.now = Math.max(this.now, task.atMs)
       this.taskCount++
-      if (task.life === undefined) task.run()
-      else task.life.due(task)
+      if (task.boot === undefined) task.run()
+      else task.boot.due(task)
       drainMicrotasks.call(process)
     }
     return true
@@ -125,7 +125,7 @@ export class NodeTime implements Clock, Scheduler {
   /** True time at which the machine was suspended; undefined while it runs. */
   private suspendedAtMs: number | undefined
   /** Total time of earlier suspends, which only the wall clock has counted. */
-  private sleptMs = 0
+  private suspendedMs = 0
   /** Speed of this node's clocks relative to true time. */
   private clockRate = 1
   /** True time of the last rate change, and the monotonic clock's value then. */
@@ -164,7 +164,7 @@ export class NodeTime implements Clock, Scheduler {
   /** Time that the monotonic clock has not counted. */
   private get missedMs(): number {
     const { nowMs } = this.time
-    return this.sleptMs + (nowMs - (this.suspendedAtMs ?? nowMs))
+    return this.suspendedMs + (nowMs - (this.suspendedAtMs ?? nowMs))
   }
 
   monotonicMs(): number {
@@ -210,7 +210,7 @@ export class NodeTime implements Clock, Scheduler {
   /** Runs a due task like `arrive`, unless it is canceled before the process resumes. */
   due(task: Task): void {
     if (this.alive && this.isSuspended) this.frozen.push(task)
-    else if (task.missedMs < this.sleptMs) this.postpone(task)
+    else if (task.missedMs < this.suspendedMs) this.postpone(task)
     else if (this.alive && !this.paused) this.run(() => task.run())
     else {
       this.arrive(() => {
@@ -221,11 +221,11 @@ export class NodeTime implements Clock, Scheduler {
 
   /** Timers follow the monotonic clock: one that was set before a suspend is late by its length. */
   private postpone(task: Task): void {
-    const dueMs = task.atMs + this.sleptMs - task.missedMs
+    const dueMs = task.atMs + this.suspendedMs - task.missedMs
     const again = (): void => {
       if (!task.cancelled) task.run()
     }
-    this.time.after(dueMs - this.time.nowMs, again, this).missedMs = this.sleptMs
+    this.time.after(dueMs - this.time.nowMs, again, this).missedMs = this.suspendedMs
   }
 
   private run(task: () => void): void {
@@ -266,7 +266,7 @@ export class NodeTime implements Clock, Scheduler {
     if (this.suspendedAtMs === undefined) return
     const forMs = this.time.nowMs - this.suspendedAtMs
     this.suspendedAtMs = undefined
-    this.sleptMs += forMs
+    this.suspendedMs += forMs
     this.rateSinceMs += forMs
     for (const task of this.frozen.splice(0)) this.postpone(task)
     if (!this.paused) this.resume()
@@ -274,10 +274,10 @@ export class NodeTime implements Clock, Scheduler {
 }
 
 function settlePromises(): void {
-  let settled = false
+  let waitFor = false
   queueMicrotask(() => {
-    settled = true
+    waitFor = true
   })
   drainMicrotasks.call(process)
-  assert(settled, 'microtasks cannot be drained here')
+  assert(waitFor, 'microtasks cannot be drained here')
 }

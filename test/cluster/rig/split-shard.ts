@@ -35,7 +35,7 @@ export async function beginSplit(
   assert(range !== undefined)
   const at = token ?? Math.floor((range.start + range.end) / 2)
   const propose = () =>
-    cluster.settled(
+    cluster.waitFor(
       node.membership.placement.propose({
         kind: 'operator-add',
         at: node.clock.now(),

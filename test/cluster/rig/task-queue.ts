@@ -11,16 +11,16 @@ export class Task implements Timer {
   /** Creation sequence number. */
   readonly order: number
   readonly run: () => void
-  readonly life: NodeTime | undefined
+  readonly boot: NodeTime | undefined
   cancelled = false
   /** Total time that the machine of `boot` had been suspended when the task was scheduled. */
   missedMs = 0
 
-  constructor(atMs: number, order: number, run: () => void, life: NodeTime | undefined) {
+  constructor(atMs: number, order: number, run: () => void, boot: NodeTime | undefined) {
     this.atMs = atMs
     this.order = order
     this.run = run
-    this.life = life
+    this.boot = boot
   }
 
   cancel(): void {

@@ -65,8 +65,8 @@ const bytes = fc.oneof(
 /** Random values in these fields nearly always fail validation before the rest is examined. */
 const STRICTLY_CHECKED = new Set(['header', 'context', 'cursor', 'token', 'actor', 'floor', 'at'])
 
-function mostly(usual: unknown, other: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
-  return fc.oneof({ weight: 4, arbitrary: fc.constant(usual) }, { weight: 1, arbitrary: other })
+function mostly(common: unknown, other: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
+  return fc.oneof({ weight: 4, arbitrary: fc.constant(common) }, { weight: 1, arbitrary: other })
 }
 
 /** Generates arbitrary messages of this type. Most of them are invalid. */
@@ -112,7 +112,7 @@ const put = (each: string) => ({ key: b(each), value: { string: each } })
 const list: WellFormed = (each) => ({ key: b(`list${each}`), elements: [{ string: each }] })
 const scan: WellFormed = (each) => ({ prefix: b(each) })
 const none: WellFormed = () => ({})
-const right = (each: string) => ({ name: 'read', keyspace: 'default', prefix: b(each) })
+const permission = (each: string) => ({ name: 'read', keyspace: 'default', prefix: b(each) })
 
 /** A valid request of each method. They succeed when they are sent in this order. */
 export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
@@ -185,8 +185,8 @@ export const ADMIN_REQUESTS: Readonly<Record<string, WellFormed>> = {
   ReleaseHold: () => ({ id: 1 }),
   ChangeSettings: () => ({ settings: [{ name: 'keyBytes', value: 4096 }], plan: true }),
   FinalizeVersion: () => ({ plan: true }),
-  AddRole: (each) => ({ name: 'valid', rights: [right(each)] }),
-  ChangeRole: (each) => ({ name: 'valid', grant: [right(`${each}2`)] }),
+  AddRole: (each) => ({ name: 'valid', rights: [permission(each)] }),
+  ChangeRole: (each) => ({ name: 'valid', grant: [permission(`${each}2`)] }),
   AddUser: (each) => ({ name: 'valid', password: `long enough ${each}` }),
   Login: (each) => ({ user: 'valid', password: `long enough ${each}` }),
   SetPassword: (each) => ({ name: 'valid', password: `and another ${each}` }),

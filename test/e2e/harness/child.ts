@@ -17,14 +17,14 @@ export interface ChildOptions {
   /** The Node.js executable that runs the program. Default: the one that runs the tests. */
   readonly node?: string
   /** A wrapper command, with its arguments, that execs the program. */
-  readonly through?: readonly string[]
+  readonly wrapper?: readonly string[]
 }
 
-const OUTPUT_KEPT = 1 << 26
-const living = new Set<Child>()
+const OUTPUT_CHARS_MAX = 1 << 26
+const liveChildren = new Set<Child>()
 
 // Kill all children however the tests end. SIGKILL also terminates a paused process.
-process.on('exit', () => living.forEach((child) => child.signal('SIGKILL')))
+process.on('exit', () => liveChildren.forEach((child) => child.signal('SIGKILL')))
 
 export class Child {
   readonly exited: Promise<Exit>
@@ -36,7 +36,7 @@ export class Child {
 
   constructor(program: string, args: readonly string[], options: ChildOptions = {}) {
     const [command, ...rest] = [
-      ...(options.through ?? []),
+      ...(options.wrapper ?? []),
       options.node ?? process.execPath,
       ...[program, ...args],
     ]
@@ -48,18 +48,18 @@ export class Child {
     })
     this.process = child
     this.ownGroup = options.ownGroup === true
-    living.add(this)
+    liveChildren.add(this)
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      this.stdout = (this.stdout + text).slice(-OUTPUT_KEPT)
+      this.stdout = (this.stdout + text).slice(-OUTPUT_CHARS_MAX)
     })
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      this.stderr = (this.stderr + text).slice(-OUTPUT_KEPT)
+      this.stderr = (this.stderr + text).slice(-OUTPUT_CHARS_MAX)
     })
     this.exited = new Promise((resolve, reject) => {
       child.on('error', reject)
       // `close`, unlike `exit`, fires after all output has been read.
       child.on('close', (code, signal) => {
-        living.delete(this)
+        liveChildren.delete(this)
         this.ended = { code, signal }
         resolve(this.ended)
       })
@@ -90,10 +90,10 @@ export class Child {
   }
 
   /** Waits until its output contains `text`. Fails with the actual output if it exits first. */
-  async says(text: string, timeoutMs = 60_000): Promise<void> {
-    const said = (): boolean => (this.stdout + this.stderr).includes(text)
-    await eventually(`the process prints "${text}"`, () => said() || !this.running, timeoutMs)
-    if (!said()) throw new Error(`exited without printing "${text}": ${this.stdout}${this.stderr}`)
+  async waitForOutput(text: string, timeoutMs = 60_000): Promise<void> {
+    const hasPrinted = (): boolean => (this.stdout + this.stderr).includes(text)
+    await eventually(`the process prints "${text}"`, () => hasPrinted() || !this.running, timeoutMs)
+    if (!hasPrinted()) throw new Error(`exited without printing "${text}": ${this.stdout}${this.stderr}`)
   }
 
   /** Waits for it to exit. After the timeout, kills it and fails. */

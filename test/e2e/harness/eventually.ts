@@ -6,22 +6,22 @@ const POLL_MS = 25
  * Calls `poll` until its result is neither `undefined` nor `false`, and returns that result. An
  * exception counts as "not yet". After `timeoutMs`, fails with `what` and the last exception.
  */
-export async function eventually<Answer>(
+export async function eventually<Result>(
   what: string,
-  ask: () => Promise<Answer | undefined | false> | Answer | undefined | false,
+  poll: () => Promise<Result | undefined | false> | Result | undefined | false,
   timeoutMs = 30_000,
-): Promise<Answer> {
-  const giveUpAt = performance.now() + timeoutMs
+): Promise<Result> {
+  const deadline = performance.now() + timeoutMs
   let last = ''
   for (;;) {
     try {
-      const answer = await ask()
-      if (answer !== undefined && answer !== false) return answer
+      const result = await poll()
+      if (result !== undefined && result !== false) return result
       last = ''
     } catch (error) {
       last = `; last: ${error instanceof Error ? error.message : String(error)}`
     }
-    if (performance.now() > giveUpAt) {
+    if (performance.now() > deadline) {
       throw new Error(`timed out after ${timeoutMs / 1000} s waiting until ${what}${last}`)
     }
     await new Promise((wake) => setTimeout(wake, POLL_MS))

@@ -46,9 +46,9 @@ export function firstUse(findNode: () => string): void {
       ...{ cwd: directory, node },
       ownGroup: true,
     })
-    await child.says('RingKV is running: 3 nodes')
+    await child.waitForOutput('RingKV is running: 3 nodes')
     const readyMs = performance.now() - startedAt
-    await child.says('Ctrl-C stops the cluster')
+    await child.waitForOutput('Ctrl-C stops the cluster')
     console.log(`      ready after ${Math.round(readyMs)} ms`)
     return child
   }
@@ -201,7 +201,7 @@ export function firstUse(findNode: () => string): void {
   it('keeps serving when a node is killed, and restarts it on a key press', async () => {
     const [pid] = nodePids()
     process.kill(pid!, 'SIGKILL')
-    await dev.says('node 1 died: killed by SIGKILL')
+    await dev.waitForOutput('node 1 died: killed by SIGKILL')
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
     dev.type('r\n')
     await eventually('the node is back', async () => {

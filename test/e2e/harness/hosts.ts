@@ -14,7 +14,7 @@ import { Namespaces, namespacesAllowed } from './namespaces.ts'
 
 const SSHD = '/usr/sbin/sshd'
 const PROGRAMS = fileURLToPath(new URL('host-bin', import.meta.url))
-const OWN_FOLDERS = ['/etc', '/srv', '/var/tmp']
+const PRIVATE_DIRECTORIES = ['/etc', '/srv', '/var/tmp']
 /** A command prefix that kills the command when its parent exits, even by SIGKILL. */
 const WITH_PARENT = 'setpriv --pdeathsig KILL'
 /** The boot script of a host: it starts the enabled services, then sshd. */
@@ -49,9 +49,9 @@ export class Hosts {
     this.path = [PROGRAMS, dirname(node), '/usr/local/bin', '/usr/bin', '/bin'].join(':')
     this.networks = new Namespaces(count)
     process.on('exit', this.destroy)
-    this.makeKeys()
+    this.createKeys()
     for (let id = 1; id <= count; id++) {
-      this.make(id)
+      this.createHost(id)
       this.boot(id)
     }
   }
@@ -98,7 +98,7 @@ export class Hosts {
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 })
   }
 
-  private makeKeys(): void {
+  private createKeys(): void {
     for (const name of ['host', 'user']) {
       const file = join(this.folder, name)
       execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file])
@@ -115,8 +115,8 @@ export class Hosts {
     writeFileSync(this.sshConfig, `${client.join('\n')}\n`)
   }
 
-  private make(id: number): void {
-    for (const path of OWN_FOLDERS) mkdirSync(this.pathOn(id, path), { recursive: true })
+  private createHost(id: number): void {
+    for (const path of PRIVATE_DIRECTORIES) mkdirSync(this.pathOn(id, path), { recursive: true })
     execFileSync('cp', ['-a', '/etc/.', this.pathOn(id, '/etc')])
     // Give root a plain shell: this machine's shell startup files may be slow or block.
     const users = this.pathOn(id, '/etc/passwd')
@@ -136,7 +136,7 @@ export class Hosts {
     // The mounts last as long as this outer process, which boots the host for each line it reads.
     const disks = [
       'set -e',
-      ...OWN_FOLDERS.map((path) => `mount --bind '${this.pathOn(id, path)}' ${path}`),
+      ...PRIVATE_DIRECTORIES.map((path) => `mount --bind '${this.pathOn(id, path)}' ${path}`),
       // Hide this machine's shell configuration, which may be slow or wait for a lock.
       'mount -t tmpfs tmpfs /root',
       // An installation has thousands of small files, which are slow to delete from a disk.

@@ -48,7 +48,7 @@ export class LoneNode {
   spawn(flags: readonly string[], through: readonly string[] = []): Child {
     const child = new Child(kvdProgram(), ['--insecure', ...flags], {
       cwd: this.directory,
-      through,
+      wrapper: through,
     })
     this.children.push(child)
     return child
@@ -72,7 +72,7 @@ export class LoneNode {
   }
 
   /** Waits until `status` shows a problem of this kind, or no longer does. */
-  async shows(kind: string, isShown = true): Promise<void> {
+  async waitForProblem(kind: string, isShown = true): Promise<void> {
     await eventually(`status ${isShown ? 'shows' : 'is free of'} "${kind}"`, async () => {
       const { problems } = await this.admin.status()
       return problems.some((problem) => problem.kind === kind) === isShown

@@ -43,9 +43,9 @@ export class Namespaces {
       ip('link', 'add', this.name, 'type', 'bridge')
       ip('link', 'set', this.name, 'up')
       writeFileSync(`/proc/sys/net/ipv4/conf/${this.name}/route_localnet`, '1')
-      this.subnet = this.takeSubnet()
+      this.subnet = this.claimSubnet()
       ip('addr', 'add', `${this.subnet}.254/24`, 'dev', this.name)
-      for (let id = 1; id <= count; id++) this.wire(id)
+      for (let id = 1; id <= count; id++) this.connectNode(id)
     } catch (error) {
       this.remove()
       throw error
@@ -58,16 +58,16 @@ export class Namespaces {
 
   /** A command prefix that execs a program in the node's namespace, so that signals reach it. */
   enter(id: number): readonly string[] {
-    return ['ip', 'netns', 'exec', this.space(id)]
+    return ['ip', 'netns', 'exec', this.namespace(id)]
   }
 
   /** Drops all traffic to and from the node until `reconnect`. */
   isolate(id: number): void {
-    ip('link', 'set', this.space(id), 'down')
+    ip('link', 'set', this.namespace(id), 'down')
   }
 
-  mend(id: number): void {
-    ip('link', 'set', this.space(id), 'up')
+  reconnect(id: number): void {
+    ip('link', 'set', this.namespace(id), 'up')
   }
 
   readonly remove = (): void => {
@@ -78,7 +78,7 @@ export class Namespaces {
   /**
    * Claims the first free subnet. The kernel rejects a duplicate route, which makes this atomic.
    */
-  private takeSubnet(): string {
+  private claimSubnet(): string {
     for (let number = FIRST_SUBNET; ; number++) {
       const subnet = `127.${number}.0`
       try {
@@ -91,21 +91,21 @@ export class Namespaces {
     }
   }
 
-  private wire(id: number): void {
-    const space = this.space(id)
-    ip('netns', 'add', space)
-    ip('link', 'add', space, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', space)
-    ip('link', 'set', space, 'master', this.name, 'up')
-    ip('-n', space, 'addr', 'add', `${this.addressOf(id)}/24`, 'dev', 'eth0')
-    ip('-n', space, 'link', 'set', 'eth0', 'up')
-    ip('-n', space, 'link', 'set', 'lo', 'up')
-    const carry = 'echo 1 > /proc/sys/net/ipv4/conf/eth0/route_localnet'
-    ip('netns', 'exec', space, 'sh', '-c', carry)
-    ip('-n', space, 'route', 'add', `${this.subnet}.0/24`, 'dev', 'eth0', 'table', 'local')
+  private connectNode(id: number): void {
+    const namespace = this.namespace(id)
+    ip('netns', 'add', namespace)
+    ip('link', 'add', namespace, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', namespace)
+    ip('link', 'set', namespace, 'master', this.name, 'up')
+    ip('-n', namespace, 'addr', 'add', `${this.addressOf(id)}/24`, 'dev', 'eth0')
+    ip('-n', namespace, 'link', 'set', 'eth0', 'up')
+    ip('-n', namespace, 'link', 'set', 'lo', 'up')
+    const enableRouting = 'echo 1 > /proc/sys/net/ipv4/conf/eth0/route_localnet'
+    ip('netns', 'exec', namespace, 'sh', '-c', enableRouting)
+    ip('-n', namespace, 'route', 'add', `${this.subnet}.0/24`, 'dev', 'eth0', 'table', 'local')
   }
 
   /** The name of the node's namespace, and of the bridge's end of its veth pair. */
-  private space(id: number): string {
+  private namespace(id: number): string {
     return `${this.name}-${id}`
   }
 }
@@ -116,10 +116,10 @@ function removeOrphans(): void {
 }
 
 /** Removes the bridges, links and namespaces of the networks whose names match. */
-function removeAll(passes: (network: string) => boolean): void {
+function removeAll(matches: (network: string) => boolean): void {
   for (const object of ['netns', 'link']) {
     const names = read(object, 'list').match(/\brk\d+[a-z](-\d+)?/g) ?? []
-    const removed = new Set(names.filter((name) => passes(name.split('-')[0]!)))
+    const removed = new Set(names.filter((name) => matches(name.split('-')[0]!)))
     for (const name of removed) quietly(object, 'del', name)
   }
 }

@@ -41,15 +41,15 @@ export class Probes {
   private readonly put: Put
   private readonly keys: readonly string[]
   private readonly timer: NodeJS.Timeout
-  private readonly open = new Map<number, number>()
-  private asked = 0
+  private readonly inFlight = new Map<number, number>()
+  private sent = 0
   private longestMs = 0
   private failures: string[] = []
 
   constructor(put: Put, keys: readonly string[], everyMs: number) {
     this.put = put
     this.keys = keys
-    this.timer = setInterval(() => this.ask(), everyMs)
+    this.timer = setInterval(() => this.send(), everyMs)
   }
 
   /**
@@ -58,7 +58,7 @@ export class Probes {
   take(): { readonly longestMs: number; readonly failures: readonly string[] } {
     const now = performance.now()
     const { failures } = this
-    const longestMs = Math.max(this.longestMs, ...[...this.open.values()].map((at) => now - at))
+    const longestMs = Math.max(this.longestMs, ...[...this.inFlight.values()].map((at) => now - at))
     this.longestMs = 0
     this.failures = []
     return { longestMs, failures }
@@ -69,12 +69,12 @@ export class Probes {
     clearInterval(this.timer)
   }
 
-  private ask(): void {
-    const number = this.asked++
+  private send(): void {
+    const number = this.sent++
     const sinceMs = performance.now()
-    this.open.set(number, sinceMs)
+    this.inFlight.set(number, sinceMs)
     const end = (): void => {
-      this.open.delete(number)
+      this.inFlight.delete(number)
       this.longestMs = Math.max(this.longestMs, performance.now() - sinceMs)
     }
     this.put(this.keys[number % this.keys.length]!).then(end, (error: unknown) => {

@@ -66,10 +66,10 @@ function build(): void {
 }
 
 function isStale(): boolean {
-  const made = Math.min(modified(KVD), modified(KVCTL))
+  const builtAt = Math.min(modified(KVD), modified(KVCTL))
   const sources = readdirSync(join(ROOT, 'src'), { recursive: true, withFileTypes: true })
   return sources.some(
-    (entry) => entry.isFile() && modified(join(entry.parentPath, entry.name)) > made,
+    (entry) => entry.isFile() && modified(join(entry.parentPath, entry.name)) > builtAt,
   )
 }
 

@@ -50,7 +50,7 @@ export class RawClient {
     request: object,
     timeoutMs = 10_000,
   ): Promise<Response[]> {
-    const answers: Response[] = []
+    const responses: Response[] = []
     const stream = this.client.makeServerStreamRequest(
       method.path,
       (message: object) => method.requestSerialize(message as Request),
@@ -60,8 +60,8 @@ export class RawClient {
       { deadline: Date.now() + timeoutMs },
     )
     return new Promise((resolve, reject) => {
-      stream.on('data', (answer: Response) => answers.push(answer))
-      stream.on('end', () => resolve(answers))
+      stream.on('data', (response: Response) => responses.push(response))
+      stream.on('end', () => resolve(responses))
       stream.on('error', (error: ServiceError) => reject(codedError(error) ?? error))
     })
   }
@@ -112,15 +112,15 @@ function codedError(error: ServiceError): RingKvError | undefined {
   return new RingKvError(errorCodeOfWire(code), message, { operation: id ?? undefined })
 }
 
-type Answer = wire.Response.$Properties
+type SessionResponse = wire.Response.$Properties
 
 /** A session stream on which the test controls each frame. */
 export class RawSession {
   /** Resolves with the final status of the stream. */
   readonly ended: Promise<StatusObject>
   private readonly call: ClientDuplexStream<Buffer, Buffer>
-  private readonly answers = new Map<number, Answer>()
-  private readonly waiting = new Map<number, (answer: Answer) => void>()
+  private readonly responses = new Map<number, SessionResponse>()
+  private readonly waiting = new Map<number, (responseTo: SessionResponse) => void>()
   private nextId = 1
 
   constructor(call: ClientDuplexStream<Buffer, Buffer>) {
@@ -141,17 +141,17 @@ export class RawSession {
   }
 
   /** Sends one request in its own frame, and resolves with the response. */
-  ask(request: Omit<wire.Request.$Properties, 'id'>): Promise<Answer> {
+  request(request: Omit<wire.Request.$Properties, 'id'>): Promise<SessionResponse> {
     const id = this.nextId++
     this.sendBytes(encodeMessage(wire.ClientFrame, { requests: [{ ...request, id }] }))
-    return this.answer(id)
+    return this.responseTo(id)
   }
 
   /** Resolves with the response to the request with this id. */
-  answer(id: number): Promise<Answer> {
+  responseTo(id: number): Promise<SessionResponse> {
     this.nextId = Math.max(this.nextId, id + 1)
-    const answer = this.answers.get(id)
-    if (answer !== undefined) return Promise.resolve(answer)
+    const responseTo = this.responses.get(id)
+    if (responseTo !== undefined) return Promise.resolve(responseTo)
     return new Promise((resolve) => this.waiting.set(id, resolve))
   }
 
@@ -160,16 +160,16 @@ export class RawSession {
   }
 
   private received(frame: wire.ServerFrame): void {
-    for (const answer of frame.responses) {
-      const id = answer.id ?? 0
-      this.answers.set(id, answer)
-      this.waiting.get(id)?.(answer)
+    for (const responseTo of frame.responses) {
+      const id = responseTo.id ?? 0
+      this.responses.set(id, responseTo)
+      this.waiting.get(id)?.(responseTo)
     }
   }
 }
 
 /** The error code of a response, or `undefined` if it succeeded. */
-export function errorOf(answer: Answer): ErrorCode | undefined {
-  const { error } = answer
+export function errorOf(response: SessionResponse): ErrorCode | undefined {
+  const { error } = response
   return error === null || error === undefined ? undefined : errorCodeOfWire(error.code ?? 0)
 }

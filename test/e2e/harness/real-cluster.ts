@@ -74,7 +74,7 @@ export class ClusterNode {
   /** Spawns an untracked process with this node's flags plus `extra`. */
   spawn(extra: readonly string[] = []): Child {
     const through = this.network?.enter(this.id) ?? []
-    return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], { through })
+    return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], { wrapper: through })
   }
 
   /** Sends SIGKILL and waits for the exit. */
@@ -102,8 +102,8 @@ export class ClusterNode {
     this.network!.isolate(this.id)
   }
 
-  mend(): void {
-    this.network?.mend(this.id)
+  reconnect(): void {
+    this.network?.reconnect(this.id)
   }
 
   log(): string {
@@ -160,7 +160,7 @@ export class Cluster {
     for (const node of cluster.nodes) node.program = options.program
     try {
       for (const node of cluster.nodes) node.start()
-      await cluster.whole()
+      await cluster.waitUntilHealthy()
       return cluster
     } catch (error) {
       cluster.showLogs()
@@ -215,7 +215,7 @@ export class Cluster {
   }
 
   /** Waits until every node runs and reports that all shards have a leader and all nodes are up. */
-  async whole(timeoutMs = 60_000): Promise<void> {
+  async waitUntilHealthy(timeoutMs = 60_000): Promise<void> {
     const seen = new Map<number, string>()
     try {
       await eventually(
@@ -241,19 +241,19 @@ export class Cluster {
   /** Reconnects, resumes or restarts every node, and waits until the cluster is healthy. */
   async revive(): Promise<void> {
     for (const node of this.nodes) {
-      node.mend()
+      node.reconnect()
       if (node.running) node.resume()
       else node.start()
     }
-    await this.whole()
+    await this.waitUntilHealthy()
   }
 
   /** Waits until all running nodes agree on a running leader of the shard, and returns it. */
   async leaderOf(shard: number): Promise<ClusterNode> {
     return eventually(`shard ${shard} has a running leader`, async () => {
-      const asked = this.nodes.filter(({ running }) => running)
-      const answers = await Promise.all(asked.map(({ admin }) => admin.listShards()))
-      const leaders = answers.map((shards) => shards.find((it) => it.shard === shard)?.leader ?? 0)
+      const liveNodes = this.nodes.filter(({ running }) => running)
+      const responses = await Promise.all(liveNodes.map(({ admin }) => admin.listShards()))
+      const leaders = responses.map((shards) => shards.find((it) => it.shard === shard)?.leader ?? 0)
       const [leader] = leaders
       if (leader === undefined || leader === 0 || leaders.some((it) => it !== leader)) return
       return this.node(leader).running && this.node(leader)

@@ -15,7 +15,7 @@ export class SteadyLoad {
   private readonly busy = new Set<number>()
   private readonly written = new Map<number, bigint>()
   private turn = 0
-  private answers = 0
+  private successes = 0
 
   constructor(kv: RingKvClient) {
     this.kv = kv
@@ -23,15 +23,15 @@ export class SteadyLoad {
   }
 
   /** Asserts that no request has failed so far, and that at least one has succeeded. */
-  assertWell(): void {
+  assertHealthy(): void {
     assert.deepEqual(this.failures, [])
-    assert(this.answers > 0, 'no request has succeeded')
+    assert(this.successes > 0, 'no request has succeeded')
   }
 
   async stop(): Promise<void> {
     clearInterval(this.timer)
     await Promise.all(this.running)
-    this.assertWell()
+    this.assertHealthy()
   }
 
   private begin(): void {
@@ -41,7 +41,7 @@ export class SteadyLoad {
     this.busy.add(key)
     const request = this.request(key)
       .then(() => {
-        this.answers++
+        this.successes++
       })
       .catch((error: unknown) => void this.failures.push(String(error)))
       .finally(() => {

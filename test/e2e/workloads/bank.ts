@@ -89,10 +89,10 @@ export class Bank extends Workload {
     const balances = await this.outcomes.read(read)
     if (balances === undefined) return
     this.sums++
-    this.balanced(balances)
+    this.assertBalanced(balances)
   }
 
-  private balanced(balances: readonly (bigint | undefined)[]): void {
+  private assertBalanced(balances: readonly (bigint | undefined)[]): void {
     assert(
       balances.length === this.accounts.length &&
         balances.every((balance) => balance !== undefined && balance >= 0n) &&
@@ -123,8 +123,8 @@ export class Bank extends Workload {
 
   async check(kv: RingKvClient): Promise<void> {
     this.outcomes.check()
-    this.balanced(await this.byTransaction(kv))
-    this.balanced(await this.byTimestamp(kv))
-    this.balanced(await this.byScan(kv))
+    this.assertBalanced(await this.byTransaction(kv))
+    this.assertBalanced(await this.byTimestamp(kv))
+    this.assertBalanced(await this.byScan(kv))
   }
 }

@@ -9,13 +9,13 @@ export class Counters extends Workload {
   private readonly keys: readonly string[]
   private readonly sums: number[]
   /** The values that increments returned, per counter. No two may be equal. */
-  private readonly answered: Set<bigint>[]
+  private readonly returned: Set<bigint>[]
 
   constructor(kv: RingKvClient, prefix: string, counters: number, writersEach: number) {
     super(kv)
     this.keys = Array.from({ length: counters }, (_, index) => `${prefix}${index}`)
     this.sums = this.keys.map(() => 0)
-    this.answered = this.keys.map(() => new Set())
+    this.returned = this.keys.map(() => new Set())
     for (let counter = 0; counter < counters; counter++) {
       for (let writer = 0; writer < writersEach; writer++) this.spawn(() => this.step(counter))
     }
@@ -29,8 +29,8 @@ export class Counters extends Workload {
     const fate = await this.outcomes.fateOf(this.kv, async () => {
       const { value } = await this.kv.increment(this.keys[counter]!)
       if (value === undefined) return
-      assert(!this.answered[counter]!.has(value), `two increments returned ${value}`)
-      this.answered[counter]!.add(value)
+      assert(!this.returned[counter]!.has(value), `two increments returned ${value}`)
+      this.returned[counter]!.add(value)
     })
     if (fate === 'happened') this.sums[counter]!++
   }

@@ -12,7 +12,7 @@ import {
 import { eventually } from '../harness/eventually.ts'
 
 /** Error codes that guarantee that a write was not applied. */
-const NOTHING_HAPPENED: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const DEFINITE_FAILURES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'DEADLINE',
   'NO_QUORUM',
   'RETRY',
@@ -45,11 +45,11 @@ export class Outcomes {
       this.count('OK')
       return 'happened'
     } catch (error) {
-      this.note(error)
+      this.recordError(error)
       if (!isOutcomeUnknown(error)) return 'did not happen'
       return await this.resolve(kv, error.details!)
     } finally {
-      this.took(startedAt)
+      this.recordDuration(startedAt)
     }
   }
 
@@ -61,10 +61,10 @@ export class Outcomes {
       this.count('read')
       return result
     } catch (error) {
-      this.note(error)
+      this.recordError(error)
       return undefined
     } finally {
-      this.took(startedAt)
+      this.recordDuration(startedAt)
     }
   }
 
@@ -79,7 +79,7 @@ export class Outcomes {
     return `${counts.join(', ')}, slowest ${Math.round(this.slowestMs)} ms${examples.join('')}`
   }
 
-  private took(startedAt: number): void {
+  private recordDuration(startedAt: number): void {
     this.slowestMs = Math.max(this.slowestMs, performance.now() - startedAt)
   }
 
@@ -93,11 +93,11 @@ export class Outcomes {
     return outcome === 'committed' ? 'happened' : 'did not happen'
   }
 
-  private note(error: unknown): void {
+  private recordError(error: unknown): void {
     if (error instanceof RingKvError) {
       this.count(error.code)
       this.examples.set(error.code, error.message)
-      if (NOTHING_HAPPENED.has(error.code) || isOutcomeUnknown(error)) return
+      if (DEFINITE_FAILURES.has(error.code) || isOutcomeUnknown(error)) return
     }
     this.unexpected.push(error instanceof Error ? (error.stack ?? error.message) : String(error))
   }

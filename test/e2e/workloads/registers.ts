@@ -5,12 +5,12 @@ import {
   checkLinearizable,
   registerModel,
   type Operation,
-  type RegisterAnswer,
+  type RegisterResponse,
   type RegisterCall,
 } from '../../checkers/index.ts'
 import { Workload } from './workload.ts'
 
-type Registered = Operation<RegisterCall, RegisterAnswer>
+type Registered = Operation<RegisterCall, RegisterResponse>
 
 export class Registers extends Workload {
   private readonly keys: readonly string[]
@@ -32,7 +32,7 @@ export class Registers extends Workload {
       const value = id
       const fate = await this.outcomes.fateOf(this.kv, () => this.kv.put(key, String(value)))
       const outcome: Registered['outcome'] =
-        fate === 'happened' ? { type: 'ok', answer: { f: 'write' } } : { type: 'fail' }
+        fate === 'happened' ? { type: 'ok', response: { f: 'write' } } : { type: 'fail' }
       const call = { f: 'write', value } as const
       this.operations.push({ ...common, call, outcome, end: performance.now() })
       return
@@ -40,7 +40,7 @@ export class Registers extends Workload {
     const read = await this.outcomes.read(async () => ({ entry: await this.kv.get(key) }))
     if (read === undefined) return
     const value = read.entry === undefined ? null : Number(read.entry.value)
-    const outcome = { type: 'ok', answer: { f: 'read', value } } as const
+    const outcome = { type: 'ok', response: { f: 'read', value } } as const
     this.operations.push({ ...common, call: { f: 'read' }, outcome, end: performance.now() })
   }
 

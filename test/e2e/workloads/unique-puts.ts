@@ -5,8 +5,8 @@ import { Workload } from './workload.ts'
 
 export class UniquePuts extends Workload {
   private readonly prefix: string
-  private readonly happened = new Map<string, string>()
-  private readonly refused = new Set<string>()
+  private readonly applied = new Map<string, string>()
+  private readonly rejected = new Set<string>()
   private next = 0
 
   constructor(kv: RingKvClient, prefix: string, writers: number) {
@@ -16,7 +16,7 @@ export class UniquePuts extends Workload {
   }
 
   get acknowledged(): number {
-    return this.happened.size
+    return this.applied.size
   }
 
   private async step(): Promise<void> {
@@ -24,24 +24,24 @@ export class UniquePuts extends Workload {
     const key = `${this.prefix}${number}`
     const value = `value ${number}`
     const fate = await this.outcomes.fateOf(this.kv, () => this.kv.put(key, value))
-    if (fate === 'happened') this.happened.set(key, value)
-    else this.refused.add(key)
+    if (fate === 'happened') this.applied.set(key, value)
+    else this.rejected.add(key)
   }
 
   async check(kv: RingKvClient): Promise<void> {
     this.outcomes.check()
     const found = new Map<string, unknown>()
     for await (const { key, value } of kv.scan({ prefix: this.prefix })) found.set(key, value)
-    const lost = [...this.happened].filter(([key, value]) => found.get(key) !== value)
+    const lost = [...this.applied].filter(([key, value]) => found.get(key) !== value)
     assert.deepEqual(lost, [], 'acknowledged puts are lost')
-    const ghosts = [...this.refused].filter((key) => found.has(key))
-    assert.deepEqual(ghosts, [], 'rejected puts were applied')
-    assert.equal(found.size, this.happened.size)
-    const keys = [...this.happened.keys()]
+    const unexpected = [...this.rejected].filter((key) => found.has(key))
+    assert.deepEqual(unexpected, [], 'rejected puts were applied')
+    assert.equal(found.size, this.applied.size)
+    const keys = [...this.applied.keys()]
     const entries = await kv.getMany(keys)
     assert.deepEqual(
       entries.map((entry) => entry?.value),
-      keys.map((key) => this.happened.get(key)),
+      keys.map((key) => this.applied.get(key)),
     )
   }
 }

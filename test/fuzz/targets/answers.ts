@@ -13,7 +13,7 @@ import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Target } from '../target.ts'
 import { message } from './message.ts'
 
-export const ANSWER_TARGETS: readonly Target[] = [
+export const RESPONSE_TARGETS: readonly Target[] = [
   message('PartitionRule', wire.PartitionRule, [decodePartitionRule], decodePartitionRule),
   message('Conflict', wire.Conflict, [decodeConflict], decodeConflict),
   message('LoggedConflict', wire.LoggedConflict, [decodeLogged], decodeLogged),

@@ -1,5 +1,5 @@
 import type { Target } from '../target.ts'
-import { ANSWER_TARGETS } from './answers.ts'
+import { RESPONSE_TARGETS } from './answers.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
 import { REQUEST_TARGETS } from './requests.ts'
@@ -10,7 +10,7 @@ import { TEXT_TARGETS } from './texts.ts'
 /** Add each new decoder to one of these lists; test/fuzz/fuzz.test.ts enforces it. */
 export const TARGETS: readonly Target[] = [
   ...REQUEST_TARGETS,
-  ...ANSWER_TARGETS,
+  ...RESPONSE_TARGETS,
   ...PEER_TARGETS,
   ...SHARD_TARGETS,
   ...PLACEMENT_TARGETS,

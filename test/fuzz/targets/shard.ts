@@ -121,7 +121,7 @@ export const SHARD_TARGETS: readonly Target[] = [
     covers: [decodeChunk],
     form: 'bytes',
     sample: (random) => encodeChunk(sampleRows(tableBounds('heads')).slice(random.integer(0, 9))),
-    reseal: (bytes) => {
+    fixChecksum: (bytes) => {
       const end = bytes.length - 4
       if (end >= 0) bytes.writeUInt32BE(crc32(bytes.subarray(0, end)), end)
     },

@@ -99,7 +99,7 @@ export const STORAGE_TARGETS: readonly Target[] = [
     covers: [decodeFileHeader],
     form: 'bytes',
     sample: logFile,
-    reseal: (bytes) => {
+    fixChecksum: (bytes) => {
       if (bytes.length < FIRST_FRAME_OFFSET + 16) return
       const length = bytes.readUInt32BE(FIRST_FRAME_OFFSET)
       const frame = bytes.subarray(FIRST_FRAME_OFFSET, FIRST_FRAME_OFFSET + length)
@@ -119,8 +119,8 @@ export const STORAGE_TARGETS: readonly Target[] = [
     form: 'json',
     sample: () => {
       const named = { formatVersion: 2, clusterId: 'c', nodeId: 1, directoryId: 'd' }
-      const founding = { members: [{ node: 1, address: 'a:1' }], replicas: 1, initialShards: 1 }
-      return Buffer.from(JSON.stringify({ ...named, bootCounter: 3, founding }))
+      const bootstrap = { members: [{ node: 1, address: 'a:1' }], replicas: 1, initialShards: 1 }
+      return Buffer.from(JSON.stringify({ ...named, bootCounter: 3, founding: bootstrap }))
     },
     decode: (bytes) => opened('node.json', bytes),
   },

@@ -20,7 +20,7 @@ import {
 } from '../../../src/security/invitation.ts'
 import { systemClock } from '../../../src/base/clock.ts'
 import { timestamp } from '../../../src/base/ids.ts'
-import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 import { oneOf, type Target } from '../target.ts'
 
 const EXAMPLE = readFileSync('deploy/cluster.example.yaml')
@@ -71,7 +71,7 @@ const SCRIPTS = ['put a 1 --int\nincr a 5\nget a', 'if a exists\ndel b\nelse\npu
  * seed.
  */
 async function madeCertificates(): Promise<readonly Buffer[]> {
-  const room = new CertificateRoom()
+  const room = new CertificateSandbox()
   try {
     await room.store().createAuthority('test', DAY_MS)
     await room.store().create({ user: 'ada' }, DAY_MS)

@@ -1,7 +1,7 @@
 /** Authentication and role-based access control in a secure cluster. */
 import type { MutantGroup } from '../mutant.ts'
 
-const RIGHTS = 'test/server/access/rights.test.ts'
+const PERMISSIONS = 'test/server/access/rights.test.ts'
 const CLUSTER = 'test/cluster/access.test.ts'
 const INVITATIONS = 'test/cluster/invitations.test.ts'
 const RULES = 'test/placement/access.test.ts'
@@ -17,7 +17,7 @@ export const ACCESS_GROUP: MutantGroup = {
       where: 'src/placement/rights.ts',
       find: 'if (startsWith(start, prefix.start) && isWithin(end, prefix.end)) return true',
       put: 'if (startsWith(start, prefix.start)) return true',
-      caughtBy: { tests: [RIGHTS] },
+      caughtBy: { tests: [PERMISSIONS] },
     },
     {
       name: 'sessions-outlive-permissions',

@@ -4,7 +4,7 @@ import type { MutantGroup } from '../mutant.ts'
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const OUTCOMES = 'test/shard/state/outcomes.test.ts'
 
-export const IDENTITY: MutantGroup = {
+export const DEDUPLICATION: MutantGroup = {
   title: 'Deduplication of writes',
   mutants: [
     {
@@ -342,7 +342,7 @@ export const LOCKS: MutantGroup = {
   ],
 }
 
-export const STAMPS: MutantGroup = {
+export const TIMESTAMPS: MutantGroup = {
   title: 'Timestamps and the read-timestamp bound',
   mutants: [
     {

@@ -6,7 +6,7 @@ const COORDINATOR = 'test/txn/coordinator.test.ts'
 const RECOVERY = 'test/txn/recovery.test.ts'
 const EXPLORER = 'test/txn/commit-explorer.test.ts'
 const READ_TIMESTAMPS = 'test/cluster/read-timestamps.test.ts'
-const TWICE = 'test/cluster/sent-twice.test.ts'
+const RESENDS = 'test/cluster/sent-twice.test.ts'
 
 export const COMMIT: MutantGroup = {
   title: 'Cross-shard commit',
@@ -206,7 +206,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/txn/recovery.ts',
       find: "ABORT_CODES.find((code) => code === refusal.code) ?? 'RETRY'",
       put: "ABORT_CODES.find((code) => code === 'RETRY')!",
-      caughtBy: { tests: [TWICE] },
+      caughtBy: { tests: [RESENDS] },
     },
     {
       name: 'duplicate-gets-fresh-results',
@@ -214,7 +214,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/server/gateway/several-run.ts',
       find: 'if (written === undefined) call.repeat(outcome)',
       put: 'if (written === undefined) call.happened({ succeeded, results: [], timestamp: at })',
-      caughtBy: { tests: [TWICE] },
+      caughtBy: { tests: [RESENDS] },
     },
     {
       name: 'reading-branch-leaves-no-record',
@@ -222,7 +222,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/server/gateway/transaction-plan.ts',
       find: 'if (isReadOnly({ then, otherwise })) {',
       put: 'if (!operations.some(isWrite)) {',
-      caughtBy: { tests: [TWICE] },
+      caughtBy: { tests: [RESENDS] },
     },
     {
       name: 'stray-prepares-not-aborted',

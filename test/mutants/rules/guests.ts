@@ -1,7 +1,7 @@
 /** Limits on the resources that clients can use, and the required audit log. */
 import type { MutantGroup } from '../mutant.ts'
 
-export const GUESTS: MutantGroup = {
+export const CONNECTION_LIMITS: MutantGroup = {
   title: 'Connection limits and audit',
   mutants: [
     {

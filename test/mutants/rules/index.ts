@@ -1,7 +1,7 @@
 /** All mutants by subject, and the safety rules that have no mutant, each with the reason. */
 import type { MutantGroup } from '../mutant.ts'
 import { ACCESS_GROUP } from './access.ts'
-import { IDENTITY, LOCKS, STAMPS } from './apply.ts'
+import { DEDUPLICATION, LOCKS, TIMESTAMPS } from './apply.ts'
 import { CERTIFICATES_GROUP } from './certificates.ts'
 import { CLIENTS } from './clients.ts'
 import { CLOCKS } from './clocks.ts'
@@ -9,7 +9,7 @@ import { COMMIT } from './commit.ts'
 import { CONFLICTS } from './conflicts.ts'
 import { CONSENSUS } from './consensus.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
-import { GUESTS } from './guests.ts'
+import { CONNECTION_LIMITS } from './guests.ts'
 import { PROCESS_GROUP } from './process.ts'
 import { KEYSPACES } from './keyspaces.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
@@ -27,9 +27,9 @@ import { WATCHES_GROUP } from './watches.ts'
 export const GROUPS: readonly MutantGroup[] = [
   CONSENSUS,
   STORAGE,
-  IDENTITY,
+  DEDUPLICATION,
   LOCKS,
-  STAMPS,
+  TIMESTAMPS,
   CLOCKS,
   COMMIT,
   CONFLICTS,
@@ -47,7 +47,7 @@ export const GROUPS: readonly MutantGroup[] = [
   CERTIFICATES_GROUP,
   VERSIONS,
   ACCESS_GROUP,
-  GUESTS,
+  CONNECTION_LIMITS,
   PROCESS_GROUP,
   CLIENTS,
 ]

@@ -15,7 +15,7 @@ import { readCredentials } from '../../../src/security/credentials.ts'
 import { DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
 import { clientLimitsOf } from '../../../src/server/process/guests.ts'
 import { planOpenFiles } from '../../../src/server/process/open-files.ts'
-import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 
 const ignore = (): void => undefined
 const asIs = (bytes: Buffer): Buffer => bytes
@@ -30,22 +30,22 @@ function statusOf(client: Client, { path }: { readonly path: string }): Promise<
 
 describe('the connection limiter with TLS', () => {
   const clients: Client[] = []
-  let room: CertificateRoom
+  let directory: CertificateSandbox
   const servers: IsolatingServer[] = []
   let served = 0
-  const of = (name: string) => readCredentials(room.files(name), Date.now())
+  const of = (name: string) => readCredentials(directory.files(name), Date.now())
 
   before(async () => {
-    room = new CertificateRoom()
-    await room.store().createAuthority('test', DAY_MS)
-    await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
-    await room.store().create({ user: 'ada' }, DAY_MS)
+    directory = new CertificateSandbox()
+    await directory.store().createAuthority('test', DAY_MS)
+    await directory.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    await directory.store().create({ user: 'ada' }, DAY_MS)
   })
 
   after(() => {
     for (const client of clients) client.close()
     for (const server of servers) server.forceShutdown()
-    room.remove()
+    directory.remove()
   })
 
   /** Returns its port. */
@@ -94,7 +94,7 @@ describe('the connection limiter with TLS', () => {
     )
     clients.push(first!, second!)
     assert.equal(await statusOf(first!, KV_SERVICE.Get), status.OK)
-    const admin = new AdminClient([address], { tls: room.files('client-ada'), timeoutMs: 15_000 })
+    const admin = new AdminClient([address], { tls: directory.files('client-ada'), timeoutMs: 15_000 })
     await admin.status().finally(() => admin.close())
     assert.equal(admin.clusterId, 'test')
     assert.equal(await statusOf(second!, KV_SERVICE.Session), status.RESOURCE_EXHAUSTED)

@@ -8,18 +8,18 @@ import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
 import { readCredentials } from '../../../src/security/credentials.ts'
 import { useGrpcNodes } from '../../client/grpc-node.ts'
-import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 import { until } from '../support.ts'
 
 describe('a dialed connection', () => {
   const { start, closing } = useGrpcNodes()
 
   it('has byte counters that keep rising on both sides after a TLS handshake', async () => {
-    const room = new CertificateRoom()
-    closing({ close: () => room.remove() })
-    await room.store().createAuthority('test', DAY_MS)
-    await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
-    const material = readCredentials(room.files('node-127.0.0.1'), Date.now())
+    const directory = new CertificateSandbox()
+    closing({ close: () => directory.remove() })
+    await directory.store().createAuthority('test', DAY_MS)
+    await directory.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    const material = readCredentials(directory.files('node-127.0.0.1'), Date.now())
     const node = await start('own', { credentials: new TlsServerCredentials(material) })
     const connection = closing(dial(node.address, channelCredentials(material), 1 << 20))
     const { path, requestSerialize, responseDeserialize } = KV_SERVICE.Session

@@ -23,7 +23,7 @@ import { DEFAULT_SESSION_LIMITS } from '../../../src/net/session/session-server.
 import { ERROR_TRAILER } from '../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import { readCredentials } from '../../../src/security/credentials.ts'
-import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 import { listen, RecordingLog, until } from '../support.ts'
 
 const MIB = 2 ** 20
@@ -98,9 +98,9 @@ describe('a server with misbehaving clients', () => {
         opened: () => undefined,
         closed: () => undefined,
         request: (from, { id, get }) => {
-          const answer = () => from.respond(id, { get: { row: { value: { bytes: VALUE } } } })
-          if (Buffer.from(get!.key!).toString() === 'hold') held.push(answer)
-          else answer()
+          const response = () => from.respond(id, { get: { row: { value: { bytes: VALUE } } } })
+          if (Buffer.from(get!.key!).toString() === 'hold') held.push(response)
+          else response()
         },
       },
       {
@@ -135,13 +135,13 @@ describe('a server with misbehaving clients', () => {
         ...([path, requestSerialize, responseDeserialize] as const),
         new wire.GetRequest({ key: Buffer.from(key) }),
         new Metadata(),
-        (error, answer) => (error === null ? resolve(answer) : reject(error)),
+        (error, response) => (error === null ? resolve(response) : reject(error)),
       )
     })
   }
 
   /** Opens a connection that sends these bytes, and reports how it ends. */
-  function say(bytes: string | Buffer = ''): {
+  function connectAndSend(bytes: string | Buffer = ''): {
     readonly socket: Socket
     readonly end: Promise<unknown>
   } {
@@ -176,8 +176,8 @@ describe('a server with misbehaving clients', () => {
 
   it('closes connections that send nothing, half a preface, garbage or HTTP/1', async () => {
     const greeting = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
-    const silent = [say(), say(greeting.slice(0, 9)), say(greeting)]
-    await Promise.all([say(Buffer.alloc(99, 0xee)).end, say('GET / HTTP/1.1\r\n\r\n').end])
+    const silent = [connectAndSend(), connectAndSend(greeting.slice(0, 9)), connectAndSend(greeting)]
+    await Promise.all([connectAndSend(Buffer.alloc(99, 0xee)).end, connectAndSend('GET / HTTP/1.1\r\n\r\n').end])
     timeouts.pass(GREETING_MS)
     await Promise.all(silent.map(({ end }) => end))
     await get()
@@ -303,11 +303,11 @@ describe('a server with misbehaving clients', () => {
   })
 
   it('accepts nodes even if clients at the same address have used all their connections', async () => {
-    const room = new CertificateRoom()
-    await room.store().createAuthority('test', DAY_MS)
-    await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
-    await room.store().create({ user: 'ada' }, DAY_MS)
-    const of = (name: string) => readCredentials(room.files(name), Date.now())
+    const directory = new CertificateSandbox()
+    await directory.store().createAuthority('test', DAY_MS)
+    await directory.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    await directory.store().create({ user: 'ada' }, DAY_MS)
+    const of = (name: string) => readCredentials(directory.files(name), Date.now())
     server.forceShutdown()
     const guard = makeServer()
     const port = await new Promise<number>((resolve) => {
@@ -331,16 +331,16 @@ describe('a server with misbehaving clients', () => {
     again!.close()
     // A certificate that is not signed by the cluster's CA can claim to be a node's.
     await until(() => guard.connectionCount === 0)
-    await room.store('other', Date.now(), 'forged').createAuthority('other', DAY_MS)
-    await room.store('other', Date.now(), 'forged').create({ hosts: ['127.0.0.1'] }, DAY_MS)
-    const forged = readCredentials(room.files('node-127.0.0.1', 'forged'), Date.now())
+    await directory.store('other', Date.now(), 'forged').createAuthority('other', DAY_MS)
+    await directory.store('other', Date.now(), 'forged').create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    const forged = readCredentials(directory.files('node-127.0.0.1', 'forged'), Date.now())
     const { ca } = of('client-ada')
     const posing = Array.from({ length: PER_ADDRESS + 1 }, () =>
       dial(`127.0.0.1:${port}`, channelCredentials({ ...forged, ca }), MIB),
     )
-    const answers = await Promise.allSettled(posing.map((client) => get('k', client)))
+    const responses = await Promise.allSettled(posing.map((client) => get('k', client)))
     for (const client of posing) client.close()
-    assert(answers.some(({ status }) => status === 'rejected'))
-    room.remove()
+    assert(responses.some(({ status }) => status === 'rejected'))
+    directory.remove()
   })
 })

@@ -23,7 +23,7 @@ const methodOf = (name: string) => ({
 const NODE = { hosts: ['127.0.0.1'] }
 
 describe('a server on a grpc-js that reports unverified certificates', () => {
-  const life = { nowMs: Date.now(), forMs: DAY_MS }
+  const lifetime = { nowMs: Date.now(), forMs: DAY_MS }
   const revocations = new Revocations(systemScheduler)
   const server = new Server()
   let trusted: Pair
@@ -37,8 +37,8 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
       const socket = receivingOf(this).stream.session!.socket as TLSSocket
       return { transportSecurityType: 'ssl', sslPeerCertificate: socket.getPeerCertificate() }
     })
-    trusted = await createAuthority('test', life)
-    foreign = await createAuthority('test', life)
+    trusted = await createAuthority('test', lifetime)
+    foreign = await createAuthority('test', lifetime)
     const whoAmI: handleUnaryCall<Buffer, Buffer> = (call, done) => {
       done(null, Buffer.from(credentialsOf(call).certificate ?? 'anonymous'))
     }
@@ -48,7 +48,7 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
       service,
       forNodesOnly<typeof service>({ Peer: whoAmI }, () => undefined, revocations),
     )
-    const own = { ca: trusted.certificate, ...(await issue(trusted, NODE, life)) }
+    const own = { ca: trusted.certificate, ...(await issue(trusted, NODE, lifetime)) }
     address = await new Promise<string>((resolve, reject) => {
       server.bindAsync('127.0.0.1:0', new TlsServerCredentials(own), (error, port) => {
         if (error === null) resolve(`127.0.0.1:${port}`)
@@ -77,17 +77,17 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
 
   it('accepts a user only with a current certificate of a trusted CA', async () => {
     const admin = { user: 'admin' }
-    const expired = { nowMs: life.nowMs - 2 * DAY_MS, forMs: DAY_MS }
-    assert.equal(await call('User', await issue(trusted, admin, life)), 'admin')
-    assert.equal(await call('User', await issue(foreign, admin, life)), 'anonymous')
+    const expired = { nowMs: lifetime.nowMs - 2 * DAY_MS, forMs: DAY_MS }
+    assert.equal(await call('User', await issue(trusted, admin, lifetime)), 'admin')
+    assert.equal(await call('User', await issue(foreign, admin, lifetime)), 'anonymous')
     assert.equal(await call('User', await issue(trusted, admin, expired)), 'anonymous')
-    assert.equal(await call('User', await createAuthority('admin', life)), 'anonymous')
+    assert.equal(await call('User', await createAuthority('admin', lifetime)), 'anonymous')
     assert.equal(await call('User'), 'anonymous')
   })
 
   it('accepts a node only with a certificate of a trusted CA', async () => {
-    assert.equal(await call('Peer', await issue(trusted, NODE, life)), 'node')
-    assert.equal(await call('Peer', await issue(foreign, NODE, life)), status.PERMISSION_DENIED)
+    assert.equal(await call('Peer', await issue(trusted, NODE, lifetime)), 'node')
+    assert.equal(await call('Peer', await issue(foreign, NODE, lifetime)), status.PERMISSION_DENIED)
     assert.equal(await call('Peer'), status.PERMISSION_DENIED)
   })
 

@@ -43,9 +43,9 @@ describe('the queue of forwarded requests', () => {
       ...{ shard: shardId(1), rangeEpoch: 1, timeoutMs, log: false, relay: false },
       ...{ command: undefined, read: undefined, [kind]: new Uint8Array(bytes) },
     }
-    queue.add(request, (answer) => {
-      if (answer.kind !== 'error') responses.push(answer.kind)
-      else responses.push(errorCodeOfWire(answer.code) + (answer.maybeLogged ? ' maybe' : ''))
+    queue.add(request, (response) => {
+      if (response.kind !== 'error') responses.push(response.kind)
+      else responses.push(errorCodeOfWire(response.code) + (response.maybeLogged ? ' maybe' : ''))
     })
     return responses
   }

@@ -59,7 +59,7 @@ import type { Survivor } from '../../../src/net/peer/survivor-codec.ts'
 import { message } from '../../../src/raft/messages.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
 
-type Respond = (answer: ForwardResponse) => void
+type Respond = (response: ForwardResponse) => void
 
 const USE = { keyspace: keyspaceId(3), keys: 4, bytes: 2 ** 41, historyBytes: 2 ** 42 }
 
@@ -128,7 +128,7 @@ const HEARTBEAT: StatusReport = {
   full: true,
 }
 
-const ANSWER: StatusReportResponse = {
+const RESPONSE: StatusReportResponse = {
   notLeader: true,
   leader: nodeId(3),
   wantFull: true,
@@ -198,7 +198,7 @@ const CHECK_REPORT: CheckReport = {
 /** A scripted node that records what it receives. */
 class ScriptedNode implements NodeHandlers {
   readonly clocks: number[] = []
-  readonly beats: { from: NodeId; beat: PeerHeartbeat }[] = []
+  readonly peerHeartbeats: { from: NodeId; beat: PeerHeartbeat }[] = []
   readonly envelopes: { from: NodeId; envelope: RaftEnvelope }[] = []
   readonly lost: NodeId[] = []
   readonly requests: ForwardRequest[] = []
@@ -219,8 +219,8 @@ class ScriptedNode implements NodeHandlers {
     this.clocks.push(reading)
   }
 
-  peerHeartbeat(from: NodeId, beat: PeerHeartbeat): void {
-    this.beats.push({ from, beat })
+  peerHeartbeat(from: NodeId, heartbeat: PeerHeartbeat): void {
+    this.peerHeartbeats.push({ from, beat: heartbeat })
   }
 
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void {
@@ -242,7 +242,7 @@ class ScriptedNode implements NodeHandlers {
 
   statusReport(heartbeat: StatusReport): StatusReportResponse {
     this.heartbeats.push(heartbeat)
-    return ANSWER
+    return RESPONSE
   }
 
   reports(): ClusterReports {
@@ -488,10 +488,10 @@ describe('grpc transport', () => {
         heldMicros: 5,
       },
     }
-    const standing = { stopping: false, diskFull: true, diskStalled: false, resting: false }
+    const healthFlags = { stopping: false, diskFull: true, diskStalled: false, resting: false }
     const empty: PeerHeartbeat = {
       bootId: 'boot',
-      healthFlags: standing,
+      healthFlags,
       heartbeats: none,
       heartbeatResponses: none,
       announcements: undefined,
@@ -502,10 +502,10 @@ describe('grpc transport', () => {
     one.transport.sendRaft(two.id, envelope(3))
     one.transport.sendPeerHeartbeat(two.id, empty)
     one.transport.sendPeerHeartbeat(nodeId(9), empty)
-    await until(() => two.handlers.beats.length === 2)
+    await until(() => two.handlers.peerHeartbeats.length === 2)
     assert.deepEqual(
-      two.handlers.beats.map(({ from, beat }) => ({ from, beat })),
-      [full, empty].map((beat) => ({ from: one.id, beat })),
+      two.handlers.peerHeartbeats.map(({ from, beat: heartbeat }) => ({ from, beat: heartbeat })),
+      [full, empty].map((heartbeat) => ({ from: one.id, beat: heartbeat })),
     )
     assert.equal(two.handlers.envelopes.length, 1)
     assert.equal(one.transport.counters.raftDropped, 1, 'there is no node 9')
@@ -557,8 +557,8 @@ describe('grpc transport', () => {
       )
       const wanted = { shard: shardId(1), replica: replicaId(1), resume: undefined }
       await assert.rejects(foreign.transport.fetchSnapshot(one.id, wanted), /cluster-a/)
-      const answer = await ask(foreign, one)
-      assert.ok(answer.kind === 'error' && !answer.maybeLogged)
+      const response = await ask(foreign, one)
+      assert.ok(response.kind === 'error' && !response.maybeLogged)
       assert.equal(one.handlers.requests.length, 0)
     })
 
@@ -602,7 +602,7 @@ describe('grpc transport', () => {
       const again = await start(2, { port, address, bootId: 'second-boot' })
       again.transport.setPeer(one.id, one.address)
       await until(() => streamsUp(again) === 2 && streamsUp(one) === 4)
-      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), ANSWER)
+      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), RESPONSE)
     })
 
     it('is found even if the newest known address is wrong', async () => {
@@ -612,7 +612,7 @@ describe('grpc transport', () => {
       one.transport.setPeer(two.id, three.address)
       await until(() => streamsUp(one) === 2)
       one.transport.setPeer(two.id, '127.0.0.1:1')
-      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), ANSWER)
+      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), RESPONSE)
       assert.equal(three.handlers.heartbeats.length, 0)
     })
   })
@@ -626,12 +626,12 @@ describe('grpc transport', () => {
         if (held.length === 500) for (const late of held.reverse()) late()
       }
       const texts = Array.from({ length: 500 }, (_, i) => `command-${i}`)
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         texts.map((text) => ask(one, two, { command: Buffer.from(text) })),
       )
-      answers.forEach((answer, at) => {
-        assert.ok(answer.kind === 'reply')
-        assert.equal(Buffer.from(answer.reply).toString(), texts[at])
+      responses.forEach((response, at) => {
+        assert.ok(response.kind === 'reply')
+        assert.equal(Buffer.from(response.reply).toString(), texts[at])
       })
       assert.ok(two.handlers.clocks.includes(1000) && one.handlers.clocks.includes(2000))
     })
@@ -648,7 +648,7 @@ describe('grpc transport', () => {
 
     it('return rejections intact', async () => {
       const [one, two] = await pair()
-      const refusal: ForwardResponse = {
+      const rejection: ForwardResponse = {
         kind: 'error',
         code: ERROR_TABLE.NOT_LEADER.wire,
         message: 'ask node 3',
@@ -657,18 +657,18 @@ describe('grpc transport', () => {
         leaderTerm: 7,
         maybeLogged: true,
       }
-      two.handlers.answer = (_request, respond) => respond(refusal)
-      assert.deepEqual(await ask(one, two), refusal)
+      two.handlers.answer = (_request, respond) => respond(rejection)
+      assert.deepEqual(await ask(one, two), rejection)
     })
 
     it('end at their deadline, and a late response is ignored', async () => {
       const [one, two] = await pair()
       let late: Respond | undefined
       two.handlers.answer = (_request, respond) => (late = respond)
-      const answer = await ask(one, two, { timeoutMs: 60 })
-      assert.ok(answer.kind === 'error')
-      assert.equal(answer.code, ERROR_TABLE.DEADLINE.wire)
-      assert.equal(answer.maybeLogged, true)
+      const response = await ask(one, two, { timeoutMs: 60 })
+      assert.ok(response.kind === 'error')
+      assert.equal(response.code, ERROR_TABLE.DEADLINE.wire)
+      assert.equal(response.maybeLogged, true)
       late!({ kind: 'reply', reply: Buffer.from('late'), leaderTerm: 3 })
       two.handlers.answer = (_request, respond) =>
         respond({ kind: 'reply', reply: Buffer.from('x'), leaderTerm: 3 })
@@ -683,23 +683,23 @@ describe('grpc transport', () => {
       const read = ask(one, two, { command: undefined, read: Buffer.from('r') })
       await until(() => two.handlers.requests.length === 2)
       stop(two)
-      const answers = await Promise.all([command, read])
-      for (const answer of answers) {
-        assert.ok(answer.kind === 'error')
-        assert.equal(answer.code, ERROR_TABLE.NO_QUORUM.wire)
+      const responses = await Promise.all([command, read])
+      for (const response of responses) {
+        assert.ok(response.kind === 'error')
+        assert.equal(response.code, ERROR_TABLE.NO_QUORUM.wire)
       }
       assert.deepEqual(
-        answers.map((answer) => answer.kind === 'error' && answer.maybeLogged),
+        responses.map((response) => response.kind === 'error' && response.maybeLogged),
         [true, false],
       )
     })
 
     it('cannot have been logged if they were never sent', async () => {
       const [one, two] = await pair()
-      const answer = ask(one, two)
+      const response = ask(one, two)
       one.transport.close()
-      const refused = await answer
-      assert.ok(refused.kind === 'error' && !refused.maybeLogged)
+      const rejected = await response
+      assert.ok(rejected.kind === 'error' && !rejected.maybeLogged)
       assert.equal(two.handlers.requests.length, 0)
     })
 
@@ -735,17 +735,17 @@ describe('grpc transport', () => {
 
     it('are rejected immediately but asynchronously when the peer is not connected', async () => {
       const one = await start(1)
-      let answered = false
-      const refused = new Promise<ForwardResponse>((resolve) => {
-        one.transport.forward(nodeId(7), request(), (answer) => {
-          answered = true
-          resolve(answer)
+      let responded = false
+      const rejected = new Promise<ForwardResponse>((resolve) => {
+        one.transport.forward(nodeId(7), request(), (response) => {
+          responded = true
+          resolve(response)
         })
       })
-      assert.equal(answered, false)
-      const answer = await refused
-      assert.ok(answer.kind === 'error' && !answer.maybeLogged)
-      assert.equal(answer.code, ERROR_TABLE.NO_QUORUM.wire)
+      assert.equal(responded, false)
+      const response = await rejected
+      assert.ok(response.kind === 'error' && !response.maybeLogged)
+      assert.equal(response.code, ERROR_TABLE.NO_QUORUM.wire)
     })
   })
 
@@ -770,10 +770,10 @@ describe('grpc transport', () => {
       const one = await start(1, { scheduler: impatient })
       const { port } = silent.address() as { port: number }
       one.transport.setPeer(nodeId(2), `127.0.0.1:${port}`)
-      const answer = await new Promise<ForwardResponse>((resolve) => {
+      const response = await new Promise<ForwardResponse>((resolve) => {
         one.transport.forward(nodeId(2), request(), resolve)
       })
-      assert.ok(answer.kind === 'error' && !answer.maybeLogged)
+      assert.ok(response.kind === 'error' && !response.maybeLogged)
       await until(() => sockets.length >= 4)
     })
   })
@@ -921,8 +921,8 @@ describe('grpc transport', () => {
       const dialling = { clock: systemClock, credentials: credentials.createInsecure() }
       assert.deepEqual(await requestJoin(two.address, JOIN, dialling), MEMBER)
       assert.deepEqual(two.handlers.joins, [JOIN])
-      const refusal = { error: 'CONFLICT', message: 'a copy' } as const
-      two.handlers.joined = { kind: 'refused', rejection: refusal }
+      const rejection = { error: 'CONFLICT', message: 'a copy' } as const
+      two.handlers.joined = { kind: 'refused', rejection }
       assert.deepEqual(await requestJoin(two.address, JOIN, dialling), two.handlers.joined)
     })
 
@@ -940,8 +940,8 @@ describe('grpc transport', () => {
 
     it('carry status reports and their responses', async () => {
       const [one, two] = await pair()
-      const answer = await one.transport.reportStatus(two.id, HEARTBEAT)
-      assert.deepEqual(answer, ANSWER)
+      const response = await one.transport.reportStatus(two.id, HEARTBEAT)
+      assert.deepEqual(response, RESPONSE)
       assert.deepEqual(two.handlers.heartbeats, [HEARTBEAT])
     })
 
@@ -957,12 +957,12 @@ describe('grpc transport', () => {
       const [one, two] = await pair()
       for (const step of MEMBER_STEPS) {
         const request = { shard: shardId(7), epoch: { config: 3, range: 4 }, step }
-        const answer = await one.transport.changeMembers(two.id, request)
-        assert.deepEqual([answer.done, answer.entries, answer.entriesTotal], [true, 3, 9])
+        const response = await one.transport.changeMembers(two.id, request)
+        assert.deepEqual([response.done, response.entries, response.entriesTotal], [true, 3, 9])
         assert.deepEqual(two.handlers.memberRequests.at(-1), request)
       }
-      const answer = await one.transport.proposePlacement(two.id, Buffer.from('add'))
-      assert.equal(Buffer.from(answer.reply).toString(), 'add')
+      const response = await one.transport.proposePlacement(two.id, Buffer.from('add'))
+      assert.equal(Buffer.from(response.reply).toString(), 'add')
       await assert.rejects(one.transport.proposePlacement(two.id, Buffer.alloc(0)), /empty command/)
     })
 
@@ -974,10 +974,10 @@ describe('grpc transport', () => {
         ...{ settledAt: timestamp(1_700_000_000_000_001), collectedUpTo: timestamp(0) },
         ...{ start, end: undefined, cutBytes: 0 },
       }
-      const answer = await one.transport.digest(two.id, request)
+      const response = await one.transport.digest(two.id, request)
       const counts = { versions: 3, bytes: 4 }
       const places = { end: undefined, first: start, last: undefined }
-      assert.deepEqual(answer, { kind: 'digest', digest: 'ab', ...counts, ...places })
+      assert.deepEqual(response, { kind: 'digest', digest: 'ab', ...counts, ...places })
       const cut = { ...request, end: start, cutBytes: 5 }
       assert.deepEqual(await one.transport.digest(two.id, cut), { kind: 'working' })
       assert.deepEqual(two.handlers.digests, [request, cut])

@@ -24,23 +24,23 @@ import { PeerAddresses } from '../../../src/net/peer/peer-addresses.ts'
 import { PeerRpcClient } from '../../../src/net/peer/placement-client.ts'
 import type { NodeHandlers } from '../../../src/net/peer/transport.ts'
 import { readCredentials, type Credentials } from '../../../src/security/credentials.ts'
-import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 
 const METHODS = { ...RAFT_SERVICE, ...INTERNAL_SERVICE }
 
 describe('the node-to-node API of a secure cluster', () => {
-  const room = new CertificateRoom()
+  const directory = new CertificateSandbox()
   const revocations = new Revocations(systemScheduler)
   const server = new Server(SERVER_OPTIONS)
   const asked: string[] = []
   let address = ''
 
-  const materialOf = (name: string) => readCredentials(room.files(name), Date.now())
+  const materialOf = (name: string) => readCredentials(directory.files(name), Date.now())
 
   before(async () => {
-    await room.store().createAuthority('test', DAY_MS)
-    await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
-    await room.store().create({ user: 'ada' }, DAY_MS)
+    await directory.store().createAuthority('test', DAY_MS)
+    await directory.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    await directory.store().create({ user: 'ada' }, DAY_MS)
     const handlers = new Proxy({} as NodeHandlers, {
       get: (_, name) => () => {
         asked.push(String(name))
@@ -68,7 +68,7 @@ describe('the node-to-node API of a secure cluster', () => {
 
   after(() => {
     server.forceShutdown()
-    room.remove()
+    directory.remove()
   })
 
   /** Sends one empty message, and returns how the call ends. */
@@ -142,15 +142,15 @@ describe('the node-to-node API of a secure cluster', () => {
         client.close()
       }
     }
-    const refused = await askWith(channelCredentials(material))
-    assert.equal(refused.details, REVOKED)
+    const rejected = await askWith(channelCredentials(material))
+    assert.equal(rejected.details, REVOKED)
     const unasked = await askWith(peerCredentials(material, revocations))
     assert.equal(unasked.code, status.UNAVAILABLE)
     assert.match(unasked.details, /revoked/)
   })
 
   it('accepts a node again once it has a new certificate', async () => {
-    await room.store().create({ hosts: ['localhost', '127.0.0.1'] }, DAY_MS)
+    await directory.store().create({ hosts: ['localhost', '127.0.0.1'] }, DAY_MS)
     const revoked = materialOf('node-127.0.0.1')
     revoke(revoked)
     let credentials = channelCredentials(revoked)

@@ -106,7 +106,7 @@ describe('raft messages on the wire', () => {
   })
 })
 
-const WELL = { stopping: false, diskFull: false, diskStalled: false, resting: false }
+const HEALTHY = { stopping: false, diskFull: false, diskStalled: false, resting: false }
 const COLUMNS = {
   shards: [1, 2],
   from: [1, 1],
@@ -121,7 +121,7 @@ const COLUMNS = {
 
 describe('peer heartbeats on the wire', () => {
   it('survive a round trip, in few bytes', () => {
-    const beat = {
+    const heartbeat = {
       bootId: 'b',
       healthFlags: { stopping: false, diskFull: false, diskStalled: false, resting: false },
       heartbeats: COLUMNS,
@@ -139,10 +139,10 @@ describe('peer heartbeats on the wire', () => {
         heldMicros: 5,
       },
     } as unknown as PeerHeartbeat
-    const bytes = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(beat))
-    assert.deepEqual(decodePeerHeartbeat(wire.RaftBeat.decode(bytes)), beat)
+    const bytes = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(heartbeat))
+    assert.deepEqual(decodePeerHeartbeat(wire.RaftBeat.decode(bytes)), heartbeat)
     const quiet = { recoveryEpoch: 0, pause: 0, close: false }
-    const plain = { ...beat, clock: undefined, healthFlags: WELL, ...quiet }
+    const plain = { ...heartbeat, clock: undefined, healthFlags: HEALTHY, ...quiet }
     const { length } = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(plain))
     assert.ok(length < 80, `${length} bytes for four heartbeats`)
   })
@@ -178,7 +178,7 @@ describe('forwarded requests on the wire', () => {
   })
 
   it('have responses that survive a round trip, including empty ones', () => {
-    const answers: ForwardResponse[] = [
+    const responses: ForwardResponse[] = [
       { kind: 'reply', reply: Buffer.from('r'), leaderTerm: 3 },
       { kind: 'reply', reply: Buffer.alloc(0), leaderTerm: 3 },
       { kind: 'read-reply', reply: Buffer.from('rr'), leaderTerm: 3 },
@@ -192,14 +192,14 @@ describe('forwarded requests on the wire', () => {
         maybeLogged: true,
       },
     ]
-    for (const answer of answers) {
-      const frame = encodeMessage(wire.ForwardReply, encodeForwardResponse(9, answer))
-      assert.deepEqual(decodeForwardResponse(wire.ForwardReply.decode(frame)), answer)
+    for (const response of responses) {
+      const frame = encodeMessage(wire.ForwardReply, encodeForwardResponse(9, response))
+      assert.deepEqual(decodeForwardResponse(wire.ForwardReply.decode(frame)), response)
     }
   })
 
   it('treat a response of an unknown kind as inconclusive', () => {
-    const answer = decodeForwardResponse({ id: 1 })
-    assert.ok(answer.kind === 'error' && answer.maybeLogged)
+    const response = decodeForwardResponse({ id: 1 })
+    assert.ok(response.kind === 'error' && response.maybeLogged)
   })
 })

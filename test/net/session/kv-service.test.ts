@@ -18,19 +18,19 @@ import { addHealthAndReflection } from '../../../src/net/grpc/server-extras.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
 
-type Answer = (from: Requester, request: wire.Request) => void
+type Responder = (from: Requester, request: wire.Request) => void
 
 describe('unary calls', () => {
   let server: Server
   let client: Client
-  let answer: Answer
+  let responder: Responder
   let recorded: RecordingLog
   /** Offset of the server's clock. */
   let aheadMs: number
   const handler: SessionHandler = {
     opened: () => undefined,
     closed: () => undefined,
-    request: (from, request) => answer(from, request),
+    request: (from, request) => responder(from, request),
   }
 
   beforeEach(async () => {
@@ -76,7 +76,7 @@ describe('unary calls', () => {
   it('pass every kind of request to the handler under the name that a session would use', async () => {
     const key = Buffer.from('k')
     const bodies: (string | undefined)[] = []
-    answer = (from, request) => {
+    responder = (from, request) => {
       bodies.push(request.body)
       from.respond(request.id, {
         get: {},
@@ -122,7 +122,7 @@ describe('unary calls', () => {
   })
 
   it('carry the request and the response', async () => {
-    answer = (from, request) => {
+    responder = (from, request) => {
       assert.equal(from.client, '')
       assert.equal(request.put?.value?.int, 5n)
       from.respond(request.id, { written: { timestamp: 9, value: { int: 2n ** 62n } } })
@@ -133,7 +133,7 @@ describe('unary calls', () => {
   })
 
   it('fail with the status of the code and the whole error in the trailers', async () => {
-    answer = (from, request) => {
+    responder = (from, request) => {
       const error = new RingKvError('VALUE_TOO_LARGE', 'too much')
       from.respond(request.id, { error: encodeError(error) })
     }
@@ -147,7 +147,7 @@ describe('unary calls', () => {
   })
 
   it('fail with a code for what cannot be decoded, and name the field', async () => {
-    answer = () => assert.fail('it reached the handler')
+    responder = () => assert.fail('it reached the handler')
     const asIs = (bytes: Buffer) => bytes
     const error = await new Promise<ServiceError>((resolve, reject) => {
       client.makeUnaryRequest(
@@ -164,7 +164,7 @@ describe('unary calls', () => {
   })
 
   it('fail without revealing the cause when the handler throws', async () => {
-    answer = () => {
+    responder = () => {
       throw new TypeError('secret')
     }
     await assert.rejects(call(KV_SERVICE.Get, {}), (error: ServiceError) => {
@@ -177,7 +177,7 @@ describe('unary calls', () => {
 
   it('pass their deadline on as a timeout', async () => {
     let timeoutMs = -1
-    answer = (from, request) => {
+    responder = (from, request) => {
       timeoutMs = request.timeoutMs
       from.respond(request.id, { get: {} })
     }
@@ -189,7 +189,7 @@ describe('unary calls', () => {
   })
 
   it('do nothing if their deadline passed before they arrived', async () => {
-    answer = () => assert.fail('it was handled')
+    responder = () => assert.fail('it was handled')
     aheadMs = 60_001
     const late = call(KV_SERVICE.Put, {}, systemClock.wallMicros() / 1000 + 60_000)
     await assert.rejects(late, { code: 4, details: /had passed when the request arrived/ })
@@ -197,7 +197,7 @@ describe('unary calls', () => {
 
   it('end a stream with an error code before its deadline cuts it off', async () => {
     // The deadline passes while the first page is being built.
-    answer = (from, request) => {
+    responder = (from, request) => {
       aheadMs = 59_990
       from.respond(request.id, { scan: { cursor: Buffer.from('more') } })
     }
@@ -220,7 +220,7 @@ describe('unary calls', () => {
 
   it('fail individually with a code if the response is too large, including streams', async () => {
     const value = { bytes: Buffer.alloc(17 << 20) }
-    answer = (from, request) => {
+    responder = (from, request) => {
       if (request.body === 'get') from.respond(request.id, { get: { row: { value } } })
       else if (request.body === 'transact') {
         const results = [{ written: { timestamp: 9, value } }]
@@ -239,7 +239,7 @@ describe('unary calls', () => {
 
   it('notify the handler when the caller disconnects', async () => {
     let caller: Requester | undefined
-    answer = (from) => (caller = from)
+    responder = (from) => (caller = from)
     const pending = client.makeUnaryRequest(
       KV_SERVICE.Get.path,
       KV_SERVICE.Get.requestSerialize,
@@ -277,7 +277,7 @@ describe('unary calls', () => {
 
   it('stream a scan page by page, each requested with the previous cursor', async () => {
     const cursors: string[] = []
-    answer = (from, request) => {
+    responder = (from, request) => {
       cursors.push(Buffer.from(request.scan!.cursor!).toString())
       const page = cursors.length
       const cursor = Buffer.from(page < 3 ? `after-${page}` : '')
@@ -294,7 +294,7 @@ describe('unary calls', () => {
 
   it('stream a watch response by response, each requested with the previous token', async () => {
     const tokens: string[] = []
-    answer = (from, request) => {
+    responder = (from, request) => {
       tokens.push(Buffer.from(request.watch!.token!).toString())
       if (tokens.length === 4) return
       from.respond(request.id, { watch: { token: Buffer.from(`t${tokens.length}`) } })
@@ -316,7 +316,7 @@ describe('unary calls', () => {
 
   it('end a scan with the error of a failed page', async () => {
     let asked = 0
-    answer = (from, request) => {
+    responder = (from, request) => {
       asked++
       if (asked === 1) from.respond(request.id, { scan: { cursor: Buffer.from('c') } })
       else {
@@ -363,7 +363,7 @@ describe('standard services', () => {
     const path = '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo'
     const call = client.makeBidiStreamRequest(path, pass, pass, new Metadata())
     const listed = new Promise<string>((resolve, reject) => {
-      call.on('data', (answer: Buffer) => resolve(answer.toString('latin1')))
+      call.on('data', (responder: Buffer) => resolve(responder.toString('latin1')))
       call.on('error', reject)
     })
     // ServerReflectionRequest { list_services: "*" }

@@ -54,8 +54,8 @@ describe('a request that fails in a later callback', () => {
     await assert.rejects(client.call(KV_SERVICE.Put, {}), { code: 'OUTCOME_UNKNOWN' })
     await assert.rejects(client.readStream(KV_SERVICE.Scan, {}), { code: 'INTERNAL' })
     const session = client.session().hello()
-    assert.equal(errorOf(await session.ask({ get: {} })), 'INTERNAL')
-    assert.equal(errorOf(await session.ask({ put: {} })), 'OUTCOME_UNKNOWN')
+    assert.equal(errorOf(await session.request({ get: {} })), 'INTERNAL')
+    assert.equal(errorOf(await session.request({ put: {} })), 'OUTCOME_UNKNOWN')
     assert.equal(load.count, 0)
   }
 
@@ -86,7 +86,7 @@ describe('a request that fails in a later callback', () => {
       timers.after(0, fail)
     }
     const session = client.session().hello()
-    assert.equal(errorOf(await session.ask({ watch: {} })), undefined)
+    assert.equal(errorOf(await session.request({ watch: {} })), undefined)
     assert.match((await session.ended).details, /a watch failed/)
   })
 })

@@ -28,15 +28,15 @@ import { listen, newServer, RecordingLog, until } from '../support.ts'
 const HELLO = { client: Buffer.alloc(16, 0xab), actor: 'ada' }
 const CLOCK = 1_700_000_000_000_000
 
-type Answer = (from: SessionRequester, request: wire.Request) => void
+type Responder = (from: SessionRequester, request: wire.Request) => void
 
 /** Echoes a get's key as the value of its row. */
-const echo: Answer = (from, request) => {
+const echo: Responder = (from, request) => {
   from.respond(request.id, { get: { row: { key: request.get!.key!, timestamp: 1 } } })
 }
 
 class ScriptedHandler implements SessionHandler {
-  answer: Answer = echo
+  responder: Responder = echo
   readonly sessions: SessionRequester[] = []
   readonly requests: wire.Request[] = []
   closedCount = 0
@@ -47,7 +47,7 @@ class ScriptedHandler implements SessionHandler {
 
   request(from: SessionRequester, request: wire.Request): void {
     this.requests.push(request)
-    this.answer(from, request)
+    this.responder(from, request)
   }
 
   closed(): void {
@@ -88,7 +88,7 @@ class RecordingEvents implements SessionEvents {
   }
 }
 
-class Answers {
+class Responses {
   readonly all: wire.Response.$Properties[] = []
   brokenCount = 0
   readonly receiver = {
@@ -174,9 +174,9 @@ describe('session', () => {
 
   it('sends the hello before any request', async () => {
     const session = await open()
-    const answers = new Answers()
-    session.send(get('a'), answers.receiver)
-    await until(() => answers.all.length === 1)
+    const responses = new Responses()
+    session.send(get('a'), responses.receiver)
+    await until(() => responses.all.length === 1)
     const [from] = handler.sessions
     assert.equal(from?.client, 'ab'.repeat(16))
     assert.equal(from.actor, 'ada')
@@ -185,11 +185,11 @@ describe('session', () => {
 
   it('gives the handler less time than the client waits, so that the response arrives in time', async () => {
     const session = await open()
-    const answers = new Answers()
+    const responses = new Responses()
     for (const timeoutMs of [1_000, 30, 0]) {
-      session.send({ timeoutMs, ...get('a') }, answers.receiver)
+      session.send({ timeoutMs, ...get('a') }, responses.receiver)
     }
-    await until(() => answers.all.length === 3)
+    await until(() => responses.all.length === 3)
     assert.deepEqual(
       handler.requests.map(({ timeoutMs }) => timeoutMs),
       [950, 15, 0],
@@ -201,7 +201,7 @@ describe('session', () => {
     const ids = Array.from({ length: 1000 }, (_, i) => i + 1)
     let inFirstTurn = 0
     let hasEnded = false
-    handler.answer = (from, request) => {
+    handler.responder = (from, request) => {
       if (request.id === 1) setImmediate(() => (inFirstTurn = handler.requests.length))
       echo(from, request)
     }
@@ -224,7 +224,7 @@ describe('session', () => {
     const call = rawCall()
     const ids = Array.from({ length: 1000 }, (_, i) => i + 1)
     let afterThatTurn = 0
-    handler.answer = (from, request) => {
+    handler.responder = (from, request) => {
       if (request.id === 640) setImmediate(() => (afterThatTurn = handler.requests.length))
       echo(from, request)
     }
@@ -251,28 +251,28 @@ describe('session', () => {
       })
     }
     await until(() => seen.size === 5000)
-    for (const [asked, answered] of seen) assert.equal(answered, asked)
+    for (const [asked, responded] of seen) assert.equal(responded, asked)
     assert.ok(events.clocks.length < 100, `${events.clocks.length} frames for 5000 responses`)
     assert.ok(events.clocks.every((reading) => reading === CLOCK))
   })
 
   it('matches responses that arrive out of order', async () => {
     const held: wire.Request[] = []
-    handler.answer = (from, request) => {
+    handler.responder = (from, request) => {
       held.push(request)
       if (held.length === 3) for (const late of held.reverse()) echo(from, late)
     }
     const session = await open()
-    const answered: string[] = []
+    const responded: string[] = []
     for (const key of ['a', 'b', 'c']) {
       session.send(get(key), {
         onResponse: ({ get: body }) =>
-          void answered.push(key + Buffer.from(body!.row!.key!).toString()),
+          void responded.push(key + Buffer.from(body!.row!.key!).toString()),
         onBroken: () => assert.fail('broken'),
       })
     }
-    await until(() => answered.length === 3)
-    assert.deepEqual(answered, ['cc', 'bb', 'aa'])
+    await until(() => responded.length === 3)
+    assert.deepEqual(responded, ['cc', 'bb', 'aa'])
   })
 
   it('pushes routes to clients', async () => {
@@ -291,31 +291,31 @@ describe('session', () => {
     const [server] = handler.sessions
     server!.notifyCutOff(true)
     await until(() => events.cutOffs.length === 1)
-    const answers = new Answers()
-    session.send(get('a'), answers.receiver)
-    await until(() => answers.all.length === 1)
+    const responses = new Responses()
+    session.send(get('a'), responses.receiver)
+    await until(() => responses.all.length === 1)
     server!.notifyCutOff(false)
     await until(() => events.cutOffs.length === 2)
     assert.deepEqual(events.cutOffs, [true, false])
   })
 
   it('reports a break once to every open request', async () => {
-    handler.answer = () => undefined
+    handler.responder = () => undefined
     const events = new RecordingEvents()
     const session = await open(events)
-    const answers = new Answers()
-    for (let i = 0; i < 10; i++) session.send(get('a'), answers.receiver)
+    const responses = new Responses()
+    for (let i = 0; i < 10; i++) session.send(get('a'), responses.receiver)
     await until(() => handler.requests.length === 10)
     server.forceShutdown()
     await until(() => events.closings.length === 1)
-    assert.equal(answers.brokenCount, 10)
-    assert.equal(answers.all.length, 0)
+    assert.equal(responses.brokenCount, 10)
+    assert.equal(responses.all.length, 0)
   })
 
   it('notifies the node when a client disconnects, and ignores late responses', async () => {
-    handler.answer = () => undefined
+    handler.responder = () => undefined
     const session = await open()
-    session.send(get('a'), new Answers().receiver)
+    session.send(get('a'), new Responses().receiver)
     await until(() => handler.requests.length === 1)
     session.close()
     await until(() => handler.closedCount === 1)
@@ -324,14 +324,14 @@ describe('session', () => {
   })
 
   it('breaks open requests on close, without an event', async () => {
-    handler.answer = () => undefined
+    handler.responder = () => undefined
     const events = new RecordingEvents()
     const session = await open(events)
-    const answers = new Answers()
-    session.send(get('a'), answers.receiver)
+    const responses = new Responses()
+    session.send(get('a'), responses.receiver)
     session.close()
     session.close()
-    assert.equal(answers.brokenCount, 1)
+    assert.equal(responses.brokenCount, 1)
     await until(() => handler.closedCount === 1)
     assert.deepEqual(events.closings, [])
   })
@@ -346,38 +346,38 @@ describe('session', () => {
 
   it('rejects only the request that cannot be encoded', async () => {
     const session = await open()
-    const answers = new Answers()
-    session.send(get('a'), answers.receiver)
+    const responses = new Responses()
+    session.send(get('a'), responses.receiver)
     const bad = { get: { key: Buffer.from('b'), at: 2 ** 60 } }
-    assert.throws(() => session.send(bad, answers.receiver), RingKvError)
-    session.send(get('c'), answers.receiver)
-    await until(() => answers.all.length === 2)
+    assert.throws(() => session.send(bad, responses.receiver), RingKvError)
+    session.send(get('c'), responses.receiver)
+    await until(() => responses.all.length === 2)
     assert.equal(handler.requests.length, 2)
   })
 
   it('carries a request of many megabytes', async () => {
     const session = await open()
-    const answers = new Answers()
+    const responses = new Responses()
     const bytes = Buffer.alloc(12 << 20, 7)
-    session.send({ put: { key: Buffer.from('k'), value: { bytes } } }, answers.receiver)
-    session.send(get('a'), answers.receiver)
-    handler.answer = (from, request) => {
+    session.send({ put: { key: Buffer.from('k'), value: { bytes } } }, responses.receiver)
+    session.send(get('a'), responses.receiver)
+    handler.responder = (from, request) => {
       if (request.get) echo(from, request)
       else from.respond(request.id, { written: { timestamp: request.put!.value!.bytes!.length } })
     }
-    await until(() => answers.all.length === 2)
-    assert.equal(answers.all[0]?.written?.timestamp, 12 << 20)
+    await until(() => responses.all.length === 2)
+    assert.equal(responses.all[0]?.written?.timestamp, 12 << 20)
   })
 
   it('responds with an error and logs the cause when the handler throws', async () => {
-    handler.answer = () => {
+    handler.responder = () => {
       throw new TypeError('bug')
     }
     const session = await open()
-    const answers = new Answers()
-    session.send(get('a'), answers.receiver)
-    await until(() => answers.all.length === 1)
-    assert.equal(answers.all[0]?.error?.name, 'INTERNAL')
+    const responses = new Responses()
+    session.send(get('a'), responses.receiver)
+    await until(() => responses.all.length === 1)
+    assert.equal(responses.all[0]?.error?.name, 'INTERNAL')
     assert.ok(recorded.has('handler-failed'))
   })
 
@@ -393,7 +393,7 @@ describe('session', () => {
 
   it('accepts the hello anywhere in the first frame, and in parts', async () => {
     const actors = new Set<string>()
-    handler.answer = (from, request) => {
+    handler.responder = (from, request) => {
       actors.add(from.actor)
       echo(from, request)
     }
@@ -461,7 +461,7 @@ describe('session', () => {
     ['a client id of the wrong size', [encodeMessage(wire.ClientFrame, { hello: {} })]],
   ] as const) {
     it(`ends the session on ${what}`, async () => {
-      handler.answer = () => undefined
+      handler.responder = () => undefined
       const call = rawCall()
       let failure: (Error & { code?: number }) | undefined
       call.on('error', (error: Error) => (failure = error))
@@ -486,21 +486,21 @@ describe('session', () => {
       /^transact\.compare\[0\]\.relation has the number 77/,
     ],
   ]
-  for (const [what, bad, answeredAs, message] of alone) {
+  for (const [what, bad, respondedAs, message] of alone) {
     it(`rejects only ${what}, and serves the requests before and after it in its frame`, async () => {
       const held: (() => void)[] = []
-      handler.answer = (from, request) => void held.push(() => echo(from, request))
+      handler.responder = (from, request) => void held.push(() => echo(from, request))
       const call = rawCall()
       call.on('error', () => undefined)
       call.write(helloFrame)
       const requests = [own, bad, { id: 9, ...get('z') }]
       call.write(encodeMessage(wire.ClientFrame, { requests }))
       await until(() => held.length === 2)
-      for (const answer of held) answer()
+      for (const responder of held) responder()
       const responses = () => call.frames.flatMap((frame) => frame.responses)
       await until(() => responses().length === 3)
       const byId = new Map(responses().map((response) => [response.id, response]))
-      assert.match(byId.get(answeredAs)?.error?.message ?? '', message)
+      assert.match(byId.get(respondedAs)?.error?.message ?? '', message)
       for (const id of [1, 9]) assert.ok(byId.get(id)?.get, String(id))
       call.cancel()
     })
@@ -524,61 +524,61 @@ describe('session', () => {
 
   it('survives an oversized response, and serves the other requests', async () => {
     const rows = Array.from({ length: 70 }, () => ({ value: { bytes: Buffer.alloc(1_000_000) } }))
-    handler.answer = (from, request) => {
+    handler.responder = (from, request) => {
       if (request.body === 'batchGet') from.respond(request.id, { batchGet: { rows } })
       else echo(from, request)
     }
     const session = await open()
-    const answers = new Answers()
-    session.send(get('a'), answers.receiver)
-    session.send({ batchGet: {} }, answers.receiver)
-    session.send(get('b'), answers.receiver)
-    await until(() => answers.all.length === 3)
-    assert.equal(answers.all.filter((answer) => answer.get).length, 2)
-    const refused = answers.all.find(({ error }) => error)
-    assert.equal(refused?.error?.name, 'ANSWER_TOO_LARGE')
-    assert.equal(answers.brokenCount, 0)
+    const responses = new Responses()
+    session.send(get('a'), responses.receiver)
+    session.send({ batchGet: {} }, responses.receiver)
+    session.send(get('b'), responses.receiver)
+    await until(() => responses.all.length === 3)
+    assert.equal(responses.all.filter((responder) => responder.get).length, 2)
+    const rejected = responses.all.find(({ error }) => error)
+    assert.equal(rejected?.error?.name, 'ANSWER_TOO_LARGE')
+    assert.equal(responses.brokenCount, 0)
   })
 
   it('rejects requests beyond the limit of open ones, and resumes when some complete', async () => {
     limits = { ...DEFAULT_SESSION_LIMITS, openRequests: 4 }
-    handler.answer = () => undefined
+    handler.responder = () => undefined
     const session = await open()
-    const answers = new Answers()
-    for (let i = 0; i < 6; i++) session.send(get('a'), answers.receiver)
-    await until(() => answers.all.length === 2)
-    for (const { error } of answers.all) {
+    const responses = new Responses()
+    for (let i = 0; i < 6; i++) session.send(get('a'), responses.receiver)
+    await until(() => responses.all.length === 2)
+    for (const { error } of responses.all) {
       assert.equal(error?.name, 'OVERLOADED')
       assert.ok((error.retryAfterMs ?? 0) > 0)
     }
     for (const request of handler.requests) echo(handler.sessions[0]!, request)
-    handler.answer = echo
-    session.send(get('b'), answers.receiver)
-    await until(() => answers.all.length === 7)
-    assert.ok(answers.all.at(-1)?.get)
+    handler.responder = echo
+    session.send(get('b'), responses.receiver)
+    await until(() => responses.all.length === 7)
+    assert.ok(responses.all.at(-1)?.get)
   })
 
   it('rejects requests beyond the limit of open bytes', async () => {
     limits = { ...DEFAULT_SESSION_LIMITS, openBytes: 1000 }
-    handler.answer = () => undefined
+    handler.responder = () => undefined
     const session = await open()
-    const answers = new Answers()
-    for (let i = 0; i < 3; i++) session.send(get('x'.repeat(400)), answers.receiver)
-    await until(() => answers.all.length === 1)
-    assert.equal(answers.all[0]?.error?.name, 'OVERLOADED')
+    const responses = new Responses()
+    for (let i = 0; i < 3; i++) session.send(get('x'.repeat(400)), responses.receiver)
+    await until(() => responses.all.length === 1)
+    assert.equal(responses.all[0]?.error?.name, 'OVERLOADED')
     assert.equal(handler.requests.length, 2)
   })
 
   it('rejects requests beyond the budget of all sessions, counting disconnected ones', async () => {
     budget = new ByteBudget(10_000)
-    handler.answer = () => undefined
+    handler.responder = () => undefined
     const [first, second] = [await open(), await open()]
-    const answers = new Answers()
-    for (let i = 0; i < 2; i++) first.send(get('x'.repeat(400)), answers.receiver)
+    const responses = new Responses()
+    for (let i = 0; i < 2; i++) first.send(get('x'.repeat(400)), responses.receiver)
     await until(() => handler.requests.length === 2)
-    for (let i = 0; i < 3; i++) second.send(get('x'.repeat(400)), answers.receiver)
-    await until(() => answers.all.length === 1)
-    assert.equal(answers.all[0]?.error?.name, 'OVERLOADED')
+    for (let i = 0; i < 3; i++) second.send(get('x'.repeat(400)), responses.receiver)
+    await until(() => responses.all.length === 1)
+    assert.equal(responses.all[0]?.error?.name, 'OVERLOADED')
     const requests = [...handler.requests]
     const server = handler.sessions[0]!
     first.close()
@@ -586,14 +586,14 @@ describe('session', () => {
     assert(budget.usedBytes > 8_000, 'what is still being done counts')
     for (const request of requests.slice(0, 2)) echo(server, request)
     for (const request of requests.slice(2)) echo(handler.sessions[1]!, request)
-    await until(() => answers.all.length >= 3)
+    await until(() => responses.all.length >= 3)
     assert.equal(budget.usedBytes, 0)
   })
 
   it('stops reading from a client that does not read its responses, and loses none of them', async () => {
     limits = { ...DEFAULT_SESSION_LIMITS, unsentBytes: 1 << 18 }
     const row = Buffer.alloc(1 << 16, 1)
-    handler.answer = (from, request) => {
+    handler.responder = (from, request) => {
       from.respond(request.id, { get: { row: { key: row, timestamp: request.id } } })
     }
     const call = rawCall()
@@ -635,10 +635,10 @@ describe('session', () => {
       const events = new RecordingEvents()
       const session = dialOnly(events, target)
       await until(() => events.isOpen)
-      const answers = new Answers()
-      session.send(get('x'.repeat(4000)), answers.receiver)
+      const responses = new Responses()
+      session.send(get('x'.repeat(4000)), responses.receiver)
       await until(() => events.closings.length === 1)
-      assert.equal(answers.brokenCount, 1)
+      assert.equal(responses.brokenCount, 1)
       assert.equal(handler.requests.length, 0)
     } finally {
       tiny.forceShutdown()
@@ -646,7 +646,7 @@ describe('session', () => {
   })
 
   it('sends every response to a client that has half-closed, then ends', async () => {
-    handler.answer = () => undefined
+    handler.responder = () => undefined
     const call = rawCall()
     let ended = false
     call.on('end', () => (ended = true))

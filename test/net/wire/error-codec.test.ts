@@ -160,9 +160,9 @@ describe('errors on the wire', () => {
     }))
     const error = new RingKvError('CONFLICT', 'changed', { conflicts })
     assert(encodeMessage(wire.Error, encodeError(error)).length < 4 * 1024 * 1024)
-    const told = sent(error).conflicts
-    assert.equal(told.length, 1024)
-    for (const { mine } of told) {
+    const reported = sent(error).conflicts
+    assert.equal(reported.length, 1024)
+    for (const { mine } of reported) {
       assert.equal(mine?.truncated, true)
       assert((mine.value?.string?.length ?? 0) >= 300)
       assert.equal(mine.clock?.counters?.[actors.at(-1)!], 64, 'the newest event is kept')

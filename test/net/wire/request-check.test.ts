@@ -42,7 +42,7 @@ function bytesAt(path: Path, last: Buffer): Buffer {
 
 const nameOf = (path: Path) => path.map(([, name]) => name).join('.')
 
-function refusalOf(
+function rejectionOf(
   bytes: Buffer,
   method: { requestDeserialize(bytes: Buffer): unknown },
 ): RingKvError {
@@ -60,20 +60,20 @@ describe('request validation', () => {
     if (type === undefined) continue
     for (const path of pathsTo(type, (kind) => kind.startsWith('enum '))) {
       it(`${method.path} rejects an unknown enum number in ${nameOf(path)}`, () => {
-        const { message } = refusalOf(bytesAt(path, varint(UNKNOWN)), method)
+        const { message } = rejectionOf(bytesAt(path, varint(UNKNOWN)), method)
         const plain = message.replace(/\[\d+\]/g, '')
         assert.ok(plain.startsWith(`${nameOf(path)} has the number 99`), message)
       })
     }
     for (const path of pathsTo(type, (kind) => kind === 'uint64')) {
       it(`${method.path} rejects an integer above 2^53 in ${nameOf(path)}`, () => {
-        const { message } = refusalOf(bytesAt(path, UINT64_MAX), method)
+        const { message } = rejectionOf(bytesAt(path, UINT64_MAX), method)
         assert.ok(message.startsWith(`${nameOf(path)} is 18446744073709551615, more than`), message)
       })
     }
     for (const path of pathsTo(type, (kind) => kind === 'string')) {
       it(`${method.path} rejects invalid UTF-8 in ${nameOf(path)}`, () => {
-        const { message } = refusalOf(bytesAt(path, NO_TEXT), method)
+        const { message } = rejectionOf(bytesAt(path, NO_TEXT), method)
         assert.equal(message, `${nameOf(path)} is not UTF-8 text`)
       })
     }
@@ -100,13 +100,13 @@ describe('request validation', () => {
 
   it('rejects an oversized request, stating the limit', () => {
     const put = encodeMessage(wire.PutRequest, { value: { bytes: Buffer.alloc(17 << 20) } })
-    assert.match(refusalOf(put, KV_SERVICE.Put).message, /more than the limit of 16777216/)
+    assert.match(rejectionOf(put, KV_SERVICE.Put).message, /more than the limit of 16777216/)
   })
 
   it('names the invalid element of a list', () => {
     const compare = { key: Buffer.from('k'), relation: 1 as never }
     const unknown = { key: Buffer.from('k'), relation: UNKNOWN as never }
     const transact = encodeMessage(wire.TransactRequest, { compare: [compare, unknown] })
-    assert.match(refusalOf(transact, KV_SERVICE.Transact).message, /^compare\[1\]\.relation has/)
+    assert.match(rejectionOf(transact, KV_SERVICE.Transact).message, /^compare\[1\]\.relation has/)
   })
 })

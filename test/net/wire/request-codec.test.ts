@@ -58,7 +58,7 @@ const anyValue: fc.Arbitrary<Value> = fc.oneof(
   fc.array(scalar).map((value) => ({ type: 'list', value }) as const),
 )
 
-function refusal(run: () => unknown): RingKvError {
+function rejection(run: () => unknown): RingKvError {
   try {
     run()
   } catch (error) {
@@ -68,8 +68,8 @@ function refusal(run: () => unknown): RingKvError {
   return assert.fail('nothing was rejected')
 }
 
-function assertRefused(code: ErrorCode, text: RegExp, run: () => unknown): void {
-  const error = refusal(run)
+function assertRejected(code: ErrorCode, text: RegExp, run: () => unknown): void {
+  const error = rejection(run)
   assert.equal(error.code, code)
   assert.match(error.message, text)
 }
@@ -85,9 +85,9 @@ describe('values on the wire', () => {
   })
 
   it('are rejected when absent, also inside a list', () => {
-    assertRefused('INVALID_ARGUMENT', /value is missing/, () => decodeValue(null))
-    assertRefused('INVALID_ARGUMENT', /value is missing/, () => decodeValue({}))
-    assertRefused('INVALID_ARGUMENT', /value is missing/, () =>
+    assertRejected('INVALID_ARGUMENT', /value is missing/, () => decodeValue(null))
+    assertRejected('INVALID_ARGUMENT', /value is missing/, () => decodeValue({}))
+    assertRejected('INVALID_ARGUMENT', /value is missing/, () =>
       decodeValue({ list: { elements: [{ int: 1n }, {}] } }),
     )
   })
@@ -159,15 +159,15 @@ describe('writes on the wire', () => {
     const value = { int: 1n }
     const put = (fields: wire.PutRequest.$Properties) => () =>
       decodePut(TEST_CONTEXT, { key, value, ...fields })
-    assertRefused('KEYSPACE_UNKNOWN', /"nowhere"/, put({ keyspace: 'nowhere' }))
-    assertRefused('KEY_INVALID', /0 bytes.*1 to 4096/, put({ key: bytes('') }))
-    assertRefused('KEY_INVALID', /4097 bytes/, put({ key: Buffer.alloc(4097) }))
-    assertRefused('INVALID_ARGUMENT', /value is missing/, put({ value: null }))
-    assertRefused('INVALID_ARGUMENT', /policy 9/, put({ onConflict: unknownEnum(9) }))
-    assertRefused('INVALID_ARGUMENT', /policy -1/, put({ onConflict: unknownEnum(-1) }))
-    assertRefused('INVALID_ARGUMENT', /dots must be increasing/, put({ ownDots: [4, 4] }))
+    assertRejected('KEYSPACE_UNKNOWN', /"nowhere"/, put({ keyspace: 'nowhere' }))
+    assertRejected('KEY_INVALID', /0 bytes.*1 to 4096/, put({ key: bytes('') }))
+    assertRejected('KEY_INVALID', /4097 bytes/, put({ key: Buffer.alloc(4097) }))
+    assertRejected('INVALID_ARGUMENT', /value is missing/, put({ value: null }))
+    assertRejected('INVALID_ARGUMENT', /policy 9/, put({ onConflict: unknownEnum(9) }))
+    assertRejected('INVALID_ARGUMENT', /policy -1/, put({ onConflict: unknownEnum(-1) }))
+    assertRejected('INVALID_ARGUMENT', /dots must be increasing/, put({ ownDots: [4, 4] }))
     const large = Buffer.alloc(TEST_LIMITS.valueBytes)
-    assertRefused('VALUE_TOO_LARGE', /limit of 1048576/, put({ value: { bytes: large } }))
+    assertRejected('VALUE_TOO_LARGE', /limit of 1048576/, put({ value: { bytes: large } }))
   })
 
   it('accept a value of exactly the limit and reject one byte more', () => {
@@ -179,12 +179,12 @@ describe('writes on the wire', () => {
   })
 
   it('respond with outcome, timestamp and value', () => {
-    const answer = encodeWriteResult({
+    const response = encodeWriteResult({
       outcome: 'MERGED',
       timestamp: timestamp(42),
       value: { type: 'int', value: 9n },
     })
-    const decoded = wire.WriteResponse.decode(encodeMessage(wire.WriteResponse, answer))
+    const decoded = wire.WriteResponse.decode(encodeMessage(wire.WriteResponse, response))
     assert.equal(decoded.outcome, wire.WriteOutcome.WRITE_OUTCOME_MERGED)
     assert.equal(decoded.timestamp, 42)
     assert.equal(decoded.value?.int, 9n)
@@ -203,19 +203,19 @@ describe('operation ids on the wire', () => {
 
   it('may be missing on a unary call only', () => {
     assert.equal(decodeHeader(null, '').id, undefined)
-    assertRefused('INVALID_ARGUMENT', /needs a header/, () => decodeHeader(null, CLIENT))
-    assertRefused('INVALID_ARGUMENT', /operation id/, () => decodeHeader({ lowWater: 3 }, CLIENT))
+    assertRejected('INVALID_ARGUMENT', /needs a header/, () => decodeHeader(null, CLIENT))
+    assertRejected('INVALID_ARGUMENT', /operation id/, () => decodeHeader({ lowWater: 3 }, CLIENT))
   })
 
   it('are rejected with a truncated client id, or without an expiry', () => {
-    assertRefused('INVALID_ARGUMENT', /16 bytes/, () =>
+    assertRejected('INVALID_ARGUMENT', /16 bytes/, () =>
       decodeOperationId({ client: Buffer.alloc(15), sequence: 1, expiry: 1 }, ''),
     )
-    assertRefused('INVALID_ARGUMENT', /expiry/, () => decodeOperationId({ sequence: 1 }, CLIENT))
-    assertRefused('INVALID_ARGUMENT', /a sequence from 1 to 9007199254740991/, () =>
+    assertRejected('INVALID_ARGUMENT', /expiry/, () => decodeOperationId({ sequence: 1 }, CLIENT))
+    assertRejected('INVALID_ARGUMENT', /a sequence from 1 to 9007199254740991/, () =>
       decodeOperationId({ expiry: 99 }, CLIENT),
     )
-    assertRefused('INVALID_ARGUMENT', /name its client/, () => decodeOperationId({ expiry: 1 }, ''))
+    assertRejected('INVALID_ARGUMENT', /name its client/, () => decodeOperationId({ expiry: 1 }, ''))
   })
 
   it('are sent with the low-water mark and the resent flag', () => {
@@ -231,8 +231,8 @@ describe('operation ids on the wire', () => {
   it('belong to actors with valid names', () => {
     assert.equal(actorOf('tablet-7'), 'tablet-7')
     assert.equal(actorOf(undefined), '')
-    assertRefused('INVALID_ARGUMENT', /64 bytes/, () => actorOf('x'.repeat(65)))
-    assertRefused('INVALID_ARGUMENT', /begin with @/, () => actorOf('@store'))
+    assertRejected('INVALID_ARGUMENT', /64 bytes/, () => actorOf('x'.repeat(65)))
+    assertRejected('INVALID_ARGUMENT', /begin with @/, () => actorOf('@store'))
   })
 })
 
@@ -248,7 +248,7 @@ describe('reads on the wire', () => {
     const batch = decodeBatchGet(TEST_CONTEXT, { keys: [bytes('b'), bytes('a')] })
     assert.deepEqual(batch.keys, ['b', 'a'])
     const many = Array.from({ length: 10_001 }, () => bytes('k'))
-    assertRefused('INVALID_ARGUMENT', /10001 keys/, () =>
+    assertRejected('INVALID_ARGUMENT', /10001 keys/, () =>
       decodeBatchGet(TEST_CONTEXT, { keys: many }),
     )
   })
@@ -285,7 +285,7 @@ describe('reads on the wire', () => {
 
   it('reject an invalid cursor', () => {
     for (const cursor of [bytes('\x01'), bytes('\x04aaaaaaa'), Buffer.alloc(5, 1)]) {
-      assertRefused('INVALID_ARGUMENT', /cursor/, () => decodeScan(TEST_CONTEXT, { cursor }))
+      assertRejected('INVALID_ARGUMENT', /cursor/, () => decodeScan(TEST_CONTEXT, { cursor }))
     }
   })
 
@@ -303,7 +303,7 @@ describe('reads on the wire', () => {
   })
 
   it('reject a prefix together with a range', () => {
-    assertRefused('INVALID_ARGUMENT', /not both/, () =>
+    assertRejected('INVALID_ARGUMENT', /not both/, () =>
       decodeScan(TEST_CONTEXT, { prefix: bytes('a'), end: bytes('b') }),
     )
   })
@@ -351,10 +351,10 @@ describe('transactions on the wire', () => {
       decodeTransact(TEST_CONTEXT, { compare: [{ key, ...fields }] })
     const list = { list: { elements: [] } }
     const less = RELATION.RELATION_LESS
-    assertRefused('INVALID_ARGUMENT', /no target/, compare({ relation: less }))
-    assertRefused('INVALID_ARGUMENT', /relation 0/, compare({ value: { int: 1n } }))
-    assertRefused('INVALID_ARGUMENT', /lists/, compare({ relation: less, value: list }))
-    assertRefused('INVALID_ARGUMENT', /exists/, compare({ relation: less, exists: true }))
+    assertRejected('INVALID_ARGUMENT', /no target/, compare({ relation: less }))
+    assertRejected('INVALID_ARGUMENT', /relation 0/, compare({ value: { int: 1n } }))
+    assertRejected('INVALID_ARGUMENT', /lists/, compare({ relation: less, value: list }))
+    assertRejected('INVALID_ARGUMENT', /exists/, compare({ relation: less, exists: true }))
   })
 
   it('translate operations in order, reads included', () => {
@@ -378,13 +378,13 @@ describe('transactions on the wire', () => {
   })
 
   it('reject reads among the writes of a commit, and empty operations', () => {
-    assertRefused('INVALID_ARGUMENT', /accepts only writes/, () =>
+    assertRejected('INVALID_ARGUMENT', /accepts only writes/, () =>
       decodeCommit(TEST_CONTEXT, { writes: [{ get: { key } }] }),
     )
-    assertRefused('INVALID_ARGUMENT', /operation is missing/, () =>
+    assertRejected('INVALID_ARGUMENT', /operation is missing/, () =>
       decodeTransact(TEST_CONTEXT, { then: [{}] }),
     )
-    assertRefused('INVALID_ARGUMENT', /cannot specify a read time/, () =>
+    assertRejected('INVALID_ARGUMENT', /cannot specify a read time/, () =>
       decodeTransact(TEST_CONTEXT, { then: [{ get: { key, at: 4 } }] }),
     )
   })
@@ -422,15 +422,15 @@ describe('transactions on the wire', () => {
   it('name limit and value of a transaction that is too large', () => {
     const get = { get: { key } }
     const many = Array.from({ length: 1025 }, () => get)
-    assertRefused('TXN_TOO_LARGE', /1025 .* limit of 1024/, () =>
+    assertRejected('TXN_TOO_LARGE', /1025 .* limit of 1024/, () =>
       decodeTransact(TEST_CONTEXT, { then: many }),
     )
     const big = { put: { key, value: { bytes: Buffer.alloc(1 << 19) } } }
-    assertRefused('TXN_TOO_LARGE', /bytes .* limit of 8388608/, () =>
+    assertRejected('TXN_TOO_LARGE', /bytes .* limit of 8388608/, () =>
       decodeCommit(TEST_CONTEXT, { writes: Array.from({ length: 17 }, () => big) }),
     )
     const rows = Array.from({ length: 1001 }, () => ({ key }))
-    assertRefused('TXN_TOO_LARGE', /1001 rows.* limit of 1000/, () =>
+    assertRejected('TXN_TOO_LARGE', /1001 rows.* limit of 1000/, () =>
       decodeCommit(TEST_CONTEXT, { ranges: [{ partitionOf: key, rows }] }),
     )
   })
@@ -439,7 +439,7 @@ describe('transactions on the wire', () => {
     assert.deepEqual(decodeResolveKeys(TEST_CONTEXT, { keys: [{ key }] }), [
       { keyspace: 1, key: 'k' },
     ])
-    assertRefused('INVALID_ARGUMENT', /must name the keys/, () =>
+    assertRejected('INVALID_ARGUMENT', /must name the keys/, () =>
       decodeResolveKeys(TEST_CONTEXT, {}),
     )
   })

@@ -11,7 +11,7 @@ import type { Waiting } from '../../../src/placement/decide/waiting.ts'
 import type { PlacementMachine } from '../../../src/placement/machine.ts'
 import { bootstrapCommand, machineAfter, profile, registerCommand, send } from '../commands.ts'
 
-const WELL = { disk: 'good', shouldNotLead: false } as const
+const HEALTHY = { disk: 'good', shouldNotLead: false } as const
 
 /** Nodes 1 … `count`, each in its own zone, with eight shards. */
 function cluster(count: number, replicas = 3): PlacementMachine {
@@ -32,10 +32,10 @@ function decide(
   machine: PlacementMachine,
   second = 1,
   observed: Partial<Observations> = {},
-  deciding = new PlacementScheduler(),
+  scheduler = new PlacementScheduler(),
   replicas = machine.cluster!.replicas,
 ) {
-  const decision = deciding.schedule({
+  const decision = scheduler.schedule({
     view: machine.view,
     replicas,
     operators: machine.operators(),
@@ -56,8 +56,8 @@ const reportOf = (changes: Partial<ShardReport>): ShardReport => ({
   ...changes,
 })
 
-const allWell = (count: number) =>
-  new Map(Array.from({ length: count }, (_, index) => [nodeId(index + 1), WELL] as const))
+const allHealthy = (count: number) =>
+  new Map(Array.from({ length: count }, (_, index) => [nodeId(index + 1), HEALTHY] as const))
 
 const holdersOf = (machine: PlacementMachine, node: number) =>
   [...machine.view.shards.descriptors()].filter(({ replicas }) =>
@@ -112,12 +112,12 @@ describe('the placement scheduler', () => {
   it('backs off exponentially after failures, without delaying other shards', () => {
     const machine = cluster(4)
     dies(machine, 4)
-    const deciding = new PlacementScheduler()
-    const [first] = decide(machine, 1, {}, deciding).adds
+    const scheduler = new PlacementScheduler()
+    const [first] = decide(machine, 1, {}, scheduler).adds
     const { shard } = first!
     const tries = [1, 5, 6, 7, 15, 16].map((second) => {
-      if (second === 1 || second === 6) deciding.rejected(first!, timestamp(second * 1e6), 'no')
-      return decide(machine, second, {}, deciding).adds.some((add) => add.shard === shard)
+      if (second === 1 || second === 6) scheduler.rejected(first!, timestamp(second * 1e6), 'no')
+      return decide(machine, second, {}, scheduler).adds.some((add) => add.shard === shard)
     })
     assert.deepEqual(tries, [false, false, false, false, false, true])
   })
@@ -128,13 +128,13 @@ describe('the placement scheduler', () => {
       replicas.some(({ node }) => node === nodeId(4)),
     )!.shard
     const shards = new Map([[shard, reportOf({ bytes: 2 ** 30, byteMiddle: token(1) })]])
-    const deciding = new PlacementScheduler()
+    const scheduler = new PlacementScheduler()
     for (const second of [1, 10, 30]) {
-      const [split] = decide(machine, second, { shards }, deciding).adds
-      deciding.rejected(split!, timestamp(second * 1e6), 'no')
+      const [split] = decide(machine, second, { shards }, scheduler).adds
+      scheduler.rejected(split!, timestamp(second * 1e6), 'no')
     }
     dies(machine, 4)
-    const waiting = decide(machine, 31, {}, deciding).waiting.filter((one) => one.shard === shard)
+    const waiting = decide(machine, 31, {}, scheduler).waiting.filter((one) => one.shard === shard)
     assert.ok(waiting.every(({ code }) => code !== 'FAILED'))
   })
 
@@ -146,7 +146,7 @@ describe('the placement scheduler', () => {
     send(machine, { kind: 'set-node-liveness', node: id, from: 'down', to: 'up' })
     // A new leader does not know yet why the repair started: the replica may be broken.
     assert.deepEqual(decide(machine, 2).commands, [])
-    const { commands } = decide(machine, 2, { nodes: allWell(4) })
+    const { commands } = decide(machine, 2, { nodes: allHealthy(4) })
     assert.ok(commands.length > 0)
     assert.ok(commands.every(({ kind }) => kind === 'operator-cancel'))
   })
@@ -197,7 +197,7 @@ describe('the placement scheduler', () => {
     dies(machine, 4)
     for (const command of decide(machine).adds) send(machine, command)
     send(machine, { kind: 'set-node-liveness', node: nodeId(4), from: 'down', to: 'up' })
-    const { commands } = decide(machine, 2, { nodes: allWell(4) })
+    const { commands } = decide(machine, 2, { nodes: allHealthy(4) })
     assert.ok(commands.length > 0, 'the repair is cancelled')
   })
 
@@ -301,13 +301,13 @@ describe('the placement scheduler', () => {
       [shardId(1), reportOf({ bytes: 2 ** 30, byteMiddle: middle })],
       [shardId(2), reportOf({ load: 1e6 })],
     ])
-    const deciding = new PlacementScheduler()
-    const first = decide(machine, 1, { shards }, deciding)
+    const scheduler = new PlacementScheduler()
+    const first = decide(machine, 1, { shards }, scheduler)
     assert.deepEqual(
       first.adds.map(({ request }) => request),
       [{ kind: 'split', token: 30 }],
     )
-    assert.deepEqual(decide(machine, 61, { shards }, deciding).codes, ['HOT_TOKEN'])
+    assert.deepEqual(decide(machine, 61, { shards }, scheduler).codes, ['HOT_TOKEN'])
   })
 
   it('does not split a hot shard if moving leaders can spread the load', () => {
@@ -315,9 +315,9 @@ describe('the placement scheduler', () => {
     const decideWith = (count: number): readonly string[] => {
       const ids = Array.from({ length: count }, (_, index) => shardId(index + 1))
       const shards = new Map(ids.map((id) => [id, reportOf({ load: 1e6 })]))
-      const deciding = new PlacementScheduler()
-      decide(machine, 1, { shards, nodes: allWell(3) }, deciding)
-      return decide(machine, 61, { shards, nodes: allWell(3) }, deciding).codes
+      const scheduler = new PlacementScheduler()
+      decide(machine, 1, { shards, nodes: allHealthy(3) }, scheduler)
+      return decide(machine, 61, { shards, nodes: allHealthy(3) }, scheduler).codes
     }
     assert.deepEqual(decideWith(7), [], 'each is less than half of what a node serves')
     assert.deepEqual(decideWith(5), ['HOT_TOKEN'])
@@ -327,15 +327,15 @@ describe('the placement scheduler', () => {
     const machine = cluster(3)
     send(machine, { kind: 'set-settings', changes: { balance: 1 } })
     send(machine, registerCommand('fresh', profile(7404, 'z4')))
-    const deciding = new PlacementScheduler()
+    const scheduler = new PlacementScheduler()
     const plansAt: number[] = []
     for (let second = 1; second < 1300; second += 10) {
       // Every attempt fails.
-      for (const add of decide(machine, second, {}, deciding).adds) {
-        deciding.rejected(add, timestamp(second * 1e6), 'no')
+      for (const add of decide(machine, second, {}, scheduler).adds) {
+        scheduler.rejected(add, timestamp(second * 1e6), 'no')
       }
-      if (deciding.plan()) plansAt.push(second)
-      while (deciding.plan());
+      if (scheduler.plan()) plansAt.push(second)
+      while (scheduler.plan());
     }
     assert.equal(plansAt.length, 3, plansAt.join(' '))
   })

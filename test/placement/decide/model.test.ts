@@ -6,9 +6,9 @@ import type { ModelOptions } from './model.ts'
 import { Model } from './model.ts'
 
 /** Time allowed after the last fault: the longest backoff, plus time to copy data. */
-const SECONDS_TO_REST = 3000
+const CONVERGENCE_SECONDS = 3000
 /** A quiet period of this length means convergence, because it exceeds every scheduler delay. */
-const SECONDS_OF_REST = 650
+const QUIET_SECONDS = 650
 
 const anyCluster: fc.Arbitrary<ModelOptions> = fc.record({
   nodes: fc.integer({ min: 4, max: 9 }),
@@ -42,10 +42,10 @@ function heal(model: Model, node: ReturnType<typeof nodeId>): void {
 }
 
 /** Runs the model until it has converged. */
-function toRest(model: Model): void {
+function runUntilStable(model: Model): void {
   let quiet = 0
-  for (let second = 0; quiet < SECONDS_OF_REST; second++) {
-    assert.ok(second < SECONDS_TO_REST, `did not converge: ${JSON.stringify(model.running)}`)
+  for (let second = 0; quiet < QUIET_SECONDS; second++) {
+    assert.ok(second < CONVERGENCE_SECONDS, `did not converge: ${JSON.stringify(model.running)}`)
     model.turn()
     quiet = model.able.length === 0 ? quiet + 1 : 0
   }
@@ -62,13 +62,13 @@ describe('the scheduler under random faults', () => {
           strike(model, fault, node)
           for (let second = 0; second < seconds; second++) model.turn()
           // A dead disk loses its data, so its replicas must be rebuilt elsewhere first.
-          if (stays || fault === 'dead disk') toRest(model)
+          if (stays || fault === 'dead disk') runUntilStable(model)
           heal(model, node)
         }
         model.failures = 0
         // Operators that started while a node was unavailable may be reversed when it returns.
-        const begun = model.machine.operators().at(-1)?.id ?? 0
-        toRest(model)
+        const started = model.machine.operators().at(-1)?.id ?? 0
+        runUntilStable(model)
         assert.deepEqual(model.running, [])
         const wanted = Math.min(options.replicas, options.nodes)
         for (const { shard, replicas } of model.descriptors) {
@@ -77,7 +77,7 @@ describe('the scheduler under random faults', () => {
         }
         const left = new Set<string>()
         for (const { shard, node, came, operator, reason } of model.changes) {
-          if (operator <= begun) continue
+          if (operator <= started) continue
           // Balancing also considers bytes, and may undo a move that was made for failure domains.
           const place = `${reason}: shard ${shard} on node ${node}`
           if (!came) left.add(place)

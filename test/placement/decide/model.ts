@@ -35,7 +35,7 @@ export interface Change {
 
 const SIZE = 64 * 1024 * 1024
 
-const WELL: NodeReport = { disk: 'good', shouldNotLead: false }
+const HEALTHY: NodeReport = { disk: 'good', shouldNotLead: false }
 
 export class Model {
   readonly machine
@@ -108,7 +108,7 @@ export class Model {
       observations: {
         shards: new Map(this.descriptors.map((shard) => [shard.shard, this.reportOf(shard)])),
         nodes: new Map(
-          this.machine.view.nodes().map(({ id }) => [id, this.disks.get(id) ?? WELL] as const),
+          this.machine.view.nodes().map(({ id }) => [id, this.disks.get(id) ?? HEALTHY] as const),
         ),
         broken: this.broken,
         maintenance: [],

@@ -9,11 +9,11 @@ import type { Operator } from './operator.ts'
 import type { ReplicaGroup } from './replica-group.ts'
 
 /** Time limit in election timeouts. Most groups need two or three. */
-const PATIENCE = 100
+const TIMEOUTS_MAX = 100
 
 /** Asserts that the remaining replicas elect a leader and commit an entry. */
-export function goesOn(group: ReplicaGroup): void {
-  for (let timeouts = 0; timeouts < PATIENCE; timeouts++) {
+export function assertProgress(group: ReplicaGroup): void {
+  for (let timeouts = 0; timeouts < TIMEOUTS_MAX; timeouts++) {
     group.quiet(ELECTION_TICKS)
     const { leader } = group
     const proposed = leader?.node!.propose(Buffer.from('after'))
@@ -31,8 +31,8 @@ export function goesOn(group: ReplicaGroup): void {
 }
 
 /** Asserts that the operator finishes, unless it is waiting for a lost replica. */
-export function finishes(group: ReplicaGroup, operator: Operator): boolean {
-  for (let timeouts = 0; timeouts < PATIENCE && !operator.isDone; timeouts++) {
+export function assertFinishes(group: ReplicaGroup, operator: Operator): boolean {
+  for (let timeouts = 0; timeouts < TIMEOUTS_MAX && !operator.isDone; timeouts++) {
     if (operator.adding.some((id) => group.replicas[id - 1]!.node === undefined)) return false
     const { leader } = group
     if (leader !== undefined) operator.ask(leader)
@@ -49,7 +49,7 @@ export function finishes(group: ReplicaGroup, operator: Operator): boolean {
 export function loseOne(group: ReplicaGroup, random: SeededRandom): void {
   const victim = group.running[random.integer(0, group.running.length)]
   if (victim === undefined) return
-  const members = group.history.membersSinceSettled()
+  const members = group.history.membersSinceFinalized()
   if (members.has(victim.id) && [...group.lost].some((id) => members.has(id))) return
   group.lose(victim.id)
 }

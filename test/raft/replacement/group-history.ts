@@ -16,7 +16,7 @@ interface Configuration {
   readonly confState: ConfState
 }
 
-const SETTLE = 'finalize '
+const FINALIZE = 'finalize '
 const NOTHING_KNOWN: Configuration = { epoch: 0, confState: conf({}) }
 const LIMITS = { messages: 1, bytes: 1 }
 
@@ -24,8 +24,8 @@ const LIMITS = { messages: 1, bytes: 1 }
 export const ANY_EPOCH = 0
 
 /** A finalization entry: any replica that has it has left every membership before `epoch`. */
-export function settleEntry(epoch: number): Uint8Array {
-  return Buffer.from(`${SETTLE}${epoch}`)
+export function finalizeEntry(epoch: number): Uint8Array {
+  return Buffer.from(`${FINALIZE}${epoch}`)
 }
 
 /** Voters of both halves, and learners. */
@@ -38,7 +38,7 @@ export class GroupHistory implements SimObserver {
   private readonly entries = new Map<string, { data: string; previousTerm: number | undefined }>()
   private readonly committed = new Map<number, Entry>()
   /** The applied finalization entries, each with its index and the epoch that it finalizes. */
-  private readonly settled: { readonly index: number; readonly named: number }[] = []
+  private readonly finalized: { readonly index: number; readonly named: number }[] = []
   private highest: number
 
   constructor(index: number, confState: ConfState) {
@@ -64,20 +64,20 @@ export class GroupHistory implements SimObserver {
   }
 
   /** Whether the state at `index` shows its own membership as finalized. */
-  isSettledAt(index: number): boolean {
+  isFinalizedAt(index: number): boolean {
     const { epoch } = this.configurationAt(index)
-    return this.settled.some(
+    return this.finalized.some(
       ({ index: at, named }) =>
         at <= index && at > epoch && (named === epoch || named === ANY_EPOCH),
     )
   }
 
   /** All members of the newest finalized membership and of later ones. */
-  membersSinceSettled(): ReadonlySet<ReplicaId> {
-    const settled = this.configurations.findLastIndex(({ epoch }) =>
-      this.settled.some(({ named }) => named === epoch),
+  membersSinceFinalized(): ReadonlySet<ReplicaId> {
+    const finalized = this.configurations.findLastIndex(({ epoch }) =>
+      this.finalized.some(({ named }) => named === epoch),
     )
-    const needed = this.configurations.slice(Math.max(0, settled))
+    const needed = this.configurations.slice(Math.max(0, finalized))
     return new Set(needed.flatMap(({ confState }) => membersOf(confState)))
   }
 
@@ -106,8 +106,8 @@ export class GroupHistory implements SimObserver {
       return
     }
     const text = Buffer.from(entry.data).toString()
-    if (!text.startsWith(SETTLE)) return
-    this.settled.push({ index: entry.index, named: Number(text.slice(SETTLE.length)) })
+    if (!text.startsWith(FINALIZE)) return
+    this.finalized.push({ index: entry.index, named: Number(text.slice(FINALIZE.length)) })
   }
 
   read(): void {

@@ -104,7 +104,7 @@ function setOf(ids: readonly number[]): number {
 
 function sizeOf(set: number): number {
   let size = 0
-  for (let rest = set; rest !== 0; rest &= rest - 1) size++
+  for (let remaining = set; remaining !== 0; remaining &= remaining - 1) size++
   return size
 }
 

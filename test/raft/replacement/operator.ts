@@ -13,7 +13,7 @@ import {
 } from '../../../src/raft/index.ts'
 import { isJoint, isVoter } from '../../../src/raft/membership.ts'
 import type { SimReplica } from '../sim-replica.ts'
-import { ANY_EPOCH, settleEntry } from './group-history.ts'
+import { ANY_EPOCH, finalizeEntry } from './group-history.ts'
 import type { ReplicaGroup } from './replica-group.ts'
 
 /** One operator: adds replicas, removes replicas, or does both in one change. */
@@ -57,9 +57,9 @@ export class Operator {
     const { confState } = leader
     if (isJoint(confState)) {
       // The entry that leaves the joint membership is already in the log.
-      if (broken === 'settled-early') node.propose(settleEntry(ANY_EPOCH))
+      if (broken === 'settled-early') node.propose(finalizeEntry(ANY_EPOCH))
     } else if (!this.propose(leader, next)) {
-      if (!this.isSettled(leader)) node.propose(settleEntry(epoch))
+      if (!this.isFinalized(leader)) node.propose(finalizeEntry(epoch))
       else this.finish(next, epoch)
     }
     this.group.observe(leader)
@@ -79,9 +79,9 @@ export class Operator {
     } else if (coming.some((id) => !hasCaughtUp(node, id))) {
       // The learners are still catching up.
     } else if (leaving.includes(leader.id)) {
-      const heirs = voters.filter((id) => !remove.includes(id))
+      const transferees = voters.filter((id) => !remove.includes(id))
       const matchOf = (id: ReplicaId) => node.progress.get(id)!.match
-      node.transferLeader(heirs.sort((a, b) => matchOf(b) - matchOf(a))[0]!)
+      node.transferLeader(transferees.sort((a, b) => matchOf(b) - matchOf(a))[0]!)
     } else {
       this.change(leader, [
         ...coming.map((id) => ({ kind: 'add-voter', id }) as const),
@@ -105,10 +105,10 @@ export class Operator {
     }
   }
 
-  private isSettled({ appliedIndex }: SimReplica): boolean {
+  private isFinalized({ appliedIndex }: SimReplica): boolean {
     const { broken, history } = this.group
     if (broken === 'destroyed-unsettled') return true
-    return history.isSettledAt(appliedIndex)
+    return history.isFinalizedAt(appliedIndex)
   }
 
   private finish({ remove }: Replacement, epoch: number): void {

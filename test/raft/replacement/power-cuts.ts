@@ -5,12 +5,12 @@
  * the election is simulated.
  */
 import type { ReplicaId } from '../../../src/base/ids.ts'
-import { goesOn } from './aftermath.ts'
+import { assertProgress } from './aftermath.ts'
 import { isElectable } from './majorities.ts'
 import type { Plan } from './plans.ts'
 import type { ReplicaGroup } from './replica-group.ts'
 import type { BrokenRule } from './rules.ts'
-import { MISHAPS, ScriptedPath, type Deviation } from './scripted-path.ts'
+import { FAULTS, ScriptedPath, type Deviation } from './scripted-path.ts'
 
 export interface Explored {
   paths: number
@@ -38,7 +38,7 @@ export class PowerCuts {
     const last = deviations.at(-1)?.at ?? 0
     for (const at of arrivals) {
       if (at <= last) continue
-      for (const what of MISHAPS) this.explore(most, [...deviations, { at, what }])
+      for (const what of FAULTS) this.explore(most, [...deviations, { at, what }])
     }
   }
 
@@ -57,7 +57,7 @@ export class PowerCuts {
         if (event >= from) this.cutPower(path.group, deviations, event)
       }
     } catch (error) {
-      throw told(error, `event ${event} after ${JSON.stringify(deviations)}`)
+      throw description(error, `event ${event} after ${JSON.stringify(deviations)}`)
     }
     return arrivals
   }
@@ -88,9 +88,9 @@ export class PowerCuts {
     if (victim !== undefined) group.lose(victim)
     for (const replica of group.running) group.restart(replica)
     try {
-      goesOn(group)
+      assertProgress(group)
     } catch (error) {
-      throw told(error, `${victim ?? 'nobody'} was lost`)
+      throw description(error, `${victim ?? 'nobody'} was lost`)
     }
   }
 
@@ -101,7 +101,7 @@ export class PowerCuts {
   }
 }
 
-function told(error: unknown, where: string): unknown {
+function description(error: unknown, where: string): unknown {
   if (error instanceof Error) error.message += `\n${where}`
   return error
 }

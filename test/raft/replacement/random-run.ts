@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { SimReplica } from '../sim-replica.ts'
 import { TICK_MS } from '../test-replica.ts'
-import { finishes, goesOn, loseOne } from './aftermath.ts'
+import { assertFinishes, assertProgress, loseOne } from './aftermath.ts'
 import { Operator } from './operator.ts'
 import { PLANS, type Plan } from './plans.ts'
 import { ReplicaGroup } from './replica-group.ts'
@@ -41,7 +41,7 @@ class RandomRun {
   private readonly operator: Operator
   private readonly checkpoints: number
   /** The probability of a fault at each event. */
-  private readonly misfortune: number
+  private readonly faultChance: number
   private readonly lossRate: number
   private readonly counts: RunCounts
 
@@ -54,7 +54,7 @@ class RandomRun {
     this.group = new ReplicaGroup({ voters, replicas, random: this.random, forgetsRoutes, broken })
     this.operator = new Operator(this.group, replacements)
     this.checkpoints = this.pick(CHECKPOINTS)
-    this.misfortune = this.pick([0.002, 0.01, 0.03])
+    this.faultChance = this.pick([0.002, 0.01, 0.03])
     this.lossRate = this.pick([0, 0.05, 0.2])
   }
 
@@ -67,11 +67,11 @@ class RandomRun {
     group.cut.clear()
     loseOne(group, random)
     for (const replica of group.running) if (this.chance(0.7)) group.restart(replica)
-    goesOn(group)
-    if (finishes(group, operator)) {
+    assertProgress(group)
+    if (assertFinishes(group, operator)) {
       loseOne(group, random)
       for (const replica of group.running) group.restart(replica)
-      goesOn(group)
+      assertProgress(group)
     }
     this.counts.lost += group.lost.size
     if (operator.isDone) this.counts.replaced++
@@ -92,7 +92,7 @@ class RandomRun {
       replica.flush()
       if (this.chance(0.5)) replica.compact(random.integer(0, 3))
     }
-    if (this.chance(this.misfortune)) this.fault(replica)
+    if (this.chance(this.faultChance)) this.fault(replica)
   }
 
   /** Sends a client or placement request to a replica that considers itself the leader. */

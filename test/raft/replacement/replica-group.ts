@@ -16,7 +16,7 @@ import type { BrokenRule } from './rules.ts'
 
 const NO_BYTES = Buffer.alloc(0)
 /** Limit for message rounds. Exceeding it indicates a livelock. */
-const MOST_ROUNDS = 1000
+const ROUNDS_MAX = 1000
 
 /** What a replica has on its disk. */
 export interface Disk extends Contender {
@@ -51,7 +51,7 @@ export class ReplicaGroup {
   private readonly random: SeededRandom
   private readonly leaders = new Map<number, RawNode>()
   /** The most recently checked state of each replica. */
-  private readonly judged = new Map<ReplicaId, string>()
+  private readonly checked = new Map<ReplicaId, string>()
 
   constructor({ voters, replicas, random, forgetsRoutes, broken }: GroupOptions) {
     this.random = random
@@ -134,7 +134,7 @@ export class ReplicaGroup {
     this.network.push(...replica.drain())
     const node = replica.node!
     if (node.isLeader && this.leaders.get(node.term) !== node) this.elected(replica, node)
-    this.judgeMajorities(replica)
+    this.checkMajorities(replica)
   }
 
   /** Runs `count` ticks without faults; all work is done immediately and in order. */
@@ -148,7 +148,7 @@ export class ReplicaGroup {
 
   /** Runs until all replicas are idle. */
   run(): void {
-    for (let round = 0; round < MOST_ROUNDS; round++) {
+    for (let round = 0; round < ROUNDS_MAX; round++) {
       for (let count = this.network.length; count > 0; count--) this.deliver(0, false)
       for (const replica of this.running) {
         while (replica.isBusy) {
@@ -222,11 +222,11 @@ export class ReplicaGroup {
     })
   }
 
-  private judgeMajorities({ id, storage, node, durableCommit }: SimReplica): void {
+  private checkMajorities({ id, storage, node, durableCommit }: SimReplica): void {
     const lastIndex = storage.lastIndex()
     const known = `${lastIndex}.${storage.term(lastIndex)}.${durableCommit}.${node!.commit}`
-    if (known === this.judged.get(id)) return
-    this.judged.set(id, known)
+    if (known === this.checked.get(id)) return
+    this.checked.set(id, known)
     const { running, history } = this
     const disks = this.disks()
     // Consider both the current state and the state after a restart.

@@ -12,7 +12,7 @@ import { ReplicaGroup } from './replica-group.ts'
 import type { BrokenRule } from './rules.ts'
 
 /** The faults that can be injected when a message is delivered. */
-export const MISHAPS = [
+export const FAULTS = [
   'it is lost',
   'it comes late',
   'its receiver restarts after it',
@@ -22,7 +22,7 @@ export const MISHAPS = [
 export interface Deviation {
   /** Number of the event. */
   readonly at: number
-  readonly what: (typeof MISHAPS)[number]
+  readonly what: (typeof FAULTS)[number]
 }
 
 /**
@@ -33,7 +33,7 @@ const LATE_BY = 30
  * Maximum number of events: enough to replace a partitioned leader and send a request to its
  * successor.
  */
-const MOST_EVENTS = 700
+const EVENTS_MAX = 700
 
 export class ScriptedPath {
   readonly group: ReplicaGroup
@@ -55,7 +55,7 @@ export class ScriptedPath {
   }
 
   get isOver(): boolean {
-    return this.operator.isDone || this.events >= MOST_EVENTS
+    return this.operator.isDone || this.events >= EVENTS_MAX
   }
 
   /**

@@ -8,7 +8,7 @@ import { Passwords } from '../../../src/server/access/passwords.ts'
 import { addUser, login, setPassword } from '../../../src/server/admin/users.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
-const [RIGHT, WRONG] = ['11', '22']
+const [CORRECT, WRONG] = ['11', '22']
 
 describe('failed logins', () => {
   let nowMs: number
@@ -27,7 +27,7 @@ describe('failed logins', () => {
   /** Whether the password is correct, or the retry delay in milliseconds. */
   function attempt(user: string, from: string, password: string): Promise<boolean | number> {
     return passwords
-      .isCorrect(password, { salt: '', hash: RIGHT.repeat(32) }, { user, from })
+      .isCorrect(password, { salt: '', hash: CORRECT.repeat(32) }, { user, from })
       .catch((error: unknown) => {
         assert(error instanceof RingKvError)
         assert.equal(error.code, 'OVERLOADED')
@@ -50,9 +50,9 @@ describe('failed logins', () => {
 
   it('are rejected without hashing after a burst, until the retry delay has passed', async () => {
     assert.equal(await guesses(ada, oneHost), 10)
-    assert.equal(await attempt('ada', oneHost(), RIGHT), 3_000)
+    assert.equal(await attempt('ada', oneHost(), CORRECT), 3_000)
     nowMs += 3_000
-    assert.equal(await attempt('ada', oneHost(), RIGHT), true)
+    assert.equal(await attempt('ada', oneHost(), CORRECT), true)
     assert.equal(await guesses(ada, oneHost), 1, 'a success refunds nothing')
   })
 
@@ -62,33 +62,33 @@ describe('failed logins', () => {
   })
 
   it('do not limit correct logins', async () => {
-    for (let i = 0; i < 100; i++) assert.equal(await attempt('ada', oneHost(), RIGHT), true)
+    for (let i = 0; i < 100; i++) assert.equal(await attempt('ada', oneHost(), CORRECT), true)
   })
 
   it('of one client lock out neither the user elsewhere nor other users at its address', async () => {
     for (let second = 0; second < 120; second++, nowMs += 1_000) {
       for (let i = 0; i < 12; i++) await attempt('ada', oneHost(), WRONG)
-      assert.equal(await attempt('ada', `10.1.0.${second}`, RIGHT), true)
-      assert.equal(await attempt(`user-${second}`, oneHost(), RIGHT), true)
+      assert.equal(await attempt('ada', `10.1.0.${second}`, CORRECT), true)
+      assert.equal(await attempt(`user-${second}`, oneHost(), CORRECT), true)
     }
   })
 
   it('are limited per user across addresses, except where the user has logged in before', async () => {
-    await attempt('ada', '10.0.0.1', RIGHT)
+    await attempt('ada', '10.0.0.1', CORRECT)
     assert.equal(await guesses(ada, (i) => `10.1.0.${i}`), 20)
-    assert.equal(await attempt('ada', '10.0.0.1', RIGHT), true)
+    assert.equal(await attempt('ada', '10.0.0.1', CORRECT), true)
   })
 
   it('are limited per address across users, except for users that have logged in there', async () => {
-    await attempt('ada', oneHost(), RIGHT)
+    await attempt('ada', oneHost(), CORRECT)
     assert.equal(await guesses((i) => `user-${i}`, oneHost), 30)
-    assert.equal(await attempt('ada', oneHost(), RIGHT), true)
-    assert.equal(await attempt('user-0', '10.0.0.1', RIGHT), true)
+    assert.equal(await attempt('ada', oneHost(), CORRECT), true)
+    assert.equal(await attempt('user-0', '10.0.0.1', CORRECT), true)
   })
 
   it('count an IPv6 /64 network as one address, but not mapped IPv4 addresses', async () => {
     assert.equal(await guesses(ada, (i) => `2001:db8::${i + 1}:0:0:1`), 10)
-    assert.equal(await attempt('ada', '2001:db8:0:1::1', RIGHT), true)
+    assert.equal(await attempt('ada', '2001:db8:0:1::1', CORRECT), true)
     assert.equal(
       await guesses(
         (i) => `user-${i}`,
@@ -101,9 +101,9 @@ describe('failed logins', () => {
   it('do not block for longer when the clock steps backwards', async () => {
     await guesses(ada, oneHost)
     nowMs -= 3_600_000
-    nowMs += Number(await attempt('ada', oneHost(), RIGHT))
+    nowMs += Number(await attempt('ada', oneHost(), CORRECT))
     assert(nowMs <= 1e9 - 3_600_000 + 3_000)
-    assert.equal(await attempt('ada', oneHost(), RIGHT), true)
+    assert.equal(await attempt('ada', oneHost(), CORRECT), true)
   })
 
   it('are tracked in bounded memory', () => {
@@ -122,7 +122,7 @@ describe('failed logins', () => {
     const { node } = cluster.node(1)
     await cluster.time.until(() => node.requests.access.isReady, 'the first user')
     const user = { name: 'ada', roles: ['root'], password: 'correct horse' }
-    await cluster.settled(addUser(node, new wire.AddUserRequest(user)))
+    await cluster.waitFor(addUser(node, new wire.AddUserRequest(user)))
     const change = new wire.SetPasswordRequest({ ...user, oldPassword: 'a guess' })
     const guess = new wire.LoginRequest({ user: 'ada', password: 'a guess' })
     for (let i = 0; i < 5; i++) {
@@ -137,6 +137,6 @@ describe('failed logins', () => {
       untilMs: Infinity,
       token: '',
     })
-    await cluster.settled(client.put('k', 'v'))
+    await cluster.waitFor(client.put('k', 'v'))
   })
 })

@@ -27,7 +27,7 @@ describe('a login', () => {
     const said = codes.get(from) ?? []
     codes.set(from, said)
     passwords.isCorrect('a password', known, { user: 'ada', from }).then(
-      (isRight) => said.push(String(isRight)),
+      (isCorrect) => said.push(String(isCorrect)),
       (error: unknown) => said.push((error as RingKvError).code),
     )
   }

@@ -34,7 +34,7 @@ function userWith(grants: readonly Grant[], roles = ['some']): Authorizer {
 }
 
 /** The error that the check throws; undefined if it passes. */
-function refusal(check: () => void): RingKvError | undefined {
+function denial(check: () => void): RingKvError | undefined {
   try {
     check()
     return undefined
@@ -45,11 +45,11 @@ function refusal(check: () => void): RingKvError | undefined {
   }
 }
 
-function isAllowed(may: Authorizer, body: Body): boolean {
+function isAllowed(authorizer: Authorizer, body: Body): boolean {
   const request = wire.Request.decode(encodeMessage(wire.Request, { ...body, id: 1 }))
   const kind = request.body!
-  const check = REQUEST_PERMISSIONS[kind] as (may: Authorizer, body: unknown) => void
-  return refusal(() => check(may, request[kind])) === undefined
+  const check = REQUEST_PERMISSIONS[kind] as (authorizer: Authorizer, body: unknown) => void
+  return denial(() => check(authorizer, request[kind])) === undefined
 }
 
 const KEYSPACE = 'users'
@@ -97,7 +97,7 @@ const OF_RANGE: readonly (readonly [Needs, (range: Range) => Body])[] = [
 ]
 
 const ALL_ROLES: readonly Needs[] = Array.from({ length: 2 ** KEY_PERMISSIONS.length }, (_, set) =>
-  KEY_PERMISSIONS.filter((_right, bit) => (set & (1 << bit)) !== 0),
+  KEY_PERMISSIONS.filter((_permission, bit) => (set & (1 << bit)) !== 0),
 )
 
 /** Scopes of a grant, and whether each covers the keys that start with a:1. */
@@ -111,8 +111,8 @@ const PLACES = [
 ] as const
 
 /** Grants of every permission on the key `FREE`. */
-const ON_FREE: readonly Grant[] = KEY_PERMISSIONS.map((right) => {
-  return { right, keyspace: KEYSPACE, prefix: 'a:free' }
+const ON_FREE: readonly Grant[] = KEY_PERMISSIONS.map((permission) => {
+  return { right: permission, keyspace: KEYSPACE, prefix: 'a:free' }
 })
 
 function rpcsIn(file: string): string[] {
@@ -137,13 +137,13 @@ describe('permissions of client requests', () => {
 
   it('are exactly those on the keys that the request touches', () => {
     for (const [needs, bodyOf] of OF_KEY) {
-      for (const rights of ALL_ROLES) {
+      for (const permissions of ALL_ROLES) {
         for (const { covers, ...place } of PLACES) {
-          const grants = rights.map((right): Grant => ({ right, ...place }))
-          const expected = covers && needs.every((right) => rights.includes(right))
+          const grants = permissions.map((permission): Grant => ({ right: permission, ...place }))
+          const expected = covers && needs.every((permission) => permissions.includes(permission))
           const body = bodyOf('a:1')
-          const told = `${JSON.stringify(body)} with ${rights.join()} on ${place.keyspace} ${place.prefix}`
-          assert.equal(isAllowed(userWith([...grants, ...ON_FREE]), body), expected, told)
+          const notified = `${JSON.stringify(body)} with ${permissions.join()} on ${place.keyspace} ${place.prefix}`
+          assert.equal(isAllowed(userWith([...grants, ...ON_FREE]), body), expected, notified)
         }
       }
     }
@@ -163,18 +163,18 @@ describe('permissions of client requests', () => {
     ]
     for (const [needs, bodyOf] of OF_RANGE) {
       for (const [range, isNarrow] of ranges) {
-        for (const rights of ALL_ROLES) {
+        for (const permissions of ALL_ROLES) {
           const body = bodyOf({ keyspace: KEYSPACE, ...range })
-          const has = needs.every((right) => rights.includes(right))
+          const has = needs.every((permission) => permissions.includes(permission))
           const on = (prefix: string) =>
             isAllowed(
-              userWith(rights.map((right) => ({ right, keyspace: KEYSPACE, prefix }))),
+              userWith(permissions.map((permission) => ({ right: permission, keyspace: KEYSPACE, prefix }))),
               body,
             )
-          const told = `${JSON.stringify(body)} with ${rights.join()}`
-          assert.equal(on('a:1'), has && isNarrow, told)
-          assert.equal(on('a:12'), false, told)
-          assert.equal(on(''), has, told)
+          const notified = `${JSON.stringify(body)} with ${permissions.join()}`
+          assert.equal(on('a:1'), has && isNarrow, notified)
+          assert.equal(on('a:12'), false, notified)
+          assert.equal(on(''), has, notified)
         }
       }
     }
@@ -198,21 +198,21 @@ describe('permissions of client requests', () => {
   it('of an operation with several kinds at once are those of all kinds', () => {
     const operation = { get: FREE, put: at('secret') }
     const { transact, commit } = REQUEST_PERMISSIONS
-    const may = userWith(ON_FREE)
-    const refusals = [
-      refusal(() => transact(may, new wire.TransactRequest({ then: [operation] }))),
-      refusal(() => commit(may, new wire.CommitRequest({ writes: [operation] }))),
+    const authorizer = userWith(ON_FREE)
+    const denials = [
+      denial(() => transact(authorizer, new wire.TransactRequest({ then: [operation] }))),
+      denial(() => commit(authorizer, new wire.CommitRequest({ writes: [operation] }))),
     ]
     assert.deepEqual(
-      refusals.map((error) => error?.code),
+      denials.map((error) => error?.code),
       ['PERMISSION_DENIED', 'PERMISSION_DENIED'],
     )
   })
 
   it('to resolve an operation are read or write on its keys', () => {
     const resolve = { resolve: { keys: [at('a:1')] } }
-    for (const right of ['read', 'write'] as const) {
-      assert.equal(isAllowed(userWith([{ right, keyspace: KEYSPACE, prefix: 'a' }]), resolve), true)
+    for (const permission of ['read', 'write'] as const) {
+      assert.equal(isAllowed(userWith([{ right: permission, keyspace: KEYSPACE, prefix: 'a' }]), resolve), true)
     }
     assert.equal(isAllowed(userWith(ON_FREE), resolve), false)
     assert.equal(isAllowed(userWith([]), { begin: {} }), true)
@@ -225,7 +225,7 @@ describe('permissions of client requests', () => {
   })
 
   it('that are missing are named in the error, which reveals nothing else', () => {
-    const error = refusal(() => REQUEST_PERMISSIONS.get(userWith([]), new wire.GetRequest(at('a:1'))))
+    const error = denial(() => REQUEST_PERMISSIONS.get(userWith([]), new wire.GetRequest(at('a:1'))))
     assert.equal(
       error?.message,
       'user "ada" lacks the permission "read" on key "a:1" of keyspace "users"',
@@ -254,15 +254,15 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterPermission | 'ad
 }
 
 describe('permissions of Admin RPCs', () => {
-  type Check = (may: Authorizer, request: unknown, view: ClusterView) => void
-  const HOLD = 7
-  const withHold = {
-    protectedTimestamps: [{ id: HOLD, keyspace: 1 }],
+  type Check = (authorizer: Authorizer, request: unknown, view: ClusterView) => void
+  const PROTECTED_TIMESTAMP = 7
+  const withProtectedTimestamp = {
+    protectedTimestamps: [{ id: PROTECTED_TIMESTAMP, keyspace: 1 }],
     keyspace: () => ({ name: KEYSPACE }),
   } as unknown as ClusterView
-  const allows = (may: Authorizer, name: keyof typeof ADMIN, request: object): boolean => {
+  const allows = (authorizer: Authorizer, name: keyof typeof ADMIN, request: object): boolean => {
     const check = ADMIN_PERMISSIONS[name].check as Check | undefined
-    return check === undefined || refusal(() => check(may, request, withHold)) === undefined
+    return check === undefined || denial(() => check(authorizer, request, withProtectedTimestamp)) === undefined
   }
   const on = (keyspace: string, prefix: string): Grant => ({ right: 'admin', keyspace, prefix })
 
@@ -270,8 +270,8 @@ describe('permissions of Admin RPCs', () => {
     const owner = userWith([on(KEYSPACE, '')])
     assert(allows(owner, 'ShowKeyspace', { name: KEYSPACE }))
     assert(!allows(owner, 'ShowKeyspace', { name: 'default' }))
-    assert(allows(owner, 'RenewHold', { id: HOLD + 1 }))
-    assert(!allows(userWith([]), 'RenewHold', { id: HOLD + 1 }))
+    assert(allows(owner, 'RenewHold', { id: PROTECTED_TIMESTAMP + 1 }))
+    assert(!allows(userWith([]), 'RenewHold', { id: PROTECTED_TIMESTAMP + 1 }))
   })
 
   it('are defined for every RPC', () => {
@@ -289,13 +289,13 @@ describe('permissions of Admin RPCs', () => {
 
   it('are exactly the one that the RPC needs', () => {
     for (const [name, needed] of Object.entries(ADMIN) as [keyof typeof ADMIN, string][]) {
-      const request = { name: KEYSPACE, keyspace: KEYSPACE, id: HOLD, oldPassword: '' }
-      for (const right of CLUSTER_PERMISSIONS) {
-        const expected = needed === right || needed === 'nothing'
+      const request = { name: KEYSPACE, keyspace: KEYSPACE, id: PROTECTED_TIMESTAMP, oldPassword: '' }
+      for (const permission of CLUSTER_PERMISSIONS) {
+        const expected = needed === permission || needed === 'nothing'
         assert.equal(
-          allows(userWith([{ right }]), name, request),
+          allows(userWith([{ right: permission }]), name, request),
           expected,
-          `${name} with ${right}`,
+          `${name} with ${permission}`,
         )
       }
       assert.equal(allows(userWith([], [ROOT]), name, request), true)

@@ -82,10 +82,10 @@ describe('the guard of the Admin service', () => {
           ...{ metadata: new Metadata(), getPeer: () => '10.0.0.9:1' },
           getPath: () => `/ringkv.v1.Admin/${name}`,
         }
-        let answers = 0
+        let responses = 0
         const handler = (guard as unknown as Record<string, Handler>)[name]!
-        handler(call, () => answers++)
-        assert.equal(answers, 1, name)
+        handler(call, () => responses++)
+        assert.equal(responses, 1, name)
       }
     }
   })
@@ -158,7 +158,7 @@ describe('the guard of the Admin service', () => {
       ...{ request, metadata: new Metadata(), getPeer: () => '10.0.0.1:1' },
       call: AS_ADMIN,
     }
-    await cluster.settled(new Promise((resolve) => guard(call, resolve)))
+    await cluster.waitFor(new Promise((resolve) => guard(call, resolve)))
     assert.deepEqual(proposed, ['admin'])
   })
 })

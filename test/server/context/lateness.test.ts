@@ -11,9 +11,9 @@ describe('lateness', () => {
 
   it('reports the lag of every tick to its listeners', () => {
     const lateness = new EventLoopLag()
-    const heard: number[] = []
-    lateness.onTick((lateMs) => heard.push(lateMs))
+    const reported: number[] = []
+    lateness.onTick((lateMs) => reported.push(lateMs))
     for (const lateMs of [0, 32, 11]) lateness.record(lateMs)
-    assert.deepEqual(heard, [0, 32, 11])
+    assert.deepEqual(reported, [0, 32, 11])
   })
 })

@@ -6,7 +6,7 @@ const TICK_MS = 50
 
 describe('the ticker', () => {
   let time: FakeTime
-  let isCalm: boolean
+  let isIdle: boolean
   /** The number of ticks delivered at each wakeup. */
   let counts: number[]
   let late: number[]
@@ -14,12 +14,12 @@ describe('the ticker', () => {
 
   beforeEach(() => {
     time = new FakeTime()
-    isCalm = true
+    isIdle = true
     counts = []
     late = []
     ticker = new Ticker({
       ...{ clock: time, scheduler: time, tickMs: TICK_MS },
-      ticksPerWakeup: () => (isCalm ? 6 : 1),
+      ticksPerWakeup: () => (isIdle ? 6 : 1),
       onLag: (lateMs) => late.push(lateMs),
     })
     ticker.start((count) => counts.push(count))
@@ -28,7 +28,7 @@ describe('the ticker', () => {
   afterEach(() => ticker.stop())
 
   it('delivers ticks one at a time while the node is active', async () => {
-    isCalm = false
+    isIdle = false
     await time.pass(4 * TICK_MS)
     assert.deepEqual(counts, [1, 1, 1, 1])
   })
@@ -53,16 +53,16 @@ describe('the ticker', () => {
   it('stops coalescing as soon as the node becomes active', async () => {
     await time.pass(2 * TICK_MS)
     ticker.catchUp()
-    isCalm = false
+    isIdle = false
     ticker.expedite()
     await time.pass(2 * TICK_MS)
     assert.deepEqual(counts, [1, 1, 1, 1])
   })
 
   it('extends the wait as soon as the node becomes idle', async () => {
-    isCalm = false
+    isIdle = false
     await time.pass(2.5 * TICK_MS)
-    isCalm = true
+    isIdle = true
     ticker.extendWait()
     await time.pass(6 * TICK_MS)
     assert.deepEqual(counts, [1, 1, 6])
@@ -71,7 +71,7 @@ describe('the ticker', () => {
   it('loses no ticks when a long wait is cut short', async () => {
     await time.pass(TICK_MS)
     await time.pass(3.5 * TICK_MS)
-    isCalm = false
+    isIdle = false
     ticker.expedite()
     await time.pass(1.5 * TICK_MS)
     assert.deepEqual(counts, [1, 4, 1])
@@ -83,7 +83,7 @@ describe('the ticker', () => {
       counts.push(count)
       ticker.expedite()
       ticker.catchUp()
-      isCalm = false
+      isIdle = false
     })
     await time.pass(3 * TICK_MS)
     assert.deepEqual(counts, [1, 1, 1])

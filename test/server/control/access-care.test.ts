@@ -20,10 +20,10 @@ describe('token signing keys', () => {
     const propose = (command: PlacementCommand) => {
       return Promise.resolve(machine.apply(machine.appliedIndex + 1, command).reply)
     }
-    const care = new AccessReconciler(clock, secrets)
+    const reconciler = new AccessReconciler(clock, secrets)
     const madeAt: number[][] = []
     for (; hours <= 50; hours++) {
-      care.tick({ machine, propose } as unknown as PlacementReplica)
+      reconciler.tick({ machine, propose } as unknown as PlacementReplica)
       await Promise.resolve()
       const keys = machine.view.access!.tokenKeys.map((key) => key.madeAt / HOUR_MICROS)
       if (keys[0] === hours) madeAt.push(keys)

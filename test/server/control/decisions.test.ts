@@ -11,12 +11,12 @@ import { started } from '../../placement/commands.ts'
 describe('the scheduling loop', () => {
   it('skips rounds while its inputs are unchanged, and runs at once when they change', () => {
     const machine = started()
-    const looks = sinon.spy(machine, 'operators')
+    const rounds = sinon.spy(machine, 'operators')
     const replica = { machine, appliedIndex: 1 }
     const nodes = new Map<NodeId, StatusReport>()
-    const report = (node: number, isWell = true): void => {
-      const standing = { ...HEALTHY, stopping: !isWell }
-      nodes.set(nodeId(node), { healthFlags: standing, alarms: [] } as unknown as StatusReport)
+    const report = (node: number, isHealthy = true): void => {
+      const health = { ...HEALTHY, stopping: !isHealthy }
+      nodes.set(nodeId(node), { healthFlags: health, alarms: [] } as unknown as StatusReport)
     }
     let version = 1
     let nowMs = 0
@@ -35,9 +35,9 @@ describe('the scheduling loop', () => {
       let decided = 0
       for (let second = 0; second < seconds; second++) {
         nowMs += 1000
-        looks.resetHistory()
+        rounds.resetHistory()
         decisions.tick(replica as unknown as PlacementReplica)
-        if (looks.called) decided++
+        if (rounds.called) decided++
       }
       return decided
     }
@@ -45,12 +45,12 @@ describe('the scheduling loop', () => {
     for (const node of [1, 2, 3]) report(node)
     decidedIn(60)
     assert.equal(decidedIn(60), 6)
-    const news: Record<string, () => void> = {
+    const changes: Record<string, () => void> = {
       'an entry': () => replica.appliedIndex++,
       'a shard report': () => version++,
       'a node that should not lead': () => report(2, false),
     }
-    for (const [what, happens] of Object.entries(news)) {
+    for (const [what, happens] of Object.entries(changes)) {
       happens()
       assert.equal(decidedIn(1), 1, what)
       decidedIn(60)

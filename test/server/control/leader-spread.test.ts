@@ -9,7 +9,7 @@ import { started } from '../../placement/commands.ts'
 async function leadersAfter(
   seconds: number,
   loads: readonly ((second: number) => number)[],
-  refuses: (shard: ShardId) => boolean,
+  rejects: (shard: ShardId) => boolean,
 ) {
   const machine = started()
   const leaders = new Map<ShardId, NodeId>(loads.map((_, at) => [shardId(at + 1), nodeId(1)]))
@@ -17,8 +17,8 @@ async function leadersAfter(
   const spread = new LeaderBalancer((from, { shard, step }) => {
     assert.equal(leaders.get(shard), from)
     const { replicas } = machine.view.shards.byShard(shard)!
-    const heir = replicas.find(({ replica }) => step.kind === 'lead' && replica === step.replica)!
-    if (!refuses(shard)) leaders.set(shard, heir.node)
+    const transferee = replicas.find(({ replica }) => step.kind === 'lead' && replica === step.replica)!
+    if (!rejects(shard)) leaders.set(shard, transferee.node)
     moves++
     return Promise.resolve({ notLeader: false, done: false, note: '', entries: 0, entriesTotal: 0 })
   })

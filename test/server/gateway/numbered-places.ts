@@ -17,7 +17,7 @@ import {
 import { ShardMap } from '../../../src/placement/map.ts'
 import type { KeyLocator } from '../../../src/server/gateway/parts.ts'
 
-export class NumberedPlaces implements KeyLocator {
+export class NumericKeyLocator implements KeyLocator {
   readonly shards = new ShardMap()
   /** Whether all keyspaces count as dropped. */
   dropped = false

@@ -2,18 +2,18 @@ import assert from 'node:assert/strict'
 import { timestamp, token, type Key } from '../../../src/base/ids.ts'
 import { isSingleShard, participantsOf, groupByShard } from '../../../src/server/gateway/parts.ts'
 import { KEYSPACE, put, readCheck } from '../../shard/replica.ts'
-import { NumberedPlaces } from './numbered-places.ts'
+import { NumericKeyLocator } from './numbered-places.ts'
 
 describe('grouping a transaction by shard', () => {
   it('yields one fragment per shard, with its keys and the positions of its writes', () => {
-    const places = new NumberedPlaces(100)
+    const locator = new NumericKeyLocator(100)
     const range = {
       ...{ keyspace: KEYSPACE, token: token(150), start: '' as Key, end: '' as Key },
       ...{ rows: [], readAt: timestamp(1) },
     }
     const writes = [put('120', 'a'), put('30', 'b'), put('130', 'c')]
-    const parts = groupByShard(places, [readCheck('20', 5, 6)], [range], writes)
-    const found = parts.map(({ participant, tokens, reads, ranges, positions }) => ({
+    const fragments = groupByShard(locator, [readCheck('20', 5, 6)], [range], writes)
+    const found = fragments.map(({ participant, tokens, reads, ranges, positions }) => ({
       ...{ shard: participant.shard, tokens, positions },
       ...{ reads: reads.length, ranges: ranges.length },
     }))
@@ -24,12 +24,12 @@ describe('grouping a transaction by shard', () => {
   })
 
   it('reports a single shard until a split separates the tokens', () => {
-    const places = new NumberedPlaces(100)
+    const locator = new NumericKeyLocator(100)
     const tokens = [token(20), token(30)]
-    assert.equal(isSingleShard(places.shards, tokens), true)
-    places.cut(25, 100)
-    assert.equal(isSingleShard(places.shards, tokens), false)
-    const shards = participantsOf(places.shards, [...tokens, token(21)])
+    assert.equal(isSingleShard(locator.shards, tokens), true)
+    locator.cut(25, 100)
+    assert.equal(isSingleShard(locator.shards, tokens), false)
+    const shards = participantsOf(locator.shards, [...tokens, token(21)])
     assert.deepEqual(shards, [
       { shard: 1, token: 20 },
       { shard: 2, token: 30 },

@@ -4,32 +4,32 @@ import type { GatewayContext } from '../../../src/server/gateway/context.ts'
 import { readKeys, type ReadKeysResult } from '../../../src/server/gateway/read-keys.ts'
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import { KEYSPACE } from '../../shard/replica.ts'
-import { NumberedPlaces } from './numbered-places.ts'
+import { NumericKeyLocator } from './numbered-places.ts'
 
 describe('a multi-key read across shards', () => {
-  let places: NumberedPlaces
+  let locator: NumericKeyLocator
   let asked: RoutedRequest[]
-  let answers: ReadKeysResult[]
+  let results: ReadKeysResult[]
 
   beforeEach(() => {
-    places = new NumberedPlaces(100)
+    locator = new NumericKeyLocator(100)
     asked = []
-    answers = []
+    results = []
   })
 
   function read(...names: string[]): void {
     const context = {
-      shards: places.shards,
-      tokenOf: places.tokenOf.bind(places),
+      shards: locator.shards,
+      tokenOf: locator.tokenOf.bind(locator),
       router: { send: (request: RoutedRequest) => asked.push(request) },
     } as unknown as GatewayContext
     const keys = names.map(keyOfText)
     const wanted = { kind: 'get', keyspace: KEYSPACE, keys, at: timestamp(0) } as const
-    readKeys(context, wanted, 1_000, (found) => answers.push(found))
+    readKeys(context, wanted, 1_000, (found) => results.push(found))
   }
 
   /** Responds as the shard, using each key's number as its version timestamp. */
-  function answer(request: RoutedRequest, readAt: number): void {
+  function respond(request: RoutedRequest, readAt: number): void {
     assert(request.read?.kind === 'get')
     const rows = request.read.keys.map((key) => ({
       ...{ key, timestamp: timestamp(Number(keyText(key))), value: undefined },
@@ -39,8 +39,8 @@ describe('a multi-key read across shards', () => {
   }
 
   function versions(): readonly number[] {
-    assert.equal(answers.length, 1)
-    const [found] = answers
+    assert.equal(results.length, 1)
+    const [found] = results
     assert(found !== undefined && 'rows' in found)
     return found.rows.map(({ timestamp: at }) => at)
   }
@@ -48,27 +48,27 @@ describe('a multi-key read across shards', () => {
   it('returns the rows in the order of the requested keys', () => {
     read('101', '1', '102')
     assert.equal(asked.length, 2)
-    answer(asked[1]!, 5)
-    assert.equal(answers.length, 0)
-    answer(asked[0]!, 4)
+    respond(asked[1]!, 5)
+    assert.equal(results.length, 0)
+    respond(asked[0]!, 4)
     assert.deepEqual(versions(), [101, 1, 102])
   })
 
   it('regroups its keys after a split, even if the keyspace has been dropped', () => {
     read('1', '50', '101')
-    places.dropped = true
-    places.cut(25, 100)
+    locator.dropped = true
+    locator.cut(25, 100)
     assert.equal(asked[0]!.isSingleShard?.(), false)
     asked[0]!.done({ kind: 'spans-shards', maybeLogged: false })
     assert.equal(asked.length, 4)
-    for (const request of asked.slice(1)) answer(request, 5)
+    for (const request of asked.slice(1)) respond(request, 5)
     assert.deepEqual(versions(), [1, 50, 101])
   })
 
   it('reports a dropped keyspace as an error without throwing', () => {
-    places.dropped = true
+    locator.dropped = true
     read('1')
-    const [found] = answers
+    const [found] = results
     assert(found !== undefined && 'error' in found)
     assert.equal(found.error.code, 'KEYSPACE_UNKNOWN')
   })
@@ -77,8 +77,8 @@ describe('a multi-key read across shards', () => {
     read('1', '101')
     const message = 'the disk is full'
     asked[0]!.done({ kind: 'failed', code: 'OVERLOADED', message, retryAfterMs: 7 })
-    answer(asked[1]!, 5)
-    assert.equal(answers.length, 1)
-    assert('error' in answers[0]! && answers[0].error.code === 'OVERLOADED')
+    respond(asked[1]!, 5)
+    assert.equal(results.length, 1)
+    assert('error' in results[0]! && results[0].error.code === 'OVERLOADED')
   })
 })

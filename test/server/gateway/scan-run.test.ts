@@ -89,7 +89,7 @@ class ScannedRing {
   }
 
   /** Responds to the request as the shard that currently owns its token. */
-  answer(request: RoutedRequest): void {
+  respond(request: RoutedRequest): void {
     request.done({ kind: 'read', reply: this.replyTo(request) })
   }
 
@@ -188,7 +188,7 @@ describe('a scan over many shards', () => {
             if (random.float() < 0.2) ring.split(random.integer(0, TOKEN_END - 1))
             const [next] = ring.asked.splice(random.integer(0, ring.asked.length - 1), 1)
             assert(next !== undefined, 'the scan is stuck with no request in flight')
-            if (random.float() < 0.5) ring.answer(next)
+            if (random.float() < 0.5) ring.respond(next)
             else {
               // The response is computed before the split and delivered after it.
               const reply = ring.replyTo(next)
@@ -197,7 +197,7 @@ describe('a scan over many shards', () => {
             }
           }
           // Responses to read-ahead arrive after the page is complete and have no effect.
-          for (const late of ring.asked.splice(0)) ring.answer(late)
+          for (const late of ring.asked.splice(0)) ring.respond(late)
           const names = namesOf(response)
           assert(names.length <= limit)
           found.push(...names)
@@ -223,14 +223,14 @@ describe('a scan over many shards', () => {
           ring.begin(random.integer(1, 30), cursor, (answer) => (response = answer))
           while (response === undefined) {
             if (random.float() < 0.1) ring.split(random.integer(0, TOKEN_END - 1))
-            ring.answer(ring.asked.shift()!)
+            ring.respond(ring.asked.shift()!)
           }
           ring.asked.length = 0
-          const { cursor: next, parts = [] } = response.scan!
-          const usesParts = parts!.length > 0 && random.float() < 0.7
-          if (usesParts) divided++
-          const rest = usesParts ? parts!.map(({ cursor: part }) => part!) : next ? [next] : []
-          return [...namesOf(response), ...rest.flatMap(namesFrom)]
+          const { cursor: next, parts: segments = [] } = response.scan!
+          const usesSegments = segments!.length > 0 && random.float() < 0.7
+          if (usesSegments) divided++
+          const remainder = usesSegments ? segments!.map(({ cursor: segment }) => segment!) : next ? [next] : []
+          return [...namesOf(response), ...remainder.flatMap(namesFrom)]
         }
         assert.deepEqual(namesFrom(undefined), ring.names)
       }),
@@ -249,7 +249,7 @@ describe('a scan over many shards', () => {
       ring.split(TOKEN_END - version)
       let response: Response | undefined
       ring.begin(10, undefined, (answer) => (response = answer))
-      ring.answer(ring.asked.shift()!)
+      ring.respond(ring.asked.shift()!)
       ring.asked.length = 0
       return response!.scan!.parts!.length
     }
@@ -261,7 +261,7 @@ describe('a scan over many shards', () => {
     const ring = new ScannedRing(['p5360', 'p182429', 'other'], 3)
     let response: Response | undefined
     ring.begin(10, undefined, (answer) => (response = answer), 'p5360')
-    for (const request of ring.asked.splice(0)) ring.answer(request)
+    for (const request of ring.asked.splice(0)) ring.respond(request)
     assert.deepEqual(namesOf(response!), ['p5360'])
   })
 
@@ -272,7 +272,7 @@ describe('a scan over many shards', () => {
     const rounds: number[] = []
     while (done === 0) {
       rounds.push(ring.asked.length)
-      for (const request of ring.asked.splice(0)) ring.answer(request)
+      for (const request of ring.asked.splice(0)) ring.respond(request)
     }
     assert.deepEqual(rounds.slice(0, 3), [4, 8, 16])
     assert(rounds.every((round) => round <= 16))
@@ -288,7 +288,7 @@ describe('a scan over many shards', () => {
     let reads = 0
     while (responses.length === 0) {
       reads++
-      ring.answer(ring.asked.shift()!)
+      ring.respond(ring.asked.shift()!)
     }
     assert.equal(reads, 1)
     assert.deepEqual(namesOf(responses[0]!), ring.names.slice(0, 5))
@@ -305,7 +305,7 @@ describe('a scan over many shards', () => {
     do {
       let response: Response | undefined
       ring.begin(1000, cursor, (answer) => (response = answer))
-      while (response === undefined) ring.answer(ring.asked.shift()!)
+      while (response === undefined) ring.respond(ring.asked.shift()!)
       ring.asked.length = 0
       const names = namesOf(response)
       assert(names.length <= 6, `${names.length} rows of 200 kB in one page`)
@@ -321,7 +321,7 @@ describe('a scan over many shards', () => {
       40,
     )
     ring.asked.push = (...requests) => {
-      for (const request of requests) ring.answer(request)
+      for (const request of requests) ring.respond(request)
       return 0
     }
     const responses: Response[] = []

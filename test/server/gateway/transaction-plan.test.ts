@@ -11,7 +11,7 @@ import {
 import type { Compare, TransactOperation } from '../../../src/shard/messages/command.ts'
 import type { ReadRow } from '../../../src/shard/messages/request.ts'
 import { KEYSPACE, put, readCheck, text } from '../../shard/replica.ts'
-import { NumberedPlaces } from './numbered-places.ts'
+import { NumericKeyLocator } from './numbered-places.ts'
 
 const exists = (name: string): Compare => ({
   ...{ kind: 'exists', keyspace: KEYSPACE, key: keyOfText(name) },
@@ -20,8 +20,8 @@ const get = (name: string): TransactOperation => ({
   ...{ op: 'get', keyspace: KEYSPACE, key: keyOfText(name) },
 })
 
-function transaction(parts: Partial<Transaction>): Transaction {
-  return { reads: [], ranges: [], compares: [], then: [], otherwise: [], ...parts }
+function transaction(fragments: Partial<Transaction>): Transaction {
+  return { reads: [], ranges: [], compares: [], then: [], otherwise: [], ...fragments }
 }
 
 /** Rows for these keys with the given version timestamps; 0 = the key does not exist. */
@@ -38,12 +38,12 @@ function found(versions: Readonly<Record<string, number>>) {
 }
 
 describe('the plan of a transaction', () => {
-  const places = new NumberedPlaces(100)
+  const locator = new NumericKeyLocator(100)
 
   function kindOf(asked: Partial<Transaction>, resent = false): TransactionPlan['kind'] {
     const whole = transaction(asked)
     const named = [...whole.reads, ...whole.compares, ...whole.then, ...whole.otherwise]
-    return planTransaction(places, whole, tokensOf(places, named), resent).kind
+    return planTransaction(locator, whole, tokensOf(locator, named), resent).kind
   }
 
   it('is a one-phase commit if one shard owns all keys, even for a resent request', () => {
@@ -63,8 +63,8 @@ describe('the plan of a transaction', () => {
 
   it('prepares immediately if the client has already done the reads', () => {
     const asked = transaction({ reads: [readCheck('1', 5, 6)], then: [put('101', 'a')] })
-    const tokens = tokensOf(places, [...asked.reads, ...asked.then])
-    const plan = planTransaction(places, asked, tokens, false)
+    const tokens = tokensOf(locator, [...asked.reads, ...asked.then])
+    const plan = planTransaction(locator, asked, tokens, false)
     assert(plan.kind === 'multi-shard')
     assert.deepEqual(
       plan.fragments.map(({ reads, writes }) => [reads.length, writes.length]),
@@ -77,17 +77,17 @@ describe('the plan of a transaction', () => {
 
   it('validates a read-only transaction at the greatest timestamp of its reads', () => {
     const reads = [readCheck('1', 5, 60), readCheck('101', 70, 8)]
-    assert.equal(planConfirmation(places, reads, []).outcome.timestamp, 70)
+    assert.equal(planConfirmation(locator, reads, []).outcome.timestamp, 70)
   })
 })
 
 describe('the plan of a branch', () => {
-  const places = new NumberedPlaces(100)
+  const locator = new NumericKeyLocator(100)
   const compares = [exists('1')]
 
   it('is a one-phase commit with validated compares if one shard owns the branch and the compared keys', () => {
     const asked = transaction({ compares, then: [put('2', 'a')], otherwise: [put('101', 'b')] })
-    const plan = planBranch(places, asked, found({ 1: 7 }))
+    const plan = planBranch(locator, asked, found({ 1: 7 }))
     assert(plan.kind === 'one-shard')
     const { reads, then, otherwise } = plan.transaction
     const checked = reads.map(({ key, timestamp: at, readAt }) => [keyText(key), at, readAt])
@@ -97,7 +97,7 @@ describe('the plan of a branch', () => {
 
   it('uses the shard of the first compared key as its anchor participant', () => {
     const asked = transaction({ compares, then: [put('101', 'a')] })
-    const plan = planBranch(places, asked, found({ 1: 7 }))
+    const plan = planBranch(locator, asked, found({ 1: 7 }))
     assert(plan.kind === 'multi-shard')
     assert.equal(plan.anchor, 0)
     assert.equal(plan.fragments[0]!.participant.shard, 1)
@@ -107,15 +107,15 @@ describe('the plan of a branch', () => {
     const then = [get('1'), get('101')]
     const rows = found({ 1: 7, 101: 8 })
     const reading = transaction({ compares, then })
-    assert.equal(planBranch(places, reading, rows).kind, 'confirm')
+    assert.equal(planBranch(locator, reading, rows).kind, 'confirm')
     const writing = transaction({ compares, then, otherwise: [put('101', 'a')] })
-    assert.equal(planBranch(places, writing, rows).kind, 'multi-shard')
+    assert.equal(planBranch(locator, writing, rows).kind, 'multi-shard')
   })
 
   it('has a different digest whenever the reads differ', () => {
     const asked = transaction({ compares, then: [put('101', 'a')], otherwise: [put('102', 'b')] })
     const digestOf = (versions: Record<string, number>): number => {
-      const plan = planBranch(places, asked, found(versions))
+      const plan = planBranch(locator, asked, found(versions))
       assert(plan.kind === 'multi-shard')
       return plan.digest
     }

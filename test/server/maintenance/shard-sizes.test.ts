@@ -52,24 +52,24 @@ describe('shard sizes', () => {
     } as unknown as KvReplica
   }
 
-  function note(shard: number, leads = true): void {
+  function enqueue(shard: number, leads = true): void {
     serving.set(shard, leads)
     sizes.enqueue(replica(shard))
   }
 
-  const news = (): number[] => sizes.takeChanged().map(({ shard }) => shard)
+  const changed = (): number[] => sizes.takeChanged().map(({ shard }) => shard)
 
   it('need no engine call for an empty shard', async () => {
     keys = bytes = 0
-    for (let shard = 1; shard <= 100; shard++) note(shard)
+    for (let shard = 1; shard <= 100; shard++) enqueue(shard)
     await sizes.measureNext()
     assert.equal(asked, 0)
     keys = 1
     bytes = MIB
-    note(1)
+    enqueue(1)
     await sizes.measureNext()
     assert.equal(sizes.bytesOf(shardId(1)), MIB)
-    assert.deepEqual(news(), [1])
+    assert.deepEqual(changed(), [1])
   })
 
   it('include a split token for a large shard', async () => {
@@ -113,45 +113,45 @@ describe('shard sizes', () => {
   })
 
   it('are measured once per active shard, and reported once', async () => {
-    note(1)
-    note(1)
+    enqueue(1)
+    enqueue(1)
     await sizes.measureNext()
     assert.equal(sizes.bytesOf(shardId(1)), MIB)
-    assert.deepEqual(news(), [1])
+    assert.deepEqual(changed(), [1])
     await sizes.measureNext()
-    assert.deepEqual([asked, news()], [3, []])
+    assert.deepEqual([asked, changed()], [3, []])
   })
 
   it('are not reported after a small change', async () => {
-    note(1)
+    enqueue(1)
     await sizes.measureNext()
-    news()
+    changed()
     bytes += 2 ** 15
-    note(1)
+    enqueue(1)
     await sizes.measureNext()
-    assert.deepEqual(news(), [])
+    assert.deepEqual(changed(), [])
     bytes *= 2
-    note(1)
+    enqueue(1)
     await sizes.measureNext()
-    assert.deepEqual(news(), [1])
+    assert.deepEqual(changed(), [1])
   })
 
   it('are measured a few per round, until all shards are done', async () => {
-    for (let shard = 1; shard <= 40; shard++) note(shard)
+    for (let shard = 1; shard <= 40; shard++) enqueue(shard)
     const rounds: number[] = []
     for (let round = 0; round < 4; round++) {
       await sizes.measureNext()
-      rounds.push(news().length)
+      rounds.push(changed().length)
     }
     assert.deepEqual(rounds, [16, 16, 8, 0])
   })
 
   it('are measured only on the leader, and dropped with the replica', async () => {
-    note(1)
+    enqueue(1)
     await sizes.measureNext()
-    note(2, false)
+    enqueue(2, false)
     await sizes.measureNext()
-    assert.deepEqual(news(), [1])
+    assert.deepEqual(changed(), [1])
     sizes.enqueue(replica(1))
     serving.delete(1)
     await sizes.measureNext()
@@ -163,7 +163,7 @@ describe('shard sizes', () => {
       { iterate, approximateSize: () => Promise.reject(new Error('closed')) },
       replica,
     )
-    note(1)
+    enqueue(1)
     failing.enqueue(replica(1))
     await failing.measureNext()
     assert.equal(failing.bytesOf(shardId(1)), 0)
@@ -176,21 +176,21 @@ describe('node and shard reports', () => {
     const [{ node }, client, name] = [cluster.node(1), cluster.client(1), 'files']
     const total = async (): Promise<number> => {
       await cluster.time.pass(60_000)
-      const { shards } = await cluster.settled(node.membership.placement.reports())
+      const { shards } = await cluster.waitFor(node.membership.placement.reports())
       return shards.reduce((sum, { approximateBytes }) => sum + approximateBytes, 0)
     }
-    await cluster.settled(createKeyspace(node, new wire.CreateKeyspaceRequest({ name })))
+    await cluster.waitFor(createKeyspace(node, new wire.CreateKeyspaceRequest({ name })))
     const put = { keyspace: name, key: Buffer.from('k'), value: { string: 'x'.repeat(200_000) } }
-    await cluster.settled(client.ask({ put: { ...put, header: client.header() } }))
+    await cluster.waitFor(client.ask({ put: { ...put, header: client.header() } }))
     assert((await total()) >= 200_000, 'the value counts')
-    await cluster.settled(dropKeyspace(node, new wire.DropKeyspaceRequest({ name })))
+    await cluster.waitFor(dropKeyspace(node, new wire.DropKeyspaceRequest({ name })))
     assert.equal(await total(), 0)
   })
 
   it('are available at every node, whichever node leads placement', async () => {
     const cluster = await RigCluster.started({ nodes: 4, settings: { replicas: 3 } })
     const client = cluster.client(4)
-    for (let i = 0; i < 100; i++) await cluster.settled(client.put(`key-${i}`, 'x'.repeat(5_000)))
+    for (let i = 0; i < 100; i++) await cluster.waitFor(client.put(`key-${i}`, 'x'.repeat(5_000)))
     const leader = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     await cluster.time.pass(5_000)
     for (const crashed of [false, true]) {
@@ -200,7 +200,7 @@ describe('node and shard reports', () => {
         await cluster.time.pass(20_000)
       }
       for (const { node } of cluster.running) {
-        const { nodes, shards, notLeader } = await cluster.settled(
+        const { nodes, shards, notLeader } = await cluster.waitFor(
           node.membership.placement.reports(),
         )
         assert.equal(notLeader, false)

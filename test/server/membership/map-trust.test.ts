@@ -16,7 +16,7 @@ describe('map freshness', () => {
   })
 
   /** A process that starts `awayMs` after the map was last known to be current. */
-  function begun(awayMs: number | undefined): MapFreshness {
+  function restarted(awayMs: number | undefined): MapFreshness {
     const trust = started(awayMs)
     trust.checkAtStartup()
     return trust
@@ -46,7 +46,7 @@ describe('map freshness', () => {
   })
 
   it('holds after a short absence, without a response from placement', () => {
-    const trust = begun(DOWN_AFTER_MS - 1)
+    const trust = restarted(DOWN_AFTER_MS - 1)
     trust.tick()
     assert.deepEqual(changes, [])
   })
@@ -57,7 +57,7 @@ describe('map freshness', () => {
     ['an absence measured with a clock that was set back', -1],
   ] as const) {
     it(`is lost after ${what}, until the map is current`, () => {
-      const trust = begun(awayMs)
+      const trust = restarted(awayMs)
       assert.deepEqual(changes, [false])
       trust.recordResponse(false, 0)
       assert.deepEqual(changes, [false])
@@ -67,7 +67,7 @@ describe('map freshness', () => {
   }
 
   it('is not restored by a response from before a long pause', () => {
-    const trust = begun(0)
+    const trust = restarted(0)
     nowMs += DOWN_AFTER_MS
     trust.tick()
     trust.recordResponse(true, DOWN_AFTER_MS)
@@ -77,7 +77,7 @@ describe('map freshness', () => {
   })
 
   it('is lost after a pause that other nodes may count as longer than it was', () => {
-    const trust = begun(0)
+    const trust = restarted(0)
     trust.recordResponse(true, 0)
     // The next status report was almost due, and other nodes count from the previous one.
     nowMs += 900
@@ -88,7 +88,7 @@ describe('map freshness', () => {
   })
 
   it('is persisted periodically, with the time of the request and not of the response', () => {
-    const trust = begun(0)
+    const trust = restarted(0)
     trust.recordResponse(true, 7)
     nowMs += 1_000
     trust.recordResponse(true, 7)
@@ -98,7 +98,7 @@ describe('map freshness', () => {
   })
 
   it('holds while placement is silent, and is lost when a much later response shows a newer map', () => {
-    const trust = begun(0)
+    const trust = restarted(0)
     for (let seconds = 0; seconds < 900; seconds++) {
       nowMs += 1_000
       trust.tick()

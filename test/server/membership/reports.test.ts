@@ -54,27 +54,27 @@ describe('the status reporter', () => {
   let shown: Shown[]
   let changed: Shown[]
   let sent: { to: NodeId; heartbeat: StatusReport }[]
-  let answer: (to: NodeId) => Promise<StatusReportResponse>
+  let response: (to: NodeId) => Promise<StatusReportResponse>
   let heartbeats: StatusReporter
-  let refusals: (string | undefined)[]
+  let rejections: (string | undefined)[]
   /** Shards that had a load. */
   let busy: ShardId[]
   let probes: number
   /** The leader according to the local placement replica. */
   let known: NodeId | undefined
-  let isFounded: boolean
+  let isBootstrapped: boolean
 
   beforeEach(() => {
     time = new FakeTime()
     shown = [1, 2, 3].map((shard) => ({ shard, serving: false, term: 1, keys: 0 }))
     changed = []
     sent = []
-    refusals = []
+    rejections = []
     busy = []
     probes = 0
     known = undefined
-    isFounded = true
-    answer = () => Promise.resolve(KNOWN)
+    isBootstrapped = true
+    response = () => Promise.resolve(KNOWN)
     heartbeats = new StatusReporter({
       self: SELF,
       clock: time,
@@ -82,7 +82,7 @@ describe('the status reporter', () => {
       transport: {
         reportStatus: (to, heartbeat) => {
           sent.push({ to, heartbeat })
-          return answer(to)
+          return response(to)
         },
       },
       nextCandidate: () => nodeId(1 + (probes++ % 2)),
@@ -91,7 +91,7 @@ describe('the status reporter', () => {
       replicas: () => shown.map(replicaOf),
       now: () => 0,
       changedReplicas: () => changed.splice(0).map(replicaOf),
-      isBootstrapped: () => isFounded,
+      isBootstrapped: () => isBootstrapped,
       sizes: {
         enqueue: () => undefined,
         measureNext: () => Promise.resolve(),
@@ -108,33 +108,33 @@ describe('the status reporter', () => {
       },
       describe: () => ({}) as Omit<StatusReport, 'shards' | 'full'>,
       onResponse: () => undefined,
-      onVerdict: (refusal) => refusals.push(refusal?.message),
+      onVerdict: (rejection) => rejections.push(rejection?.message),
     })
   })
 
   afterEach(() => heartbeats.close())
 
-  const told = (): number[][] =>
+  const reported = (): number[][] =>
     sent.map(({ heartbeat }) => heartbeat.shards.map(({ shard }) => shard))
 
   it('reports all shards at first, and then only changes', async () => {
     heartbeats.start()
     await time.settle()
-    assert.deepEqual(told(), [[1, 2, 3]])
+    assert.deepEqual(reported(), [[1, 2, 3]])
     assert.equal(sent[0]!.heartbeat.full, true)
     shown[1]!.term = 2
     changed.push(shown[1]!, shown[2]!)
     await time.pass(2_000)
-    assert.deepEqual(told().slice(1), [[2], []], 'shard 3 was checked and is unchanged')
+    assert.deepEqual(reported().slice(1), [[2], []], 'shard 3 was checked and is unchanged')
     assert.equal(sent[1]!.heartbeat.full, false)
   })
 
   it('omits a large number of shards until it finds the leader, and then reports all', async () => {
     shown = Array.from({ length: 300 }, (_, shard) => ({ shard, serving: true, term: 1, keys: 0 }))
-    answer = () => Promise.reject(new Error('away'))
+    response = () => Promise.reject(new Error('away'))
     heartbeats.start()
     await time.pass(500)
-    answer = () => Promise.resolve(KNOWN)
+    response = () => Promise.resolve(KNOWN)
     await time.pass(500)
     assert.deepEqual(
       sent.map(({ heartbeat }) => `${heartbeat.shards.length} ${heartbeat.full}`),
@@ -143,15 +143,15 @@ describe('the status reporter', () => {
   })
 
   it('passes on a rejection by placement, or by a node of another cluster', async () => {
-    answer = () =>
+    response = () =>
       Promise.resolve({ ...KNOWN, rejection: { error: 'NOT_FOUND', message: 'there is no node 9' } })
     heartbeats.start()
     await time.settle()
-    answer = () => Promise.reject(new RejectedByPeer('this node belongs to cluster b, not to a'))
+    response = () => Promise.reject(new RejectedByPeer('this node belongs to cluster b, not to a'))
     await time.pass(1_000)
-    answer = () => Promise.resolve(KNOWN)
+    response = () => Promise.resolve(KNOWN)
     await time.pass(1_000)
-    assert.deepEqual(refusals.slice(0, 3), [
+    assert.deepEqual(rejections.slice(0, 3), [
       'there is no node 9',
       'a peer rejected the connection: this node belongs to cluster b, not to a',
       undefined,
@@ -160,7 +160,7 @@ describe('the status reporter', () => {
 
   it('finds the leader if the local placement replica knows a stale one', async () => {
     known = nodeId(3)
-    answer = (to) =>
+    response = (to) =>
       Promise.resolve(to === 1 ? KNOWN : { ...KNOWN, notLeader: true, leader: nodeId(1) })
     heartbeats.start()
     await time.pass(2_000)
@@ -172,7 +172,7 @@ describe('the status reporter', () => {
 
   it('finds the leader if the one known to the local placement replica is down', async () => {
     known = nodeId(3)
-    answer = (to) => (to === 2 ? Promise.resolve(KNOWN) : Promise.reject(new Error('away')))
+    response = (to) => (to === 2 ? Promise.resolve(KNOWN) : Promise.reject(new Error('away')))
     heartbeats.start()
     await time.pass(2_000)
     assert.deepEqual(
@@ -180,7 +180,7 @@ describe('the status reporter', () => {
       [3, 1, 2, 2],
     )
     known = nodeId(1)
-    answer = () => Promise.resolve(KNOWN)
+    response = () => Promise.resolve(KNOWN)
     await time.pass(1_000)
     assert.equal(sent.at(-1)!.to, 1, 'a leader that the replica learns of later is tried again')
   })
@@ -188,11 +188,11 @@ describe('the status reporter', () => {
   it('reports all shards after a lost report, so that no change is lost', async () => {
     heartbeats.start()
     await time.settle()
-    answer = () => Promise.reject(new Error('away'))
+    response = () => Promise.reject(new Error('away'))
     shown[0]!.serving = true
     changed.push(shown[0]!)
     await time.pass(1_000)
-    answer = () => Promise.resolve(KNOWN)
+    response = () => Promise.resolve(KNOWN)
     await time.pass(300)
     const [, failed, again] = sent
     assert.deepEqual(failed!.heartbeat.shards.length, 1)
@@ -219,14 +219,14 @@ describe('the status reporter', () => {
   })
 
   it('reports all shards to a leader that requests it, and to a new leader', async () => {
-    answer = () => Promise.resolve({ ...KNOWN, wantFull: true })
+    response = () => Promise.resolve({ ...KNOWN, wantFull: true })
     heartbeats.start()
     await time.settle()
-    answer = () => Promise.resolve({ ...KNOWN, notLeader: true, leader: nodeId(2) })
+    response = () => Promise.resolve({ ...KNOWN, notLeader: true, leader: nodeId(2) })
     await time.pass(250)
-    answer = () => Promise.resolve(KNOWN)
+    response = () => Promise.resolve(KNOWN)
     await time.pass(250)
-    assert.deepEqual(told(), [
+    assert.deepEqual(reported(), [
       [1, 2, 3],
       [1, 2, 3],
       [1, 2, 3],
@@ -236,29 +236,29 @@ describe('the status reporter', () => {
 
   it('keeps reporting every second while a report hangs, and then repeats its content', async () => {
     let fail = (): void => undefined
-    answer = () => new Promise((_, reject) => (fail = () => reject(new Error('timeout'))))
+    response = () => new Promise((_, reject) => (fail = () => reject(new Error('timeout'))))
     known = nodeId(1)
     heartbeats.start()
-    answer = () => Promise.resolve({ ...KNOWN, wantFull: true })
+    response = () => Promise.resolve({ ...KNOWN, wantFull: true })
     await time.pass(3_500)
-    assert.deepEqual(told(), [[1, 2, 3], [], [], []])
-    answer = () => Promise.resolve(KNOWN)
+    assert.deepEqual(reported(), [[1, 2, 3], [], [], []])
+    response = () => Promise.resolve(KNOWN)
     fail()
     await time.pass(1_000)
-    assert.deepEqual(told()[4], [1, 2, 3])
+    assert.deepEqual(reported()[4], [1, 2, 3])
     assert.equal(heartbeats.confirmedLeader, 1)
   })
 
   it('reaches a new leader while every call to the old one hangs', async () => {
     heartbeats.start()
     await time.settle()
-    answer = (to) => (to === 2 ? Promise.resolve(KNOWN) : new Promise(() => undefined))
+    response = (to) => (to === 2 ? Promise.resolve(KNOWN) : new Promise(() => undefined))
     await time.pass(3_500)
     assert.equal(heartbeats.confirmedLeader, 2)
   })
 
   it('sends no more than one report a second to a leader that responds slowly', async () => {
-    answer = () => new Promise((resolve) => time.after(1_500, () => resolve(KNOWN)))
+    response = () => new Promise((resolve) => time.after(1_500, () => resolve(KNOWN)))
     known = nodeId(1)
     heartbeats.start()
     await time.pass(9_500)
@@ -268,18 +268,18 @@ describe('the status reporter', () => {
   })
 
   it('reports early while placement waits for the first shards or for a new shard leader', async () => {
-    isFounded = false
+    isBootstrapped = false
     heartbeats.start()
     await time.pass(450)
     assert.equal(sent.length, 3)
-    isFounded = true
+    isBootstrapped = true
     await time.pass(200)
     shown[0]!.serving = true
     changed.push(shown[0]!)
     heartbeats.expedite()
     heartbeats.expedite()
     await time.pass(250)
-    assert.deepEqual(told().slice(4), [[1]])
+    assert.deepEqual(reported().slice(4), [[1]])
     await time.pass(900)
     assert.equal(sent.length, 5, 'then it goes on as before')
   })

@@ -51,8 +51,8 @@ describe('the load of a shard', () => {
   it('counts the requests to a leader by the tokens of their keys', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
     const client = cluster.client(1)
-    for (let i = 0; i < 100; i++) await cluster.settled(client.put(`key${i}`, 'text'))
-    for (let i = 0; i < 100; i++) await cluster.settled(client.get(`key${i}`))
+    for (let i = 0; i < 100; i++) await cluster.waitFor(client.put(`key${i}`, 'text'))
+    for (let i = 0; i < 100; i++) await cluster.waitFor(client.get(`key${i}`))
     const { replica } = cluster.leader(cluster.shards[0]!)
     assert.ok(replica.load.count >= 200)
     assert.ok(new Set(replica.load.samples).size > 3)

@@ -29,7 +29,7 @@ describe('the apply pump', () => {
     assert.deepEqual(one.state.applied, ['1', '2'])
     sinon.assert.callOrder(one.entryApplied, one.batchApplied)
     assert.equal(slow.writes.length, 0)
-    await rig.gathered()
+    await rig.passWriteDelay()
     assert.equal(slow.writes.length, 1)
   })
 
@@ -79,7 +79,7 @@ describe('the apply pump', () => {
   })
 
   describe('when no caller waits', () => {
-    const STRIDE_MS = 50
+    const APPLY_DELAY_MS = 50
 
     beforeEach(() => {
       one.state.mayDeferApply = true
@@ -93,7 +93,7 @@ describe('the apply pump', () => {
       pump.run()
       assert.deepEqual(one.state.applied, [])
       sinon.assert.notCalled(wake)
-      await time.pass(STRIDE_MS)
+      await time.pass(APPLY_DELAY_MS)
       sinon.assert.calledOnce(wake)
       pump.run()
       assert.deepEqual(one.state.applied, ['1', '2'])
@@ -102,7 +102,7 @@ describe('the apply pump', () => {
       pump.enqueue(one, entries(3, 'c'), [])
       pump.run()
       assert.deepEqual(one.state.applied, ['1', '2'])
-      await time.pass(STRIDE_MS)
+      await time.pass(APPLY_DELAY_MS)
       pump.run()
       assert.deepEqual(one.state.applied, ['1', '2', '3'])
     })
@@ -155,7 +155,7 @@ describe('the apply pump', () => {
     it('leaves part of a large deferred set to the next turn', async () => {
       pump.enqueue(one, entries(1, 'v'.repeat(80_000)), [])
       pump.enqueue(two, entries(1, 'a'), [])
-      await time.pass(STRIDE_MS)
+      await time.pass(APPLY_DELAY_MS)
       wake.resetHistory()
       pump.run()
       assert.deepEqual([one.state.applied, two.state.applied], [['1'], []])
@@ -169,14 +169,14 @@ describe('the apply pump', () => {
       pump.enqueue(one, entries(1, 'a'), [])
       pump.pause(one)
       sinon.assert.calledOnce(one.batchApplied)
-      await time.pass(STRIDE_MS)
+      await time.pass(APPLY_DELAY_MS)
       pump.run()
       assert.deepEqual(one.state.applied, [])
       sinon.assert.calledOnce(one.batchApplied)
       one.state.appliedIndex = 7
       pump.resume(one)
       pump.enqueue(one, entries(8, 'h'), [])
-      await time.pass(STRIDE_MS)
+      await time.pass(APPLY_DELAY_MS)
       pump.run()
       assert.deepEqual(one.state.applied, ['8'])
     })
@@ -208,7 +208,7 @@ describe('the apply pump', () => {
   it('pauses while too many bytes wait for a slow engine, and then resumes', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     pump.enqueue(one, entries(2, 'b'.repeat(101), 'c'), [])
     pump.run()
     assert.deepEqual(one.state.applied, ['1', '2'])
@@ -222,7 +222,7 @@ describe('the apply pump', () => {
   it('applies and writes nothing of a replica that was removed', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     pump.enqueue(one, entries(2, 'b'), [])
     pump.run()
     pump.enqueue(one, entries(3, 'c'), [])
@@ -266,7 +266,7 @@ describe('the apply pump', () => {
     it('writes nothing of the old state, whose rows would overwrite the new ones', async () => {
       pump.enqueue(two, entries(1, 'a'), [])
       pump.run()
-      await rig.gathered()
+      await rig.passWriteDelay()
       pump.enqueue(one, entries(1, 'a'), [])
       pump.run()
       pump.pause(one)
@@ -280,7 +280,7 @@ describe('the apply pump', () => {
     it('still writes the old state if it has rows for the right-hand shard of a split', async () => {
       pump.enqueue(two, entries(1, 'a'), [])
       pump.run()
-      await rig.gathered()
+      await rig.passWriteDelay()
       pump.enqueue(one, entries(1, 'a'), [])
       pump.run()
       one.state.hasChildRows = true
@@ -297,7 +297,7 @@ describe('the apply pump', () => {
     it('is caught up only when no batch with the old state is in flight', async () => {
       pump.enqueue(one, entries(1, 'a'), [])
       pump.run()
-      await rig.gathered()
+      await rig.passWriteDelay()
       pump.pause(one)
       const caughtUp = sinon.fake()
       void pump.caughtUp().then(caughtUp)

@@ -3,19 +3,19 @@ import { nodeId } from '../../../src/base/ids.ts'
 import { MANY_REPLICAS } from '../../../src/server/multiraft/absences.ts'
 import { ElectionThrottle, CAMPAIGNS_MAX } from '../../../src/server/multiraft/campaigns.ts'
 import { ELECTION_TICKS } from '../../raft/test-replica.ts'
-import { onTheirWay, SleepyCluster } from './sleepy-node.ts'
+import { messagesInFlight, HeartbeatCluster } from './sleepy-node.ts'
 
 /** Replicas that have all timed out: two more than there are slots. */
-function line(hearsQuorum: (place: number) => boolean = () => true, admitted = CAMPAIGNS_MAX) {
-  const groups = Array.from({ length: CAMPAIGNS_MAX + 2 }, (_, place) => {
-    return { place, replica: { node: { isTimedOut: true, isCampaigning: false } } }
+function queue(hasLiveQuorum: (index: number) => boolean = () => true, admitted = CAMPAIGNS_MAX) {
+  const groups = Array.from({ length: CAMPAIGNS_MAX + 2 }, (_, index) => {
+    return { place: index, replica: { node: { isTimedOut: true, isCampaigning: false } } }
   })
-  const campaigns = new ElectionThrottle<(typeof groups)[number]>(({ place }) => hearsQuorum(place))
+  const campaigns = new ElectionThrottle<(typeof groups)[number]>(({ place: index }) => hasLiveQuorum(index))
   for (const group of groups) campaigns.timedOut(group)
   const admit = (): number[] =>
-    campaigns.admit().map(({ place, replica }) => {
+    campaigns.admit().map(({ place: index, replica }) => {
       replica.node.isCampaigning = true
-      return place
+      return index
     })
   assert.equal(admit().length, admitted)
   return { groups, campaigns, admit }
@@ -23,7 +23,7 @@ function line(hearsQuorum: (place: number) => boolean = () => true, admitted = C
 
 describe('a campaign', () => {
   it('starts when another one has ended, or its replica was removed', () => {
-    const { groups, campaigns, admit } = line()
+    const { groups, campaigns, admit } = queue()
     assert.deepEqual(admit(), [])
     groups[0]!.replica.node.isCampaigning = false
     assert.deepEqual(admit(), [CAMPAIGNS_MAX])
@@ -32,21 +32,21 @@ describe('a campaign', () => {
   })
 
   it('that times out moves to the back of the queue', () => {
-    const { groups, campaigns, admit } = line()
-    for (const place of [0, 1, 2, CAMPAIGNS_MAX]) campaigns.timedOut(groups[place]!)
+    const { groups, campaigns, admit } = queue()
+    for (const index of [0, 1, 2, CAMPAIGNS_MAX]) campaigns.timedOut(groups[index]!)
     assert.deepEqual(admit(), [CAMPAIGNS_MAX, CAMPAIGNS_MAX + 1, 0])
   })
 
   it('does not wait behind replicas without a live quorum', () => {
-    const heard = new Set<number>()
-    const { groups, campaigns, admit } = line((place) => heard.has(place), CAMPAIGNS_MAX / 2)
-    heard.add(CAMPAIGNS_MAX)
+    const live = new Set<number>()
+    const { groups, campaigns, admit } = queue((index) => live.has(index), CAMPAIGNS_MAX / 2)
+    live.add(CAMPAIGNS_MAX)
     campaigns.timedOut(groups[CAMPAIGNS_MAX]!)
     assert.deepEqual(admit(), [CAMPAIGNS_MAX])
   })
 
   it('does not start if the replica has learned of a leader meanwhile', () => {
-    const { groups, campaigns, admit } = line()
+    const { groups, campaigns, admit } = queue()
     groups[CAMPAIGNS_MAX]!.replica.node.isTimedOut = false
     campaigns.remove(groups[0]!)
     assert.deepEqual(admit(), [CAMPAIGNS_MAX + 1])
@@ -55,13 +55,13 @@ describe('a campaign', () => {
 
 describe('a node with many shards', () => {
   const SHARDS = MANY_REPLICAS + 200
-  const leaders = (cluster: SleepyCluster, ...ids: number[]) =>
+  const leaders = (cluster: HeartbeatCluster, ...ids: number[]) =>
     ids
       .flatMap((id) => [...cluster.node(id).groups.values()].map(({ raft }) => raft.node))
       .filter(({ isLeader }) => isLeader)
 
-  function led(sleepAfterBeats?: number): SleepyCluster {
-    const cluster = new SleepyCluster(SHARDS, sleepAfterBeats)
+  function led(sleepAfterBeats?: number): HeartbeatCluster {
+    const cluster = new HeartbeatCluster(SHARDS, sleepAfterBeats)
     // Recording this many calls would take most of the test's time.
     for (const id of cluster.ids) {
       for (const { replica } of cluster.node(id).groups.values()) replica.tick = () => undefined
@@ -73,17 +73,17 @@ describe('a node with many shards', () => {
 
   it('is replaced as leader of all shards, even if a round trip exceeds the election timeout', () => {
     const cluster = led(0)
-    cluster.deaf.add(nodeId(1))
+    cluster.partitioned.add(nodeId(1))
     for (let hop = 0; leaders(cluster, 2, 3).length < SHARDS; hop++) {
       assert.ok(hop < 100, 'the elections do not end')
       for (let tick = 0; tick < 0.7 * ELECTION_TICKS; tick++) cluster.tick()
-      const asked = onTheirWay(cluster, 'MsgPreVote').filter(({ to }) => to === 3)
+      const asked = messagesInFlight(cluster, 'MsgPreVote').filter(({ to }) => to === 3)
       assert.ok(asked.length <= CAMPAIGNS_MAX)
-      const [messages, beats] = [cluster.messages.splice(0), cluster.beats.splice(0)]
+      const [messages, heartbeats] = [cluster.messages.splice(0), cluster.sentHeartbeats.splice(0)]
       for (const { from, to, envelope } of messages) {
         if (to !== 1) cluster.node(to).receive(from, envelope)
       }
-      for (const sent of beats) if (sent.to !== 1) cluster.deliver(sent)
+      for (const sent of heartbeats) if (sent.to !== 1) cluster.deliver(sent)
     }
     const atFirstTry = leaders(cluster, 2, 3).filter(({ term }) => term === 2)
     assert.ok(atFirstTry.length >= 2 * CAMPAIGNS_MAX)
@@ -91,7 +91,7 @@ describe('a node with many shards', () => {
 
   it('is replaced as quickly if all shards are awake and their timeouts are stretched', () => {
     const cluster = led(0)
-    cluster.deaf.add(nodeId(1))
+    cluster.partitioned.add(nodeId(1))
     cluster.run(1.5 * ELECTION_TICKS)
     assert.equal(leaders(cluster, 2, 3).length, SHARDS)
   })
@@ -103,7 +103,7 @@ describe('a node with many shards', () => {
       cluster.node(1).drain(group)
     }
     cluster.exchange(({ to }) => to === 3)
-    cluster.deaf.add(nodeId(1))
+    cluster.partitioned.add(nodeId(1))
     cluster.run(2.8 * ELECTION_TICKS)
     assert.equal(leaders(cluster, 2).length, SHARDS)
   })
@@ -111,14 +111,14 @@ describe('a node with many shards', () => {
   it('keeps its leaderships through a pause of its peers, and gives them up if they stay silent', () => {
     const cluster = led()
     const silence = (elections: number): void => {
-      cluster.deaf.add(nodeId(2)).add(nodeId(3))
+      cluster.partitioned.add(nodeId(2)).add(nodeId(3))
       cluster.run(elections * ELECTION_TICKS)
-      cluster.deaf.clear()
+      cluster.partitioned.clear()
       cluster.run(ELECTION_TICKS)
     }
     silence(3)
-    assert.equal(cluster.node(1).unheard.length, 0)
+    assert.equal(cluster.node(1).quorumLost.length, 0)
     silence(6)
-    assert.equal(new Set(cluster.node(1).unheard).size, SHARDS)
+    assert.equal(new Set(cluster.node(1).quorumLost).size, SHARDS)
   })
 })

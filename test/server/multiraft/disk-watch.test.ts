@@ -45,15 +45,15 @@ describe('a node with a stalled disk', () => {
     const [shard, key] = keys[0]!
     const { node: sick } = cluster.leader(shard)
     const healthy = cluster.running.find(({ id }) => id !== sick.id)!
-    await cluster.settled(cluster.client(healthy.id).put(key, 'before'))
+    await cluster.waitFor(cluster.client(healthy.id).put(key, 'before'))
     sick.diskLatencyMs = () => 1e9
     for (const [, every] of keys) {
-      await cluster.settled(cluster.client(healthy.id).put(every, 'after'), 10_000)
+      await cluster.waitFor(cluster.client(healthy.id).put(every, 'after'), 10_000)
     }
     await cluster.time.pass(20_000)
     for (const [every] of keys) assert.notEqual(cluster.leader(every).node.id, sick.id)
     for (const [, every] of keys) {
-      assert.equal(await cluster.settled(cluster.client(healthy.id).get(every)), 'after')
+      assert.equal(await cluster.waitFor(cluster.client(healthy.id).get(every)), 'after')
     }
     // The node recovers when its disk does.
     cluster.crash(sick.id)

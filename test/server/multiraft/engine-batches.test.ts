@@ -34,11 +34,11 @@ describe('the writer of engine batches', () => {
   it('writes one batch at a time, each with the whole entries of all shards since the last', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     pump.enqueue(one, entries(2, 'b', 'c'), [])
     pump.enqueue(two, entries(1, 'a', 'needs x'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     assert.deepEqual(
       slow.writes.map(({ rows }) => rows),
       [['one=1']],
@@ -75,7 +75,7 @@ describe('the writer of engine batches', () => {
       await promisesSettle()
     }
     assert.equal(slow.writes.length, 0)
-    await rig.gathered()
+    await rig.passWriteDelay()
     assert.deepEqual(slow.writes[0]?.rows, ['one=3'])
     slow.writes[0].done.resolve()
     await promisesSettle()
@@ -154,14 +154,14 @@ describe('the writer of engine batches', () => {
     slow.writes[0].done.resolve()
     await promisesSettle()
     assert.equal(slow.writes.length, 1)
-    await rig.gathered()
+    await rig.passWriteDelay()
     assert.deepEqual(slow.writes[1]?.rows, ['two=1'])
   })
 
   it('counts as durable only what was written before the flush was called', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     const checkpoint = pump.checkpoint()
     sinon.assert.calledOnce(one.state.beforeCheckpoint)
     assert.equal(slow.flushes.length, 0, 'batches are on their way')
@@ -171,7 +171,7 @@ describe('the writer of engine batches', () => {
     // This is written during the flush, so the flush may or may not include it.
     pump.enqueue(one, entries(2, 'b'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     await rig.written(2)
     sinon.assert.notCalled(one.durablyApplied)
     slow.flushes[0]!.resolve()
@@ -183,7 +183,7 @@ describe('the writer of engine batches', () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
     const first = pump.checkpoint()
-    await rig.gathered()
+    await rig.passWriteDelay()
     await rig.written(0)
     slow.flushes[0]!.resolve()
     await first
@@ -216,19 +216,19 @@ describe('the writer of engine batches', () => {
   it('paces the batches when many shards are due at once and no caller waits', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     // All shards become due during that write.
     one.state.versionsPerEntry = two.state.versionsPerEntry = 1800
     pump.enqueue(one, entries(2, 'b'), [])
     pump.enqueue(two, entries(1, 'a'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     await rig.written(0)
     assert.deepEqual(slow.writes[1]?.rows, ['one=2'])
     slow.writes[1].done.resolve()
     await promisesSettle()
     assert.equal(slow.writes.length, 2, 'the next one waits for its step')
-    await rig.gathered()
+    await rig.passWriteDelay()
     assert.deepEqual(slow.writes[2]?.rows, ['two=1'])
   })
 
@@ -282,7 +282,7 @@ describe('the writer of engine batches', () => {
     for (const index of [1, 2]) {
       pump.enqueue(one, entries(index, ''), [])
       pump.run()
-      await rig.gathered()
+      await rig.passWriteDelay()
       await rig.written(index - 1)
     }
     assert.deepEqual(slow.writes[2]?.rows, ['one=2', 'two=0'], 'the checkpoint writes, too')
@@ -291,7 +291,7 @@ describe('the writer of engine batches', () => {
     await promisesSettle()
     pump.enqueue(one, entries(3, ''), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     await rig.written(3)
     assert.equal(slow.writes.length, 4, 'half of what makes a checkpoint')
   })
@@ -301,7 +301,7 @@ describe('the writer of engine batches', () => {
     ;({ pump, slow, one } = rig)
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
-    await rig.gathered()
+    await rig.passWriteDelay()
     await rig.written(0)
     sinon.assert.calledOnce(one.state.beforeCheckpoint)
     const running = pump.checkpoint()

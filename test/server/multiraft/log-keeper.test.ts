@@ -7,14 +7,14 @@ import { RaftLog } from '../../../src/storage/raft-log.ts'
 
 describe('the log truncator', () => {
   let raftLog: sinon.SinonStubbedInstance<RaftLog>
-  let keeper: LogTruncator
+  let truncator: LogTruncator
   let overBudget: number
 
   beforeEach(() => {
     raftLog = sinon.createStubInstance(RaftLog)
     overBudget = 0
     sinon.stub(raftLog, 'bytesOverBudget').get(() => overBudget)
-    keeper = new LogTruncator(raftLog)
+    truncator = new LogTruncator(raftLog)
   })
 
   /**
@@ -24,7 +24,7 @@ describe('the log truncator', () => {
   function durable(shard: number, index: number, ...matches: number[]): void {
     const progress = new Map(matches.map((match, at) => [at, { match }]))
     const node = { isLeader: matches.length > 0, progress } as unknown as RawNode
-    keeper.durablyApplied({ shard: shardId(shard), raft: node }, index)
+    truncator.durablyApplied({ shard: shardId(shard), raft: node }, index)
   }
 
   const compacted = (): number[][] => raftLog.compact.args.map(([shard, index]) => [shard, index])
@@ -54,27 +54,27 @@ describe('the log truncator', () => {
     for (let shard = 1; shard <= 20; shard++) durable(shard, 100, 100, 50)
     durable(21, 100, 100, 100)
     raftLog.compact.resetHistory()
-    const laggard = (shard: number, pinsOldest: boolean) => ({
+    const retainer = (shard: number, pinsOldest: boolean) => ({
       shard: shardId(shard),
       liveBytes: 1_000 - shard,
       pinsOldest,
     })
     raftLog.largestLogs.returns(
-      Array.from({ length: 21 }, (_, i) => laggard(i + 1, i + 1 >= 17)),
+      Array.from({ length: 21 }, (_, i) => retainer(i + 1, i + 1 >= 17)),
     )
-    keeper.enforceBudget()
+    truncator.enforceBudget()
     assert.deepEqual(compacted(), [], 'it is within its budget')
     overBudget = 1
-    keeper.enforceBudget()
+    truncator.enforceBudget()
     assert.deepEqual(
       compacted().map(([shard]) => shard),
       [17, 18, 19, 20, 1, 2, 3, 4],
     )
     assert.ok(compacted().every(([, index]) => index === 100))
     overBudget = 0
-    keeper.enforceBudget()
+    truncator.enforceBudget()
     overBudget = 1
-    keeper.enforceBudget()
+    truncator.enforceBudget()
     assert.deepEqual(
       compacted()
         .slice(8)

@@ -173,13 +173,13 @@ export class PumpRig {
   }
 
   /** Lets the write delay pass, so that dirty shards are written unless a write is in flight. */
-  gathered(): Promise<void> {
+  passWriteDelay(): Promise<void> {
     return this.time.pass(DELAY_MS)
   }
 
   /** Completes an engine write, and starts the write of what has accumulated since. */
   async written(write: number): Promise<void> {
     this.slow.writes[write]!.done.resolve()
-    await this.gathered()
+    await this.passWriteDelay()
   }
 }

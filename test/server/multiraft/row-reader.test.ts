@@ -57,7 +57,7 @@ describe('the row reader', () => {
     reader.start()
     await promisesSettle()
     sinon.assert.calledOnce(multiGet)
-    const told = [first, second, third].map(({ fill }) => {
+    const reported = [first, second, third].map(({ fill }) => {
       sinon.assert.calledOnce(fill)
       const [values, found] = fill.firstCall.args
       return [
@@ -65,7 +65,7 @@ describe('the row reader', () => {
         found.map((rows) => rows.map(({ key }) => String(key))),
       ]
     })
-    assert.deepEqual(told, [
+    assert.deepEqual(reported, [
       [['B', undefined], [['a', 'b']]],
       [
         ['C', 'A'],

@@ -25,7 +25,7 @@ import { PeerHeartbeats } from '../../../src/server/peers/peer-heartbeats.ts'
 import { conf, ELECTION_TICKS, TestReplica, TICK_MS } from '../../raft/test-replica.ts'
 
 export const HEARTBEAT_TICKS = 2
-export const SLEEP_AFTER_BEATS = 3
+export const HIBERNATE_AFTER_INTERVALS = 3
 
 const CONFIG: Partial<RaftConfig> = {
   electionTicks: ELECTION_TICKS,
@@ -35,11 +35,11 @@ const CONFIG: Partial<RaftConfig> = {
   readMode: 'lease',
 }
 
-export interface SleepyGroup extends HibernatingGroup {
+export interface HeartbeatGroup extends HibernatingGroup {
   readonly raft: TestReplica
   isDrained: boolean
   /** The result of the replica's `canHibernate`. */
-  mayRest: boolean
+  canHibernate: boolean
   readonly ticked: sinon.SinonSpy<[number], void>
   /** The timestamp that the replica closes as leader, in microseconds. */
   closes: number
@@ -47,10 +47,10 @@ export interface SleepyGroup extends HibernatingGroup {
   readonly closed: sinon.SinonSpy<[number, number], void>
 }
 
-export interface SentBeat {
+export interface SentHeartbeat {
   readonly from: NodeId
   readonly to: NodeId
-  readonly beat: PeerHeartbeat
+  readonly heartbeat: PeerHeartbeat
 }
 
 export interface SentMessage {
@@ -60,37 +60,37 @@ export interface SentMessage {
 }
 
 /** One process run of one node. Replica ids equal node ids. */
-export class SleepyNode {
+export class HeartbeatNode {
   readonly id: NodeId
-  readonly groups = new Map<ShardId, SleepyGroup>()
+  readonly groups = new Map<ShardId, HeartbeatGroup>()
   readonly peerHeartbeats: PeerHeartbeats
-  readonly hibernation: Hibernation<SleepyGroup>
+  readonly hibernation: Hibernation<HeartbeatGroup>
   readonly unknown: RaftEnvelope[] = []
   /** Shards whose local leader has lost its quorum. */
-  readonly unheard: ShardId[] = []
+  readonly quorumLost: ShardId[] = []
   /** Shards whose local replica has lost acknowledged entries. */
   readonly outdated: ShardId[] = []
   readonly news: LeaderAnnouncer
   /** The leader announcements received: leader, shard and term. */
-  readonly told: [NodeId, ShardId, number][] = []
-  private readonly heartbeats: RaftHeartbeats<SleepyGroup>
-  private readonly groupTicker: GroupTicker<SleepyGroup>
-  private readonly cluster: SleepyCluster
+  readonly announced: [NodeId, ShardId, number][] = []
+  private readonly heartbeats: RaftHeartbeats<HeartbeatGroup>
+  private readonly groupTicker: GroupTicker<HeartbeatGroup>
+  private readonly cluster: HeartbeatCluster
   /** A sandbox per node, so that thousands of fakes are freed with it. */
   private readonly fakes = sinon.createSandbox()
 
-  constructor(cluster: SleepyCluster, id: number, bootId: string, before?: SleepyNode) {
+  constructor(cluster: HeartbeatCluster, id: number, bootId: string, before?: HeartbeatNode) {
     this.cluster = cluster
     this.id = nodeId(id)
-    const told = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
-      shards.forEach((shard, at) => this.told.push([by, shard, terms[at]!]))
+    const announced = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
+      shards.forEach((shard, at) => this.announced.push([by, shard, terms[at]!]))
     }
-    this.news = new LeaderAnnouncer({ bootId, onAnnouncement: told })
+    this.news = new LeaderAnnouncer({ bootId, onAnnouncement: announced })
     const { groups, id: self } = this
     const ticker = { catchUp: () => undefined, expedite: () => undefined, extendWait: () => undefined }
-    const ready = (group: SleepyGroup): void => this.drain(group)
+    const ready = (group: HeartbeatGroup): void => this.drain(group)
     const peerHeartbeats = new PeerHeartbeats({
-      transport: { sendPeerHeartbeat: (to, beat) => cluster.beats.push({ from: self, to, beat }) },
+      transport: { sendPeerHeartbeat: (to, heartbeat) => cluster.sentHeartbeats.push({ from: self, to, heartbeat }) },
       ticker,
       bootId,
       peers: new Set(cluster.ids.filter((other) => other !== self)),
@@ -111,13 +111,13 @@ export class SleepyNode {
       recoveryEpoch: () => 0,
     })
     this.peerHeartbeats = peerHeartbeats
-    this.hibernation = new Hibernation<SleepyGroup>({
+    this.hibernation = new Hibernation<HeartbeatGroup>({
       ...{ self, groups, peerHeartbeats, ticker },
-      hibernateAfterIntervals: cluster.sleepAfterBeats,
-      quorumLost: (group) => this.unheard.push(group.replica.shard),
+      hibernateAfterIntervals: cluster.hibernateAfterIntervals,
+      quorumLost: (group) => this.quorumLost.push(group.replica.shard),
     })
     this.groupTicker = new GroupTicker(this.hibernation, ready)
-    this.heartbeats = new RaftHeartbeats<SleepyGroup>({
+    this.heartbeats = new RaftHeartbeats<HeartbeatGroup>({
       ...{ self, groups, peerHeartbeats, ready },
       clock: { monotonicMs: () => cluster.nowMs, wallMicros: () => 0 },
       hibernation: this.hibernation,
@@ -130,12 +130,12 @@ export class SleepyNode {
     }
   }
 
-  group(shard = 1): SleepyGroup {
+  group(shard = 1): HeartbeatGroup {
     return this.groups.get(shardId(shard))!
   }
 
   /** Processes the pending work of the group's Raft core. */
-  drain({ raft, replica }: SleepyGroup): void {
+  drain({ raft, replica }: HeartbeatGroup): void {
     raft.nowMs = this.cluster.nowMs
     for (const message of raft.drain()) {
       if (message.type === 'MsgHeartbeatResp')
@@ -174,7 +174,7 @@ export class SleepyNode {
     this.groupTicker.remove(this.group(shard))
   }
 
-  private of({ shard }: Replica): SleepyGroup {
+  private of({ shard }: Replica): HeartbeatGroup {
     return this.groups.get(shard)!
   }
 
@@ -190,11 +190,11 @@ export class SleepyNode {
     raft.nowMs = nowMs
     const ticked: sinon.SinonSpy<[number], void> = this.fakes.fake()
     const closed: sinon.SinonSpy<[number, number], void> = this.fakes.fake()
-    const group: SleepyGroup = {
+    const group: HeartbeatGroup = {
       raft,
       hibernation: new HibernationState(),
       isDrained: true,
-      mayRest: true,
+      canHibernate: true,
       ticked,
       closes: 0,
       closed,
@@ -204,7 +204,7 @@ export class SleepyNode {
         raft: raft.node,
         nodeOf: (replica: ReplicaId) => nodeId(replica),
         tick: ticked,
-        canHibernate: () => group.mayRest,
+        canHibernate: () => group.canHibernate,
         closeTimestamp: () => group.closes,
         receiveClosedTimestamp: closed,
       } as unknown as Replica,
@@ -214,31 +214,31 @@ export class SleepyNode {
   }
 }
 
-export class SleepyCluster {
+export class HeartbeatCluster {
   readonly ids: readonly NodeId[]
   readonly shards: number
-  readonly sleepAfterBeats: number
+  readonly hibernateAfterIntervals: number
   nowMs = 1_000
-  beats: SentBeat[] = []
+  sentHeartbeats: SentHeartbeat[] = []
   messages: SentMessage[] = []
   /** Nodes that are partitioned or down. */
-  readonly deaf = new Set<NodeId>()
-  private readonly nodes: SleepyNode[]
+  readonly partitioned = new Set<NodeId>()
+  private readonly nodes: HeartbeatNode[]
 
-  constructor(shards = 1, sleepAfterBeats = SLEEP_AFTER_BEATS) {
+  constructor(shards = 1, hibernateAfterIntervals = HIBERNATE_AFTER_INTERVALS) {
     this.shards = shards
-    this.sleepAfterBeats = sleepAfterBeats
+    this.hibernateAfterIntervals = hibernateAfterIntervals
     this.ids = [1, 2, 3].map(nodeId)
-    this.nodes = this.ids.map((id) => new SleepyNode(this, id, `${id}.1`))
+    this.nodes = this.ids.map((id) => new HeartbeatNode(this, id, `${id}.1`))
   }
 
-  node(id: number): SleepyNode {
+  node(id: number): HeartbeatNode {
     return this.nodes[id - 1]!
   }
 
   /** Replaces the node with a new process run that has the same disk. */
-  restart(id: number): SleepyNode {
-    const node = new SleepyNode(this, id, `${id}.2`, this.node(id))
+  restart(id: number): HeartbeatNode {
+    const node = new HeartbeatNode(this, id, `${id}.2`, this.node(id))
     this.nodes[id - 1] = node
     return node
   }
@@ -263,32 +263,32 @@ export class SleepyCluster {
   /** Ticks all nodes once, without delivering messages. */
   tick(): void {
     this.nowMs += TICK_MS
-    for (const node of this.nodes) if (!this.deaf.has(node.id)) node.tick()
+    for (const node of this.nodes) if (!this.partitioned.has(node.id)) node.tick()
   }
 
   /**
    * Delivers the messages in flight and those that they cause, except those for which `lost` is
    * true.
    */
-  exchange(lost: (sent: SentBeat | SentMessage) => boolean = () => false): void {
-    while (this.beats.length + this.messages.length > 0) {
+  exchange(lost: (sent: SentHeartbeat | SentMessage) => boolean = () => false): void {
+    while (this.sentHeartbeats.length + this.messages.length > 0) {
       for (const sent of this.messages.splice(0)) {
         if (!lost(sent) && this.arrives(sent)) this.node(sent.to).receive(sent.from, sent.envelope)
       }
-      for (const sent of this.beats.splice(0)) {
+      for (const sent of this.sentHeartbeats.splice(0)) {
         if (!lost(sent) && this.arrives(sent)) this.deliver(sent)
       }
     }
   }
 
-  deliver({ from, to, beat }: SentBeat): void {
-    this.node(to).peerHeartbeats.receive(from, beat)
+  deliver({ from, to, heartbeat }: SentHeartbeat): void {
+    this.node(to).peerHeartbeats.receive(from, heartbeat)
   }
 
   /** Ticks until every replica on a connected node hibernates. */
-  untilAsleep(): void {
+  untilHibernating(): void {
     for (let ticks = 0; ticks < 100; ticks++) {
-      if (this.ids.every((id) => this.deaf.has(id) || this.node(id).hibernation.awake.size === 0)) {
+      if (this.ids.every((id) => this.partitioned.has(id) || this.node(id).hibernation.awake.size === 0)) {
         return
       }
       this.run()
@@ -297,11 +297,11 @@ export class SleepyCluster {
   }
 
   private arrives({ from, to }: { readonly from: NodeId; readonly to: NodeId }): boolean {
-    return !this.deaf.has(from) && !this.deaf.has(to)
+    return !this.partitioned.has(from) && !this.partitioned.has(to)
   }
 }
 
 /** The messages of one type that are in flight. */
-export function onTheirWay(cluster: SleepyCluster, type: Message['type']): SentMessage[] {
+export function messagesInFlight(cluster: HeartbeatCluster, type: Message['type']): SentMessage[] {
   return cluster.messages.filter(({ envelope }) => envelope.message.type === type)
 }

@@ -8,7 +8,7 @@ const BOUND = 500_000
 const SECOND = 1_000_000
 const HOUR = 3600 * SECOND
 const WALL_START = 1_700_000_000 * SECOND
-const BEAT_MS = 100
+const HEARTBEAT_MS = 100
 const PATIENCE_MS = 3_500
 
 interface Machine {
@@ -82,18 +82,18 @@ class Machines {
         this.flights.splice(this.flights.indexOf(flight), 1)
         flight.land()
       }
-      if (this.nowMs % BEAT_MS === 0) this.beat()
+      if (this.nowMs % HEARTBEAT_MS === 0) this.heartbeat()
     }
   }
 
-  private beat(): void {
+  private heartbeat(): void {
     for (const { id, clock } of this.up.values()) {
       clock.update()
       for (let to = 1; to <= this.size; to++) {
         if (to === id) continue
-        const stamp = clock.sampleFor(nodeId(to))
+        const sample = clock.sampleFor(nodeId(to))
         const atMs = this.nowMs + this.delayMs(id, to)
-        this.flights.push({ atMs, land: () => this.up.get(to)?.clock.receiveSample(id, stamp) })
+        this.flights.push({ atMs, land: () => this.up.get(to)?.clock.receiveSample(id, sample) })
       }
     }
   }
@@ -265,7 +265,7 @@ describe('cluster time', () => {
 
   it('stays within the maximum offset while most clocks are correct, whatever the others do', () => {
     const step = fc.record({
-      who: fc.integer({ min: 0, max: 1 }),
+      pick: fc.integer({ min: 0, max: 1 }),
       by: fc.constantFrom(-HOUR, -2 * SECOND, -300_000, 300_000, 2 * SECOND, HOUR),
       restarts: fc.boolean(),
       forMs: fc.integer({ min: 1, max: 3_000 }),
@@ -273,9 +273,9 @@ describe('cluster time', () => {
     fc.assert(
       fc.property(fc.constantFrom(3, 5), fc.array(step, { maxLength: 12 }), (size, steps) => {
         const machines = started(Array.from({ length: size }, () => 0))
-        for (const { who, by, restarts, forMs } of steps) {
+        for (const { pick, by, restarts, forMs } of steps) {
           // Node 1 is skewed, and in a cluster of five also node 2: always a minority.
-          const id = size === 3 ? 1 : 1 + who
+          const id = size === 3 ? 1 : 1 + pick
           const off = machines.up.get(id)!.offMicros + by
           if (restarts) machines.start(id, off)
           else machines.up.get(id)!.offMicros = off

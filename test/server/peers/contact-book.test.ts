@@ -11,13 +11,13 @@ describe('the address book', () => {
   let kept: Contacts[]
   let found: string[]
   let isDiskFull: boolean
-  let book: AddressBook
+  let addressBook: AddressBook
 
   beforeEach(() => {
     kept = []
     found = []
     isDiskFull = false
-    book = new AddressBook({
+    addressBook = new AddressBook({
       self: at(1, 'a:1', 7),
       stored: { placement: [], nodes: [at(1, 'old:1', 6), at(2, 'a:2', 3)] },
       persist: (contacts) => {
@@ -30,15 +30,15 @@ describe('the address book', () => {
   })
 
   it('forgets removed nodes, even if peers still list them', () => {
-    book.forget(nodeId(2))
+    addressBook.forget(nodeId(2))
     assert.equal(addressOf(2), undefined)
     learn(at(9, 'a:9', 1))
     assert.deepEqual([addressOf(9), found], [undefined, []])
   })
 
-  const learn = (...nodes: NodeAddress[]): void => book.learn({ placement: [], nodes })
+  const learn = (...nodes: NodeAddress[]): void => addressBook.learn({ placement: [], nodes })
   const addressOf = (node: number): string | undefined =>
-    book.contacts.nodes.find((each) => each.node === node)?.address
+    addressBook.contacts.nodes.find((each) => each.node === node)?.address
 
   it('prefers the address with the higher boot counter, whatever its source and arrival order', () => {
     learn(at(2, 'b:2', 5))
@@ -68,14 +68,14 @@ describe('the address book', () => {
     isDiskFull = false
     await new Promise((resolve) => setImmediate(resolve))
     assert.equal(kept.length, 2)
-    assert.deepEqual(kept[1], book.contacts)
+    assert.deepEqual(kept[1], addressBook.contacts)
   })
 
   it("accepts a peer's list of placement nodes only until there is a map", () => {
-    book.learn({ placement: [nodeId(5)], nodes: [] })
-    assert.deepEqual(book.contacts.placement, [5])
-    book.setPlacementNodes([nodeId(1), nodeId(2)])
-    book.learn({ placement: [nodeId(5)], nodes: [] })
-    assert.deepEqual(book.contacts.placement, [1, 2])
+    addressBook.learn({ placement: [nodeId(5)], nodes: [] })
+    assert.deepEqual(addressBook.contacts.placement, [5])
+    addressBook.setPlacementNodes([nodeId(1), nodeId(2)])
+    addressBook.learn({ placement: [nodeId(5)], nodes: [] })
+    assert.deepEqual(addressBook.contacts.placement, [1, 2])
   })
 })

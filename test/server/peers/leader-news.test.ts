@@ -13,18 +13,18 @@ class Teller {
 
   constructor(bootId: string) {
     this.bootId = bootId
-    const told = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
+    const announced = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
       shards.forEach((shard, at) => this.told.push(`${shard} by ${by} in ${terms[at]!}`))
     }
-    this.news = new LeaderAnnouncer({ bootId, onAnnouncement: told })
+    this.news = new LeaderAnnouncer({ bootId, onAnnouncement: announced })
   }
 
   serves(shard: number, term: number): void {
     this.news.setLeading(shardId(shard), term)
   }
 
-  hears(from: NodeId, { bootId }: Teller, news: LeaderAnnouncements | undefined): boolean {
-    return this.news.receive(from, { bootId, announcements: news })
+  hears(from: NodeId, { bootId }: Teller, announcements: LeaderAnnouncements | undefined): boolean {
+    return this.news.receive(from, { bootId, announcements })
   }
 }
 

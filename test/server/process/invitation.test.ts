@@ -21,12 +21,12 @@ import { StartCancelled } from '../../../src/server/membership/admission.ts'
 import { acceptInvitation, needsInvitation } from '../../../src/server/process/invitation.ts'
 import type { FileSystem } from '../../../src/storage/file-system.ts'
 import { nodeFileSystem } from '../../../src/storage/node-files.ts'
-import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 
-type Answer = Uint8Array | RingKvError | Error
+type Responder = Uint8Array | RingKvError | Error
 
 describe('a machine with a join token', () => {
-  const room = new CertificateRoom()
+  const directory = new CertificateSandbox()
   const secret = newSecret()
   let packet: Packet
   let data: string
@@ -34,10 +34,10 @@ describe('a machine with a join token', () => {
   let claims: (InvitationClaim & { readonly address: string })[]
 
   before(async () => {
-    await room.store().createAuthority('test', DAY_MS)
-    packet = await room.store().issueFor(['127.0.0.1'], DAY_MS)
+    await directory.store().createAuthority('test', DAY_MS)
+    packet = await directory.store().issueFor(['127.0.0.1'], DAY_MS)
   })
-  after(() => room.remove())
+  after(() => directory.remove())
 
   beforeEach(() => {
     data = mkdtempSync(join(tmpdir(), 'ringkv-invited-'))
@@ -54,7 +54,7 @@ describe('a machine with a join token', () => {
   }
 
   function accept(
-    answer: (address: string, round: number) => Answer,
+    response: (address: string, round: number) => Responder,
     config = configOf(),
     fileSystem: FileSystem = nodeFileSystem,
   ): Promise<Config> {
@@ -72,13 +72,13 @@ describe('a machine with a join token', () => {
       cancelled: cancelled.signal,
       requestInvitation: (address, claim) => {
         claims.push({ ...claim, address })
-        const answered = answer(address, claims.length)
-        return answered instanceof Uint8Array ? Promise.resolve(answered) : Promise.reject(answered)
+        const responded = response(address, claims.length)
+        return responded instanceof Uint8Array ? Promise.resolve(responded) : Promise.reject(responded)
       },
     })
   }
 
-  const refusal = (code: ErrorCode): RingKvError => new RingKvError(code, `it said ${code}`)
+  const rejection = (code: ErrorCode): RingKvError => new RingKvError(code, `it said ${code}`)
 
   it('uses its certificate at the next start, even if a configuration file sets insecure to false', async () => {
     await accept(() => encryptPacket(packet, secret))
@@ -90,10 +90,10 @@ describe('a machine with a join token', () => {
 
   it('retries until a node responds, and finds its certificate at later starts', async () => {
     const silent = new Error('connection refused')
-    const sealed = encryptPacket(packet, secret)
-    const busy = refusal('OVERLOADED')
-    const answers = [silent, busy, silent, sealed]
-    const config = await accept((_, round) => answers[round - 1]!)
+    const encrypted = encryptPacket(packet, secret)
+    const busy = rejection('OVERLOADED')
+    const responses = [silent, busy, silent, encrypted]
+    const config = await accept((_, round) => responses[round - 1]!)
     assert.deepEqual(
       claims.map(({ address }) => address),
       ['a:1', 'b:1', 'a:1', 'b:1'],
@@ -115,47 +115,47 @@ describe('a machine with a join token', () => {
 
   it('gives up when rejected, except by a node that may not know the invitation yet', async () => {
     await assert.rejects(
-      accept(() => refusal('CONFLICT')),
+      accept(() => rejection('CONFLICT')),
       /it said CONFLICT: create a new token with kvctl node invite/,
     )
     assert.equal(claims.length, 1)
     await assert.rejects(
-      accept(() => refusal('NOT_FOUND')),
+      accept(() => rejection('NOT_FOUND')),
       { kind: 'bad-configuration' },
     )
     assert.ok(nowMs >= 10_000 && nowMs < 12_000, `${nowMs}`)
     await assert.rejects(
-      accept(() => refusal('NO_QUORUM')),
+      accept(() => rejection('NO_QUORUM')),
       StartCancelled,
     )
     assert.deepEqual(readdirSync(data), [])
   })
 
   it('stores all files or none when the disk is full, and recovers afterward', async () => {
-    const sealed = encryptPacket(packet, secret)
+    const encrypted = encryptPacket(packet, secret)
     let writes = 0
     const full = Object.create(nodeFileSystem) as FileSystem
     full.rename = (from, to) => {
       const error = Object.assign(new Error('no space left'), { code: 'ENOSPC' })
       return ++writes === 3 ? Promise.reject(error) : nodeFileSystem.rename(from, to)
     }
-    const failed = accept(() => sealed, configOf(), full)
+    const failed = accept(() => encrypted, configOf(), full)
     await assert.rejects(failed, { kind: 'data-directory-unusable' })
     assert.equal(needsInvitation(configOf()), true)
-    await accept(() => sealed)
+    await accept(() => encrypted)
     assert.deepEqual(readdirSync(data), ['tls'])
     assert.deepEqual(readdirSync(join(data, 'tls')), ['ca.crt', 'node.crt', 'node.key'])
   })
 
   it('reports a token that is for another host, mistyped, or readable by other users', async () => {
-    const sealed = encryptPacket(packet, secret)
+    const encrypted = encryptPacket(packet, secret)
     const elsewhere = configOf({ advertise: 'db1.example:7400' })
     await assert.rejects(
-      accept(() => sealed, elsewhere),
+      accept(() => encrypted, elsewhere),
       /is for 127\.0\.0\.1, but this node advertises db1\.example/,
     )
     await assert.rejects(
-      accept(() => sealed, configOf({ joinToken: 'rkvjoin_x' })),
+      accept(() => encrypted, configOf({ joinToken: 'rkvjoin_x' })),
       /the join token is mistyped or incomplete/,
     )
     assert.deepEqual(readdirSync(data), [])

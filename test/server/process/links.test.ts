@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import type { Config } from '../../../src/config/config.ts'
 import { openTransportSecurity } from '../../../src/server/process/links.ts'
-import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 
 describe('the certificate of a node', () => {
-  const room = new CertificateRoom()
-  before(() => room.store().createAuthority('test', 365 * DAY_MS))
-  after(() => room.remove())
+  const directory = new CertificateSandbox()
+  before(() => directory.store().createAuthority('test', 365 * DAY_MS))
+  after(() => directory.remove())
 
   async function saidWith(host: string, forMs: number): Promise<string[]> {
-    await room.store().create({ hosts: [host] }, forMs)
-    const { ca, certificate, key } = room.files(`node-${host}`)
+    await directory.store().create({ hosts: [host] }, forMs)
+    const { ca, certificate, key } = directory.files(`node-${host}`)
     const said: string[] = []
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
     openTransportSecurity(config, (level, message) => said.push(`${level}: ${message}`)).close()
@@ -24,22 +24,22 @@ describe('the certificate of a node', () => {
   })
 
   it('then raises an alarm, and its remaining validity is a metric, as is that of the CA', async () => {
-    await room.store().create({ hosts: ['d.example'] }, 20 * DAY_MS)
-    const { ca, certificate, key } = room.files('node-d.example')
+    await directory.store().create({ hosts: ['d.example'] }, 20 * DAY_MS)
+    const { ca, certificate, key } = directory.files('node-d.example')
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
-    const links = openTransportSecurity(config, () => undefined)
+    const security = openTransportSecurity(config, () => undefined)
     assert.deepEqual(
-      links.alarms().map(({ kind }) => kind),
+      security.alarms().map(({ kind }) => kind),
       ['certificate'],
     )
-    const lives = links.validities().map(({ of, secondsLeft }) => [of, Math.round(secondsLeft / 86_400)])
-    assert.deepEqual(lives[0], ['certificate', 20])
-    assert.match(String(lives[1]![0]), /^ca: /)
-    links.close()
+    const validities = security.validities().map(({ of, secondsLeft }) => [of, Math.round(secondsLeft / 86_400)])
+    assert.deepEqual(validities[0], ['certificate', 20])
+    assert.match(String(validities[1]![0]), /^ca: /)
+    security.close()
   })
 
   it('fails the start, naming the file, when that is missing', () => {
-    const { ca, certificate, key } = room.files('node-c.example')
+    const { ca, certificate, key } = directory.files('node-c.example')
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
     assert.throws(() => openTransportSecurity(config, () => undefined), {
       ...{ name: 'FatalError', kind: 'bad-configuration' },

@@ -11,7 +11,7 @@ import {
   put,
   readCheck,
   RULES,
-  stampOf,
+  prepareTimestampOf,
   T0,
   TestShard,
   write,
@@ -63,13 +63,13 @@ describe('projected locks', () => {
   })
 
   it('exclude locks that an in-flight commit or abort will release', () => {
-    const stamp = stampOf(shard.one(on(1, 'a')))
-    locks.proposed(commit(operationId(1), stamp))
+    const preparedAt = prepareTimestampOf(shard.one(on(1, 'a')))
+    locks.proposed(commit(operationId(1), preparedAt))
     assert.equal(blockerOf(on(2, 'a')), undefined)
     locks.proposed(on(2, 'a'))
     assert.equal(blockerOf(on(3, 'a')), 2)
     // The commit never reached the log.
-    locks.completed(commit(operationId(1), stamp))
+    locks.completed(commit(operationId(1), preparedAt))
     assert.equal(blockerOf(on(3, 'a')), 1)
   })
 

@@ -21,7 +21,7 @@ import {
   prepare,
   put,
   SECOND,
-  stampOf,
+  prepareTimestampOf,
   T0,
   write,
 } from '../../shard/replica.ts'
@@ -220,22 +220,22 @@ describe('a replica of a shard', () => {
     // Once all nodes agree on the time, timestamps advance by single microseconds.
     await cluster.time.pass(5_000)
     assert.equal(await done(submit(putOf(1, 'k', 'first'))), 'written')
-    const ceilingBefore = leader.machine.readBound
+    const readBoundBefore = leader.machine.readBound
     cluster.network.isolate(node.id)
     const next = await otherLeader()
     const call = submit(putOf(2, 'k', 'second'), Infinity, next)
     assert.equal(await done(call), 'written')
     const [outcome] = call.onOutcome.firstCall.args
     assert(outcome.kind === 'reply' && outcome.reply.kind === 'written')
-    assert(outcome.reply.result.timestamp > ceilingBefore)
+    assert(outcome.reply.result.timestamp > readBoundBefore)
     cluster.network.heal()
   })
 
   it('serves reads with ReadIndex rounds when clocks are not trusted', async () => {
     await startCluster({ reads: 'read-index' })
     await done(submit(putOf(1, 'k', 'value')))
-    cluster.network.tap = ({ beats = [] }) =>
-      beats.some(({ heartbeatResponses }) => heartbeatResponses.shards.length > 0) ? 'hold' : 'pass'
+    cluster.network.tap = ({ heartbeats = [] }) =>
+      heartbeats.some(({ heartbeatResponses }) => heartbeatResponses.shards.length > 0) ? 'hold' : 'pass'
     const call = read()
     await cluster.time.pass(50)
     sinon.assert.notCalled(call.onReadOutcome)
@@ -269,14 +269,14 @@ describe('a replica of a shard', () => {
   })
 
   describe('with a locked key', () => {
-    let stamp: number
+    let preparedAt: number
 
     beforeEach(async () => {
       const held = submit(prepare(id(1), [put('k', 'held')], { age: T0 + 5 }))
       assert.equal(await done(held), 'prepared')
       const [outcome] = held.onOutcome.firstCall.args
       assert(outcome.kind === 'reply')
-      stamp = stampOf(outcome.reply)
+      preparedAt = prepareTimestampOf(outcome.reply)
     })
 
     it('blocks only the writers and readers of that key, and resumes them in order', async () => {
@@ -297,7 +297,7 @@ describe('a replica of a shard', () => {
       const free = submit(putOf(9, 'free'))
       assert.equal(await done(free), 'written')
       assert.deepEqual(calls.map(summary), ['open', 'open', 'open'])
-      submit(commit(id(1), stamp))
+      submit(commit(id(1), preparedAt))
       await cluster.time.pass(100)
       assert.deepEqual(calls.map(summary), ['written', 'written', 'written'])
       assert.deepEqual(order, ['2', '3', '4'])
@@ -309,7 +309,7 @@ describe('a replica of a shard', () => {
     })
 
     it('proposes a younger transaction right behind the commit of an older one', async () => {
-      const end = submit(commit(id(1), stamp))
+      const end = submit(commit(id(1), preparedAt))
       const younger = submit(prepare(id(2), [put('k', 'mine')], { age: T0 + 6 }))
       assert.equal(summary(younger), 'open')
       assert.equal(await done(younger), 'prepared')
@@ -318,7 +318,7 @@ describe('a replica of a shard', () => {
 
     it('piggybacks the commit on the next command, or proposes it at the next tick', async () => {
       const { lastIndex } = leader.raft
-      const end = submit(commit(id(1), stamp))
+      const end = submit(commit(id(1), preparedAt))
       await cluster.time.pass(1)
       assert.equal(leader.raft.lastIndex, lastIndex)
       assert.equal(await done(submit(putOf(2, 'free'))), 'written')
@@ -327,17 +327,17 @@ describe('a replica of a shard', () => {
     })
 
     it('responds to a duplicate commit immediately, since the shard may hibernate', async () => {
-      assert.equal(await done(submit(commit(id(1), stamp))), 'done')
+      assert.equal(await done(submit(commit(id(1), preparedAt))), 'done')
       assert.equal(await done(submit({ kind: 'forget', ids: [id(1)] })), 'done')
       await cluster.time.until(() => node.node.driver.awakeCount === 1, 'sleep', 120_000)
       const sinceMs = cluster.time.nowMs
-      assert.equal(await done(submit(commit(id(1), stamp))), 'done')
+      assert.equal(await done(submit(commit(id(1), preparedAt))), 'done')
       assert(cluster.time.nowMs - sinceMs < 1_000)
     })
 
     it('proposes the commit immediately if a read is waiting for it', async () => {
       const { lastIndex } = leader.raft
-      submit(commit(id(1), stamp))
+      submit(commit(id(1), preparedAt))
       const reading = read()
       await cluster.time.pass(0)
       assert.equal(leader.raft.lastIndex, lastIndex + 1)
@@ -377,7 +377,7 @@ describe('a replica of a shard', () => {
       const behind = submit(putOf(3, 'k'))
       await cluster.time.pass(100)
       assert.equal(summary(older), 'open')
-      submit(commit(id(1), stamp))
+      submit(commit(id(1), preparedAt))
       assert.equal(await done(older), 'prepared')
       assert.equal(summary(behind), 'open')
       submit(abort(id(2)))
@@ -390,7 +390,7 @@ describe('a replica of a shard', () => {
       assert.equal(summary(call), 'open')
       await cluster.time.pass(100)
       assert.equal(summary(call), 'DEADLINE')
-      submit(commit(id(1), stamp))
+      submit(commit(id(1), preparedAt))
       await cluster.time.pass(100)
       sinon.assert.calledOnce(call.onOutcome)
     })
@@ -406,10 +406,10 @@ describe('a replica of a shard', () => {
     })
 
     it('serves reads below the prepare timestamp without waiting', async () => {
-      const call = read(leader, { at: timestamp(stamp - 1) })
+      const call = read(leader, { at: timestamp(preparedAt - 1) })
       await cluster.time.pass(300)
       sinon.assert.calledOnce(call.onReadOutcome)
-      const at = read(leader, { at: timestamp(stamp) })
+      const at = read(leader, { at: timestamp(preparedAt) })
       await cluster.time.pass(300)
       sinon.assert.notCalled(at.onReadOutcome)
     })

@@ -6,27 +6,27 @@ import type { ProgressView } from '../../../src/raft/index.ts'
 import type { CommandCall } from '../../../src/server/calls/calls.ts'
 import { reconfigurableShard, MemberChanges } from '../../../src/server/replica/member-changes.ts'
 import type { Descriptor, ReplicaRole } from '../../../src/shard/descriptor.ts'
-import { TestLedReplica } from './test-leader.ts'
+import { TestReplicaContext } from './test-leader.ts'
 
 describe('a leader that receives a membership request', () => {
-  let led: TestLedReplica
+  let led: TestReplicaContext
   let members: MemberChanges
   /** Commands proposed other than membership changes. */
   let submitted: string[]
 
   beforeEach(() => {
-    led = new TestLedReplica({ conditions: { isLive: () => true, mayLead: () => true } })
+    led = new TestReplicaContext({ conditions: { isLive: () => true, mayLead: () => true } })
     submitted = []
     const proposals = {
       isSplitInFlight: false,
       submit: ({ command }: CommandCall) => submitted.push(command.kind),
     }
     members = new MemberChanges(reconfigurableShard(led, proposals))
-    become(['voter', 'voter', 'voter', 'learner'])
+    setRoles(['voter', 'voter', 'voter', 'learner'])
   })
 
   /** Replica i is on node i, and all replicas are responsive. */
-  function become(roles: readonly ReplicaRole[], changes: Partial<Descriptor> = {}): void {
+  function setRoles(roles: readonly ReplicaRole[], changes: Partial<Descriptor> = {}): void {
     const replicas = roles.map((role, i) => ({
       replica: replicaId(i + 1),
       node: nodeId(i + 1),
@@ -65,15 +65,15 @@ describe('a leader that receives a membership request', () => {
   })
 
   it('reports a replica as caught up after two consecutive up-to-date polls', () => {
-    const look = () => ask({ kind: 'catch-up', replica: replicaId(4) }).done
+    const poll = () => ask({ kind: 'catch-up', replica: replicaId(4) }).done
     led.raft.lastIndex = 100
     progress(replicaId(4), { match: 90 })
-    assert.deepEqual([look(), look()], [false, false])
+    assert.deepEqual([poll(), poll()], [false, false])
     led.raft.lastIndex = 120
     progress(replicaId(4), { match: 100 })
-    assert.equal(look(), false)
+    assert.equal(poll(), false)
     progress(replicaId(4), { match: 120 })
-    assert.equal(look(), true)
+    assert.equal(poll(), true)
   })
 
   it('swaps voters in one change', () => {
@@ -100,9 +100,9 @@ describe('a leader that receives a membership request', () => {
   })
 
   it('does not swap while an earlier swap is in progress or not finalized', () => {
-    become(['voter', 'voter', 'voter', 'learner'], { settled: false })
+    setRoles(['voter', 'voter', 'voter', 'learner'], { settled: false })
     assert.match(swap(4, 2).note, /not finalized/)
-    become(['voter', 'outgoing', 'voter', 'incoming'], { settled: false })
+    setRoles(['voter', 'outgoing', 'voter', 'incoming'], { settled: false })
     assert.match(swap(4, 2).note, /voter change is in progress/)
     assert.deepEqual(changes(), [])
   })
@@ -138,19 +138,19 @@ describe('a leader that receives a membership request', () => {
   })
 
   it('adds the new voter before removing itself if it is the only voter', () => {
-    become(['voter', 'learner'])
+    setRoles(['voter', 'learner'])
     assert.equal(swap(2, 1).note, '')
     assert.deepEqual(changes(), [[{ kind: 'add-voter', id: 2 }]])
   })
 
   it('finalizes a membership once, and becomes idle only afterwards', () => {
-    become(['voter', 'voter', 'voter'])
+    setRoles(['voter', 'voter', 'voter'])
     members.tick()
     assert.deepEqual([submitted, members.isIdle], [[], true])
-    become(['voter', 'outgoing', 'voter', 'incoming'], { settled: false })
+    setRoles(['voter', 'outgoing', 'voter', 'incoming'], { settled: false })
     members.tick()
     assert.deepEqual([submitted, members.isIdle], [[], false])
-    become(['voter', 'voter', 'voter'], { settled: false })
+    setRoles(['voter', 'voter', 'voter'], { settled: false })
     members.tick()
     members.tick()
     assert.deepEqual([submitted, members.isIdle], [['settle'], false])

@@ -17,18 +17,18 @@ import {
   T0,
   write,
 } from '../../shard/replica.ts'
-import { answerTo, callOf, SETTINGS, TestLedReplica, type TestCall } from './test-leader.ts'
+import { outcomeOf, callOf, SETTINGS, TestReplicaContext, type TestCall } from './test-leader.ts'
 
 const DROPPED = keyspaceId(5)
 
 describe('a leader’s proposals', () => {
-  let led: TestLedReplica
+  let led: TestReplicaContext
   let proposals: Proposals
   const dropped = sinon.fake<[CommandCall], unknown>()
 
   beforeEach(() => {
     const settings = { ...SETTINGS, wasDropped: (id: number) => id === DROPPED }
-    led = new TestLedReplica({ conditions: { settings } })
+    led = new TestReplicaContext({ conditions: { settings } })
     dropped.resetHistory()
     proposals = new Proposals(led, dropped)
   })
@@ -40,7 +40,7 @@ describe('a leader’s proposals', () => {
   }
 
   /** Applies the oldest in-flight entry. */
-  function settle(): void {
+  function applyOldest(): void {
     const { index, term } = led.raft.entries.shift()!
     proposals.take(index, term)
   }
@@ -50,7 +50,7 @@ describe('a leader’s proposals', () => {
     submit(write(operationId(2), put('b', 'v')))
     proposals.closeBatch()
     submit(write(operationId(3), put('c', 'v')))
-    settle()
+    applyOldest()
     proposals.closeBatch()
     const [first, second] = led.raft.batches
     assert.equal(first?.commands.length, 2)
@@ -112,7 +112,7 @@ describe('a leader’s proposals', () => {
   it('get increasing timestamps when the wall clock goes backwards', () => {
     submit()
     proposals.closeBatch()
-    settle()
+    applyOldest()
     const fallen = led.time.wallMicros() - 60 * SECOND
     sinon.stub(led.time, 'wallMicros').returns(fallen)
     submit()
@@ -123,7 +123,7 @@ describe('a leader’s proposals', () => {
   it('set a read-timestamp bound beyond their timestamps and at least as high as a reader needs', () => {
     submit()
     proposals.closeBatch()
-    settle()
+    applyOldest()
     const [{ readBound, writeTimestamp } = assert.fail()] = led.raft.batches
     assert.equal(readBound, writeTimestamp + 1 + 100_000)
     const wanted = timestamp(led.clock.peek() + 5 * SECOND)
@@ -139,7 +139,7 @@ describe('a leader’s proposals', () => {
       submit(write(operationId(sequence), put('k', value))),
     )
     proposals.closeBatch()
-    settle()
+    applyOldest()
     proposals.closeBatch()
     const ids = led.raft.batches.flatMap(({ commands }) =>
       commands.map((command) => 'id' in command && command.id.sequence),
@@ -162,7 +162,7 @@ describe('a leader’s proposals', () => {
       proposals.closeBatch()
       assert.deepEqual(kinds(), [['write', 'split']])
       assert.equal(proposals.isSplitInFlight, true)
-      settle()
+      applyOldest()
       assert.equal(proposals.isSplitInFlight, false)
     })
 
@@ -171,7 +171,7 @@ describe('a leader’s proposals', () => {
       submit(split(led.machine, 8))
       submit(write(operationId(1), put('a', 'v')))
       proposals.closeBatch()
-      settle()
+      applyOldest()
       proposals.closeBatch()
       assert.equal(proposals.isSplitInFlight, true)
       assert.deepEqual(kinds(), [['split'], ['split']])
@@ -182,7 +182,7 @@ describe('a leader’s proposals', () => {
       for (const sequence of [1, 2, 3]) submit(write(operationId(sequence), put('k', value)))
       submit(split(led.machine, 7))
       proposals.closeBatch()
-      settle()
+      applyOldest()
       proposals.closeBatch()
       assert.deepEqual(kinds(), [
         ['write', 'write'],
@@ -217,7 +217,7 @@ describe('a leader’s proposals', () => {
     const open = submit()
     proposals.end(leadershipLost(led))
     proposals.end(leadershipLost(led))
-    settle()
+    applyOldest()
     proposals.closeBatch()
     const code = 'NOT_LEADER'
     sinon.assert.calledOnceWithMatch(logged.onOutcome, { code, maybeLogged: true })
@@ -226,11 +226,11 @@ describe('a leader’s proposals', () => {
   })
 
   it('are rejected, and the lock queues notified, when the Raft core does not accept them', () => {
-    for (const [refusal, code] of [
+    for (const [rejection, code] of [
       ['uncommitted-limit', 'OVERLOADED'],
       ['not-leader', 'NOT_LEADER'],
     ] as const) {
-      led.raft.refusal = refusal
+      led.raft.rejection = rejection
       const call = submit()
       proposals.closeBatch()
       sinon.assert.calledOnceWithMatch(call.onOutcome, { code, maybeLogged: false })
@@ -240,7 +240,7 @@ describe('a leader’s proposals', () => {
 
   it('are rejected while the outcome table is full, and advance shard time so that entries expire', () => {
     led.conditions.outcomeBytesMax = -1
-    assert.equal(answerTo(submit()), 'OVERLOADED')
+    assert.equal(outcomeOf(submit()), 'OVERLOADED')
     submit(commit(operationId(3), T0))
     proposals.closeBatch()
     const kinds = led.raft.batches[0]?.commands.map(({ kind }) => kind)
@@ -249,7 +249,7 @@ describe('a leader’s proposals', () => {
 
   it('are rejected on a full disk unless they free space or finish transactions', () => {
     led.conditions.isAnyDiskShort = true
-    assert.equal(answerTo(submit()), 'DISK_FULL')
+    assert.equal(outcomeOf(submit()), 'DISK_FULL')
     submit(write(operationId(2), remove('k')))
     submit(commit(operationId(3), T0))
     submit({ kind: 'raise-ceiling' })
@@ -265,6 +265,6 @@ describe('a leader’s proposals', () => {
     led.conditions.isDiskNearlyOut = true
     const call = callOf(write(operationId(2), put('k', 'v')), { mustLog: true })
     proposals.submit(call)
-    assert.equal(answerTo(call), 'DISK_FULL')
+    assert.equal(outcomeOf(call), 'DISK_FULL')
   })
 })

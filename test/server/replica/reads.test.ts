@@ -16,7 +16,7 @@ import {
   write,
 } from '../../shard/replica.ts'
 import { promisesSettle } from '../deferred.ts'
-import { answerTo, SETTINGS, TestLeader, type TestRead } from './test-leader.ts'
+import { outcomeOf, SETTINGS, TestLeader, type TestRead } from './test-leader.ts'
 
 const DROPPED = keyspaceId(5)
 
@@ -33,7 +33,7 @@ function rowOf(parts: Partial<ReadRow> = {}): ReadRow {
 }
 
 /** Requests a split that leaves `k` in this shard. The next turn proposes it. */
-async function askSplit(led: TestLeader): Promise<void> {
+async function requestSplit(led: TestLeader): Promise<void> {
   led.submit(
     split(led.machine, (tokenOf(KEYSPACE, keyOfText('k'), RULES.partition) + TOKEN_END) / 2),
   )
@@ -51,33 +51,33 @@ describe('reads on a leader', () => {
 
   describe('while a split is proposed and not applied', () => {
     it('are not served, because the right-hand shard may already have changed the data', async () => {
-      await askSplit(led)
+      await requestSplit(led)
       led.turn()
       const { readBound } = led.machine
       const calls = [led.read(), led.read({ at: readBound })]
-      assert.deepEqual(calls.map(answerTo), ['open', 'open'])
+      assert.deepEqual(calls.map(outcomeOf), ['open', 'open'])
       assert.equal(led.leader.canHibernate(), false)
       led.commit()
-      assert.deepEqual(calls.map(answerTo), ['rows', 'rows'])
+      assert.deepEqual(calls.map(outcomeOf), ['rows', 'rows'])
     })
 
     it('are not served from rows that were loaded earlier', async () => {
-      await askSplit(led)
+      await requestSplit(led)
       const call = led.read({ keys: [keyOfText('k'), keyOfText('not cached')] })
       led.turn()
       await promisesSettle()
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       led.commit()
       await promisesSettle()
-      assert.notEqual(answerTo(call), 'open')
+      assert.notEqual(outcomeOf(call), 'open')
     })
 
     it('are redirected if leadership is lost in the meantime', async () => {
-      await askSplit(led)
+      await requestSplit(led)
       led.turn()
       const call = led.read()
       led.depose()
-      assert.equal(answerTo(call), 'NOT_LEADER')
+      assert.equal(outcomeOf(call), 'NOT_LEADER')
     })
   })
 
@@ -85,7 +85,7 @@ describe('reads on a leader', () => {
     it('check the lease after the value was read', () => {
       const getNewest = sinon.spy(led.machine, 'getNewest')
       const hasLease = sinon.spy(led.raft, 'hasLease')
-      assert.equal(answerTo(led.read()), 'rows')
+      assert.equal(outcomeOf(led.read()), 'rows')
       sinon.assert.callOrder(getNewest, hasLease)
     })
 
@@ -97,7 +97,7 @@ describe('reads on a leader', () => {
       })
       led.wake.resetHistory()
       const call = led.read()
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       sinon.assert.called(led.wake)
       led.turn()
       assert.equal(led.raft.rounds.length, 1)
@@ -111,7 +111,7 @@ describe('reads on a leader', () => {
       sinon.assert.notCalled(hasLease)
       led.raft.isLeased = false
       await promisesSettle()
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       sinon.assert.callOrder(getNewest, fill, getNewest, hasLease)
     })
 
@@ -124,7 +124,7 @@ describe('reads on a leader', () => {
       const fill = sinon.spy(led.machine, 'fill')
       const call = led.read({ keys })
       await promisesSettle()
-      assert.equal(answerTo(call), 'ANSWER_TOO_LARGE')
+      assert.equal(outcomeOf(call), 'ANSWER_TOO_LARGE')
       sinon.assert.notCalled(fill)
       sinon.assert.calledOnce(multiGet)
     })
@@ -133,7 +133,7 @@ describe('reads on a leader', () => {
       const value = { type: 'bytes', value: Buffer.alloc(1_000_000) } as const
       const rows = new Array<ReadRow>(17).fill(rowOf({ value }))
       sinon.stub(led.machine, 'getNewest').returns({ kind: 'rows', rows })
-      assert.equal(answerTo(led.read()), 'ANSWER_TOO_LARGE')
+      assert.equal(outcomeOf(led.read()), 'ANSWER_TOO_LARGE')
     })
 
     it('share one ReadIndex round per turn without a lease, and are evaluated again once it is confirmed and applied', () => {
@@ -146,10 +146,10 @@ describe('reads on a leader', () => {
       led.submit(write(operationId(2), put('a', 'x')))
       led.turn()
       led.confirmRound(led.raft.lastIndex)
-      assert.deepEqual(calls.map(answerTo), ['open', 'open'])
+      assert.deepEqual(calls.map(outcomeOf), ['open', 'open'])
       sinon.assert.notCalled(getNewest)
       led.commit()
-      assert.deepEqual(calls.map(answerTo), ['rows', 'rows'])
+      assert.deepEqual(calls.map(outcomeOf), ['rows', 'rows'])
       sinon.assert.calledTwice(getNewest)
     })
 
@@ -159,7 +159,7 @@ describe('reads on a leader', () => {
       led.turn()
       const late = led.read()
       led.confirmRound()
-      assert.equal(answerTo(late), 'open')
+      assert.equal(outcomeOf(late), 'open')
       led.turn()
       assert.equal(led.raft.rounds.length, 2)
     })
@@ -168,18 +168,18 @@ describe('reads on a leader', () => {
       led = new TestLeader({ readMode: 'read-index' })
       const hasLease = sinon.spy(led.raft, 'hasLease')
       const call = led.read()
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       led.turn()
       led.confirmRound()
-      assert.equal(answerTo(call), 'rows')
+      assert.equal(outcomeOf(call), 'rows')
       sinon.assert.notCalled(hasLease)
     })
 
     it('are redirected if the Raft core does not start a round', () => {
-      led.raft.isLeased = led.raft.takesRounds = false
+      led.raft.isLeased = led.raft.acceptsRounds = false
       const call = led.read()
       led.turn()
-      assert.equal(answerTo(call), 'NOT_LEADER')
+      assert.equal(outcomeOf(call), 'NOT_LEADER')
     })
 
     it('wait for the read-timestamp bound to pass a version’s expiry, and then read again', async () => {
@@ -189,22 +189,22 @@ describe('reads on a leader', () => {
       led.commit()
       await led.time.pass(2_000)
       const call = led.read()
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       led.turn()
       led.commit()
-      assert.equal(answerTo(call), 'rows')
+      assert.equal(outcomeOf(call), 'rows')
       assert(led.machine.readBound > expiry)
     })
 
     it('are rejected for a dropped keyspace or a key that has moved to another shard', () => {
       led.conditions.settings = { ...SETTINGS, wasDropped: (id) => id === DROPPED }
-      assert.equal(answerTo(led.read({ keyspace: DROPPED })), 'KEYSPACE_UNKNOWN')
+      assert.equal(outcomeOf(led.read({ keyspace: DROPPED })), 'KEYSPACE_UNKNOWN')
       sinon.stub(led.machine, 'getNewest').returns({ kind: 'stale-epoch' })
-      assert.equal(answerTo(led.read()), 'STALE_EPOCH')
+      assert.equal(outcomeOf(led.read()), 'STALE_EPOCH')
     })
 
     it('are rejected as retryable for a keyspace that this node does not know yet', () => {
-      assert.equal(answerTo(led.read({ keyspace: keyspaceId(9) })), 'STALE_EPOCH')
+      assert.equal(outcomeOf(led.read({ keyspace: keyspaceId(9) })), 'STALE_EPOCH')
     })
   })
 
@@ -213,7 +213,7 @@ describe('reads on a leader', () => {
       const before = led.clock.peek()
       const soon = led.read({ at: timestamp(before + 0.8 * SECOND) })
       const never = led.read({ at: timestamp(before + 3600 * SECOND) })
-      assert.deepEqual([soon, never].map(answerTo), ['open', 'CLOCK_AHEAD'])
+      assert.deepEqual([soon, never].map(outcomeOf), ['open', 'CLOCK_AHEAD'])
       assert.equal(led.clock.peek(), before)
       await led.time.pass(200)
       led.leader.tick(led.time.monotonicMs())
@@ -223,27 +223,27 @@ describe('reads on a leader', () => {
       led.leader.tick(led.time.monotonicMs())
       led.turn()
       led.commit()
-      assert.equal(answerTo(soon), 'rows')
+      assert.equal(outcomeOf(soon), 'rows')
     })
 
     it('wait for a read-timestamp bound at or above it', () => {
       const at = timestamp(led.machine.readBound + 1)
       const call = led.read({ at })
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       led.turn()
       assert(led.raft.batches.at(-1)!.readBound >= at)
       led.commit()
-      assert.equal(answerTo(call), 'rows')
+      assert.equal(outcomeOf(call), 'rows')
     })
 
     it('wait until all earlier proposals are applied', () => {
       led.submit(write(operationId(2), put('k', 'x')))
       led.turn()
       const call = led.read({ at: led.machine.readBound })
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       led.raft.lastIndex++
       led.commit()
-      assert.equal(answerTo(call), 'rows')
+      assert.equal(outcomeOf(call), 'rows')
     })
 
     it('push every later write timestamp above it', () => {
@@ -258,36 +258,36 @@ describe('reads on a leader', () => {
       led.submit(write(operationId(2), put('free', 'x')))
       led.turn()
       led.commit()
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       release()
-      assert.equal(answerTo(call), 'rows')
+      assert.equal(outcomeOf(call), 'rows')
     })
 
     it('need no lease, because the rows can no longer change', () => {
       led.raft.isLeased = false
-      assert.equal(answerTo(led.read({ at: led.machine.readBound })), 'rows')
+      assert.equal(outcomeOf(led.read({ at: led.machine.readBound })), 'rows')
     })
 
     it('are rejected below the GC point', () => {
       sinon.stub(led.machine, 'getAt').returns({ kind: 'too-old', gcPoint: timestamp(5) })
-      assert.equal(answerTo(led.read({ at: timestamp(4) })), 'SNAPSHOT_TOO_OLD')
+      assert.equal(outcomeOf(led.read({ at: timestamp(4) })), 'SNAPSHOT_TOO_OLD')
     })
   })
 
   describe('of ranges', () => {
     it('are rejected for a dropped keyspace', () => {
       led.conditions.settings = { ...SETTINGS, wasDropped: (id) => id === DROPPED }
-      assert.equal(answerTo(led.read(scanOf({ keyspace: DROPPED }))), 'KEYSPACE_UNKNOWN')
+      assert.equal(outcomeOf(led.read(scanOf({ keyspace: DROPPED }))), 'KEYSPACE_UNKNOWN')
     })
 
     it('are rejected if the shard split while they waited, since it ends earlier than the gateway expects', () => {
       led.lock()
       const call = led.read(scanOf())
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       const descriptor = { ...descriptorOf(), epoch: { config: 1, range: 2 } }
       sinon.stub(led.machine, 'descriptor').get(() => descriptor)
       led.leader.applied(true)
-      assert.equal(answerTo(call), 'STALE_EPOCH')
+      assert.equal(outcomeOf(call), 'STALE_EPOCH')
     })
 
     it('of the latest versions check leadership after the page is read', async () => {
@@ -297,11 +297,11 @@ describe('reads on a leader', () => {
       led.turn()
       led.commit()
       await promisesSettle()
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       led.turn()
       led.confirmRound()
       await promisesSettle()
-      assert.equal(answerTo(call), 'page')
+      assert.equal(outcomeOf(call), 'page')
       sinon.assert.calledTwice(planScan)
     })
 
@@ -309,7 +309,7 @@ describe('reads on a leader', () => {
       led.raft.isLeased = false
       const call = led.read(scanOf({ at: led.machine.readBound }))
       await promisesSettle()
-      assert.equal(answerTo(call), 'page')
+      assert.equal(outcomeOf(call), 'page')
     })
 
     it('report an engine failure as fatal instead of throwing into the code that resumed them', async () => {
@@ -325,7 +325,7 @@ describe('reads on a leader', () => {
       const call = led.read(scanOf({ at: led.machine.readBound }))
       led.depose()
       await promisesSettle()
-      assert.equal(answerTo(call), 'NOT_LEADER')
+      assert.equal(outcomeOf(call), 'NOT_LEADER')
     })
   })
 
@@ -370,7 +370,7 @@ describe('reads on a leader', () => {
     it('wait for conflicting transactions, and then validate everything again', () => {
       const release = led.lock()
       const call = led.read(confirmOf(led.machine.readBound))
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       release()
       assert.equal(changedOf(call), keyOfText('k'))
     })
@@ -379,7 +379,7 @@ describe('reads on a leader', () => {
       const confirm = sinon.stub(led.machine, 'confirm').returns({ kind: 'unchanged' })
       const hasLease = sinon.stub(led.raft, 'hasLease').returns(false)
       const call = led.read(confirmOf(led.machine.readBound))
-      assert.equal(answerTo(call), 'open')
+      assert.equal(outcomeOf(call), 'open')
       sinon.assert.callOrder(confirm, hasLease)
       led.turn()
       confirm.returns({ kind: 'changed', key: keyOfText('k') })
@@ -396,7 +396,7 @@ describe('reads on a leader', () => {
       assert.equal(changedOf(call), undefined)
       confirm.restore()
       sinon.stub(led.machine, 'confirm').returns({ kind: 'stale-epoch' })
-      assert.equal(answerTo(led.read(confirmOf(led.machine.readBound))), 'STALE_EPOCH')
+      assert.equal(outcomeOf(led.read(confirmOf(led.machine.readBound))), 'STALE_EPOCH')
     })
   })
 
@@ -409,16 +409,16 @@ describe('reads on a leader', () => {
     led.turn()
     const unconfirmed = led.read({ keys: [keyOfText('free')] })
     const { readBound } = led.machine
-    const forCeiling = led.read({ at: timestamp(readBound + 1) })
+    const forReadBound = led.read({ at: timestamp(readBound + 1) })
     led.raft.lastIndex++
     const forIndex = led.read({ at: readBound })
     led.raft.lastIndex--
     const forRows = led.read({ keys: [keyOfText('not cached')] })
-    const calls = [inRound, unconfirmed, forCeiling, forIndex, forLock, forRows]
-    assert.deepEqual(new Set(calls.map(answerTo)), new Set(['open']))
+    const calls = [inRound, unconfirmed, forReadBound, forIndex, forLock, forRows]
+    assert.deepEqual(new Set(calls.map(outcomeOf)), new Set(['open']))
     led.depose()
     await promisesSettle()
-    assert.deepEqual(new Set(calls.map(answerTo)), new Set(['NOT_LEADER']))
+    assert.deepEqual(new Set(calls.map(outcomeOf)), new Set(['NOT_LEADER']))
     led.confirmRound()
     release()
     for (const { onReadOutcome } of calls) sinon.assert.calledOnce(onReadOutcome)
@@ -428,11 +428,11 @@ describe('reads on a leader', () => {
     const release = led.lock()
     const call = led.read({}, 5_000)
     led.leader.tick(4_999)
-    assert.equal(answerTo(call), 'open')
+    assert.equal(outcomeOf(call), 'open')
     led.leader.tick(5_000)
-    assert.equal(answerTo(call), 'DEADLINE')
+    assert.equal(outcomeOf(call), 'DEADLINE')
     release()
-    assert.equal(answerTo(call), 'DEADLINE')
+    assert.equal(outcomeOf(call), 'DEADLINE')
   })
 
   it('wait for their own log index, independently of other reads', () => {
@@ -444,9 +444,9 @@ describe('reads on a leader', () => {
     const confirmed = led.read()
     led.turn()
     led.confirmRound(led.raft.lastIndex - 1)
-    assert.equal(answerTo(confirmed), 'open')
+    assert.equal(outcomeOf(confirmed), 'open')
     led.commit()
-    assert.deepEqual([stuck, confirmed].map(answerTo), ['open', 'rows'])
+    assert.deepEqual([stuck, confirmed].map(outcomeOf), ['open', 'rows'])
   })
 
   it('include a leader hint when they are redirected', () => {

@@ -10,7 +10,7 @@ const directories = new TemporaryDirectory()
 after(() => directories.removeAll())
 
 describe('the share of large values that a split moves to the right-hand shard', () => {
-  const place = { segment: segment(1), range: { start: 0, end: 100 } }
+  const extent = { segment: segment(1), range: { start: 0, end: 100 } }
   const use = { keyspace: keyspaceId(1), keys: 100, bytes: 100 * 5000, historyBytes: 0 }
 
   for (const [where, tokenOf, share] of [
@@ -23,16 +23,16 @@ describe('the share of large values that a split moves to the right-hand shard',
       const batch = new WriteBatch()
       for (let i = 0; i < 100; i++) {
         batch.put(
-          headKey(place.segment, use.keyspace, tokenOf(i), keyOfText(`k${i}`)),
+          headKey(extent.segment, use.keyspace, tokenOf(i), keyOfText(`k${i}`)),
           Buffer.alloc(5000),
         )
       }
       await engine.write(batch)
       await engine.flush()
       // The engine's size estimates include this value but none of the others.
-      const newest = headKey(place.segment, use.keyspace, tokenOf(99), keyOfText('k99'))
+      const newest = headKey(extent.segment, use.keyspace, tokenOf(99), keyOfText('k99'))
       await engine.write(new WriteBatch().put(newest, Buffer.alloc(200_000)))
-      assert.equal(await shareAbove(engine, place, use, 70).finally(() => engine.close()), share)
+      assert.equal(await shareAbove(engine, extent, use, 70).finally(() => engine.close()), share)
     })
   }
 })

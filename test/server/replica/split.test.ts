@@ -8,7 +8,7 @@ import { timestamp, TOKEN_END } from '../../../src/base/ids.ts'
 import { encodeCommand } from '../../../src/shard/entries/command-codec.ts'
 import { operationId, prepare, put, SECOND, split } from '../../shard/replica.ts'
 import { promisesSettle } from '../deferred.ts'
-import { answerTo, TestLeader, type TestCall } from './test-leader.ts'
+import { outcomeOf, TestLeader, type TestCall } from './test-leader.ts'
 
 const TOKEN = 0.75 * TOKEN_END
 const MILLIONTHS_ABOVE = 250_000
@@ -53,9 +53,9 @@ describe('a leader that receives a split request', () => {
     led.turn()
     assert.deepEqual(kinds(led), [['split']])
     // The prepare was queued behind the split and will be rerouted.
-    assert.equal(answerTo(held), 'open')
+    assert.equal(outcomeOf(held), 'open')
     led.commit()
-    assert.deepEqual([call, held].map(answerTo), ['done', 'STALE_EPOCH'])
+    assert.deepEqual([call, held].map(outcomeOf), ['done', 'STALE_EPOCH'])
   })
 
   it('gives up after one second and resumes the deferred prepares', async () => {
@@ -65,31 +65,31 @@ describe('a leader that receives a split request', () => {
     const held = led.submit(prepare(operationId(2), [put('free', 'x')]))
     await led.time.pass(999)
     led.leader.tick(led.time.monotonicMs())
-    assert.equal(answerTo(call), 'open')
+    assert.equal(outcomeOf(call), 'open')
     await led.time.pass(1)
     led.leader.tick(led.time.monotonicMs())
-    assert.equal(answerTo(call), 'OVERLOADED')
+    assert.equal(outcomeOf(call), 'OVERLOADED')
     led.turn()
     led.commit()
-    assert.equal(answerTo(held), 'prepared')
+    assert.equal(outcomeOf(held), 'prepared')
   })
 
   it('triggers recovery of old prepares, but not of recent ones', async () => {
     const led = new TestLeader()
     led.lock()
     await ask(led)
-    assert.deepEqual(led.told, [])
+    assert.deepEqual(led.events, [])
     led.clock.merge(timestamp(led.clock.peek() + SECOND))
     led.leader.applied(false)
     const [record] = led.machine.preparedRecords()
-    assert.deepEqual(led.told, [{ kind: 'overdue', record }])
+    assert.deepEqual(led.events, [{ kind: 'overdue', record }])
   })
 
   it('handles one split at a time', async () => {
     const led = new TestLeader()
     led.lock()
     await ask(led)
-    assert.equal(answerTo(await ask(led)), 'OVERLOADED')
+    assert.equal(outcomeOf(await ask(led)), 'OVERLOADED')
   })
 
   it('rejects the split and all deferred prepares when it steps down', async () => {
@@ -98,6 +98,6 @@ describe('a leader that receives a split request', () => {
     const call = await ask(led)
     const held = led.submit(prepare(operationId(2), [put('free', 'x')]))
     led.depose()
-    assert.deepEqual([call, held].map(answerTo), ['NOT_LEADER', 'NOT_LEADER'])
+    assert.deepEqual([call, held].map(outcomeOf), ['NOT_LEADER', 'NOT_LEADER'])
   })
 })

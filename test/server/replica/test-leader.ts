@@ -50,7 +50,7 @@ import {
   put,
   RULES,
   SHARD,
-  stampOf,
+  prepareTimestampOf,
   TestShard,
   write,
 } from '../../shard/replica.ts'
@@ -93,9 +93,9 @@ export class TestCore implements LeaderCore {
   readonly confState = CONF_STATE
   /** Whether the lease is valid. */
   isLeased = true
-  takesRounds = true
+  acceptsRounds = true
   /** If set, proposals are rejected for this reason. */
-  refusal: 'uncommitted-limit' | 'not-leader' | undefined
+  rejection: 'uncommitted-limit' | 'not-leader' | undefined
   /** Uncommitted entries. */
   readonly entries: Proposed[] = []
   /** All batches that were ever proposed. */
@@ -109,7 +109,7 @@ export class TestCore implements LeaderCore {
 
   readIndex(context: number): boolean {
     this.rounds.push(context)
-    return this.takesRounds
+    return this.acceptsRounds
   }
 
   proposeConfChange(change: ConfChange): ReturnType<LeaderCore['proposeConfChange']> {
@@ -118,7 +118,7 @@ export class TestCore implements LeaderCore {
   }
 
   propose(data: Uint8Array): ReturnType<LeaderCore['propose']> {
-    if (this.refusal !== undefined) return this.refusal
+    if (this.rejection !== undefined) return this.rejection
     const at = { index: ++this.lastIndex, term: this.term }
     const batch = decodeBatch(Buffer.from(data), NEWEST_DECODED)
     this.entries.push({ ...at, data: Buffer.from(data), batch })
@@ -127,12 +127,12 @@ export class TestCore implements LeaderCore {
   }
 }
 
-type Parts = Partial<Pick<ReplicaEnvironment, 'readMode' | 'batchBytesMax'>> & {
+type Overrides = Partial<Pick<ReplicaEnvironment, 'readMode' | 'batchBytesMax'>> & {
   readonly conditions?: Partial<NodeConditions>
 }
 
 /** A replica of `SHARD` on node 1. */
-export class TestLedReplica implements ReplicaContext {
+export class TestReplicaContext implements ReplicaContext {
   readonly shard = SHARD
   readonly raft = new TestCore()
   readonly state = new TestShard()
@@ -141,12 +141,12 @@ export class TestLedReplica implements ReplicaContext {
   readonly engine = new MemoryStore().open()
   readonly conditions: { -readonly [Name in keyof NodeConditions]: NodeConditions[Name] }
   readonly environment: ReplicaEnvironment
-  readonly told: ReplicaEvent[] = []
+  readonly events: ReplicaEvent[] = []
   readonly wake = sinon.fake<[ShardId], unknown>()
   readonly fatal = sinon.fake<[unknown], unknown>()
   leaderNode: NodeId | undefined = nodeId(2)
 
-  constructor({ conditions, ...parts }: Parts = {}) {
+  constructor({ conditions, ...overrides }: Overrides = {}) {
     this.conditions = {
       settings: SETTINGS,
       isTimeKnown: true,
@@ -174,10 +174,10 @@ export class TestLedReplica implements ReplicaContext {
       watched: new WatchedShards(),
       commitBacklog: new CommitBacklog(),
       wake: this.wake,
-      emit: (news) => this.told.push(news),
+      emit: (event) => this.events.push(event),
       splitOff: () => false,
       fatal: this.fatal,
-      ...parts,
+      ...overrides,
     }
     // The no-op entry of the leader's term.
     this.state.replica.apply(undefined, this.raft.term)
@@ -201,14 +201,14 @@ export type TestRead = Omit<ReadCall, 'onReadOutcome'> & {
   readonly onReadOutcome: sinon.SinonSpy<[ReadOutcome], unknown>
 }
 
-export function callOf(command: Command, parts: Partial<CommandCall> = {}): TestCall {
+export function callOf(command: Command, overrides: Partial<CommandCall> = {}): TestCall {
   return {
     command,
     bytes: encodeCommand(command),
     mustLog: false,
     rangeEpoch: 1,
     deadlineMs: Infinity,
-    ...parts,
+    ...overrides,
     onOutcome: sinon.fake<[CommandOutcome], unknown>(),
   }
 }
@@ -225,30 +225,30 @@ export function readOf(read: Partial<Read> = {}, deadlineMs = Infinity): TestRea
 }
 
 /** A one-word summary of a call's only outcome; `open` until there is one. */
-export function answerTo(call: TestCall | TestRead): string {
-  const answered = 'onOutcome' in call ? call.onOutcome : call.onReadOutcome
-  if (!answered.called) return 'open'
-  sinon.assert.calledOnce(answered)
-  const [outcome] = answered.firstCall.args
+export function outcomeOf(call: TestCall | TestRead): string {
+  const onOutcome = 'onOutcome' in call ? call.onOutcome : call.onReadOutcome
+  if (!onOutcome.called) return 'open'
+  sinon.assert.calledOnce(onOutcome)
+  const [outcome] = onOutcome.firstCall.args
   if (outcome.kind === 'refused') return outcome.code
   const { reply } = outcome
   return reply.kind === 'participant' ? reply.response.kind : reply.kind
 }
 
 /** A serving leader whose shard contains the key `k`. */
-export class TestLeader extends TestLedReplica {
+export class TestLeader extends TestReplicaContext {
   readonly leader: ShardLeader
 
-  constructor(parts: Parts = {}) {
-    super(parts)
+  constructor(overrides: Overrides = {}) {
+    super(overrides)
     this.leader = new ShardLeader(this)
     this.submit(write(operationId(1), put('k', 'first')))
     this.turn()
     this.commit()
   }
 
-  submit(command: Command, parts?: Partial<CommandCall>): TestCall {
-    const call = callOf(command, parts)
+  submit(command: Command, overrides?: Partial<CommandCall>): TestCall {
+    const call = callOf(command, overrides)
     this.leader.submit(call)
     return call
   }
@@ -288,7 +288,7 @@ export class TestLeader extends TestLedReplica {
     this.commit()
     const [outcome] = call.onOutcome.firstCall.args
     assert(outcome.kind === 'reply')
-    const at = stampOf(outcome.reply)
+    const at = prepareTimestampOf(outcome.reply)
     return () => {
       this.submit(commit(id, at))
       this.turn()

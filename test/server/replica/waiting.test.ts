@@ -10,18 +10,18 @@ const DEADLINE_MS = 1_000
 describe('commands that wait for a lock', () => {
   const holder = operationId(2)
   const obstacle = { id: holder, age: timestamp(1), keyspace: KEYSPACE, key: keyOfText('key') }
-  let wentOn: CommandCall[]
+  let resumed: CommandCall[]
   let outcomes: CommandOutcome[]
   let isKnown: boolean
   let waiting: LockWaiters
   let call: CommandCall
 
   beforeEach(() => {
-    wentOn = []
+    resumed = []
     outcomes = []
     isKnown = false
     waiting = new LockWaiters(
-      (command) => wentOn.push(command),
+      (command) => resumed.push(command),
       () => isKnown,
     )
     const command = write(operationId(1), put('key', 'value'))
@@ -40,7 +40,7 @@ describe('commands that wait for a lock', () => {
     assert.equal(waiting.joinQueue(call), true)
     waiting.wait(call, obstacle)
     waiting.released(holder)
-    assert.deepEqual(wentOn, [call])
+    assert.deepEqual(resumed, [call])
     assert.deepEqual(outcomes, [])
     assert.equal(waiting.isEmpty, true)
   })
@@ -51,14 +51,14 @@ describe('commands that wait for a lock', () => {
     waiting.wait(copy, obstacle)
     waiting.tick(DEADLINE_MS)
     waiting.released(holder)
-    assert.deepEqual(wentOn, [copy])
+    assert.deepEqual(resumed, [copy])
     assert(outcomes[0]?.kind === 'refused')
     assert.equal(outcomes[0].maybeLogged, true)
   })
 
   for (const isCopy of [false, true]) {
-    const truth = isCopy ? 'a logged copy may have taken effect' : 'they had no effect'
-    it(`are told at their deadline that ${truth}`, () => {
+    const consequence = isCopy ? 'a logged copy may have taken effect' : 'they had no effect'
+    it(`are told at their deadline that ${consequence}`, () => {
       isKnown = isCopy
       waiting.wait(call, obstacle)
       waiting.tick(DEADLINE_MS)

@@ -16,21 +16,21 @@ const UNREACHED = nodeId(3)
 describe('the handler for forwarded requests', () => {
   let clock: sinon.SinonFakeTimers
   let calls: (CommandCall | ReadCall)[]
-  let answers: ForwardResponse[]
-  let answering: ForwardHandler
+  let responses: ForwardResponse[]
+  let handler: ForwardHandler
   let leader: KnownLeader | undefined
   let passedOn: { readonly to: number; readonly request: ForwardRequest }[]
 
   beforeEach(() => {
     clock = sinon.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     calls = []
-    answers = []
+    responses = []
     leader = undefined
     passedOn = []
-    const hold = (_shard: number, call: CommandCall | ReadCall) => void calls.push(call)
-    answering = new ForwardHandler({
+    const park = (_shard: number, call: CommandCall | ReadCall) => void calls.push(call)
+    handler = new ForwardHandler({
       self: nodeId(1),
-      shards: { submit: hold, read: hold },
+      shards: { submit: park, read: park },
       clock: systemClock,
       scheduler: systemScheduler,
       leaderOf: () => leader,
@@ -44,14 +44,14 @@ describe('the handler for forwarded requests', () => {
     })
   })
   afterEach(() => {
-    answering.close()
+    handler.close()
     clock.restore()
   })
 
   function ask(parts: Pick<ForwardRequest, 'command' | 'read'>, relay = false): void {
     const shard = shardId(1)
     const request = { shard, rangeEpoch: 1, timeoutMs: TIMEOUT_MS, log: false, relay, ...parts }
-    answering.handle(request, (answer) => answers.push(answer))
+    handler.handle(request, (response) => responses.push(response))
   }
 
   const read = encodeRead({
@@ -69,7 +69,7 @@ describe('the handler for forwarded requests', () => {
       passedOn.map(({ to, request }) => [to, request.relay]),
       [[2, false]],
     )
-    assert.equal(answers.length, 1)
+    assert.equal(responses.length, 1)
     assert.equal(calls.length, 0)
     ask({ command, read: undefined })
     leader = { node: UNREACHED, term: 5 }
@@ -85,23 +85,23 @@ describe('the handler for forwarded requests', () => {
     ask({ command, read: undefined })
     // The margin is 5% of two seconds; 4 ms is the granularity of deadlines.
     clock.tick(TIMEOUT_MS - 100 - 4)
-    assert.equal(answers.length, 0)
+    assert.equal(responses.length, 0)
     clock.tick(8)
     assert.deepEqual(
-      answers.map((answer) => answer.kind === 'error' && errorCodeOfWire(answer.code)),
+      responses.map((response) => response.kind === 'error' && errorCodeOfWire(response.code)),
       ['DEADLINE', 'DEADLINE'],
     )
     assert.deepEqual(
-      answers.map((answer) => answer.kind === 'error' && answer.maybeLogged),
+      responses.map((response) => response.kind === 'error' && response.maybeLogged),
       [false, true],
     )
   })
 
   it('rejects a request that has neither a command nor a read', () => {
     ask({ command: undefined, read: undefined })
-    const [answer] = answers
-    assert(answer?.kind === 'error')
-    assert.equal(errorCodeOfWire(answer.code), 'INVALID_ARGUMENT')
+    const [response] = responses
+    assert(response?.kind === 'error')
+    assert.equal(errorCodeOfWire(response.code), 'INVALID_ARGUMENT')
     assert.equal(calls.length, 0)
   })
 
@@ -113,7 +113,7 @@ describe('the handler for forwarded requests', () => {
     clock.tick(2 * TIMEOUT_MS)
     call.onOutcome({ kind: 'reply', reply: { kind: 'stale-epoch' } })
     assert.deepEqual(
-      answers.map(({ kind }) => kind),
+      responses.map(({ kind }) => kind),
       ['reply'],
     )
     assert.equal(clock.countTimers(), 0)

@@ -36,7 +36,7 @@ const BYTES = Buffer.from(encodeCommand(COMMAND))
 interface Forwarded {
   readonly to: NodeId
   readonly request: ForwardRequest
-  readonly answer: (answer: ForwardResponse) => void
+  readonly respond: (respond: ForwardResponse) => void
 }
 
 const leader = (node: number, term: number): KnownLeader => ({ node: nodeId(node), term })
@@ -70,7 +70,7 @@ describe('the shard router', () => {
       clock: time,
       scheduler: time,
       random: new SeededRandom(1),
-      transport: { forward: (to, request, answer) => forwarded.push({ to, request, answer }) },
+      transport: { forward: (to, request, respond) => forwarded.push({ to, request, respond }) },
       cluster,
       local,
       self: SELF,
@@ -147,12 +147,12 @@ describe('the shard router', () => {
     return forwarded[forwarded.length - 1]!
   }
 
-  function refuse(
+  function reject(
     code: ErrorCode,
     fields: { leader?: number; term?: number; maybeLogged?: boolean } = {},
-    { answer } = last(),
+    { respond } = last(),
   ): void {
-    answer({
+    respond({
       kind: 'error',
       code: ERROR_TABLE[code].wire,
       message: `says ${code}`,
@@ -164,7 +164,7 @@ describe('the shard router', () => {
   }
 
   function reply(commandReply = DONE, leaderTerm = 0): void {
-    last().answer({ kind: 'reply', reply: encodeCommandReply(commandReply), leaderTerm })
+    last().respond({ kind: 'reply', reply: encodeCommandReply(commandReply), leaderTerm })
   }
 
   describe('finding the leader', () => {
@@ -181,7 +181,7 @@ describe('the shard router', () => {
       local.leaderOf.returns(leader(2, 1))
       send()
       assert.equal(last().to, 2)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       assert.deepEqual(local.suspectLeader.args, [[SHARD]])
     })
 
@@ -189,7 +189,7 @@ describe('the shard router', () => {
       placeOn(1, 2, 3)
       const first = send()
       assert.equal(last().to, 1)
-      refuse('NOT_LEADER', { leader: 3 })
+      reject('NOT_LEADER', { leader: 3 })
       await time.pass(1)
       assert.equal(last().to, 3)
       reply()
@@ -202,7 +202,7 @@ describe('the shard router', () => {
       placeOn(1, 2, 3)
       send()
       for (let i = 0; i < 3; i++) {
-        refuse('NOT_LEADER')
+        reject('NOT_LEADER')
         await time.pass(1)
       }
       assert.deepEqual(asked(), [1, 2, 3])
@@ -213,14 +213,14 @@ describe('the shard router', () => {
     })
 
     for (const here of [undefined, 1, 2]) {
-      const whom = here === undefined ? 'no leader' : `node ${here}`
-      it(`does not loop between two nodes that name each other, with a local replica that follows ${whom}`, async () => {
+      const followed = here === undefined ? 'no leader' : `node ${here}`
+      it(`does not loop between two nodes that name each other, with a local replica that follows ${followed}`, async () => {
         placeOn(1, 2, 9)
         local.leaderOf.returns(here === undefined ? undefined : leader(here, 1))
         send({}, 10_000)
-        for (let ms = 0, answers = 0; ms < 2_000; ms++) {
-          for (; answers < forwarded.length; answers++) {
-            refuse('NOT_LEADER', last().to === 1 ? { leader: 2, term: 2 } : { leader: 1, term: 1 })
+        for (let ms = 0, responders = 0; ms < 2_000; ms++) {
+          for (; responders < forwarded.length; responders++) {
+            reject('NOT_LEADER', last().to === 1 ? { leader: 2, term: 2 } : { leader: 1, term: 1 })
           }
           await time.pass(1)
         }
@@ -234,7 +234,7 @@ describe('the shard router', () => {
       placeOn(1, 2)
       const rounds = async () => {
         for (let i = 0; i < 2; i++) {
-          refuse('NOT_LEADER')
+          reject('NOT_LEADER')
           await time.pass(1)
         }
       }
@@ -256,21 +256,21 @@ describe('the shard router', () => {
 
     describe('with many concurrent requests', () => {
       const CROWD = 200
-      let answered: number
+      let responded: number
 
       beforeEach(() => {
         placeOn(1, 2)
-        answered = 0
+        responded = 0
       })
 
       function crowd(fields: Partial<RoutedRequest> = {}) {
         return Array.from({ length: CROWD }, () => send(fields, 60_000))
       }
 
-      async function nobodyLeadsFor(ms: number): Promise<void> {
+      async function leaderlessFor(ms: number): Promise<void> {
         for (let passed = 0; passed < ms; passed++) {
-          for (; answered < forwarded.length; answered++) {
-            refuse('NOT_LEADER', {}, forwarded[answered])
+          for (; responded < forwarded.length; responded++) {
+            reject('NOT_LEADER', {}, forwarded[responded])
           }
           await time.pass(1)
         }
@@ -278,9 +278,9 @@ describe('the shard router', () => {
 
       it('bounds the request rate per replica, however many requests search for the leader', async () => {
         crowd()
-        await nobodyLeadsFor(3_000)
+        await leaderlessFor(3_000)
         const before = forwarded.length
-        await nobodyLeadsFor(5_000)
+        await leaderlessFor(5_000)
         const perSecond = (forwarded.length - before) / 5
         // With independent backoff they would send about 2,500 requests per second.
         assert(perSecond > 100, `asked ${perSecond} times a second: it must keep retrying`)
@@ -289,7 +289,7 @@ describe('the shard router', () => {
 
       it('wakes all requests when the first one succeeds', async () => {
         const all = crowd()
-        await nobodyLeadsFor(3_000)
+        await leaderlessFor(3_000)
         const before = forwarded.length
         while (forwarded.length === before) await time.pass(1)
         reply()
@@ -300,11 +300,11 @@ describe('the shard router', () => {
 
       it('does not let stuck commit protocol messages slow down a client request', async () => {
         crowd({ isCommitStep: true })
-        await nobodyLeadsFor(3_000)
+        await leaderlessFor(3_000)
         const command = write(operationId(2), put('key', 'of a client'))
         const bytes = Buffer.from(encodeCommand(command))
         send({ command }, 60_000)
-        await nobodyLeadsFor(4_000)
+        await leaderlessFor(4_000)
         const asked = forwarded.filter(({ request }) => bytes.equals(request.command!))
         // Two replicas per round, and rounds are at most 200 ms apart.
         assert(asked.length > 40, `asked ${asked.length} times in 4 s`)
@@ -315,7 +315,7 @@ describe('the shard router', () => {
       placeOn(1, 2, 9)
       local.leaderOf.returns(leader(1, 1))
       send()
-      refuse('NOT_LEADER', { leader: 2, term: 2 })
+      reject('NOT_LEADER', { leader: 2, term: 2 })
       await time.pass(1)
       assert.deepEqual(asked(), [1, 2])
     })
@@ -326,7 +326,7 @@ describe('the shard router', () => {
       send()
       assert.deepEqual(asked(), [], 'it is about to serve here')
       await time.pass(30)
-      refuse('NOT_LEADER', { leader: 9 })
+      reject('NOT_LEADER', { leader: 9 })
       await time.pass(300)
       assert(forwarded.length > 0)
       assert(forwarded.every(({ to }) => to === 2))
@@ -345,7 +345,7 @@ describe('the shard router', () => {
       placeOn(1, 2, 3)
       router.leaderFound(SHARD, nodeId(3), 1)
       send()
-      refuse('NO_QUORUM')
+      reject('NO_QUORUM')
       await time.pass(30)
       assert.equal(last().to, 1)
     })
@@ -363,12 +363,12 @@ describe('the shard router', () => {
         2,
         'it may still lead, and would not announce that again',
       )
-      refuse('NOT_LEADER', { leader: 2, term: 1 })
+      reject('NOT_LEADER', { leader: 2, term: 1 })
       await time.pass(1)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(30)
       assert.equal(last().to, 2)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       assert.equal(router.leaderOf(SHARD), undefined)
       router.leaderFound(SHARD, nodeId(2), 2)
       await time.pass(1)
@@ -399,12 +399,12 @@ describe('the shard router', () => {
         router.leaderFound(SHARD, nodeId(2), term + 1)
         await time.pass(1)
         assert.equal(last().to, 2)
-        const answer = { kind: 'read-reply', reply: encodeReadReply(rows), leaderTerm: 0 } as const
-        if (first === 'new') last().answer(answer)
-        else old.answer(answer)
+        const respond = { kind: 'read-reply', reply: encodeReadReply(rows), leaderTerm: 0 } as const
+        if (first === 'new') last().respond(respond)
+        else old.respond(respond)
         assert.deepEqual(sent.result, { kind: 'read', reply: rows })
-        if (first === 'new') old.answer(answer)
-        else last().answer(answer)
+        if (first === 'new') old.respond(respond)
+        else last().respond(respond)
         sinon.assert.calledOnce(sent.done)
       }
     })
@@ -416,7 +416,7 @@ describe('the shard router', () => {
       const old = last()
       router.leaderFound(SHARD, nodeId(2), 2)
       await time.pass(1)
-      old.answer({
+      old.respond({
         kind: 'error',
         code: ERROR_TABLE.DEADLINE.wire,
         message: 'too late',
@@ -426,7 +426,7 @@ describe('the shard router', () => {
         maybeLogged: false,
       })
       sinon.assert.notCalled(sent.done)
-      last().answer({ kind: 'read-reply', reply: encodeReadReply(rows), leaderTerm: 0 })
+      last().respond({ kind: 'read-reply', reply: encodeReadReply(rows), leaderTerm: 0 })
       assert.equal(sent.done.callCount, 1)
     })
 
@@ -438,7 +438,7 @@ describe('the shard router', () => {
       await time.pass(1)
       assert.equal(last().to, 2)
       assert.equal(last().request.log, true)
-      refuse('OVERLOADED')
+      reject('OVERLOADED')
       sinon.assert.notCalled(sent.done)
       await time.pass(30)
       reply()
@@ -463,7 +463,7 @@ describe('the shard router', () => {
       // The new leader is elected but not serving; the placement group and the local replica still
       // name the old one.
       for (let i = 0; i < 5; i++) {
-        refuse('NOT_LEADER', { leader: 2, term: 2 })
+        reject('NOT_LEADER', { leader: 2, term: 2 })
         router.leaderFound(SHARD, nodeId(1), 1)
         local.leaderOf.returns(leader(1, 1))
         await time.pass(250)
@@ -479,10 +479,10 @@ describe('the shard router', () => {
       router.leaderFound(SHARD, nodeId(2), 2)
       send({}, 10_000)
       for (let i = 0; i < 6; i++) {
-        refuse('NOT_LEADER', { leader: 2, term: 2 })
+        reject('NOT_LEADER', { leader: 2, term: 2 })
         await time.pass(250)
       }
-      refuse('NOT_LEADER', { leader: 2, term: 2 })
+      reject('NOT_LEADER', { leader: 2, term: 2 })
       const before = forwarded.length
       router.leaderFound(SHARD, nodeId(2), 2)
       await time.pass(1)
@@ -523,7 +523,7 @@ describe('the shard router', () => {
       send()
       router.leaderFound(SHARD, nodeId(2), 6)
       await time.pass(0)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(0)
       assert.equal(local.submit.callCount, 2)
       // The call may still be in a lock wait queue there (`LockWaiters`).
@@ -536,10 +536,10 @@ describe('the shard router', () => {
       reply(DONE, 5)
       assert.deepEqual(router.leaderOf(SHARD), { ...leader(1, 5), left: false })
       send()
-      refuse('NOT_LEADER', { leader: 3, term: 4 })
+      reject('NOT_LEADER', { leader: 3, term: 4 })
       assert.equal(router.leaderOf(SHARD)?.node, 1)
       await time.pass(1)
-      refuse('NOT_LEADER', { leader: 3, term: 6 })
+      reject('NOT_LEADER', { leader: 3, term: 6 })
       assert.equal(router.leaderOf(SHARD)?.node, 3)
       sinon.assert.callCount(leaderChanged, 2)
     })
@@ -557,7 +557,7 @@ describe('the shard router', () => {
     it('send the same id and bytes, with the latest epoch and the remaining timeout', async () => {
       placeOn(1)
       send()
-      refuse('STALE_EPOCH')
+      reject('STALE_EPOCH')
       placeOn(1)
       await time.pass(100)
       reply({ kind: 'stale-epoch' })
@@ -577,13 +577,13 @@ describe('the shard router', () => {
       placeOn(1)
       const sent = send({}, 10_000)
       assert.equal(last().request.log, false)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(200)
       assert.equal(last().request.log, false, 'nothing was logged')
-      refuse('NOT_LEADER', { maybeLogged: true })
+      reject('NOT_LEADER', { maybeLogged: true })
       await time.pass(200)
       assert.equal(last().request.log, true)
-      refuse('OVERLOADED')
+      reject('OVERLOADED')
       await time.pass(200)
       sinon.assert.notCalled(sent.done)
       reply()
@@ -596,7 +596,7 @@ describe('the shard router', () => {
       unreached.add(nodeId(1))
       const sent = send({}, 100)
       assert.equal(last().request.relay, true)
-      refuse('DEADLINE')
+      reject('DEADLINE')
       await time.pass(200)
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })
@@ -605,7 +605,7 @@ describe('the shard router', () => {
       placeOn(1)
       const sent = send({ resent: true })
       assert.equal(last().request.log, true)
-      refuse('DISK_FULL')
+      reject('DISK_FULL')
       sinon.assert.notCalled(sent.done)
       await time.pass(30)
       reply()
@@ -615,16 +615,16 @@ describe('the shard router', () => {
     it('return an unlogged rejection if no attempt can have been logged', () => {
       placeOn(1)
       const sent = send()
-      refuse('OVERLOADED')
+      reject('OVERLOADED')
       assert.equal(sent.code, 'OVERLOADED')
     })
 
     it('report every rejection to the commit protocol, which treats it as a hint', async () => {
       placeOn(1)
       const sent = send({ isCommitStep: true })
-      refuse('NOT_LEADER', { maybeLogged: true })
+      reject('NOT_LEADER', { maybeLogged: true })
       await time.pass(30)
-      refuse('RETRY')
+      reject('RETRY')
       assert.equal(sent.code, 'RETRY')
       const stale = send({ isCommitStep: true })
       reply({ kind: 'stale-epoch' })
@@ -662,9 +662,9 @@ describe('the shard router', () => {
     it('reports an unknown outcome for a write that an earlier attempt may have logged', async () => {
       placeOn(1)
       const sent = send({}, 50)
-      refuse('NO_QUORUM', { maybeLogged: true })
+      reject('NO_QUORUM', { maybeLogged: true })
       await time.pass(30)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(100)
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })
@@ -672,9 +672,9 @@ describe('the shard router', () => {
     it('reports an unknown outcome for a resent write, even if this attempt reached no leader', async () => {
       placeOn(1)
       const sent = send({ resent: true }, 50)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(30)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(100)
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })
@@ -682,9 +682,9 @@ describe('the shard router', () => {
     it('reports NO_QUORUM and no effect if no leader was found', async () => {
       placeOn(1)
       const sent = send({}, 40)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(30)
-      refuse('NOT_LEADER')
+      reject('NOT_LEADER')
       await time.pass(100)
       assert.equal(sent.code, 'NO_QUORUM')
     })
@@ -707,7 +707,7 @@ describe('the shard router', () => {
       const sent = send({}, 50)
       await time.pass(200)
       reply()
-      refuse('NOT_LEADER', { leader: 1 })
+      reject('NOT_LEADER', { leader: 1 })
       await time.pass(200)
       sinon.assert.calledOnce(sent.done)
       assert.equal(forwarded.length, 1)

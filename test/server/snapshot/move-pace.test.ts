@@ -7,9 +7,9 @@ const SLOW = [5, 4] as const
 
 describe('the snapshot throttle', () => {
   const after = (...seconds: (readonly [number, number])[]): SnapshotThrottle => {
-    const pace = new SnapshotThrottle()
-    for (const second of seconds) pace.update(...second)
-    return pace
+    const throttle = new SnapshotThrottle()
+    for (const second of seconds) throttle.update(...second)
+    return throttle
   }
 
   it('halves the rate in each second with event loop lag or a slow disk', () => {
@@ -25,9 +25,9 @@ describe('the snapshot throttle', () => {
   })
 
   it('restores the rate gradually', () => {
-    const pace = after(LATE, QUIET)
-    assert.ok(pace.shareOf(false) > 0.5 && pace.shareOf(false) < 0.6)
-    for (let i = 0; i < 10; i++) pace.update(...QUIET)
-    assert.equal(pace.shareOf(false), 1)
+    const throttle = after(LATE, QUIET)
+    assert.ok(throttle.shareOf(false) > 0.5 && throttle.shareOf(false) < 0.6)
+    for (let i = 0; i < 10; i++) throttle.update(...QUIET)
+    assert.equal(throttle.shareOf(false), 1)
   })
 })

@@ -24,7 +24,7 @@ function row(appliedIndex: number): Buffer {
   })
 }
 
-interface Left {
+interface DiskState {
   /** The applied index of the state in the engine; undefined = there is none. */
   readonly state: number | undefined
   readonly staged: number | undefined
@@ -32,7 +32,7 @@ interface Left {
 }
 
 /** The applied index of the replica's state after recovery. */
-async function stateAfterStart({ state, staged, mark }: Left): Promise<number | undefined> {
+async function stateAfterStart({ state, staged, mark }: DiskState): Promise<number | undefined> {
   const engine = new MemoryStore().open()
   const batch = new WriteBatch()
   if (state !== undefined) batch.put(metaKey(PLACEMENT_SHARD), row(state))

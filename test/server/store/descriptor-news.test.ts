@@ -28,7 +28,7 @@ const HALVES = [shard(1, 0, 50, 2), shard(2, 50, 100, 2)]
 describe('splits', () => {
   let cluster: ClusterState
   let propose: sinon.SinonStub<[PlacementCommand], Promise<unknown>>
-  let news: DescriptorReporter
+  let reporter: DescriptorReporter
   let local: Descriptor[]
 
   beforeEach(() => {
@@ -36,12 +36,12 @@ describe('splits', () => {
     propose = sinon.stub<[PlacementCommand], Promise<unknown>>().resolves()
     local = []
     const replicas = () => local.map((descriptor) => ({ descriptor }))
-    news = new DescriptorReporter({ self: SELF, cluster, propose, replicas })
-    cluster.onChange((delta) => news.mapChanged(delta))
-    hear(1, [shard(1, 0, 100)])
+    reporter = new DescriptorReporter({ self: SELF, cluster, propose, replicas })
+    cluster.onChange((delta) => reporter.mapChanged(delta))
+    receiveMap(1, [shard(1, 0, 100)])
   })
 
-  function hear(version: number, descriptors: readonly Descriptor[], full = true): void {
+  function receiveMap(version: number, descriptors: readonly Descriptor[], full = true): void {
     const delta: MapDelta = {
       since: full ? 0 : version - 1,
       version,
@@ -62,47 +62,47 @@ describe('splits', () => {
   const mapped = (): number[] => [...cluster.view.shards.descriptors()].map(({ shard: id }) => id)
 
   it('reach the local map at once, and placement in one command with both halves', () => {
-    news.split(HALVES, true)
+    reporter.split(HALVES, true)
     assert.deepEqual(mapped(), [1, 2])
     sinon.assert.calledOnceWithExactly(propose, { kind: 'update-descriptor', descriptors: HALVES })
   })
 
   it('are reported by a follower only if no other node has reported them', () => {
-    news.split(HALVES, false)
+    reporter.split(HALVES, false)
     sinon.assert.notCalled(propose)
-    hear(2, HALVES, false)
-    news.tick()
+    receiveMap(2, HALVES, false)
+    reporter.tick()
     sinon.assert.notCalled(propose)
   })
 
   it('are reported again until the placement map has them', async () => {
     propose.rejects(new Error('no placement leader'))
-    news.split(HALVES, true)
+    reporter.split(HALVES, true)
     await promisesSettle()
-    news.tick()
+    reporter.tick()
     await promisesSettle()
     sinon.assert.calledTwice(propose)
-    hear(2, HALVES, false)
-    news.tick()
+    receiveMap(2, HALVES, false)
+    reporter.tick()
     sinon.assert.calledTwice(propose)
   })
 
   it('survive a full map that does not have them yet', () => {
-    news.split(HALVES, true)
-    hear(2, [shard(1, 0, 100)])
+    reporter.split(HALVES, true)
+    receiveMap(2, [shard(1, 0, 100)])
     assert.deepEqual(mapped(), [1])
-    news.tick()
+    reporter.tick()
     assert.deepEqual(mapped(), [1, 2])
   })
 
   it('leave no gap in a map that does not know the parent shard', () => {
-    news.split([shard(2, 50, 75, 3), shard(3, 75, 100, 3)], true)
+    reporter.split([shard(2, 50, 75, 3), shard(3, 75, 100, 3)], true)
     assert.deepEqual(mapped(), [1])
   })
 
   it('from an earlier process run are found by comparing with the map', () => {
     local = HALVES
-    news.tick()
+    reporter.tick()
     sinon.assert.calledOnceWithExactly(propose, { kind: 'update-descriptor', descriptors: HALVES })
   })
 })

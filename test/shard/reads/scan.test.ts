@@ -14,7 +14,7 @@ import {
   put,
   remove,
   scanOf,
-  stampOf,
+  prepareTimestampOf,
   T0,
   TestShard,
   write,
@@ -90,17 +90,17 @@ describe('scan', () => {
 
   it('waits for exclusive locks in its range that were prepared at or below its timestamp', () => {
     const shard = new TestShard()
-    const stamp = stampOf(shard.one(prepare(operationId(1), [put('c', 'x', inOrder)])))
+    const writeTimestamp = prepareTimestampOf(shard.one(prepare(operationId(1), [put('c', 'x', inOrder)])))
     const kind = (read: ScanRead, at: number): string =>
       shard.machine.planScan(read, timestamp(at)).kind
-    assert.equal(kind(scanOf(), stamp), 'locked')
-    assert.equal(kind(scanOf(), stamp - 1), 'plan')
-    assert.equal(kind(scanOf({ start: 'd' as Key }), stamp), 'plan')
-    assert.equal(kind(scanOf({ keyspace: KEYSPACE }), stamp), 'plan')
+    assert.equal(kind(scanOf(), writeTimestamp), 'locked')
+    assert.equal(kind(scanOf(), writeTimestamp - 1), 'plan')
+    assert.equal(kind(scanOf({ start: 'd' as Key }), writeTimestamp), 'plan')
+    assert.equal(kind(scanOf({ keyspace: KEYSPACE }), writeTimestamp), 'plan')
     const token = shard.machine.internals.heads.get(ORDERED, keyOfText('c'))!.token
-    assert.equal(kind(scanOf({ after: { token, key: keyOfText('c') } }), stamp), 'plan')
-    shard.one(commit(operationId(1), stamp))
-    assert.deepEqual(all(shard, scanOf(), stamp), ['c=x'])
+    assert.equal(kind(scanOf({ after: { token, key: keyOfText('c') } }), writeTimestamp), 'plan')
+    shard.one(commit(operationId(1), writeTimestamp))
+    assert.deepEqual(all(shard, scanOf(), writeTimestamp), ['c=x'])
   })
 
   it('is rejected below the GC point and for tokens of another shard', () => {

@@ -36,7 +36,7 @@ describe('a large value', () => {
 
   /** Writes the next batch and returns the number of large values in it. */
   function flush(): number {
-    const batch = shard.replica.seal()
+    const batch = shard.replica.stage()
     shard.replica.written(batch)
     return Math.floor(batch.byteSize / LARGE)
   }

@@ -26,17 +26,17 @@ describe('closed timestamps of a replica', () => {
   })
 
   it('take effect one after another on a replica that keeps lagging', () => {
-    for (let beat = 1; beat <= 50; beat++) {
-      const applied = beat * 10 - 15
-      add(beat * 100, beat * 10, applied)
+    for (let heartbeat = 1; heartbeat <= 50; heartbeat++) {
+      const applied = heartbeat * 10 - 15
+      add(heartbeat * 100, heartbeat * 10, applied)
       const { index } = closed.at(applied)
       assert.ok(index <= applied || index === 0)
-      if (beat > 3) assert.ok(applied - index <= 20, `${index} in force at ${applied}`)
+      if (heartbeat > 3) assert.ok(applied - index <= 20, `${index} in force at ${applied}`)
     }
   })
 
   it('jump to the newest when everything is applied', () => {
-    for (const beat of [1, 2, 3, 4]) add(beat * 100, beat * 10, 0)
+    for (const heartbeat of [1, 2, 3, 4]) add(heartbeat * 100, heartbeat * 10, 0)
     assert.deepEqual(closed.at(40), { timestamp: 400, index: 40 })
   })
 })

@@ -17,7 +17,7 @@ import {
   put,
   remove,
   RULES,
-  stampOf,
+  prepareTimestampOf,
   TestShard,
   write,
   type TestReplica,
@@ -115,16 +115,16 @@ describe('the conflict log', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
-    const stamp = stampOf(shard.one(prepare(id, [put('n', int(12), { context })])))
+    const writeTimestamp = prepareTimestampOf(shard.one(prepare(id, [put('n', int(12), { context })])))
     shard.replica.flush()
     const restarted = shard.replica.restarted()
-    const entry = shard.entry(commit(id, stamp + 500))
+    const entry = shard.entry(commit(id, writeTimestamp + 500))
     for (const replica of [shard.replica, restarted]) {
       replica.apply(entry)
       const [record, ...others] = conflictsOf(replica, 'n').records
       assert.equal(others.length, 0)
       assert.deepEqual([record?.outcome, record?.id], ['MERGED', id])
-      assert.equal(record?.merged?.timestamp, stamp + 500)
+      assert.equal(record?.merged?.timestamp, writeTimestamp + 500)
       assert.equal(plain(record.merged.value), '17')
     }
   })
@@ -168,19 +168,19 @@ describe('the conflict log', () => {
 
   it('reads the same before, during and after a flush, and after a restart', () => {
     const shard = new TestShard()
-    const refuse = (name: string): void => {
+    const reject = (name: string): void => {
       shard.one(write(operationId(++sequence), put(name, 'mine', { ifAbsent: true })))
     }
     shard.one(write(operationId(1), put('a', 'there')))
     shard.one(write(operationId(2), put('b', 'there')))
-    for (const name of ['a', 'b', 'a']) refuse(name)
+    for (const name of ['a', 'b', 'a']) reject(name)
     const first = conflictsOf(shard.replica, 'a')
     assert.equal(first.records.length, 2)
     assert.ok(first.records[0]!.at > first.records[1]!.at, 'newest first')
     assert.equal(first.since, first.records[1]!.at)
-    const batch = shard.replica.seal()
+    const batch = shard.replica.stage()
     assert.deepEqual(conflictsOf(shard.replica, 'a'), first)
-    refuse('a')
+    reject('a')
     const three = conflictsOf(shard.replica, 'a')
     assert.deepEqual(three.records.slice(1), first.records)
     shard.replica.written(batch)
@@ -196,13 +196,13 @@ describe('the conflict log', () => {
     const shard = new TestShard()
     const value = 'x'.repeat(3000)
     shard.one(write(operationId(1), put('a', value)))
-    const refuse = (): void => {
+    const reject = (): void => {
       shard.one(write(operationId(++sequence), put('a', value, { ifAbsent: true })))
     }
-    refuse()
+    reject()
     const first = conflictsOf(shard.replica, 'a').records[0]!.at
     shard.replica.flush()
-    for (let i = 0; i < 100; i++) refuse()
+    for (let i = 0; i < 100; i++) reject()
     const { since, records } = conflictsOf(shard.replica, 'a')
     assert.ok(since > first)
     assert.equal(records.at(-1)!.at, since)

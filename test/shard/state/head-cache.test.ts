@@ -21,7 +21,7 @@ function filled(cache: HeadCache, name: string | number, at = 1, pin = false): H
 }
 
 /** Stages the cache and returns the timestamps of the visited heads and superseded versions. */
-function sealed(cache: HeadCache, sequence: number): { heads: number[]; history: number[] } {
+function staged(cache: HeadCache, sequence: number): { heads: number[]; history: number[] } {
   const heads: number[] = []
   const history: number[] = []
   cache.stage(sequence, (entry, superseded) => {
@@ -49,25 +49,25 @@ describe('head cache', () => {
     cache.write(entry, version(3), true)
     assert.equal(Math.round(cache.pendingRows), 2)
     assert.equal(cache.pendingBytes, 3 * entry.valueBytes)
-    assert.deepEqual(sealed(cache, 1), { heads: [3], history: [1, 2] })
+    assert.deepEqual(staged(cache, 1), { heads: [3], history: [1, 2] })
     assert.deepEqual([cache.pendingRows, cache.pendingBytes], [0, 0])
-    assert.deepEqual(sealed(cache, 2), { heads: [], history: [] })
+    assert.deepEqual(staged(cache, 2), { heads: [], history: [] })
   })
 
   it('does not keep a previous version that was collected', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), false)
-    assert.deepEqual(sealed(cache, 1), { heads: [2], history: [] })
+    assert.deepEqual(staged(cache, 1), { heads: [2], history: [] })
   })
 
   it('holds superseded versions until the engine has their batch', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), true)
-    sealed(cache, 1)
+    staged(cache, 1)
     cache.write(entry, version(3), true)
-    sealed(cache, 2)
+    staged(cache, 2)
     const kept = (): number[] | undefined => entry.history?.map((row) => timestampOf(row.packed))
     assert.deepEqual(kept(), [1, 2])
     cache.cleanUpTo(1)
@@ -85,7 +85,7 @@ describe('head cache', () => {
     cache.write(entry, version(2), true)
     budget.enforce()
     assert(cache.get(KEYSPACE, key('a')))
-    sealed(cache, 1)
+    staged(cache, 1)
     budget.enforce()
     assert(cache.get(KEYSPACE, key('a')), 'a staged head is still dirty')
     cache.cleanUpTo(1)
@@ -122,7 +122,7 @@ describe('head cache', () => {
     const entry = filled(cache, 'a', 1)
     const began = cache.changeCounter
     cache.write(entry, version(2), true)
-    sealed(cache, 1)
+    staged(cache, 1)
     cache.cleanUpTo(1)
     budget.enforce()
     cache.fill({ keyspace: KEYSPACE, key: key('a'), token: TOKEN }, version(1), began, false)
@@ -154,35 +154,35 @@ describe('head cache', () => {
     cache.write(entry, version(20), true)
     cache.write(entry, version(30, 5000), false)
     cache.write(entry, version(40), true)
-    const lives = [9, 10, 29, 30].map((at) => {
+    const lifetimes = [9, 10, 29, 30].map((at) => {
       const past = entry.pastAt(at)
       return past && `${past.version.timestamp}-${past.supersededAt}`
     })
-    assert.deepEqual(lives, [undefined, '10-20', '10-20', '30-40'])
+    assert.deepEqual(lifetimes, [undefined, '10-20', '10-20', '30-40'])
   })
 
   it('does not rescan all entries repeatedly while none is evictable', () => {
     const budget = new HeadCacheBudget(1000)
-    let looks = 0
-    budget.join({ usedBytes: 2000, evict: () => looks++ })
+    let visits = 0
+    budget.join({ usedBytes: 2000, evict: () => visits++ })
     budget.add(2000)
-    const looksIn = (run: () => void): number => {
-      const before = looks
+    const visitsIn = (run: () => void): number => {
+      const before = visits
       run()
       for (let i = 0; i < 100; i++) budget.enforce()
-      return looks - before
+      return visits - before
     }
     assert.equal(
-      looksIn(() => undefined),
+      visitsIn(() => undefined),
       1,
     )
     assert.equal(
-      looksIn(() => budget.onEvictable()),
+      visitsIn(() => budget.onEvictable()),
       1,
       'the engine has taken something',
     )
     assert.equal(
-      looksIn(() => budget.add(50)),
+      visitsIn(() => budget.add(50)),
       1,
       'there is more',
     )
@@ -225,7 +225,7 @@ describe('head cache', () => {
     cache.write(entry, version(2, 5000), true)
     assert(budget.usedBytes > before + 5000)
     cache.write(entry, version(3), true)
-    sealed(cache, 1)
+    staged(cache, 1)
     cache.cleanUpTo(1)
     assert.equal(budget.usedBytes, before)
   })

@@ -16,7 +16,7 @@ const INCARNATION = 'x'
  * A simple version with a distinct byte value. When decoded, the value is a view of the source
  * buffer.
  */
-function usual(at: number, size = 2000): Version {
+function simple(at: number, size = 2000): Version {
   return { ...version(at), value: { type: 'bytes', value: Buffer.alloc(size, `${at},`) } }
 }
 
@@ -50,8 +50,8 @@ describe('the version buffer of a shard', () => {
     const key = new Key()
     const kept: Version[] = []
     for (let at = 1; at <= 500; at++) {
-      busy.append(new Key(), usual(at))
-      if (at % 100 === 1) slow.append(key, kept[kept.push(usual(1000 + at)) - 1]!)
+      busy.append(new Key(), simple(at))
+      if (at % 100 === 1) slow.append(key, kept[kept.push(simple(1000 + at)) - 1]!)
       if (at % 40 === 0) busy.replay()
     }
     slow.replay()
@@ -59,29 +59,29 @@ describe('the version buffer of a shard', () => {
   })
 
   it('returns versions that stay intact when their page is reused', () => {
-    const journal = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
-    const read = journal.versionOf(journal.append(new Key(), usual(1)))
-    journal.replay()
-    journal.append(new Key(), usual(2))
-    assert.deepEqual(read.value, usual(1).value)
+    const buffer = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
+    const read = buffer.versionOf(buffer.append(new Key(), simple(1)))
+    buffer.replay()
+    buffer.append(new Key(), simple(2))
+    assert.deepEqual(read.value, simple(1).value)
   })
 
   it('is replayed in parts if a hot key creates very many entries', () => {
-    const journal = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
+    const buffer = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
     const key = new Key()
     let last = 0
-    for (let at = 1; at <= 10_000; at++) last = journal.append(key, usual(at, 1))
+    for (let at = 1; at <= 10_000; at++) last = buffer.append(key, simple(at, 1))
     assert.equal(key.versions.length, 8192)
-    assert.equal(journal.timestampOf(last), 10_000)
+    assert.equal(buffer.timestampOf(last), 10_000)
   })
 
   it('needs no new pages under a steady load', () => {
     const pages = new VersionBufferPages(Infinity)
-    const journal = new VersionBuffer(pages, INCARNATION)
+    const buffer = new VersionBuffer(pages, INCARNATION)
     const used = pagesTaken(pages)
     for (let at = 1; at <= 3000; at++) {
-      journal.append(new Key(), usual(at))
-      if (at % 100 === 0) journal.replay()
+      buffer.append(new Key(), simple(at))
+      if (at % 100 === 0) buffer.replay()
     }
     assert.equal(used.size, 4, 'as many pages as a hundred entries fill')
   })
@@ -100,9 +100,9 @@ const aStep = fc.oneof(
 )
 
 function versionOfKind(kind: string, at: number): Version {
-  if (kind === 'expiring') return { ...usual(at), expiry: timestamp(at + 1000) }
-  if (kind === 'tombstone') return { ...usual(at), value: undefined }
-  return usual(at, kind === 'large' ? 3000 : 1000 + at)
+  if (kind === 'expiring') return { ...simple(at), expiry: timestamp(at + 1000) }
+  if (kind === 'tombstone') return { ...simple(at), value: undefined }
+  return simple(at, kind === 'large' ? 3000 : 1000 + at)
 }
 
 /** A superseded version, and when it was superseded. */
@@ -112,10 +112,10 @@ const pastOf = (rows: readonly DirtyHistory[] = []): Past[] =>
   rows.map((row) => [row.packed, timestampOf(row.successor)])
 
 /** A key in a cache, together with a simple model of what the cache must report for it. */
-class Twin {
+class ModeledKey {
   head: Version | undefined
-  sealed: Past[] = []
-  unsealed: Past[] = []
+  staged: Past[] = []
+  pending: Past[] = []
   cache: HeadCache
   readonly entry: HeadEntry
 
@@ -128,7 +128,7 @@ class Twin {
 
   write(next: Version, keepPrevious: boolean): void {
     this.cache.write(this.entry, next, keepPrevious)
-    if (keepPrevious && this.head) this.unsealed.push([packed(this.head), next.timestamp])
+    if (keepPrevious && this.head) this.pending.push([packed(this.head), next.timestamp])
     this.head = next
   }
 
@@ -139,28 +139,28 @@ class Twin {
   }
 
   checkPast(): void {
-    assert.deepEqual(pastOf(this.entry.history), [...this.sealed, ...this.unsealed])
+    assert.deepEqual(pastOf(this.entry.history), [...this.staged, ...this.pending])
   }
 
-  checkSealed(superseded: readonly DirtyHistory[]): void {
+  checkStaged(superseded: readonly DirtyHistory[]): void {
     assert.deepEqual(this.entry.packed, packed(this.head!))
-    assert.deepEqual(pastOf(superseded), this.unsealed)
-    this.sealed.push(...this.unsealed.splice(0))
+    assert.deepEqual(pastOf(superseded), this.pending)
+    this.staged.push(...this.pending.splice(0))
   }
 }
 
 describe('a head cache with a version buffer', () => {
   it('retains few pages even if a slow shard leaves an entry in each page of a busy one', () => {
     const budget = new HeadCacheBudget(2 ** 20)
-    const [slow, busy] = [0, 1].map((index) => new Twin(new HeadCache(budget, INCARNATION), index))
+    const [slow, busy] = [0, 1].map((index) => new ModeledKey(new HeadCache(budget, INCARNATION), index))
     const used = pagesTaken(budget.pages)
-    const flush = (twin: Twin, sequence: number): void => {
-      twin.cache.stage(sequence, (_, superseded) => twin.checkSealed(superseded))
+    const flush = (twin: ModeledKey, sequence: number): void => {
+      twin.cache.stage(sequence, (_, superseded) => twin.checkStaged(superseded))
       twin.cache.cleanUpTo(sequence)
     }
     for (let at = 1; at <= 3000; at++) {
-      busy!.write(usual(at), true)
-      if (at % 30 === 0) slow!.write(usual(at, 10), true)
+      busy!.write(simple(at), true)
+      if (at % 30 === 0) slow!.write(simple(at, 10), true)
       if (at % 100 === 0) flush(busy!, at)
     }
     assert.equal(used.size, 8, 'half of the budget')
@@ -169,12 +169,12 @@ describe('a head cache with a version buffer', () => {
   })
 
   it('keeps the order of versions across a split if the child is staged first', () => {
-    const twin = new Twin(new HeadCache(new HeadCacheBudget(Infinity), INCARNATION), 1)
-    for (const at of [1, 2]) twin.write(usual(at), true)
+    const twin = new ModeledKey(new HeadCache(new HeadCacheBudget(Infinity), INCARNATION), 1)
+    for (const at of [1, 2]) twin.write(simple(at), true)
     twin.cache = twin.cache.splitOff(1)
-    twin.write(usual(3), true)
-    twin.cache.stage(1, (_, superseded) => twin.checkSealed(superseded))
-    assert.equal(twin.sealed.length, 2)
+    twin.write(simple(3), true)
+    twin.cache.stage(1, (_, superseded) => twin.checkStaged(superseded))
+    assert.equal(twin.staged.length, 2)
   })
 
   it('matches a simple model whenever it is read, staged, cleaned up or split', () => {
@@ -182,39 +182,39 @@ describe('a head cache with a version buffer', () => {
       fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), aBudget, (steps, bytes) => {
         const budget = new HeadCacheBudget(bytes)
         const caches = [new HeadCache(budget, INCARNATION)]
-        const twins = Array.from({ length: KEYS }, (_, index) => new Twin(caches[0]!, index))
+        const modeledKeys = Array.from({ length: KEYS }, (_, index) => new ModeledKey(caches[0]!, index))
         let sequence = 0
-        const seal = (): void => {
+        const stage = (): void => {
           sequence++
           for (const cache of caches) {
-            cache.stage(sequence, (entry, superseded) => twins[entry.token]!.checkSealed(superseded))
+            cache.stage(sequence, (entry, superseded) => modeledKeys[entry.token]!.checkStaged(superseded))
           }
         }
         const clean = (): void => {
           for (const cache of caches) cache.cleanUpTo(sequence)
-          for (const twin of twins) twin.sealed = []
+          for (const twin of modeledKeys) twin.staged = []
         }
         const split = (): void => {
           const from = KEYS - caches.length
-          if (from > 0) caches.push((twins[from]!.cache = caches[0]!.splitOff(from)))
+          if (from > 0) caches.push((modeledKeys[from]!.cache = caches[0]!.splitOff(from)))
         }
         steps.forEach((step, at) => {
-          if (typeof step === 'string') ({ seal, clean, split })[step]()
+          if (typeof step === 'string') ({ seal: stage, clean, split })[step]()
           else if ('write' in step) {
             const keepPrevious = step.kind !== 'over a collected one'
-            twins[step.write]!.write(versionOfKind(step.kind, at + 1), keepPrevious)
-          } else if (step.at === 'head') twins[step.look]!.checkHead()
-          else twins[step.look]!.checkPast()
+            modeledKeys[step.write]!.write(versionOfKind(step.kind, at + 1), keepPrevious)
+          } else if (step.at === 'head') modeledKeys[step.look]!.checkHead()
+          else modeledKeys[step.look]!.checkPast()
         })
-        seal()
+        stage()
         clean()
         assert(
-          twins.every(({ unsealed }) => unsealed.length === 0),
+          modeledKeys.every(({ pending }) => pending.length === 0),
           'a version was not staged',
         )
         assert.equal(
           budget.usedBytes,
-          bytesOfHeads(twins),
+          bytesOfHeads(modeledKeys),
           'buffered versions are accounted at their size after replay',
         )
       }),
@@ -224,8 +224,8 @@ describe('a head cache with a version buffer', () => {
 })
 
 /** The bytes that a new cache with the same heads accounts for. */
-function bytesOfHeads(twins: readonly Twin[]): number {
+function bytesOfHeads(modeledKeys: readonly ModeledKey[]): number {
   const cache = new HeadCache(new HeadCacheBudget(Infinity), INCARNATION)
-  for (const { entry, head } of twins) cache.fill(entry, head, 0, false)
+  for (const { entry, head } of modeledKeys) cache.fill(entry, head, 0, false)
   return cache.usedBytes
 }

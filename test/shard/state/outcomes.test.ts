@@ -23,7 +23,7 @@ const committed: Outcome = {
   participants: PARTICIPANTS,
   outcomes: [],
 }
-const refused: Outcome = { kind: 'refused', code: 'RETRY', message: 'lost' }
+const rejected: Outcome = { kind: 'refused', code: 'RETRY', message: 'lost' }
 
 class Fixture {
   table = new OutcomeTable(SEGMENT, SHARD)
@@ -37,7 +37,7 @@ class Fixture {
     this.table.sweep(timestamp(time))
   }
 
-  seal(): WriteBatch {
+  stage(): WriteBatch {
     const batch = new WriteBatch()
     this.table.stage(batch)
     this.engine.write(batch)
@@ -71,11 +71,11 @@ describe('outcome table', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1)])
     fixture.record([operationId(2)], committed)
-    fixture.record([operationId(3)], refused)
-    fixture.seal()
+    fixture.record([operationId(3)], rejected)
+    fixture.stage()
     const found = (): (Outcome | undefined)[] =>
       [1, 2, 3, 4].map((i) => fixture.find(operationId(i)))
-    const expected = [applied(), committed, refused, undefined]
+    const expected = [applied(), committed, rejected, undefined]
     assert.deepEqual(found(), expected)
     fixture.reload()
     assert.deepEqual(found(), expected)
@@ -84,7 +84,7 @@ describe('outcome table', () => {
   it('writes one row per entry, with all its ids', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1), operationId(2), operationId(3, T0 + SECOND, 'c2')])
-    fixture.seal()
+    fixture.stage()
     assert.equal(fixture.outcomeRows, 1)
     assert.equal(fixture.markRows, 2)
   })
@@ -93,7 +93,7 @@ describe('outcome table', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1)])
     fixture.record([operationId(2)], applied(), 2)
-    const batch = fixture.seal()
+    const batch = fixture.stage()
     assert.equal(fixture.outcomeRows, 1)
     // Entry 2's row and the client's mark, nothing to delete.
     assert.equal(batch.size, 2)
@@ -102,23 +102,23 @@ describe('outcome table', () => {
   it('deletes a row when its last record is dropped', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1), operationId(2)])
-    fixture.seal()
+    fixture.stage()
     fixture.record([operationId(3)], applied(), 2)
-    fixture.seal()
+    fixture.stage()
     assert.equal(fixture.outcomeRows, 2)
     assert.equal(fixture.find(operationId(1)), undefined)
     assert(fixture.find(operationId(2)))
     fixture.record([operationId(4)], applied(), 3)
-    fixture.seal()
+    fixture.stage()
     assert.equal(fixture.outcomeRows, 2)
   })
 
   it('does not resurrect a dropped record when its row is loaded', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1), operationId(2)])
-    fixture.seal()
+    fixture.stage()
     fixture.record([operationId(3)], applied(), 2)
-    fixture.seal()
+    fixture.stage()
     fixture.reload()
     assert.equal(fixture.find(operationId(1)), undefined)
     assert(fixture.find(operationId(2)))
@@ -129,7 +129,7 @@ describe('outcome table', () => {
     const expiry = T0 + 5 * SECOND
     const fixture = new Fixture()
     fixture.record([operationId(1, expiry)])
-    fixture.seal()
+    fixture.stage()
     assert(fixture.find(operationId(1), expiry))
     assert.equal(fixture.find(operationId(1), expiry + 1), undefined)
     fixture.reload(expiry)
@@ -141,19 +141,19 @@ describe('outcome table', () => {
   it('frees the memory and rows of records and marks when sweeping', () => {
     const fixture = new Fixture()
     for (let i = 0; i < 100; i++) fixture.record([operationId(i, T0 + SECOND, `c${i % 10}`)])
-    fixture.seal()
+    fixture.stage()
     assert(fixture.table.bytes > 0)
     fixture.record([operationId(1, T0 + 100 * SECOND, 'late')])
     for (let second = 0; second < 40; second++) {
       fixture.table.sweep(timestamp(T0 + second * SECOND))
     }
-    fixture.seal()
+    fixture.stage()
     assert.equal(fixture.outcomeRows, 1)
     assert.equal(fixture.markRows, 1)
     for (let second = 40; second < 240; second++) {
       fixture.table.sweep(timestamp(T0 + second * SECOND))
     }
-    fixture.seal()
+    fixture.stage()
     assert.equal(fixture.table.bytes, 0)
     assert.equal(fixture.outcomeRows, 0)
     assert.equal(fixture.markRows, 0)
@@ -176,12 +176,12 @@ describe('outcome table', () => {
     const fixture = new Fixture()
     const id = operationId(1, T0 + SECOND)
     fixture.record([id], committed)
-    fixture.seal()
+    fixture.stage()
     fixture.reload(T0 + 2 * SECOND)
     assert(fixture.find(id, T0 + 2 * SECOND), 'kept, because no forget has been applied')
     fixture.table.forget(id, timestamp(T0))
     assert(fixture.find(id, T0), 'kept, as the client may ask')
-    fixture.seal()
+    fixture.stage()
     fixture.reload(T0)
     assert(fixture.find(id, T0))
     assert.equal(fixture.find(id, T0 + 2 * SECOND), undefined)
@@ -203,12 +203,12 @@ describe('outcome table', () => {
       assert.deepEqual(named(T0 + 2 * SECOND), [early])
       assert.deepEqual(named(T0 + 9 * SECOND), [early, late])
       assert.deepEqual(named(T0 + 9 * SECOND, 1), [early])
-      fixture.seal()
+      fixture.stage()
       fixture.reload()
     }
     fixture.table.forget(early, at)
     assert.deepEqual(named(T0 + 9 * SECOND), [late])
-    fixture.seal()
+    fixture.stage()
     fixture.reload()
     assert.deepEqual(named(T0 + 9 * SECOND), [late])
   })
@@ -232,9 +232,9 @@ describe('outcome table', () => {
           const id = operationId(sequence, time + lives * SECOND, client)
           for (const each of [running, loading]) {
             if (kind === 'forget') each.table.forget(id, timestamp(time))
-            else if (kind === 'reload') each.seal()
+            else if (kind === 'reload') each.stage()
             else if (each.find(id, time) === undefined) {
-              const outcome = { applied: applied(), committed, refused }[kind]
+              const outcome = { applied: applied(), committed, refused: rejected }[kind]
               each.record([id], outcome, lowWater, time)
             }
           }

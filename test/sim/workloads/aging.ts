@@ -9,14 +9,14 @@ import type { PlacementCommand, PlacementReply } from '../../../src/placement/co
 import { timestamp } from '../../../src/base/ids.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const KEYSPACE = 'aging'
 const RETENTION_MS = 1_000
 const WORKERS = 3
 const KEYS = 2
 const PAUSE_MS = 100
-const HOLD_MS = 600_000
+const PROTECTION_MS = 600_000
 /** Maximum clock offset. Beyond it nothing is guaranteed until the offset is detected. */
 const CLOCK_DOUBT_MICROS = 2_000_000
 
@@ -29,7 +29,7 @@ interface Written {
 }
 
 /** The known history of one key. After an unknown outcome, its writer moves to a new key. */
-class Life {
+class KeyHistory {
   readonly key: string
   readonly versions: Written[] = []
 
@@ -45,7 +45,7 @@ class Life {
 }
 
 interface Held {
-  readonly life: Life
+  readonly keyHistory: KeyHistory
   readonly readAt: number
 }
 
@@ -53,7 +53,7 @@ export class Aging implements Workload {
   readonly name = 'aging'
   private readonly world: World
   private keys = 0
-  private readonly lives: Life[] = []
+  private readonly keyHistories: KeyHistory[] = []
   private readonly held: Held[] = []
 
   constructor(world: World) {
@@ -74,7 +74,7 @@ export class Aging implements Workload {
     })
     await Promise.all(
       workers.map((worker) => {
-        const own = Array.from({ length: KEYS }, () => this.newLife())
+        const own = Array.from({ length: KEYS }, () => this.newKey())
         return worker.loop(PAUSE_MS, () => this.step(worker, own))
       }),
     )
@@ -82,42 +82,42 @@ export class Aging implements Workload {
 
   async verify(): Promise<void> {
     const client = await this.world.newClient()
-    for (const life of this.lives) {
-      const last = life.versions.at(-1)
+    for (const keyHistory of this.keyHistories) {
+      const last = keyHistory.versions.at(-1)
       if (last === undefined || last.expiry !== 0) continue
       const options = { keyspace: KEYSPACE, timeoutMs: 5_000 }
-      const found = await insist(this.world, () => client.getString(life.key, options))
-      assert.equal(found, last.value, `${life.key} in the end`)
+      const found = await retryUntilOk(this.world, () => client.getString(keyHistory.key, options))
+      assert.equal(found, last.value, `${keyHistory.key} in the end`)
     }
-    for (const { life, readAt } of this.held) {
+    for (const { keyHistory, readAt } of this.held) {
       const options = { keyspace: KEYSPACE, timeoutMs: 5_000, at: readAt }
       if (this.clocksAreOff) return
-      const found = await insist(this.world, () => client.getString(life.key, options))
-      assert.equal(found, life.at(readAt), `${life.key} at ${readAt}, which is held`)
+      const found = await retryUntilOk(this.world, () => client.getString(keyHistory.key, options))
+      assert.equal(found, keyHistory.at(readAt), `${keyHistory.key} at ${readAt}, which is held`)
     }
   }
 
-  private newLife(): Life {
-    const life = new Life(`aging-${this.keys++}`)
-    this.lives.push(life)
-    return life
+  private newKey(): KeyHistory {
+    const keyHistory = new KeyHistory(`aging-${this.keys++}`)
+    this.keyHistories.push(keyHistory)
+    return keyHistory
   }
 
-  private async step(worker: Worker, own: Life[]): Promise<void> {
+  private async step(worker: Worker, own: KeyHistory[]): Promise<void> {
     const which = worker.random.integer(0, own.length - 1)
-    const life = own[which]!
+    const keyHistory = own[which]!
     const pick = worker.random.float()
     if (pick < 0.55) {
-      if (await this.write(worker, life)) return
+      if (await this.write(worker, keyHistory)) return
       // The key's value and its timestamp are unknown from here on.
-      this.lives.splice(this.lives.indexOf(life), 1)
-      own[which] = this.newLife()
-    } else if (pick < 0.97) await this.read(worker, life)
-    else await this.hold(worker, life)
+      this.keyHistories.splice(this.keyHistories.indexOf(keyHistory), 1)
+      own[which] = this.newKey()
+    } else if (pick < 0.97) await this.read(worker, keyHistory)
+    else await this.protect(worker, keyHistory)
   }
 
   /** Returns whether the outcome is known. */
-  private async write(worker: Worker, { key, versions }: Life): Promise<boolean> {
+  private async write(worker: Worker, { key, versions }: KeyHistory): Promise<boolean> {
     const { random } = worker
     const options = { keyspace: KEYSPACE, timeoutMs: worker.timeoutMs() }
     const value = `${worker.process}/${versions.length}`
@@ -132,32 +132,32 @@ export class Aging implements Workload {
     )
     if (ended.type === 'info') return false
     if (ended.type === 'fail') return true
-    versions.push({ at: ended.answer.timestamp, value: deletes ? undefined : value, expiry })
+    versions.push({ at: ended.response.timestamp, value: deletes ? undefined : value, expiry })
     return true
   }
 
-  private async read(worker: Worker, life: Life): Promise<void> {
+  private async read(worker: Worker, keyHistory: KeyHistory): Promise<void> {
     const { random } = worker
-    const held = this.held.filter((each) => each.life === life)
+    const held = this.held.filter((each) => each.keyHistory === keyHistory)
     const known = held.length > 0 && random.float() < 0.3 ? choose(random, held) : undefined
-    const written = life.versions.at(-1 - random.integer(0, 12)) ?? life.versions.at(-1)
+    const written = keyHistory.versions.at(-1 - random.integer(0, 12)) ?? keyHistory.versions.at(-1)
     if (written === undefined) return
     const at = known?.readAt ?? written.at + random.integer(0, 1_000)
-    const expected = life.at(at)
+    const expected = keyHistory.at(at)
     // Its newest version may be ahead of the current time on the node that serves the read.
     if (at > worker.client.dispatcher.newestTimestamp) return
     const options = { keyspace: KEYSPACE, timeoutMs: worker.timeoutMs(), at }
-    const ended = await worker.ask(`${life.key} at ${at}`, options.timeoutMs, () =>
-      worker.client.getString(life.key, options),
+    const ended = await worker.ask(`${keyHistory.key} at ${at}`, options.timeoutMs, () =>
+      worker.client.getString(keyHistory.key, options),
     )
-    if (ended.type === 'ok') assert.equal(ended.answer, expected, `${life.key} at ${at}`)
+    if (ended.type === 'ok') assert.equal(ended.response, expected, `${keyHistory.key} at ${at}`)
     else if (known !== undefined && ended.error.code === 'SNAPSHOT_TOO_OLD') {
-      assert(this.clocksAreOff, `${life.key} at ${at}, which is held: ${ended.error.message}`)
+      assert(this.clocksAreOff, `${keyHistory.key} at ${at}, which is held: ${ended.error.message}`)
     }
   }
 
-  private async hold(worker: Worker, life: Life): Promise<void> {
-    const readAt = life.versions.at(-1)?.at
+  private async protect(worker: Worker, keyHistory: KeyHistory): Promise<void> {
+    const readAt = keyHistory.versions.at(-1)?.at
     const node = this.world.cluster.running[0]
     if (readAt === undefined || node === undefined || this.clocksAreOff) return
     const reply = await this.placeOnce({
@@ -166,9 +166,9 @@ export class Aging implements Workload {
       keyspace: 0,
       readAt: timestamp(readAt),
       purpose: `worker ${worker.process}`,
-      lifeMs: HOLD_MS,
+      lifeMs: PROTECTION_MS,
     })
-    if (reply?.kind === 'hold') this.held.push({ life, readAt })
+    if (reply?.kind === 'hold') this.held.push({ keyHistory, readAt })
   }
 
   private async place(command: PlacementCommand): Promise<void> {

@@ -7,7 +7,7 @@ import type { Client } from '../../../src/client/api/client.ts'
 import type { Consistency } from '../../../src/client/api/options.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Ended, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Ended, type Workload } from './workload.ts'
 
 const ACCOUNTS = 8
 const START = 100n
@@ -36,7 +36,7 @@ export class Bank implements Workload {
 
   async verify(): Promise<void> {
     const client = await this.world.newClient()
-    const values = await insist(this.world, () => this.readStrictly(client, 5_000))
+    const values = await retryUntilOk(this.world, () => this.readStrictly(client, 5_000))
     this.check('the end', values)
   }
 
@@ -111,7 +111,7 @@ export class Bank implements Workload {
     this.checkEnded('by scan', ended)
     const at = worker.client.dispatcher.newestTimestamp
     // In that case `at` is the scan's timestamp, on all of its pages.
-    if (ended.type === 'ok' && at > newestBefore) this.remember(at, ended.answer)
+    if (ended.type === 'ok' && at > newestBefore) this.remember(at, ended.response)
   }
 
   /**
@@ -130,8 +130,8 @@ export class Bank implements Workload {
     })
     this.checkEnded(`at ${at}`, ended)
     if (ended.type !== 'ok') return
-    if (known === undefined) this.remember(at, ended.answer)
-    else assert.deepEqual(ended.answer, known.balances, `two reads at ${at} differ`)
+    if (known === undefined) this.remember(at, ended.response)
+    else assert.deepEqual(ended.response, known.balances, `two reads at ${at} differ`)
   }
 
   private remember(at: number, balances: Balances): void {
@@ -161,8 +161,8 @@ export class Bank implements Workload {
   private checkEnded(how: string, ended: Ended<Balances>): void {
     if (ended.type !== 'ok') return
     // A snapshot may lag by the clock skew, to before the accounts were opened.
-    const isOpen = ended.answer.some((value) => value !== undefined)
-    if (isOpen) this.check(how, ended.answer)
+    const isOpen = ended.response.some((value) => value !== undefined)
+    if (isOpen) this.check(how, ended.response)
   }
 
   private check(how: string, values: Balances): void {

@@ -11,7 +11,7 @@ import type { KeyVersion } from '../../../src/client/api/history.ts'
 import type { PutOptions } from '../../../src/client/api/options.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const WRITERS = 3
 const READERS = 2
@@ -106,7 +106,7 @@ export class Brief implements Workload {
       workers.map((worker, i) =>
         i < WRITERS
           ? worker.loop(WRITE_PAUSE_MS, () => this.write(worker, i))
-          : worker.loop(READ_PAUSE_MS, () => this.look(worker)),
+          : worker.loop(READ_PAUSE_MS, () => this.readPast(worker)),
       ),
     )
   }
@@ -114,7 +114,7 @@ export class Brief implements Workload {
   async verify(): Promise<void> {
     const client = await this.world.newClient()
     for (let which = 0; which < WRITERS; which++) {
-      this.judgeHistory(which, await this.allVersions(client, keyOf(which)))
+      this.checkHistory(which, await this.allVersions(client, keyOf(which)))
     }
   }
 
@@ -131,7 +131,7 @@ export class Brief implements Workload {
     const ended = await worker.ask(`put ${keyOf(which)} ${value} until ${expiry}`, timeoutMs, () =>
       worker.client.put(keyOf(which), value, options),
     )
-    if (ended.type === 'ok') known.happened(value, ended.answer.timestamp)
+    if (ended.type === 'ok') known.happened(value, ended.response.timestamp)
     else if (ended.type === 'fail') known.loose.delete(value)
     else if (random.float() < RESOLVES) {
       // A writer that does not resolve continues while its write may still be applied.
@@ -140,7 +140,7 @@ export class Brief implements Workload {
     }
   }
 
-  private async look(worker: Worker): Promise<void> {
+  private async readPast(worker: Worker): Promise<void> {
     const { random } = worker
     const which = random.integer(0, WRITERS - 1)
     const timeoutMs = worker.timeoutMs()
@@ -149,10 +149,10 @@ export class Brief implements Workload {
     const ended = await worker.ask(`read ${keyOf(which)} at ${at}`, timeoutMs, () =>
       worker.client.get(keyOf(which), { at, timeoutMs }),
     )
-    if (ended.type === 'ok') this.judge(which, at, ended.answer)
+    if (ended.type === 'ok') this.checkRead(which, at, ended.response)
   }
 
-  private judge(which: number, at: number, entry: Entry | undefined): void {
+  private checkRead(which: number, at: number, entry: Entry | undefined): void {
     const known = this.known[which]!
     const read = `${keyOf(which)} at ${at}`
     if (entry === undefined) {
@@ -173,7 +173,7 @@ export class Brief implements Workload {
     const found: KeyVersion[] = []
     for (let at = Infinity; ; at = found.at(-1)!.timestamp - 1) {
       const options = { limit: 100, timeoutMs: 5_000, ...(at === Infinity ? {} : { at }) }
-      const page = await insist(this.world, () => client.history(key, options))
+      const page = await retryUntilOk(this.world, () => client.history(key, options))
       found.push(...page.versions)
       if (page.complete) return found.reverse()
       assert(page.versions.length > 0, `the history of ${key} does not end`)
@@ -181,7 +181,7 @@ export class Brief implements Workload {
   }
 
   /** Checks that every certain version exists, and no others but those with an unknown outcome. */
-  private judgeHistory(which: number, found: readonly KeyVersion[]): void {
+  private checkHistory(which: number, found: readonly KeyVersion[]): void {
     const { versions, loose } = this.known[which]!
     const certain = new Map(versions.map((version) => [version.at, version]))
     for (const { timestamp, value, expiry } of found) {

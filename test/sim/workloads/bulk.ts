@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const KEYS = 40
 const WORKERS = 2
@@ -32,7 +32,7 @@ export class Bulk implements Workload {
   async verify(): Promise<void> {
     const client = await this.world.newClient()
     for (const [key, rounds] of this.possible) {
-      const text = await insist(this.world, () => client.getString(key, { timeoutMs: 5_000 }))
+      const text = await retryUntilOk(this.world, () => client.getString(key, { timeoutMs: 5_000 }))
       const round = text === undefined ? 0 : Number.parseInt(text, 10)
       const expected = [...rounds].join(' or ')
       assert(rounds.has(round), `${key} holds round ${round}, expected ${expected}`)

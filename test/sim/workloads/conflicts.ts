@@ -15,10 +15,10 @@ import { isConflict } from '../../../src/client/wire/errors.ts'
 import { OfflineSession } from '../../../src/client/offline/offline-session.ts'
 import type { ValueInput } from '../../../src/client/wire/values.ts'
 import type { Policy } from '../../../src/versions/version.ts'
-import { ClientCrashed, type ClientLife } from '../client-life.ts'
+import { ClientCrashed, type ClientProcess } from '../client-life.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const DEVICES = 3
 const PAUSE_MS = 250
@@ -39,7 +39,7 @@ const POLICIES = new Map<string, Policy>([
 ])
 
 /** The expected final state. */
-class Books {
+class Expected {
   readonly sums = new Map<string, bigint>(COUNTERS.map((key) => [key, 0n]))
   guarded = 0n
   readonly inserted = new Map<string, Set<string>>(LISTS.map((key) => [key, new Set()]))
@@ -51,13 +51,13 @@ class Books {
 export class Conflicts implements Workload {
   readonly name = 'conflicts'
   private readonly world: World
-  private readonly books = new Books()
+  private readonly expected = new Expected()
   private readonly devices: Device[]
   private lastPlain = 0
 
   constructor(world: World) {
     this.world = world
-    this.devices = Array.from({ length: DEVICES }, (_, i) => new Device(world, this.books, i))
+    this.devices = Array.from({ length: DEVICES }, (_, i) => new Device(world, this.expected, i))
   }
 
   async run(): Promise<void> {
@@ -73,11 +73,11 @@ export class Conflicts implements Workload {
   }
 
   async verify(): Promise<void> {
-    for (const device of this.devices) await device.settle()
-    const { books, world } = this
+    for (const device of this.devices) await device.commitAll()
+    const { expected: books, world } = this
     const client = await world.newClient()
     const read = (key: string): Promise<unknown> =>
-      insist(world, async () => (await client.get(key, { timeoutMs: 5_000 }))?.value)
+      retryUntilOk(world, async () => (await client.get(key, { timeoutMs: 5_000 }))?.value)
     for (const [key, sum] of books.sums) assert.equal(await read(key), sum, key)
     assert.equal(await read(GUARDED), books.guarded, GUARDED)
     for (const key of LISTS) {
@@ -97,7 +97,7 @@ export class Conflicts implements Workload {
     for (;;) {
       const options = { ifAbsent: true, timeoutMs: 2_000 }
       const ended = await worker.ask(`make ${key}`, 2_000, () =>
-        worker.client.put(key, value, options).catch(unlessThere),
+        worker.client.put(key, value, options).catch(ignoreExisting),
       )
       if (ended.type === 'ok') return
       await this.world.pause(RETRY_MS)
@@ -116,7 +116,7 @@ export class Conflicts implements Workload {
         { timeoutMs },
       ),
     )
-    if (ended.type === 'ok') assert.equal(ended.answer, 0n, 'the sum of the counters')
+    if (ended.type === 'ok') assert.equal(ended.response, 0n, 'the sum of the counters')
   }
 
   /** An online writer that is unaware of the devices. */
@@ -132,24 +132,24 @@ export class Conflicts implements Workload {
 /** One device: its offline session and its current process. */
 class Device {
   private readonly world: World
-  private readonly books: Books
+  private readonly expected: Expected
   private readonly random: SeededRandom
   private readonly name: string
-  private life: ClientLife | undefined
+  private clientProcess: ClientProcess | undefined
   private session: OfflineSession
   /** The saved session, from which the next process restarts. */
-  private kept: string
+  private saved: string
   /** Lines that the device wants in the text. */
   private readonly ownLines = new Set<string>()
   private edits = 0
 
-  constructor(world: World, books: Books, number: number) {
+  constructor(world: World, expected: Expected, number: number) {
     this.world = world
-    this.books = books
+    this.expected = expected
     this.random = world.random.fork()
     this.name = `tablet-${number}`
     this.session = new OfflineSession({ actor: this.name, wallMicros: this.wallMicros })
-    this.kept = this.session.export()
+    this.saved = this.session.export()
   }
 
   private readonly wallMicros = (): number => this.world.cluster.time.nowMs * 1000
@@ -158,7 +158,7 @@ class Device {
     try {
       while (this.world.active) {
         await this.world.pause(exponential(this.random, PAUSE_MS * this.world.pace))
-        if (this.random.float() < 0.25) await this.attempt('fetch', (life) => this.fetch(life))
+        if (this.random.float() < 0.25) await this.attempt('fetch', (clientProcess) => this.fetch(clientProcess))
         for (let i = this.random.integer(0, 3); i > 0; i--) this.edit()
         if (this.random.float() < 0.4) await this.commit()
       }
@@ -168,7 +168,7 @@ class Device {
   }
 
   /** Commits all pending edits, retrying as often as needed. */
-  async settle(): Promise<void> {
+  async commitAll(): Promise<void> {
     while (this.session.pending.length > 0) {
       await this.commit()
       await this.world.pause(RETRY_MS)
@@ -191,7 +191,7 @@ class Device {
   }
 
   private move(): void {
-    const { session, random, books } = this
+    const { session, random, expected } = this
     const [one, two, three] = COUNTERS
     const keys = random.integer(0, 1) === 0 ? ([one, two] as const) : ([two, three] as const)
     if (keys.some((key) => session.get(key) === undefined)) return
@@ -201,35 +201,35 @@ class Device {
       [keys[1], amount],
     ] as const) {
       session.increment(key, by)
-      books.sums.set(key, books.sums.get(key)! + by)
+      expected.sums.set(key, expected.sums.get(key)! + by)
     }
   }
 
   private guard(): void {
     if (this.session.get(GUARDED) === undefined) return
     this.session.increment(GUARDED, 1n, { onConflict: 'abort' })
-    this.books.guarded += 1n
+    this.expected.guarded += 1n
   }
 
   private editList(key: string, name: string): void {
-    const { session, random, books } = this
+    const { session, random, expected } = this
     const list = session.get(key) as readonly string[] | undefined
     if (list === undefined) return
     if (list.length > 0 && random.float() < 0.4) {
       const element = choose(random, [...list])
       session.listRemove(key, [element])
-      books.removed.get(key)!.add(element)
+      expected.removed.get(key)!.add(element)
       return
     }
     if (random.integer(0, 1) === 0) session.listAppend(key, [name])
     else session.listPrepend(key, [name])
-    books.inserted.get(key)!.add(name)
+    expected.inserted.get(key)!.add(name)
   }
 
   private addLine(name: string): void {
     if (this.session.get(TEXT) === undefined) return
     this.ownLines.add(name)
-    this.books.lines.add(name)
+    this.expected.lines.add(name)
     this.putLines()
   }
 
@@ -246,21 +246,21 @@ class Device {
 
   private async commit(): Promise<void> {
     const { session } = this
-    const ended = await this.attempt('commit', async (life) => {
+    const ended = await this.attempt('commit', async (clientProcess) => {
       const timeoutMs = choose(this.random, [200, 1_000, 5_000])
       const register = session.get(REGISTER)
       const wasInDoubt = session.pending.some(({ inDoubt }) => inDoubt)
-      const results = await session.commit(life.client, { timeoutMs })
+      const results = await session.commit(clientProcess.client, { timeoutMs })
       for (const { key, outcome } of results) {
         if (key === REGISTER && outcome === 'LOST' && !wasInDoubt) {
-          this.books.lost.add(register as string)
+          this.expected.lost.add(register as string)
         }
       }
       return results.map(({ key, outcome }) => `${key} ${String(outcome)}`).join()
     })
     if (isConflict(ended)) {
       const keys = ended.details!.conflicts.map(({ key, reason, relation, detail }) => {
-        this.world.trace.note('conflict', 0, 0, 0, `${key} ${relation} ${reason}`)
+        this.world.trace.record('conflict', 0, 0, 0, `${key} ${relation} ${reason}`)
         const policy = POLICIES.get(key)
         assert(policy !== 'lww' || reason === 'UNKNOWN_CONTEXT', `${key}: ${reason}`)
         assert(reason !== 'POLICY_ABORT' || policy === 'abort', `${key}: ${reason}`)
@@ -272,7 +272,7 @@ class Device {
         )
         return key
       })
-      await this.attempt('settle conflicts', (life) => this.settleConflicts(life, keys))
+      await this.attempt('settle conflicts', (clientProcess) => this.resolveConflicts(clientProcess, keys))
     }
   }
 
@@ -280,18 +280,18 @@ class Device {
    * Resolves conflicts as a user would: redoes changes to numbers and lists, and inserts its lines
    * into the current text.
    */
-  private async settleConflicts(life: ClientLife, keys: readonly string[]): Promise<string> {
+  private async resolveConflicts(clientProcess: ClientProcess, keys: readonly string[]): Promise<string> {
     const options = { timeoutMs: 2_000 }
     const again = keys.filter((key) => key !== TEXT)
-    if (again.length > 0) await this.session.redo(life.client, again, options)
+    if (again.length > 0) await this.session.redo(clientProcess.client, again, options)
     if (keys.includes(TEXT)) {
-      await this.session.takeTheirs(life.client, [TEXT], options)
+      await this.session.takeTheirs(clientProcess.client, [TEXT], options)
       this.putLines()
     }
     return keys.join()
   }
 
-  private async fetch({ client }: ClientLife): Promise<string> {
+  private async fetch({ client }: ClientProcess): Promise<string> {
     await this.session.fetch(client, KEYS, { timeoutMs: 2_000 })
     return 'taken along'
   }
@@ -302,23 +302,23 @@ class Device {
    */
   private async attempt(
     what: string,
-    request: (life: ClientLife) => Promise<string>,
+    request: (clientProcess: ClientProcess) => Promise<string>,
   ): Promise<unknown> {
     const { trace } = this.world
-    trace.note('device', 0, 0, 0, `${this.name}: ${what}`)
-    this.kept = this.session.export()
-    if (this.life === undefined || this.life.isOver) {
-      this.life = await this.world.newLife(this.name)
+    trace.record('device', 0, 0, 0, `${this.name}: ${what}`)
+    this.saved = this.session.export()
+    if (this.clientProcess === undefined || this.clientProcess.isOver) {
+      this.clientProcess = await this.world.newClientProcess(this.name)
     }
-    const { life } = this
+    const { clientProcess } = this
     try {
-      const answer = await life.during(() => request(life))
-      trace.note('device ok', 0, 0, 0, `${this.name}: ${answer}`)
+      const response = await clientProcess.during(() => request(clientProcess))
+      trace.record('device ok', 0, 0, 0, `${this.name}: ${response}`)
       return undefined
     } catch (error) {
-      trace.note('device not', 0, 0, 0, `${this.name}: ${String(error)}`)
+      trace.record('device not', 0, 0, 0, `${this.name}: ${String(error)}`)
       if (error instanceof ClientCrashed) {
-        this.session = OfflineSession.import(this.kept, { wallMicros: this.wallMicros })
+        this.session = OfflineSession.import(this.saved, { wallMicros: this.wallMicros })
         return undefined
       }
       if (!(error instanceof RingKvError) || error.code === 'INTERNAL') throw error
@@ -328,6 +328,6 @@ class Device {
 }
 
 /** Ignores the error for a key that already exists. */
-function unlessThere(error: unknown): void {
+function ignoreExisting(error: unknown): void {
   if (!isConflict(error)) throw error
 }

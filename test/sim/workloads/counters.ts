@@ -6,11 +6,11 @@
  */
 import assert from 'node:assert/strict'
 import type { IncrementResult } from '../../../src/client/api/client.ts'
-import type { Operation, StoreAnswer, StoreCall } from '../../checkers/index.ts'
+import type { Operation, StoreResponse, StoreCall } from '../../checkers/index.ts'
 import { choose } from '../faults.ts'
 import { storeHistory, type RecordedHistory } from '../history.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Ended, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Ended, type Worker, type Workload } from './workload.ts'
 
 const COUNTERS = 6
 const WORKERS = 3
@@ -21,7 +21,7 @@ export class Counters implements Workload {
   private readonly world: World
   private readonly known = new Array<bigint>(COUNTERS).fill(0n)
   private readonly unknown = new Array<bigint>(COUNTERS).fill(0n)
-  private readonly operations: Operation<StoreCall, StoreAnswer>[] = []
+  private readonly operations: Operation<StoreCall, StoreResponse>[] = []
   private clock = 0
   private readonly least = new Array<bigint>(COUNTERS).fill(0n)
 
@@ -38,7 +38,7 @@ export class Counters implements Workload {
     const client = await this.world.newClient()
     for (let counter = 0; counter < COUNTERS; counter++) {
       const value =
-        (await insist(this.world, () => client.getInt(keyOf(counter), { timeoutMs: 5_000 }))) ?? 0n
+        (await retryUntilOk(this.world, () => client.getInt(keyOf(counter), { timeoutMs: 5_000 }))) ?? 0n
       const known = this.known[counter]!
       const most = known + this.unknown[counter]!
       assert(
@@ -64,8 +64,8 @@ export class Counters implements Workload {
     const ended = await worker.ask(`increment ${key} by ${by}`, timeoutMs, () =>
       worker.client.increment(key, by, { timeoutMs }),
     )
-    if (ended.type === 'ok' && ended.answer.value !== undefined) {
-      const { value } = ended.answer
+    if (ended.type === 'ok' && ended.response.value !== undefined) {
+      const { value } = ended.response
       assert(value >= least + by, `${key} was ${least}, plus ${by} it is ${value}`)
       if (value > this.least[counter]!) this.least[counter] = value
     }
@@ -83,9 +83,9 @@ export class Counters implements Workload {
     type: 'ok' | 'fail' | 'info',
     start: number,
   ): void {
-    const value = ended.type === 'ok' ? ended.answer.value : undefined
+    const value = ended.type === 'ok' ? ended.response.value : undefined
     const outcome =
-      type === 'ok' ? ({ type, answer: { type: 'written', value } } as const) : ({ type } as const)
+      type === 'ok' ? ({ type, response: { type: 'written', value } } as const) : ({ type } as const)
     const id = this.operations.length
     const end = ++this.clock
     this.operations.push({ id, process, key, call: { f: 'increment', by }, outcome, start, end })

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const KEYS = ['fresh-1', 'fresh-2']
 const READERS = 6
@@ -40,7 +40,7 @@ export class Fresh implements Workload {
   async verify(): Promise<void> {
     const client = await this.world.newClient()
     for (const key of KEYS) {
-      const entry = await insist(this.world, () => client.get(key, { timeoutMs: 5_000 }))
+      const entry = await retryUntilOk(this.world, () => client.get(key, { timeoutMs: 5_000 }))
       this.seen(key, entry?.timestamp ?? 0, this.newest.get(key)!)
     }
   }
@@ -51,7 +51,7 @@ export class Fresh implements Workload {
     const ended = await worker.ask(`read ${key}`, TIMEOUT_MS, () =>
       worker.client.get(key, { timeoutMs: TIMEOUT_MS }),
     )
-    if (ended.type === 'ok') this.seen(key, ended.answer?.timestamp ?? 0, before)
+    if (ended.type === 'ok') this.seen(key, ended.response?.timestamp ?? 0, before)
   }
 
   private async write(worker: Worker): Promise<void> {
@@ -62,9 +62,9 @@ export class Fresh implements Workload {
       worker.client.put(key, value, { timeoutMs: TIMEOUT_MS }),
     )
     // A deduplicated response may no longer include the version.
-    if (ended.type !== 'ok' || ended.answer.timestamp === 0) return
-    assert(ended.answer.timestamp > before, `${key}: a write is not above what was seen before`)
-    this.seen(key, ended.answer.timestamp, before)
+    if (ended.type !== 'ok' || ended.response.timestamp === 0) return
+    assert(ended.response.timestamp > before, `${key}: a write is not above what was seen before`)
+    this.seen(key, ended.response.timestamp, before)
   }
 
   /** @param before the newest version that any client had seen when this request started */

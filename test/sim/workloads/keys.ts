@@ -10,14 +10,14 @@ import {
   checkLinearizable,
   storeModel,
   type Operation,
-  type StoreAnswer,
+  type StoreResponse,
   type StoreCall,
   type StoreValue,
 } from '../../checkers/index.ts'
 import { choose } from '../faults.ts'
 import { storeHistory, type RecordedHistory } from '../history.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Ended, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Ended, type Worker, type Workload } from './workload.ts'
 
 const KEYS = 3
 const WORKERS = 6
@@ -26,7 +26,7 @@ const PAUSES_MS = [15, 100, 100]
 /** How long one set of keys is used. */
 const EPOCH_MS = 5_000
 
-type Recorded = Operation<StoreCall, StoreAnswer>
+type Recorded = Operation<StoreCall, StoreResponse>
 
 export class Keys implements Workload {
   readonly name = 'keys'
@@ -50,8 +50,8 @@ export class Keys implements Workload {
     const client = await this.world.newClient()
     for (const key of new Set(this.operations.map((operation) => operation.key))) {
       const start = ++this.clock
-      const entry = await insist(this.world, () => client.get(key, { timeoutMs: 5_000 }))
-      this.record(0, key, { f: 'get' }, { type: 'ok', answer: answerOfGet(entry) }, start)
+      const entry = await retryUntilOk(this.world, () => client.get(key, { timeoutMs: 5_000 }))
+      this.record(0, key, { f: 'get' }, { type: 'ok', response: responseOfGet(entry) }, start)
     }
     const result = checkLinearizable(storeModel, this.operations, { stepsMax: 2_000_000 })
     assert(result.verdict !== 'invalid', `the history is not linearizable:\n${result.explanation}`)
@@ -103,7 +103,7 @@ export class Keys implements Workload {
     key: string,
     call: StoreCall,
     timeoutMs: number,
-  ): Promise<StoreAnswer> {
+  ): Promise<StoreResponse> {
     const { client } = worker
     const options = { timeoutMs }
     const remembered = `${worker.process} ${key}`
@@ -113,7 +113,7 @@ export class Keys implements Workload {
           const entry = await client.get(key, options)
           if (entry === undefined) this.lastRead.delete(remembered)
           else this.lastRead.set(remembered, entry)
-          return answerOfGet(entry)
+          return responseOfGet(entry)
         }
         case 'put': {
           const conditions =
@@ -146,9 +146,9 @@ export class Keys implements Workload {
         }
       }
     } catch (error) {
-      const refusal = refusalOf(error)
-      if (refusal === undefined) throw error
-      return refusal
+      const rejection = rejectionOf(error)
+      if (rejection === undefined) throw error
+      return rejection
     }
   }
 
@@ -165,7 +165,7 @@ export class Keys implements Workload {
   }
 }
 
-function answerOfGet(entry: Entry | undefined): StoreAnswer {
+function responseOfGet(entry: Entry | undefined): StoreResponse {
   return {
     type: 'read',
     value: entry?.value as StoreValue | undefined,
@@ -179,7 +179,7 @@ function versionOf(timestamp: number): number | undefined {
 }
 
 /** An error that reveals the state counts as a response. */
-function refusalOf(error: unknown): StoreAnswer | undefined {
+function rejectionOf(error: unknown): StoreResponse | undefined {
   if (isConflict(error)) {
     const version = error.details?.conflicts[0]?.theirs?.timestamp
     return { type: 'conflict', version: version === 0 ? undefined : version }
@@ -189,9 +189,9 @@ function refusalOf(error: unknown): StoreAnswer | undefined {
 }
 
 function outcomeOf(
-  ended: Ended<StoreAnswer>,
+  ended: Ended<StoreResponse>,
   outcome: 'ok' | 'fail' | 'info',
 ): Recorded['outcome'] {
-  if (ended.type === 'ok') return { type: 'ok', answer: ended.answer }
-  return outcome === 'ok' ? { type: 'ok', answer: { type: 'written' } } : { type: outcome }
+  if (ended.type === 'ok') return { type: 'ok', response: ended.response }
+  return outcome === 'ok' ? { type: 'ok', response: { type: 'written' } } : { type: outcome }
 }

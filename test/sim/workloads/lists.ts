@@ -15,11 +15,11 @@ import {
 import { choose } from '../faults.ts'
 import { listHistory, type RecordedHistory } from '../history.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 /** Key counts to choose from: few keys give contention, many span many shards. */
 const KEYS = [3, 8]
-const LOOKS_AFTERWARDS = 0.3
+const READ_BACK_RATE = 0.3
 const WORKERS = 5
 const PAUSE_MS = 150
 const STEPS_MAX = 4
@@ -28,7 +28,7 @@ const WAYS = ['interactively', 'interactively', 'at once', 'at once', 'plainly']
 const EPOCH_MS = 4_000
 
 type Way = (typeof WAYS)[number]
-type Wish = { readonly key: string; readonly element: Element | undefined }
+type PlannedStep = { readonly key: string; readonly element: Element | undefined }
 
 export class Lists implements Workload {
   readonly name = 'lists'
@@ -53,7 +53,7 @@ export class Lists implements Workload {
     const client = await this.world.newClient()
     for (const key of this.keys) {
       const start = ++this.clock
-      const list = await insist(this.world, () => client.getList(key, { timeoutMs: 5_000 }))
+      const list = await retryUntilOk(this.world, () => client.getList(key, { timeoutMs: 5_000 }))
       this.record(0, 'ok', [{ f: 'read', key, elements: elementsOf(list) }], start)
     }
     const { verdict, explanation } = checkListAppend(this.transactions)
@@ -67,27 +67,27 @@ export class Lists implements Workload {
   private async step(worker: Worker): Promise<void> {
     const { random } = worker
     const way = choose(random, WAYS)
-    const wishes = this.draw(worker, way === 'plainly' ? 1 : STEPS_MAX)
-    const happened = (await this.ask(worker, way, wishes)) === 'ok'
-    if (!happened || random.float() > LOOKS_AFTERWARDS) return
-    await this.ask(worker, 'plainly', [{ key: choose(random, wishes).key, element: undefined }])
+    const plannedSteps = this.draw(worker, way === 'plainly' ? 1 : STEPS_MAX)
+    const happened = (await this.ask(worker, way, plannedSteps)) === 'ok'
+    if (!happened || random.float() > READ_BACK_RATE) return
+    await this.ask(worker, 'plainly', [{ key: choose(random, plannedSteps).key, element: undefined }])
   }
 
   private async ask(
     worker: Worker,
     way: Way,
-    wishes: readonly Wish[],
+    plannedSteps: readonly PlannedStep[],
   ): Promise<ListTransaction['status']> {
     const timeoutMs = worker.timeoutMs()
     const start = ++this.clock
     // The steps of the latest attempt, which count if the transaction committed.
-    let steps = wishes.map((wish) => stepOf(wish, undefined))
-    const what = `${way} ${wishes.map(shownWish).join(', ')}`
+    let steps = plannedSteps.map((plannedStep) => stepOf(plannedStep, undefined))
+    const what = `${way} ${plannedSteps.map(shownWish).join(', ')}`
     const ended = await worker.ask(what, timeoutMs, async () => {
-      if (way === 'plainly') steps = await this.plainly(worker, wishes[0]!, timeoutMs)
-      else if (way === 'at once') steps = await this.atOnce(worker, wishes, timeoutMs)
+      if (way === 'plainly') steps = await this.plainly(worker, plannedSteps[0]!, timeoutMs)
+      else if (way === 'at once') steps = await this.atOnce(worker, plannedSteps, timeoutMs)
       else {
-        await this.interactively(worker, wishes, timeoutMs, (seen) => {
+        await this.interactively(worker, plannedSteps, timeoutMs, (seen) => {
           steps = seen
         })
       }
@@ -97,7 +97,7 @@ export class Lists implements Workload {
     return status
   }
 
-  private draw(worker: Worker, stepsMax: number): Wish[] {
+  private draw(worker: Worker, stepsMax: number): PlannedStep[] {
     const { random } = worker
     const epoch = Math.floor(this.world.cluster.time.nowMs / EPOCH_MS)
     const readOnly = random.float() < 0.25
@@ -111,17 +111,17 @@ export class Lists implements Workload {
 
   private interactively(
     worker: Worker,
-    wishes: readonly Wish[],
+    plannedSteps: readonly PlannedStep[],
     timeoutMs: number,
     saw: (steps: ListStep[]) => void,
   ): Promise<void> {
     return worker.client.transact(
       async (transaction) => {
         const steps: ListStep[] = []
-        for (const wish of wishes) {
-          if (wish.element !== undefined) transaction.listAppend(wish.key, [wish.element])
-          const list = wish.element === undefined ? await transaction.getList(wish.key) : undefined
-          steps.push(stepOf(wish, elementsOf(list)))
+        for (const plannedStep of plannedSteps) {
+          if (plannedStep.element !== undefined) transaction.listAppend(plannedStep.key, [plannedStep.element])
+          const list = plannedStep.element === undefined ? await transaction.getList(plannedStep.key) : undefined
+          steps.push(stepOf(plannedStep, elementsOf(list)))
         }
         saw(steps)
       },
@@ -130,14 +130,14 @@ export class Lists implements Workload {
   }
 
   /** Runs one step outside a transaction, concurrently with the transactions. */
-  private async plainly(worker: Worker, wish: Wish, timeoutMs: number): Promise<ListStep[]> {
+  private async plainly(worker: Worker, plannedStep: PlannedStep, timeoutMs: number): Promise<ListStep[]> {
     const { client } = worker
-    const { key, element } = wish
+    const { key, element } = plannedStep
     if (element === undefined) {
-      return [stepOf(wish, elementsOf(await client.getList(key, { timeoutMs })))]
+      return [stepOf(plannedStep, elementsOf(await client.getList(key, { timeoutMs })))]
     }
     const { value } = await client.listAppend(key, [element], { timeoutMs })
-    const append = stepOf(wish, undefined)
+    const append = stepOf(plannedStep, undefined)
     return value === undefined
       ? [append]
       : [append, { f: 'read', key, elements: elementsOf(value) }]
@@ -145,19 +145,19 @@ export class Lists implements Workload {
 
   private async atOnce(
     worker: Worker,
-    wishes: readonly Wish[],
+    plannedSteps: readonly PlannedStep[],
     timeoutMs: number,
   ): Promise<ListStep[]> {
-    const then = wishes.map(({ key, element }) =>
+    const then = plannedSteps.map(({ key, element }) =>
       element === undefined
         ? { op: 'get' as const, key }
         : { op: 'append' as const, key, elements: [element] },
     )
     const { results } = await worker.client.transactOnce({ then }, { timeoutMs })
-    return wishes.map((wish, i) => {
+    return plannedSteps.map((plannedStep, i) => {
       const result = results?.[i]
       const entry: Entry | undefined = result?.kind === 'read' ? result.entry : undefined
-      return stepOf(wish, result === undefined ? undefined : elementsOf(entry?.value))
+      return stepOf(plannedStep, result === undefined ? undefined : elementsOf(entry?.value))
     })
   }
 
@@ -173,7 +173,7 @@ export class Lists implements Workload {
   }
 }
 
-function stepOf({ key, element }: Wish, elements: readonly Element[] | undefined): ListStep {
+function stepOf({ key, element }: PlannedStep, elements: readonly Element[] | undefined): ListStep {
   return element === undefined ? { f: 'read', key, elements } : { f: 'append', key, element }
 }
 
@@ -182,6 +182,6 @@ function elementsOf(value: unknown): readonly Element[] {
   return ((value ?? []) as readonly bigint[]).map(Number)
 }
 
-function shownWish({ key, element }: Wish): string {
+function shownWish({ key, element }: PlannedStep): string {
   return element === undefined ? `read ${key}` : `append ${element} to ${key}`
 }

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const KEYS = 3
 const WORKERS = 4
@@ -34,11 +34,11 @@ export class Merges implements Workload {
     const client = await this.world.newClient()
     const options = { timeoutMs: 5_000 }
     for (let i = 0; i < KEYS; i++) {
-      const sum = (await insist(this.world, () => client.getInt(`merged-${i}`, options))) ?? 0n
+      const sum = (await retryUntilOk(this.world, () => client.getInt(`merged-${i}`, options))) ?? 0n
       checkWithin(`merged-${i}`, sum, this.sums[i]!)
-      const swaps = (await insist(this.world, () => client.getInt(`swapped-${i}`, options))) ?? 0n
+      const swaps = (await retryUntilOk(this.world, () => client.getInt(`swapped-${i}`, options))) ?? 0n
       checkWithin(`swapped-${i}`, swaps, this.swaps[i]!)
-      await insist(this.world, async () => {
+      await retryUntilOk(this.world, async () => {
         const list = (await client.getList(`joined-${i}`, options)) ?? []
         this.checkList(`joined-${i}`, list as readonly bigint[])
       })
@@ -75,7 +75,7 @@ export class Merges implements Workload {
       worker.client.get(key, { timeoutMs: 2_000 }),
     )
     if (read.type !== 'ok') return
-    const entry = read.answer
+    const entry = read.response
     await this.world.pause(worker.random.integer(0, 200))
     const timeoutMs = worker.timeoutMs()
     const value = ((entry?.value as bigint | undefined) ?? 0n) + by
@@ -84,13 +84,13 @@ export class Merges implements Workload {
       entry === undefined ? { ifAbsent: true } : { context: entry.context, onConflict }
     books.unknown += by
     const ended = await worker.ask(`write ${value} to ${key}`, timeoutMs, () =>
-      worker.client.put(key, value, { timeoutMs, ...conditions }).catch(conflictAsAnswer),
+      worker.client.put(key, value, { timeoutMs, ...conditions }).catch(conflictAsResponse),
     )
-    const refused = ended.type === 'ok' && ended.answer === 'conflict'
-    if (refused && onConflict === 'auto' && entry !== undefined) {
+    const rejected = ended.type === 'ok' && ended.response === 'conflict'
+    if (rejected && onConflict === 'auto' && entry !== undefined) {
       assert.fail(`${key}: ints with a context must merge`)
     }
-    const outcome = refused ? 'fail' : await worker.resolved(ended)
+    const outcome = rejected ? 'fail' : await worker.resolved(ended)
     if (outcome !== 'info') books.unknown -= by
     if (outcome === 'ok') books.known += by
   }
@@ -102,16 +102,16 @@ export class Merges implements Workload {
       worker.client.get(key, { timeoutMs: 2_000 }),
     )
     if (read.type !== 'ok') return
-    const entry = read.answer
+    const entry = read.response
     await this.world.pause(worker.random.integer(0, 200))
     const element = ++this.lastElement
     const list = [...((entry?.value as bigint[] | undefined) ?? []), element]
     const timeoutMs = worker.timeoutMs()
     const conditions = entry === undefined ? { ifAbsent: true } : { context: entry.context }
     const ended = await worker.ask(`put ${element} into ${key}`, timeoutMs, () =>
-      worker.client.put(key, list, { timeoutMs, ...conditions }).catch(conflictAsAnswer),
+      worker.client.put(key, list, { timeoutMs, ...conditions }).catch(conflictAsResponse),
     )
-    if (ended.type === 'ok' && ended.answer === 'conflict') return
+    if (ended.type === 'ok' && ended.response === 'conflict') return
     const outcome = await worker.resolved(ended)
     if (outcome !== 'fail') this.elements.set(element, { key, certain: outcome === 'ok' })
   }
@@ -127,7 +127,7 @@ export class Merges implements Workload {
   }
 }
 
-function conflictAsAnswer(error: unknown): 'conflict' {
+function conflictAsResponse(error: unknown): 'conflict' {
   if (isConflict(error)) return 'conflict'
   throw error
 }

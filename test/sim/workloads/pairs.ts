@@ -8,14 +8,14 @@ import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const PAIRS = 2
 const PAUSE_MS = 60
 /** Mean delay between the two racing workers. */
 const APART_MS = 1
 const WAYS = ['interactively', 'at once', 'at once'] as const
-const LOOKS = ['interactively', 'at once'] as const
+const READ_MODES = ['interactively', 'at once'] as const
 
 type Present = readonly [left: boolean, right: boolean]
 
@@ -23,7 +23,7 @@ export class Pairs implements Workload {
   readonly name = 'pairs'
   private readonly world: World
   /** The pairs that have been initialized. */
-  private readonly begun = new Set<number>()
+  private readonly initialized = new Set<number>()
 
   constructor(world: World) {
     this.world = world
@@ -33,29 +33,29 @@ export class Pairs implements Workload {
     const workers = await startWorkers(this.world, 2 * PAIRS, 800)
     const loops = Array.from({ length: PAIRS }, (_, pair) => {
       const [one, other] = [workers[2 * pair]!, workers[2 * pair + 1]!]
-      return one.loop(PAUSE_MS, () => this.meet(pair, one, other))
+      return one.loop(PAUSE_MS, () => this.race(pair, one, other))
     })
     await Promise.all(loops)
   }
 
   async verify(): Promise<void> {
     const client = await this.world.newClient()
-    for (const pair of this.begun) {
-      this.check(pair, await insist(this.world, () => look(client, pair, 'interactively', 5_000)))
+    for (const pair of this.initialized) {
+      this.check(pair, await retryUntilOk(this.world, () => readPair(client, pair, 'interactively', 5_000)))
     }
   }
 
-  private async meet(pair: number, one: Worker, other: Worker): Promise<void> {
+  private async race(pair: number, one: Worker, other: Worker): Promise<void> {
     const put = await this.putBoth(pair, one)
-    if (put === 'ok') this.begun.add(pair)
-    if (!this.begun.has(pair)) return
+    if (put === 'ok') this.initialized.add(pair)
+    if (!this.initialized.has(pair)) return
     await Promise.all([this.take(pair, 0, one), this.take(pair, 1, other)])
     const timeoutMs = one.timeoutMs()
-    const how = choose(one.random, LOOKS)
+    const how = choose(one.random, READ_MODES)
     const seen = await one.ask(`look at pair ${pair} ${how}`, timeoutMs, () =>
-      look(one.client, pair, how, timeoutMs),
+      readPair(one.client, pair, how, timeoutMs),
     )
-    if (seen.type === 'ok') this.check(pair, seen.answer)
+    if (seen.type === 'ok') this.check(pair, seen.response)
   }
 
   private async putBoth(pair: number, worker: Worker): Promise<'ok' | 'fail' | 'info'> {
@@ -95,10 +95,10 @@ export class Pairs implements Workload {
   }
 }
 
-async function look(
+async function readPair(
   client: Client,
   pair: number,
-  how: (typeof LOOKS)[number],
+  how: (typeof READ_MODES)[number],
   timeoutMs: number,
 ): Promise<Present> {
   const keys = keysOf(pair)

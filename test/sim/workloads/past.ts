@@ -66,7 +66,7 @@ export class Past implements Workload {
       const entries = await worker.client.getMany(KEYS, { at, timeoutMs })
       return entries.map((entry) => entry?.value as bigint | undefined)
     })
-    if (again.type === 'ok') assert.deepEqual(again.answer, scanned.answer, `the past at ${at}`)
+    if (again.type === 'ok') assert.deepEqual(again.response, scanned.response, `the past at ${at}`)
   }
 }
 

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict'
 import type { Transaction } from '../../../src/client/api/transaction.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const ROOMS = 2
 const BEDS = 3
@@ -38,11 +38,11 @@ export class Rooms implements Workload {
   async verify(): Promise<void> {
     const client = await this.world.newClient()
     for (let room = 0; room < ROOMS; room++) {
-      const look = async (transaction: Transaction): Promise<Seen> => ({
+      const inspect = async (transaction: Transaction): Promise<Seen> => ({
         guests: await guestsOf(transaction, room),
         count: await countOf(transaction, room),
       })
-      this.check(room, await insist(this.world, () => client.transact(look, { timeoutMs: 5_000 })))
+      this.check(room, await retryUntilOk(this.world, () => client.transact(inspect, { timeoutMs: 5_000 })))
     }
   }
 
@@ -71,7 +71,7 @@ export class Rooms implements Workload {
       ),
     )
     if (ended.type !== 'ok') return
-    this.check(room, ended.answer)
+    this.check(room, ended.response)
   }
 
   /** Guest names are reused, because a scan passes the tombstone of every past guest. */

@@ -38,7 +38,7 @@ export class Stale implements Workload {
       workers.map((worker, i) =>
         i < PAIRS
           ? worker.loop(WRITE_PAUSE_MS, () => this.count(worker, i, ++counts[i]!))
-          : worker.loop(READ_PAUSE_MS, () => this.look(worker)),
+          : worker.loop(READ_PAUSE_MS, () => this.read(worker)),
       ),
     )
   }
@@ -54,35 +54,35 @@ export class Stale implements Workload {
     const ended = await worker.ask(`count pair ${pair} to ${count}`, timeoutMs, () =>
       worker.client.transactOnce({ then }, { timeoutMs }),
     )
-    if (ended.type === 'ok') this.written[pair]!.push({ count, at: ended.answer.timestamp })
+    if (ended.type === 'ok') this.written[pair]!.push({ count, at: ended.response.timestamp })
   }
 
-  private async look(worker: Worker): Promise<void> {
+  private async read(worker: Worker): Promise<void> {
     const { random } = worker
     const pair = random.integer(0, PAIRS - 1)
     const maxStalenessMs = choose(random, [200, 1_000, 10_000])
     const known = this.written[pair]!
-    const floor = random.float() < 0.3 ? (known.at(-1)?.at ?? 0) : 0
+    const minTimestamp = random.float() < 0.3 ? (known.at(-1)?.at ?? 0) : 0
     const consistency = random.float() < 0.8 ? 'stale' : 'snapshot'
     const staleness = consistency === 'stale' ? maxStalenessMs : 0
     const timeoutMs = worker.timeoutMs()
     const options: ReadOptions = {
       consistency,
-      floor,
+      floor: minTimestamp,
       timeoutMs,
       ...(consistency === 'stale' ? { maxStalenessMs } : {}),
     }
     const earliest = this.earliestClock()
     const ended = await worker.ask(
-      `${consistency} read of pair ${pair}, ${staleness} ms, floor ${floor}`,
+      `${consistency} read of pair ${pair}, ${staleness} ms, floor ${minTimestamp}`,
       timeoutMs * 3,
       () => this.scan(worker, pair, options),
     )
     if (ended.type !== 'ok') return
-    const bound = Math.max(floor, Math.min(earliest, this.earliestClock()) - staleness * 1000)
+    const bound = Math.max(minTimestamp, Math.min(earliest, this.earliestClock()) - staleness * 1000)
     this.check(
       pair,
-      ended.answer,
+      ended.response,
       known.findLast(({ at }) => at <= bound),
     )
   }

@@ -11,7 +11,7 @@ import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import { RigClient } from '../../cluster/rig/rig-client.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, type Workload } from './workload.ts'
+import { retryUntilOk, type Workload } from './workload.ts'
 
 const SETS = 3
 const WORKERS = 3
@@ -21,8 +21,8 @@ const COPIES_APART_MS = [0, 1, 20, 400, 4_000]
 const COPIES_MAX = 4
 /** Longer than any wait except one for a leaked lock, and shorter than the lifetime of an id. */
 const FREE_WITHIN_MS = 30_000
-const ID_LIFE_MICROS = 300_000_000
-const ANSWER_WITHIN_MS = 20_000
+const ID_TTL_MICROS = 300_000_000
+const RESPONSE_WITHIN_MS = 20_000
 
 /** The outcome of one request, as reported to its copies. */
 interface Sent {
@@ -30,7 +30,7 @@ interface Sent {
   readonly set: number
   outcome: 'then' | 'otherwise' | 'aborted' | 'unknown'
   /** The first complete response. */
-  answer: string | undefined
+  response: string | undefined
   timestamp: number
 }
 
@@ -56,16 +56,16 @@ export class Twice implements Workload {
     for (let set = 0; set < SETS; set++) {
       const startMs = world.cluster.time.nowMs
       const [ran, other, gate, skipped] = [
-        await insist(world, () => client.getList(key('then', set), options)),
-        await insist(world, () => client.getList(key('otherwise', set), options)),
-        await insist(world, () => client.getInt(key('gate', set), options)),
-        await insist(world, () => client.getInt(key('skipped', set), options)),
+        await retryUntilOk(world, () => client.getList(key('then', set), options)),
+        await retryUntilOk(world, () => client.getList(key('otherwise', set), options)),
+        await retryUntilOk(world, () => client.getInt(key('gate', set), options)),
+        await retryUntilOk(world, () => client.getInt(key('skipped', set), options)),
       ]
       this.check(set, (ran ?? []) as string[], (other ?? []) as string[])
       assert.equal(gate ?? 0n, BigInt(ran?.length ?? 0), `set ${set}: half of a then`)
       assert.equal(skipped ?? 0n, BigInt(other?.length ?? 0), `set ${set}: half of an otherwise`)
       for (const of of ['then', 'otherwise', 'gate', 'skipped']) {
-        await insist(world, () => client.put(key(of, set), 'free', options))
+        await retryUntilOk(world, () => client.put(key(of, set), 'free', options))
       }
       const tookMs = world.cluster.time.nowMs - startMs
       assert(tookMs < FREE_WITHIN_MS, `the keys of set ${set} were locked for ${tookMs} ms`)
@@ -93,7 +93,7 @@ export class Twice implements Workload {
         const set = random.integer(0, SETS - 1)
         const sent: Sent = {
           ...{ name: `${identity}/${number}`, set, outcome: 'unknown' },
-          ...{ answer: undefined, timestamp: 0 },
+          ...{ response: undefined, timestamp: 0 },
         }
         this.sent.push(sent)
         const request = this.request(sent, number, choose(random, [0n, 0n, 0n, 1n]))
@@ -119,7 +119,7 @@ export class Twice implements Workload {
     const elements = [{ string: name }]
     const gate = this.gates[set]! + off
     return {
-      header: { id: { sequence: sequence + 1, expiry: expiry + ID_LIFE_MICROS }, lowWater: 0 },
+      header: { id: { sequence: sequence + 1, expiry: expiry + ID_TTL_MICROS }, lowWater: 0 },
       compare: [
         {
           ...{ key: bytes('gate'), relation: wire.Compare.Relation.RELATION_EQUAL },
@@ -146,21 +146,21 @@ export class Twice implements Workload {
     sent: Sent,
   ): Promise<void> {
     const { world } = this
-    const timeoutMs = ANSWER_WITHIN_MS
+    const timeoutMs = RESPONSE_WITHIN_MS
     const late = world.pause(2 * timeoutMs).then(() => undefined)
-    const asked = client.answer({ transact, timeoutMs }).catch(() => undefined)
+    const asked = client.exchange({ transact, timeoutMs }).catch(() => undefined)
     const response = await Promise.race([asked, late])
     if (response === undefined) return
     const { error, transact: done } = response
-    world.trace.note('twice', 0, 0, 0, `${sent.name} ${error ? error.code : done!.succeeded}`)
+    world.trace.record('twice', 0, 0, 0, `${sent.name} ${error ? error.code : done!.succeeded}`)
     if (error) {
       const code = errorCodeOfWire(error.code ?? 0)
       assert(code !== 'INTERNAL', error.message ?? '')
-      if (code === 'RETRY' || code === 'CONFLICT') this.told(sent, 'aborted')
+      if (code === 'RETRY' || code === 'CONFLICT') this.recordOutcome(sent, 'aborted')
       return
     }
     const { succeeded, results, timestamp } = done!
-    this.told(sent, succeeded ? 'then' : 'otherwise')
+    this.recordOutcome(sent, succeeded ? 'then' : 'otherwise')
     assert(sent.timestamp === 0 || sent.timestamp === timestamp, `${sent.name}: two timestamps`)
     sent.timestamp = timestamp ?? 0
     const seen = results?.[0]?.written?.value?.int
@@ -170,13 +170,13 @@ export class Twice implements Workload {
     if (done!.resultsForgotten) return
     const answer = Buffer.from(encodeMessage(wire.TransactResponse, done!)).toString('hex')
     assert(
-      sent.answer === undefined || sent.answer === answer,
+      sent.response === undefined || sent.response === answer,
       `${sent.name}: two different responses`,
     )
-    sent.answer = answer
+    sent.response = answer
   }
 
-  private told(sent: Sent, outcome: Sent['outcome']): void {
+  private recordOutcome(sent: Sent, outcome: Sent['outcome']): void {
     const { name } = sent
     const isFirst = sent.outcome === 'unknown'
     assert(

@@ -11,7 +11,7 @@ import type { wire } from '../../../src/net/wire/protobuf.ts'
 import type { RigClient } from '../../cluster/rig/rig-client.ts'
 import { choose, exponential } from '../faults.ts'
 import { outcomeOfError, type World } from '../world.ts'
-import { insist, type Workload } from './workload.ts'
+import { retryUntilOk, type Workload } from './workload.ts'
 
 const PAUSE_MS = 25
 const TIMEOUTS_MS = [50, 100, 200, 1_000]
@@ -56,7 +56,7 @@ export class Unary implements Workload {
     const { world } = this
     const client = await world.newClient()
     const all = this.written.flatMap(({ keys }) => keys)
-    const entries = await insist(world, () => client.getMany(all, { timeoutMs: 5_000 }))
+    const entries = await retryUntilOk(world, () => client.getMany(all, { timeoutMs: 5_000 }))
     const values = new Map(all.map((key, i) => [key, entries[i]?.value ?? 0n]))
     for (const { keys, outcome, error } of this.written) {
       const found = keys.map((key) => values.get(key))
@@ -81,7 +81,7 @@ export class Unary implements Workload {
         ? { increment: { header, ...increments[0]! } }
         : { transact: { header, then: increments.map((increment) => ({ increment })) } }
     client
-      .answer({ ...body, timeoutMs: choose(random, TIMEOUTS_MS) })
+      .exchange({ ...body, timeoutMs: choose(random, TIMEOUTS_MS) })
       // The node went down: the outcome stays unknown.
       .then(
         (response) => this.record(written, response),
@@ -97,6 +97,6 @@ export class Unary implements Workload {
       written.outcome = outcomeOfError(failure)
       written.error = `${failure.code} (${failure.message})`
     } else written.outcome = 'ok'
-    this.world.trace.note(error ? 'not' : 'ok', 0, 0, 0, `${written.keys.join()} ${written.error}`)
+    this.world.trace.record(error ? 'not' : 'ok', 0, 0, 0, `${written.keys.join()} ${written.error}`)
   }
 }

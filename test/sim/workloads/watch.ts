@@ -6,18 +6,18 @@
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
-import { ClientCrashed, type ClientLife } from '../client-life.ts'
+import { ClientCrashed, type ClientProcess } from '../client-life.ts'
 import type { WatchChange, WatchEvent } from '../../../src/client/api/watch.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
-import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
+import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const PREFIX = 'watched:'
 const KEYS = 8
 const WRITERS = 3
 const WATCHERS = 3
 const PAUSE_MS = 120
-const LOOK_MS = 500
+const POLL_MS = 500
 
 interface Written {
   readonly key: string
@@ -38,7 +38,7 @@ class Log {
     this.name = name
   }
 
-  note(event: WatchEvent): void {
+  record(event: WatchEvent): void {
     this.token = event.token
     if (event.type === 'progress') {
       assert(
@@ -94,7 +94,7 @@ export class Watch implements Workload {
   async run(): Promise<void> {
     const workers = await startWorkers(this.world, WRITERS, 1000)
     const client = await this.world.newClient()
-    const first = await insist(this.world, () => client.put(`${PREFIX}first`, 'first'))
+    const first = await retryUntilOk(this.world, () => client.put(`${PREFIX}first`, 'first'))
     this.from = first.timestamp
     for (let kind = 0; kind < WATCHERS; kind++) {
       const log = new Log(`watcher ${kind}`)
@@ -107,11 +107,11 @@ export class Watch implements Workload {
 
   async verify(): Promise<void> {
     const client = await this.world.newClient()
-    const { timestamp } = await insist(this.world, () => client.put(`${PREFIX}last`, 'last'))
+    const { timestamp } = await retryUntilOk(this.world, () => client.put(`${PREFIX}last`, 'last'))
     // The resolved timestamp also advances on shards without writes: immediately, or when true time
     // catches up with a clock that was ahead. The simulation bounds that wait.
     while (this.logs.some(({ resolved }) => resolved < timestamp)) {
-      await this.world.pause(LOOK_MS)
+      await this.world.pause(POLL_MS)
     }
     this.stopped = true
     for (const stop of this.stops) stop()
@@ -123,15 +123,15 @@ export class Watch implements Workload {
    */
   private async follow(random: SeededRandom, log: Log, kind: number): Promise<void> {
     while (!this.stopped) {
-      const life = await this.world.newLife()
+      const clientProcess = await this.world.newClientProcess()
       const part = new AbortController()
       this.stops[kind] = () => part.abort()
       if (kind === 1 && this.world.active) {
         void this.world.pause(exponential(random, 1_500)).then(() => part.abort())
       }
       try {
-        await life.during(() => this.watch(life, random, log, kind, part.signal))
-        await life.client.close()
+        await clientProcess.during(() => this.watch(clientProcess, random, log, kind, part.signal))
+        await clientProcess.client.close()
       } catch (error) {
         if (!(error instanceof ClientCrashed)) throw error
       }
@@ -140,13 +140,13 @@ export class Watch implements Workload {
   }
 
   private async watch(
-    life: ClientLife,
+    clientProcess: ClientProcess,
     random: SeededRandom,
     log: Log,
     kind: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const events = life.client.watch({
+    const events = clientProcess.client.watch({
       prefix: PREFIX,
       from: log.token ?? this.from,
       progress: true,
@@ -154,8 +154,8 @@ export class Watch implements Workload {
     })
     try {
       for await (const event of events) {
-        if (life.isOver) return
-        log.note(event)
+        if (clientProcess.isOver) return
+        log.record(event)
         if (kind === 2 && this.world.active && random.float() < 0.2) {
           await this.world.pause(exponential(random, 400))
         }
@@ -176,23 +176,23 @@ export class Watch implements Workload {
       const ended = await worker.ask(`delete ${key}`, timeoutMs, () =>
         worker.client.delete(key, { timeoutMs }),
       )
-      if (ended.type === 'ok') this.note([key], ended.answer.timestamp, undefined)
+      if (ended.type === 'ok') this.record([key], ended.response.timestamp, undefined)
     } else if (draw < 0.6) {
       const ended = await worker.ask(`put ${key} ${value}`, timeoutMs, () =>
         worker.client.put(key, value, { timeoutMs }),
       )
-      if (ended.type === 'ok') this.note([key], ended.answer.timestamp, value)
+      if (ended.type === 'ok') this.record([key], ended.response.timestamp, value)
     } else {
       const keys = [...new Set([key, this.key(worker), this.key(worker)])]
       const then = keys.map((each) => ({ op: 'put' as const, key: each, value }))
       const ended = await worker.ask(`put ${keys.join()} ${value}`, timeoutMs, () =>
         worker.client.transactOnce({ then }, { timeoutMs }),
       )
-      if (ended.type === 'ok') this.note(keys, ended.answer.timestamp, value)
+      if (ended.type === 'ok') this.record(keys, ended.response.timestamp, value)
     }
   }
 
-  private note(keys: readonly string[], timestamp: number, value: string | undefined): void {
+  private record(keys: readonly string[], timestamp: number, value: string | undefined): void {
     for (const key of keys) this.written.push({ key, timestamp, value })
   }
 

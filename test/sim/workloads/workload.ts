@@ -9,7 +9,7 @@ import { RingKvError } from '../../../src/base/errors.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../../../src/client/wire/errors.ts'
-import { ClientCrashed, type ClientLife } from '../client-life.ts'
+import { ClientCrashed, type ClientProcess } from '../client-life.ts'
 import { choose, exponential } from '../faults.ts'
 import type { RecordedHistory } from '../history.ts'
 import { outcomeOfError, type World } from '../world.ts'
@@ -31,8 +31,8 @@ export interface Workload {
 }
 
 /** The outcome of one request. */
-export type Ended<Answer> =
-  | { readonly type: 'ok'; readonly answer: Answer }
+export type Ended<Response> =
+  | { readonly type: 'ok'; readonly response: Response }
   | { readonly type: 'fail'; readonly error: RingKvError }
   | {
       readonly type: 'info'
@@ -55,18 +55,18 @@ export class Worker {
   readonly process: number
   /** Number of successful requests. */
   okCount = 0
-  private life: ClientLife
+  private clientProcess: ClientProcess
 
-  constructor(world: World, life: ClientLife, process: number) {
+  constructor(world: World, clientProcess: ClientProcess, process: number) {
     this.world = world
-    this.life = life
+    this.clientProcess = clientProcess
     this.process = process
     this.random = world.random.fork()
   }
 
   /** The client of the current process. */
   get client(): Client {
-    return this.life.client
+    return this.clientProcess.client
   }
 
   /** Repeats `step`, with a mean pause of `pauseMs`, until the simulation stops. */
@@ -87,26 +87,26 @@ export class Worker {
   }
 
   /** Makes a request and classifies its outcome. Any error other than a `RingKvError` is a bug. */
-  async ask<Answer>(
+  async ask<Response>(
     what: string,
     timeoutMs: number,
-    request: () => Promise<Answer>,
-  ): Promise<Ended<Answer>> {
+    request: () => Promise<Response>,
+  ): Promise<Ended<Response>> {
     const { trace, cluster } = this.world
-    if (this.life.isOver) this.life = await this.world.newLife()
-    const { life } = this
-    life.takeBegun()
+    if (this.clientProcess.isOver) this.clientProcess = await this.world.newClientProcess()
+    const { clientProcess } = this
+    clientProcess.takeStarted()
     const startMs = cluster.time.nowMs
-    trace.note('ask', this.process, timeoutMs, 0, what)
+    trace.record('ask', this.process, timeoutMs, 0, what)
     try {
-      const answer = await life.during(request)
+      const response = await clientProcess.during(request)
       this.okCount++
-      trace.note('ok', this.process, 0, 0, shown(answer))
-      return { type: 'ok', answer }
+      trace.record('ok', this.process, 0, 0, shown(response))
+      return { type: 'ok', response }
     } catch (error) {
-      if (error instanceof ClientCrashed) return this.crashed(life)
+      if (error instanceof ClientCrashed) return this.crashed(clientProcess)
       if (!(error instanceof RingKvError)) throw error
-      trace.note('not', this.process, 0, 0, `${error.code} ${error.message}`)
+      trace.record('not', this.process, 0, 0, `${error.code} ${error.message}`)
       assert(error.code !== 'INTERNAL', `${what}: ${error.message}`)
       if (outcomeOfError(error) === 'fail') return { type: 'fail', error }
       const operations = isOutcomeUnknown(error) ? [error.details!] : []
@@ -124,9 +124,9 @@ export class Worker {
    * The next process knows which writes this one started. A transaction may have had several
    * attempts.
    */
-  private crashed(life: ClientLife): Ended<never> {
-    const operations = life.takeBegun()
-    this.world.trace.note('client gone', this.process, operations.length)
+  private crashed(clientProcess: ClientProcess): Ended<never> {
+    const operations = clientProcess.takeStarted()
+    this.world.trace.record('client gone', this.process, operations.length)
     const error = new RingKvError('OUTCOME_UNKNOWN', 'the client crashed')
     return operations.length === 0 ? { type: 'fail', error } : { type: 'info', error, operations }
   }
@@ -148,20 +148,20 @@ export class Worker {
       await this.world.pause(exponential(this.random, 500))
       const options = { timeoutMs: 2_000 }
       const asked = await this.ask('resolve', 2_000, () => this.client.resolve(operation, options))
-      if (asked.type === 'ok') return asked.answer.outcome === 'committed' ? 'ok' : 'fail'
+      if (asked.type === 'ok') return asked.response.outcome === 'committed' ? 'ok' : 'fail'
     }
     return 'info'
   }
 }
 
 /** Retries until the request succeeds. For the final verification, after all faults are healed. */
-export async function insist<Answer>(world: World, ask: () => Promise<Answer>): Promise<Answer> {
+export async function retryUntilOk<Response>(world: World, ask: () => Promise<Response>): Promise<Response> {
   for (;;) {
     try {
       return await ask()
     } catch (error) {
       if (!(error instanceof RingKvError)) throw error
-      world.trace.note('insist', 0, 0, 0, error.message)
+      world.trace.record('insist', 0, 0, 0, error.message)
     }
     await world.pause(INSIST_PAUSE_MS)
   }
@@ -173,8 +173,8 @@ export async function startWorkers(
   count: number,
   firstProcess: number,
 ): Promise<Worker[]> {
-  const lives = await Promise.all(Array.from({ length: count }, () => world.newLife()))
-  return lives.map((life, i) => new Worker(world, life, firstProcess + i))
+  const clientProcesses = await Promise.all(Array.from({ length: count }, () => world.newClientProcess()))
+  return clientProcesses.map((clientProcess, i) => new Worker(world, clientProcess, firstProcess + i))
 }
 
 export function shown(value: unknown): string {
