@@ -1,5 +1,5 @@
 /**
- * Implements `NodeConditions`, the node-wide state that replicas consult, on top of the subsystems.
+ * Implements `SubsystemConditions`, the node-wide state that replicas consult, on top of the subsystems.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'

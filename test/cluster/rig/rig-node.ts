@@ -67,7 +67,7 @@ export class RigNode {
   died: (error: unknown) => void = () => undefined
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
   /**
-   * See `AdmissionOptions.listen`. If undefined, the node joins without an address check, as
+   * See `JoinOptions.listen`. If undefined, the node joins without an address check, as
    * earlier releases do.
    */
   listen: (() => Promise<() => void>) | undefined
