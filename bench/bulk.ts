@@ -11,7 +11,7 @@ import { SeededRandom } from '../src/base/random.ts'
 import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import type { RingKvClient } from '../src/client/index.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { residentMib, cpuSeconds } from './idle-share.ts'
+import { residentMib, cpuSeconds } from './process-usage.ts'
 
 const { values } = parseArgs({
   options: {

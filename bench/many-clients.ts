@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
-import { AdminClient } from '../src/client/api/admin.ts'
+import { AdminClient } from '../src/client/api/admin-client.ts'
 import { RingKv, RingKvError, type RingKvClient } from '../src/client/index.ts'
 
 const SECONDS = Number(process.argv[2] ?? 60)

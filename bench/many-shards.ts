@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Worker } from 'node:worker_threads'
-import { residentMib, cpuSeconds } from './idle-share.ts'
+import { residentMib, cpuSeconds } from './process-usage.ts'
 
 const NODES = [1, 2, 3] as const
 /**

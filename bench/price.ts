@@ -15,7 +15,7 @@ import { Matrix, solve } from 'ml-matrix'
 import { runBlock, type Measure } from './compare/measure.ts'
 import { machineText, table, titleOf } from './compare/report.ts'
 import { startRingKv, type RingKvSystem } from './compare/ringkv.ts'
-import { meanCpuShare, wakeupCount } from './idle-share.ts'
+import { meanCpuShare, wakeupCount } from './process-usage.ts'
 
 const { values } = parseArgs({ options: { seconds: { type: 'string', default: '8' } } })
 const RUN_MS = Number(values.seconds) * 1000

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { AdminClient } from '../src/client/api/admin.ts'
+import { AdminClient } from '../src/client/api/admin-client.ts'
 import { RingKv, type RingKvClient } from '../src/client/index.ts'
 import { duration } from '../src/config/units.ts'
 

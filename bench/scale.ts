@@ -20,11 +20,11 @@ import { SERVER_OPTIONS } from '../src/net/grpc/channel.ts'
 import { Revocations } from '../src/net/grpc/revocations.ts'
 import { GrpcTransport } from '../src/net/peer/grpc-transport.ts'
 import type { MapUpdate, NodeHandlers } from '../src/net/peer/transport.ts'
-import { HeartbeatOutbox } from '../src/server/peers/beat-outbox.ts'
-import { IDLE_HEARTBEATS_MAX } from '../src/server/peers/near-peers.ts'
-import { HEALTHY } from '../src/server/peers/peer-standings.ts'
+import { HeartbeatOutbox } from '../src/server/peers/heartbeat-outbox.ts'
+import { IDLE_HEARTBEATS_MAX } from '../src/server/peers/heartbeat-schedule.ts'
+import { HEALTHY } from '../src/server/peers/peer-health.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { meanCpuShare } from './idle-share.ts'
+import { meanCpuShare } from './process-usage.ts'
 
 const NODES = 1000
 /** Number of nodes that replicate the placement log and send map updates to the others. */

@@ -17,7 +17,7 @@ import { parseArgs } from 'node:util'
 import { SeededRandom } from '../src/base/random.ts'
 import { RingKv, RingKvError, type RingKvClient } from '../src/client/index.ts'
 import { bytes } from '../src/config/units.ts'
-import { peakMib } from './idle-share.ts'
+import { peakMib } from './process-usage.ts'
 
 const { values } = parseArgs({
   options: {

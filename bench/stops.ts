@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../src/cli/kvbench/histogram.ts'
-import { AdminClient } from '../src/client/api/admin.ts'
+import { AdminClient } from '../src/client/api/admin-client.ts'
 import { RingKv } from '../src/client/index.ts'
 
 const NODES = 3

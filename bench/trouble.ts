@@ -13,7 +13,7 @@ import { SeededRandom } from '../src/base/random.ts'
 import { newHistogram, recordMicros } from '../src/cli/kvbench/histogram.ts'
 import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { lagHistogramAt, since, ticksLaterThan, type LagHistogram } from './lateness.ts'
+import { lagHistogramAt, since, ticksLaterThan, type LagHistogram } from './event-loop-lag.ts'
 
 const { values } = parseArgs({
   options: {

@@ -1,5 +1,5 @@
 /** Compares the results of `bench:compare` with the project's performance goals. */
-import { p99Of } from '../lateness.ts'
+import { p99Of } from '../event-loop-lag.ts'
 import type { Block } from './measure.ts'
 import { advantage, spreadOf, table, type WorkloadResults } from './report.ts'
 import type { Workload } from './system.ts'

@@ -5,8 +5,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
-import { peakMib, cpuSeconds, runQueueSeconds } from '../idle-share.ts'
-import { since, type LagHistogram } from '../lateness.ts'
+import { peakMib, cpuSeconds, runQueueSeconds } from '../process-usage.ts'
+import { since, type LagHistogram } from '../event-loop-lag.ts'
 import type { System, Workload } from './system.ts'
 
 export interface Measure {

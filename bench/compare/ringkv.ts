@@ -8,9 +8,9 @@ import { defaultInitialShards } from '../../src/config/initial-shards.ts'
 import { submit } from '../../src/cli/kvbench/runner.ts'
 import type { BenchPlan } from '../../src/cli/kvbench/plan.ts'
 import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
-import { pauseAfterLossMs } from '../../src/client/api/pace.ts'
+import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
 import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
-import { lagHistogramAt } from '../lateness.ts'
+import { lagHistogramAt } from '../event-loop-lag.ts'
 import { KEYS, VALUE_BYTES, type StartOperation, type System, type Workload } from './system.ts'
 
 export interface RingKvSystem extends System {

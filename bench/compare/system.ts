@@ -1,6 +1,6 @@
 /** The interface that `bench:compare` requires of each system under test. */
 import { SeededRandom } from '../../src/base/random.ts'
-import type { LagHistogram } from '../lateness.ts'
+import type { LagHistogram } from '../event-loop-lag.ts'
 
 /** The kvbench workloads used for the comparison. */
 export type Workload = 'put' | 'get' | 'txn' | 'txn2'

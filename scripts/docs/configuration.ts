@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { isRequired, SETTINGS, type SettingEntry } from '../../src/config/names.ts'
 import { shownBytes, shownDuration } from '../../src/config/units.ts'
 import { topologySchema } from '../../src/deploy/topology/schema.ts'
-import { DEFAULT_SETTINGS, settingBounds } from '../../src/placement/settings.ts'
+import { DEFAULT_SETTINGS, settingBounds } from '../../src/placement/state/settings.ts'
 import type { Declarations } from './declarations.ts'
 import { code, fromPlainText, table, type PageBuilder } from './markdown.ts'
 

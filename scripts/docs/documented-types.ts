@@ -1,3 +1,3 @@
 /** The declarations whose doc comments appear in the reference pages; read by declarations.ts. */
 export type * as Sdk from '../../src/client/index.ts'
-export type { Settings as ClusterSettings } from '../../src/placement/settings.ts'
+export type { Settings as ClusterSettings } from '../../src/placement/state/settings.ts'

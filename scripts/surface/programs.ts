@@ -5,13 +5,13 @@ import { z } from 'zod'
 import { ERROR_TABLE, FATAL_EXIT_CODES } from '../../src/base/errors.ts'
 import { buildProgram as buildDeploy } from '../../src/cli/deploy/program.ts'
 import { buildProgram as buildKvbench } from '../../src/cli/kvbench/program.ts'
-import * as exit from '../../src/cli/kvctl/exit.ts'
+import * as exit from '../../src/cli/kvctl/common/exit.ts'
 import { buildProgram as buildKvctl } from '../../src/cli/kvctl/program.ts'
 import { buildProgram as buildKvd } from '../../src/cli/kvd/program.ts'
 import { SETTINGS } from '../../src/config/names.ts'
 import { topologySchema } from '../../src/deploy/topology/schema.ts'
 import { Metrics, type NodeMeasures, type ProcessCounters } from '../../src/metrics/definitions.ts'
-import { DEFAULT_SETTINGS } from '../../src/placement/settings.ts'
+import { DEFAULT_SETTINGS } from '../../src/placement/state/settings.ts'
 
 export async function programs(): Promise<Command[]> {
   // The programs are never run, so a stub environment is enough.

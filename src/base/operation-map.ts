@@ -3,7 +3,7 @@
  * for every command, and building the `operationKey` string costs ten times as much as the two
  * lookups.
  */
-import { HighChurnMap } from './busy-map.ts'
+import { HighChurnMap } from './high-churn-map.ts'
 import type { OperationId } from './ids.ts'
 
 export class OperationMap<Value> {

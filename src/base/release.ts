@@ -25,7 +25,7 @@ export interface ClusterVersion {
   readonly idBinding?: IdBinding
 }
 
-/** Which operation ids a secure cluster binds to users (src/placement/id-binding.ts). */
+/** Which operation ids a secure cluster binds to users (src/placement/commands/id-binding.ts). */
 export interface IdBinding {
   /** Timestamp. Ids that expire at or before it are not bound. */
   readonly cutoff: number

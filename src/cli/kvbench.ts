@@ -14,9 +14,9 @@ import {
 import { fillKeys } from './kvbench/runner.ts'
 import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
-import { CliError, EXIT_FAILED } from './kvctl/exit.ts'
-import { reportFailure } from './kvctl/failure.ts'
-import { ProgressLine, renderProgress } from './kvctl/progress.ts'
+import { CliError, EXIT_FAILED } from './kvctl/common/exit.ts'
+import { reportFailure } from './kvctl/common/failure.ts'
+import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
 
 async function fill(plan: BenchPlan): Promise<void> {
   let rows = 0

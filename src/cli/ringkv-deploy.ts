@@ -2,7 +2,7 @@
 /** `ringkv-deploy`: installs and manages a cluster over SSH. */
 import { userInfo } from 'node:os'
 import { buildProgram } from './deploy/program.ts'
-import { reportFailure } from './kvctl/failure.ts'
+import { reportFailure } from './kvctl/common/failure.ts'
 
 const program = buildProgram({
   isTerminal: process.stdout.isTTY,

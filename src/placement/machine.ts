@@ -12,13 +12,13 @@ import { assert, unreachable } from '../base/assert.ts'
 import { MalformedBytes } from '../base/bytes.ts'
 import type { KeyspaceId, NodeId, Timestamp } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
-import { changeAccess } from './apply-access.ts'
-import { bootstrap, createInitialShards, setSettings } from './apply-cluster.ts'
-import { finalizeMembership } from './apply-group.ts'
-import { releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './apply-holds.ts'
-import { alterKeyspace, createKeyspace, dropKeyspace, evaluateQuota } from './apply-keyspaces.ts'
-import { abandonShard, replaceLostShard } from './apply-lost-shards.ts'
-import { activeMaintenance, setMaintenance } from './apply-maintenance.ts'
+import { changeAccess } from './commands/apply-access.ts'
+import { bootstrap, createInitialShards, setSettings } from './commands/apply-cluster.ts'
+import { finalizeMembership } from './commands/apply-group.ts'
+import { releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './commands/apply-protected-timestamps.ts'
+import { alterKeyspace, createKeyspace, dropKeyspace, evaluateQuota } from './commands/apply-keyspaces.ts'
+import { abandonShard, replaceLostShard } from './commands/apply-lost-shards.ts'
+import { activeMaintenance, setMaintenance } from './commands/apply-maintenance.ts'
 import {
   registerNode,
   registrationRejection,
@@ -26,20 +26,20 @@ import {
   setNodeIntent,
   setNodeLiveness,
   type RegisterNode,
-} from './apply-nodes.ts'
-import { addOperator, advance, cancel, updateDescriptors } from './apply-shards.ts'
-import { addTask, endTask } from './apply-tasks.ts'
-import { ChangeLog } from './change-log.ts'
-import { setClusterVersion } from './cluster-version.ts'
-import { bindOperationIds } from './id-binding.ts'
-import { commandProblem } from './command-check.ts'
-import type { PlacementCommand, PlacementRejection, PlacementReply } from './command.ts'
-import { parseRecord, requireVersion } from './command.ts'
-import { snapshotProblem } from './delta-check.ts'
-import type { Maintenance } from './decide/observations.ts'
-import { startRecoveryEpoch, counterJump } from './era.ts'
-import { upgradeSnapshot } from './format-1.ts'
-import type { Operator } from './operator.ts'
+} from './commands/apply-nodes.ts'
+import { addOperator, advance, cancel, updateDescriptors } from './commands/apply-shards.ts'
+import { addTask, endTask } from './commands/apply-tasks.ts'
+import { ChangeLog } from './map/change-log.ts'
+import { setClusterVersion } from './commands/cluster-version.ts'
+import { bindOperationIds } from './commands/id-binding.ts'
+import { commandProblem } from './commands/command-check.ts'
+import type { PlacementCommand, PlacementRejection, PlacementReply } from './commands/command.ts'
+import { parseRecord, requireVersion } from './commands/command.ts'
+import { snapshotProblem } from './map/delta-check.ts'
+import type { Maintenance } from './scheduler/observations.ts'
+import { startRecoveryEpoch, counterJump } from './state/recovery-epoch.ts'
+import { upgradeSnapshot } from './state/format-1.ts'
+import type { Operator } from './state/operator.ts'
 import type {
   ClusterRecord,
   EntityChanges,
@@ -47,11 +47,11 @@ import type {
   Outcome,
   PlacementState,
   EncryptedPacket,
-} from './state.ts'
-import { reject } from './state.ts'
-import type { Task } from './task.ts'
-import { ClusterView } from './view.ts'
-import type { MapDelta } from './view.ts'
+} from './state/placement-state.ts'
+import { reject } from './state/placement-state.ts'
+import type { Task } from './state/task.ts'
+import { ClusterView } from './map/cluster-view.ts'
+import type { MapDelta } from './map/cluster-view.ts'
 
 const SNAPSHOT_VERSION = 3
 

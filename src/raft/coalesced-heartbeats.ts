@@ -8,7 +8,7 @@
  * replica) the functions return false, and the caller passes the equivalent `Message` to `step`.
  */
 import type { ReplicaId } from '../base/ids.ts'
-import { acceptHeartbeat } from './accept.ts'
+import { acceptHeartbeat } from './leader-messages.ts'
 import { handleHeartbeatResponse } from './leader.ts'
 import { heartbeatCommit } from './replication.ts'
 import type { RaftState } from './state.ts'

@@ -25,7 +25,7 @@ import type { ReplicaId } from '../base/ids.ts'
 import { hexId } from './describe.ts'
 import { allVoters, isVoter } from './membership.ts'
 import { message, NONE, type Message, type MessageType } from './messages.ts'
-import { stopWaitingForSuccessor } from './rest.ts'
+import { stopWaitingForSuccessor } from './hibernation.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
 import type { RaftState } from './state.ts'
 

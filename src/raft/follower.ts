@@ -2,7 +2,7 @@
  * The follower role: accepts messages from the current leader, and forwards leader-only requests to
  * it.
  */
-import { handleAppend, handleHeartbeat, handleSnapshot } from './accept.ts'
+import { handleAppend, handleHeartbeat, handleSnapshot } from './leader-messages.ts'
 import { hexId } from './describe.ts'
 import { startElection } from './election.ts'
 import { message, NONE, type Message } from './messages.ts'

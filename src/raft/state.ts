@@ -8,7 +8,7 @@
  * including those that a replica sends to itself (Raft, figure 2: "persistent state … updated on
  * stable storage before responding").
  */
-import { LazyMap } from '../base/rare-map.ts'
+import { LazyMap } from '../base/lazy-map.ts'
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import type { RaftConfig } from './config.ts'

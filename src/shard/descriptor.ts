@@ -14,7 +14,7 @@
 import { assert } from '../base/assert.ts'
 import type { NodeId, ReplicaId, ShardId, Token } from '../base/ids.ts'
 import { TOKEN_END } from '../base/ids.ts'
-import { describeValue } from '../base/shown.ts'
+import { describeValue } from '../base/describe-value.ts'
 
 /** Half-open token range `[start, end)`; `end` goes up to 2^32, so that ranges never wrap. */
 export interface TokenRange {

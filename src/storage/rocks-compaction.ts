@@ -5,7 +5,7 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
-import type { BlobDatabase, BlobFile } from './blob-space.ts'
+import type { BlobDatabase, BlobFile } from './blob-gc.ts'
 import { nodeFileSystem } from './node-files.ts'
 import type { CallGate } from './rocks-call-gate.ts'
 

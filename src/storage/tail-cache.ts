@@ -9,7 +9,7 @@
  */
 import { assert } from '../base/assert.ts'
 import type { Entry } from '../raft/messages.ts'
-import { SlabAllocator, type Slab } from './dense-bytes.ts'
+import { SlabAllocator, type Slab } from './slab-allocator.ts'
 
 /** Estimated bytes per entry in addition to its data: its objects and its array slots. */
 const ENTRY_OVERHEAD_BYTES = 256

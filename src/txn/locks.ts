@@ -11,8 +11,8 @@
  * applied. The locks in one table never conflict, because apply accepts a prepare only if no lock
  * blocks it.
  */
-import { HighChurnMap } from '../base/busy-map.ts'
-import { LazyMap } from '../base/rare-map.ts'
+import { HighChurnMap } from '../base/high-churn-map.ts'
+import { LazyMap } from '../base/lazy-map.ts'
 import { assert } from '../base/assert.ts'
 import {
   operationKey,

@@ -3,7 +3,7 @@
  * their locks. A record is a durable yes vote. It never expires and is kept until the outcome is
  * known, because the client may already have been told that the transaction committed.
  */
-import { HighChurnMap } from '../base/busy-map.ts'
+import { HighChurnMap } from '../base/high-churn-map.ts'
 import { assert } from '../base/assert.ts'
 import { operationKey, type OperationId, type Timestamp } from '../base/ids.ts'
 import { OperationMap } from '../base/operation-map.ts'

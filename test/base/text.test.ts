@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { redacted } from '../../src/base/redacted.ts'
-import { describeValue } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/describe-value.ts'
 import { textPrefix, truncated, wellFormed } from '../../src/base/text.ts'
 import { userNameProblem } from '../../src/base/user-name.ts'
 

@@ -2,7 +2,7 @@
  * Pairs recorded events into requests. A request starts with `invoke`, and completes with a known
  * outcome (`ok`, `fail`) or an unknown one (`info`).
  */
-import { describeValue } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/describe-value.ts'
 import { HistoryError, type Process } from './history.ts'
 
 export const EVENT_TYPES = ['invoke', 'ok', 'fail', 'info'] as const

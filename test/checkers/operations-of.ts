@@ -1,5 +1,5 @@
 /** Converts recorded requests into the operations of each single-key model. */
-import { describeValue } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/describe-value.ts'
 import { badEvent, keyOf, type HistoryEvent, type Request } from './events.ts'
 import type { Operation, Outcome } from './history.ts'
 import type { RegisterResponse, RegisterCall, RegisterValue } from './register-model.ts'

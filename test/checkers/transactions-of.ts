@@ -4,7 +4,7 @@
  * invocation; in a completion, `null` is the empty list.
  */
 import { z } from 'zod'
-import { describeValue } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/describe-value.ts'
 import { badEvent, type HistoryEvent, type Request } from './events.ts'
 import { HistoryError, type Element, type ListStep, type ListTransaction } from './history.ts'
 

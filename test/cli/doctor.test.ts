@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { findingsOf, printFindings } from '../../src/cli/kvctl/doctor-command.ts'
+import { findingsOf, printFindings } from '../../src/cli/kvctl/doctor/doctor-command.ts'
 import type { Cluster } from '../../src/cli/kvctl/doctor/finding.ts'
-import { Output } from '../../src/cli/kvctl/output.ts'
+import { Output } from '../../src/cli/kvctl/output/output.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
 const HEALTHY: Cluster = { status: STATUS, nodes: NODES, shards: SHARDS }

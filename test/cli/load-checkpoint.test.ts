@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { timestamp } from '../../src/base/ids.ts'
-import { LoadCheckpoint } from '../../src/cli/kvctl/load-checkpoint.ts'
+import { LoadCheckpoint } from '../../src/cli/kvctl/load/load-checkpoint.ts'
 
 describe('the checkpoint of a load', () => {
   let folder: string

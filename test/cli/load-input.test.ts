@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib'
 import { dryRunTarget } from '../../src/cli/kvctl/load/dry-run.ts'
 import { openInput, type InputOptions } from '../../src/cli/kvctl/load/input.ts'
 import { RECORD_BYTES_MAX } from '../../src/cli/kvctl/load/record.ts'
-import { Output } from '../../src/cli/kvctl/output.ts'
+import { Output } from '../../src/cli/kvctl/output/output.ts'
 import { ENCODINGS } from '../text-variants.ts'
 
 const PAIRS = [

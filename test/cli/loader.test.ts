@@ -4,8 +4,8 @@ import { RingKvError } from '../../src/base/errors.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import { outcomeUnknown, type UnresolvedOperation } from '../../src/client/wire/errors.ts'
 import { lineRecords } from '../../src/cli/kvctl/load/json-records.ts'
-import { Loader, type LoaderOptions } from '../../src/cli/kvctl/loader.ts'
-import { renderProgress } from '../../src/cli/kvctl/progress.ts'
+import { Loader, type LoaderOptions } from '../../src/cli/kvctl/load/loader.ts'
+import { renderProgress } from '../../src/cli/kvctl/output/progress.ts'
 
 interface Put {
   readonly key: string

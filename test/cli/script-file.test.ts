@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import { textOfFile } from '../../src/cli/kvctl/strict-text.ts'
-import { parseScript } from '../../src/cli/kvctl/txn-parser.ts'
+import { textOfFile } from '../../src/cli/kvctl/syntax/strict-text.ts'
+import { parseScript } from '../../src/cli/kvctl/keys/txn-parser.ts'
 import { ENCODINGS } from '../text-variants.ts'
 
 const SCRIPT = 'put grün voilà\nget b\n'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
-import { CliError } from '../../src/cli/kvctl/exit.ts'
-import { checkArguments, textOfBytes } from '../../src/cli/kvctl/strict-text.ts'
+import { CliError } from '../../src/cli/kvctl/common/exit.ts'
+import { checkArguments, textOfBytes } from '../../src/cli/kvctl/syntax/strict-text.ts'
 
 const usage = (pattern: RegExp) => (error: unknown) =>
   error instanceof CliError && error.exitCode === 2 && pattern.test(error.message)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { EXIT_FAILED, exitCodeOf } from '../../src/cli/kvctl/exit.ts'
-import type { Task } from '../../src/cli/kvctl/kinds/task.ts'
-import type { CliSession } from '../../src/cli/kvctl/session.ts'
-import { waitForTask } from '../../src/cli/kvctl/task-wait.ts'
+import { EXIT_FAILED, exitCodeOf } from '../../src/cli/kvctl/common/exit.ts'
+import type { Task } from '../../src/cli/kvctl/layouts/task.ts'
+import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
+import { waitForTask } from '../../src/cli/kvctl/tasks/task-wait.ts'
 
 function waitFor(task: Task): Promise<Task> {
   const admin = { listTasks: () => Promise.resolve([{ id: 1, ...task }]) }

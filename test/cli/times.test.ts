@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { formatTimestamp, parseMoment, parseTime } from '../../src/cli/kvctl/times.ts'
+import { formatTimestamp, parseMoment, parseTime } from '../../src/cli/kvctl/syntax/times.ts'
 
 const NOW = 1_795_396_875_064_000
 

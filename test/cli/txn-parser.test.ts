@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { keyBytes } from '../../src/base/ids.ts'
-import { CliError } from '../../src/cli/kvctl/exit.ts'
-import { nameOfKey } from '../../src/cli/kvctl/key-names.ts'
+import { CliError } from '../../src/cli/kvctl/common/exit.ts'
+import { nameOfKey } from '../../src/cli/kvctl/syntax/key-names.ts'
 import { quotedWord } from '../../src/base/hints.ts'
-import { splitWords } from '../../src/cli/kvctl/shell-words.ts'
-import { parseCondition, parseOperation, parseScript } from '../../src/cli/kvctl/txn-parser.ts'
+import { splitWords } from '../../src/cli/kvctl/keys/shell-words.ts'
+import { parseCondition, parseOperation, parseScript } from '../../src/cli/kvctl/keys/txn-parser.ts'
 import { toKey } from '../../src/client/wire/keys.ts'
 
 const usage = (pattern: RegExp) => (error: unknown) =>

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { jsonOfKey, parseExactJson } from '../../src/cli/kvctl/exact-json.ts'
-import { CliError } from '../../src/cli/kvctl/exit.ts'
+import { jsonOfKey, parseExactJson } from '../../src/cli/kvctl/syntax/exact-json.ts'
+import { CliError } from '../../src/cli/kvctl/common/exit.ts'
 import { parseLoadLine } from '../../src/cli/kvctl/load/json-records.ts'
-import { dumpRow } from '../../src/cli/kvctl/scan-command.ts'
+import { dumpRow } from '../../src/cli/kvctl/keys/scan-command.ts'
 import {
   displayValue,
   jsonOfValue,
@@ -12,10 +12,10 @@ import {
   plainValue,
   rawValue,
   valueOfJson,
-} from '../../src/cli/kvctl/values.ts'
+} from '../../src/cli/kvctl/syntax/values.ts'
 import type { Value } from '../../src/client/wire/values.ts'
 import { keyOfBytes, keyText } from '../../src/base/ids.ts'
-import { formatBytes, formatSeconds, parseDuration } from '../../src/cli/kvctl/units.ts'
+import { formatBytes, formatSeconds, parseDuration } from '../../src/cli/kvctl/syntax/units.ts'
 
 const scalar = fc.oneof(
   fc.string({ unit: 'grapheme' }),

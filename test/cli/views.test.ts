@@ -7,10 +7,10 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { RingKvError } from '../../src/base/errors.ts'
-import { CliError, exitCodeOf } from '../../src/cli/kvctl/exit.ts'
-import { FORMATS, Output, type Format } from '../../src/cli/kvctl/output.ts'
+import { CliError, exitCodeOf } from '../../src/cli/kvctl/common/exit.ts'
+import { FORMATS, Output, type Format } from '../../src/cli/kvctl/output/output.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
-import { watchView } from '../../src/cli/kvctl/view.ts'
+import { watchView } from '../../src/cli/kvctl/output/view.ts'
 import { serveFixture } from './admin-fixture.ts'
 
 const COMMANDS = [

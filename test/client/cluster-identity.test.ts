@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js'
-import { AdminClient } from '../../src/client/api/admin.ts'
+import { AdminClient } from '../../src/client/api/admin-client.ts'
 import { connect } from '../../src/client/api/connect.ts'
 import { ClusterPin } from '../../src/client/dispatch/cluster-pin.ts'
 import { OfflineSession } from '../../src/client/offline/offline-session.ts'

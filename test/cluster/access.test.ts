@@ -5,7 +5,7 @@ import { RELEASE } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { finalizeVersion } from '../../src/server/admin/cluster-version.ts'
 import { readToken } from '../../src/security/access-token.ts'
-import type { AccessDenial } from '../../src/server/access/refusals.ts'
+import type { AccessDenial } from '../../src/server/access/access-denials.ts'
 import {
   addRole,
   addUser,

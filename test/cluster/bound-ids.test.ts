@@ -8,7 +8,7 @@ import { RELEASE, releaseOf } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
 import { addUser } from '../../src/server/admin/users.ts'
-import { VersionReconciler } from '../../src/server/control/version-care.ts'
+import { VersionReconciler } from '../../src/server/control/version-reconciler.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 

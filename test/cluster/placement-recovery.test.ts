@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId, type ShardId } from '../../src/base/ids.ts'
-import { recoveryEpochOf } from '../../src/placement/era.ts'
+import { recoveryEpochOf } from '../../src/placement/state/recovery-epoch.ts'
 import type { ReplicaPlace } from '../../src/shard/descriptor.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { FatalError } from '../../src/base/errors.ts'
 import type { Settings } from '../../src/config/load.ts'
-import { recoveryEpochOf } from '../../src/placement/era.ts'
+import { recoveryEpochOf } from '../../src/placement/state/recovery-epoch.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 import { RigOperator } from './rig/rig-operator.ts'

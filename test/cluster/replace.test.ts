@@ -1,7 +1,7 @@
 /** Moving a replica to another node while the shard serves requests. */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId, type ShardId } from '../../src/base/ids.ts'
-import type { Operator, OperatorReason } from '../../src/placement/operator.ts'
+import type { Operator, OperatorReason } from '../../src/placement/state/operator.ts'
 import { replicaOn, type Descriptor, type ReplicaPlace } from '../../src/shard/descriptor.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 

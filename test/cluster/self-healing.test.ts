@@ -1,7 +1,7 @@
 /** Automatic replica repair and placement, without administrator commands. */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId } from '../../src/base/ids.ts'
-import type { PlacementCommand } from '../../src/placement/command.ts'
+import type { PlacementCommand } from '../../src/placement/commands/command.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 

@@ -1,7 +1,7 @@
 /** A move task is `done` if and only if its moves happened. */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId } from '../../src/base/ids.ts'
-import type { Task, TaskMove } from '../../src/placement/task.ts'
+import type { Task, TaskMove } from '../../src/placement/state/task.ts'
 import { proposeTask } from '../../src/server/admin/propose.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 

@@ -6,7 +6,7 @@ import { decodeText } from '../../src/base/text-encoding.ts'
 import { resolveConfig, settingsOfFile } from '../../src/config/load.ts'
 import { fileWithVersion } from '../../src/deploy/topology/edit.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
-import { profileProblem } from '../../src/placement/nodes.ts'
+import { profileProblem } from '../../src/placement/state/nodes.ts'
 import { ENCODINGS } from '../text-variants.ts'
 
 const BASE = 'nodeId: 1\nmembers: [1=127.0.0.1:7401]\ninsecure: true\n'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { Facts } from '../../src/deploy/check/facts.ts'
-import { evaluateHost, evaluateReachability } from '../../src/deploy/check/judge.ts'
+import { evaluateHost, evaluateReachability } from '../../src/deploy/check/evaluate.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
 
 const TOPOLOGY = readTopology(

@@ -1,6 +1,6 @@
 /** Tests authentication and role-based access control (RBAC) through kvctl and the SDK. */
 import assert from 'node:assert/strict'
-import { AdminClient } from '../../src/client/api/admin.ts'
+import { AdminClient } from '../../src/client/api/admin-client.ts'
 import type { LoginOptions } from '../../src/client/api/login-options.ts'
 import { RingKv } from '../../src/client/index.ts'
 import { signToken } from '../../src/security/access-token.ts'

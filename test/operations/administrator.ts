@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { EXIT_OK } from '../../src/cli/kvctl/exit.ts'
+import { EXIT_OK } from '../../src/cli/kvctl/common/exit.ts'
 import { Child } from '../e2e/harness/child.ts'
 import type { Hosts } from '../e2e/harness/hosts.ts'
 import { deployProgram, kvctlProgram } from '../e2e/harness/program.ts'

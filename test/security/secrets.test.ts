@@ -6,7 +6,7 @@ import { resolveConfig, settingsOfEnvironment, settingsOfFlags } from '../../src
 import { printedConfig, printedConfigJson } from '../../src/config/print.ts'
 import { encodeToken, newSecret } from '../../src/security/invitation.ts'
 import { openAuditLog } from '../../src/server/process/audit-log.ts'
-import { openTransportSecurity } from '../../src/server/process/links.ts'
+import { openTransportSecurity } from '../../src/server/process/transport-security.ts'
 import { CertificateSandbox, DAY_MS } from './support.ts'
 
 describe('the private key of a node', () => {

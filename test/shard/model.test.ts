@@ -15,7 +15,7 @@ import type { CommandReply } from '../../src/shard/messages/request.ts'
 import type { PrepareRecord } from '../../src/txn/types.ts'
 import { assertPointersMatch } from './pointers.ts'
 import { ReferenceModel, type ModelCommand, type ModelWrite } from './reference-model.ts'
-import { ResolvedDigests } from './settled-digests.ts'
+import { ResolvedDigests } from './resolved-digests.ts'
 import {
   abort,
   commit,

@@ -22,7 +22,7 @@ import {
   TestShard,
   write,
 } from './replica.ts'
-import { digestOf } from './settled-digests.ts'
+import { digestOf } from './resolved-digests.ts'
 
 const START: KeyPlace = { token: 0, key: '' as Key }
 

@@ -11,7 +11,7 @@ import { FatalError, RingKvError, type FatalKind } from '../../src/base/errors.t
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ShardId } from '../../src/base/ids.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import type { PlacementCommand } from '../../src/placement/command.ts'
+import type { PlacementCommand } from '../../src/placement/commands/command.ts'
 import { drainNode, undrainNode } from '../../src/server/admin/node-tasks.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'

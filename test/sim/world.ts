@@ -9,7 +9,7 @@ import { Client } from '../../src/client/api/client.ts'
 import { resolveConnectOptions } from '../../src/client/api/options.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { NodeTime } from '../cluster/rig/rig-time.ts'
-import { ClientProcess, RecordingDispatcher } from './client-life.ts'
+import { ClientProcess, RecordingDispatcher } from './client-process.ts'
 import { SimSession, type SessionHost } from './session.ts'
 import type { Trace } from './trace.ts'
 

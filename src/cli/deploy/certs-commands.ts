@@ -1,13 +1,13 @@
 /** `ringkv-deploy certs`: lists, renews and rotates mTLS certificates without restarting nodes. */
 import type { Command } from 'commander'
-import { awaitPresented } from '../../deploy/certificates/shown.ts'
+import { awaitPresented } from '../../deploy/certificates/await-presented.ts'
 import { planCertificates, type CertificateOf } from '../../deploy/plan/certificate-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
 import { nextStep, rotateAuthority, type RotationStep } from '../../deploy/plan/rotate-authority.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
-import { usageError } from '../kvctl/exit.ts'
-import { certificatesAt } from '../kvctl/kinds/certificate.ts'
+import { usageError } from '../kvctl/common/exit.ts'
+import { certificatesAt } from '../kvctl/layouts/certificate.ts'
 import {
   withChanges,
   withHosts,

@@ -1,9 +1,9 @@
 /** `ringkv-deploy check`: preflight checks of the hosts. */
 import type { Command } from 'commander'
 import { checkHosts } from '../../deploy/check/run.ts'
-import { planFixes } from '../../deploy/plan/mend-plan.ts'
-import { CliError, EXIT_UNHEALTHY } from '../kvctl/exit.ts'
-import { FINDINGS } from './kinds.ts'
+import { planFixes } from '../../deploy/plan/fix-plan.ts'
+import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
+import { FINDINGS } from './layouts.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
 interface Flags {

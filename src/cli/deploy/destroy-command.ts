@@ -2,8 +2,8 @@
 import type { Command } from 'commander'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import { prompt } from '../kvctl/ask.ts'
-import { CliError, EXIT_CONFLICT } from '../kvctl/exit.ts'
+import { prompt } from '../kvctl/common/prompt.ts'
+import { CliError, EXIT_CONFLICT } from '../kvctl/common/exit.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
 export function addDestroyCommand(program: Command, environment: Environment): void {

@@ -2,7 +2,7 @@
  * `ringkv-deploy rolling-restart`: restarts nodes one at a time while the cluster stays available.
  */
 import type { Command } from 'commander'
-import { parseDuration } from '../kvctl/units.ts'
+import { parseDuration } from '../kvctl/syntax/units.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
 

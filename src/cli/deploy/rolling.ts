@@ -1,7 +1,7 @@
 /** The resumable rolling restart behind `rolling-restart`, `config`, `upgrade` and `resume`. */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
-import type { AdminClient } from '../../client/api/admin.ts'
+import type { AdminClient } from '../../client/api/admin-client.ts'
 import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type HostState } from '../../deploy/plan/host-state.ts'
@@ -13,7 +13,7 @@ import { supersede, ProgressFile, type Progress } from '../../deploy/rolling/pro
 import { roll, RollError } from '../../deploy/rolling/roll.ts'
 import { fileWithVersion } from '../../deploy/topology/edit.ts'
 import { nodesOf, type Host, type Node } from '../../deploy/topology/topology.ts'
-import { CliError, EXIT_UNHEALTHY } from '../kvctl/exit.ts'
+import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
 import { endUpgrade, pinVersion } from './cluster-version.ts'
 import { packageIn, packageName } from './package-file.ts'
 import type { DeploySession } from './session.ts'

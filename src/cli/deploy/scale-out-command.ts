@@ -2,9 +2,9 @@
 import type { Command } from 'commander'
 import { awaitBalance } from '../../deploy/cluster/waiting.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
-import { parseDuration } from '../kvctl/units.ts'
+import { parseDuration } from '../kvctl/syntax/units.ts'
 import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
-import { runPreflight, withPreflight, type PreflightFlags } from './fitness.ts'
+import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
 import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 

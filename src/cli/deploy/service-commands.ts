@@ -6,8 +6,8 @@ import { printableLines } from '../../base/printable.ts'
 import { serviceStep } from '../../deploy/plan/deploy-plan.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Script } from '../../deploy/remote/script.ts'
-import { CliError, EXIT_FAILED } from '../kvctl/exit.ts'
-import { parseCount } from '../kvctl/units.ts'
+import { CliError, EXIT_FAILED } from '../kvctl/common/exit.ts'
+import { parseCount } from '../kvctl/syntax/units.ts'
 import { logLineText, readLogLine } from './log-line.ts'
 import {
   withChanges,

@@ -9,7 +9,7 @@ import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { Hints } from '../../base/hints.ts'
 import { quoted } from '../../base/printable.ts'
 import { decodeText } from '../../base/text-encoding.ts'
-import { AdminClient } from '../../client/api/admin.ts'
+import { AdminClient } from '../../client/api/admin-client.ts'
 import { CertificateFolder } from '../../deploy/certificates/folder.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
 import { ExecutionError, execute } from '../../deploy/plan/execute.ts'
@@ -25,13 +25,13 @@ import {
   EXIT_INTERRUPTED,
   EXIT_NOT_FOUND,
   usageError,
-} from '../kvctl/exit.ts'
-import { kvctlHints } from '../kvctl/hints.ts'
-import { FORMATS, Output, parseFormat, type Write } from '../kvctl/output.ts'
-import { parseCount } from '../kvctl/units.ts'
+} from '../kvctl/common/exit.ts'
+import { kvctlHints } from '../kvctl/common/hints.ts'
+import { FORMATS, Output, parseFormat, type Write } from '../kvctl/output/output.ts'
+import { parseCount } from '../kvctl/syntax/units.ts'
 import { Audit } from './audit.ts'
-import { STEPS, type ShownStep } from './kinds.ts'
-import { SavedLockToken } from './left-lock.ts'
+import { STEPS, type ShownStep } from './layouts.ts'
+import { SavedLockToken } from './saved-lock-token.ts'
 
 /** Every step is idempotent, and therefore every command. */
 const RETRY_ADVICE = 'completed steps are kept; fix the errors and run the command again'

@@ -2,9 +2,9 @@
 import type { Command } from 'commander'
 import { inspectScript, readHostState } from '../../deploy/plan/host-state.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
-import { CliError, EXIT_UNHEALTHY } from '../kvctl/exit.ts'
-import { stateText, type Node } from '../kvctl/kinds/node.ts'
-import { NODE_STATES, type NodeStatus } from './kinds.ts'
+import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
+import { stateText, type Node } from '../kvctl/layouts/node.ts'
+import { NODE_STATES, type NodeStatus } from './layouts.ts'
 import { withHosts, withSession, type DeploySession, type Environment } from './session.ts'
 
 export function addStatusCommand(program: Command, environment: Environment): void {

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { dirname, sep } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
-import { usageError } from '../kvctl/exit.ts'
+import { usageError } from '../kvctl/common/exit.ts'
 import { mergeHistograms } from './histogram.ts'
 import type { BenchPlan, BenchResult } from './plan.ts'
 

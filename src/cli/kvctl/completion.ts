@@ -3,8 +3,8 @@
  * scripts query the cluster for ids and names on demand.
  */
 import { Argument, type Command } from 'commander'
-import { FORMATS } from './output.ts'
-import type { Environment, RunCommand } from './session.ts'
+import { FORMATS } from './output/output.ts'
+import type { Environment, RunCommand } from './common/session.ts'
 
 /** Timeout for querying the cluster. It is short because the user is waiting at the prompt. */
 const QUERY_TIMEOUT = '1s'

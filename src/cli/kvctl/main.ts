@@ -1,14 +1,14 @@
 /** The entry point of kvctl: runs the requested command, prints errors and sets the exit code. */
 import type { Command } from 'commander'
 import { VERSION } from '../../base/version.ts'
-import { prompt } from './ask.ts'
-import { configuredUser } from './configured-user.ts'
-import { EXIT_FAILED, EXIT_OK } from './exit.ts'
-import { reportFailure } from './failure.ts'
-import { kvctlHints } from './hints.ts'
+import { prompt } from './common/prompt.ts'
+import { configuredUser } from './security/configured-user.ts'
+import { EXIT_FAILED, EXIT_OK } from './common/exit.ts'
+import { reportFailure } from './common/failure.ts'
+import { kvctlHints } from './common/hints.ts'
 import { buildProgram } from './program.ts'
-import { standardOutput } from './standard-output.ts'
-import { checkArguments } from './strict-text.ts'
+import { standardOutput } from './output/standard-output.ts'
+import { checkArguments } from './syntax/strict-text.ts'
 
 export async function main(): Promise<void> {
   // A closed pipe (`kvctl scan | head`) is not a failure, but a full disk is.

@@ -13,7 +13,7 @@ import {
 import { SETTINGS } from '../../config/names.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
-import { StartCancelled } from '../../server/membership/admission.ts'
+import { StartCancelled } from '../../server/membership/join.ts'
 import { startHeapTuning } from '../../server/process/collector.ts'
 import { FORMATS } from '../../server/process/formats.ts'
 import { standardErrorOutput } from '../../server/process/log-output.ts'

@@ -4,7 +4,7 @@ import { encodePartition } from '../../net/wire/partition-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
 import { decodePartitionRule } from '../dispatch/routes.ts'
-import type { AdminClient } from './admin.ts'
+import type { AdminClient } from './admin-client.ts'
 import { KnownKeys } from './known-keys.ts'
 import { checkUnsigned, encodePolicy, invalid, readTime } from './options.ts'
 

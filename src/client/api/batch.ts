@@ -4,7 +4,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
-import type { ClientCore } from './core.ts'
+import type { ClientCore } from './client-core.ts'
 import { KnownKeys, PUT_KEYS } from './known-keys.ts'
 import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../wire/entries.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'

@@ -1,7 +1,7 @@
 /** Reads a key's entries from the conflict log of its shard. */
 import { keyBytes } from '../../base/ids.ts'
 import { decodeLogged, type LoggedConflict } from '../wire/conflicts.ts'
-import type { ClientCore } from './core.ts'
+import type { ClientCore } from './client-core.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { checkUnsigned, invalid, type KeyspaceOptions } from './options.ts'
 

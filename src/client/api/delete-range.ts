@@ -5,7 +5,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { ClientCore } from './core.ts'
+import type { ClientCore } from './client-core.ts'
 import { boundsOf, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import type { KeyspaceOptions } from './options.ts'
 import { scan } from './scan.ts'

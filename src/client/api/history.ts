@@ -1,7 +1,7 @@
 /** Reads the retained MVCC versions of a key, page by page. */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
-import type { ClientCore } from './core.ts'
+import type { ClientCore } from './client-core.ts'
 import type { WireResponse } from '../dispatch/session.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { invalid, readTime, type KeyspaceOptions } from './options.ts'

@@ -7,7 +7,7 @@
 import { closestMatch } from 'leven'
 import { RingKvError } from '../../base/errors.ts'
 import { quoted } from '../../base/printable.ts'
-import { describeValue } from '../../base/shown.ts'
+import { describeValue } from '../../base/describe-value.ts'
 
 /** The keys of any alternative of a union. */
 type KeyOf<Shape> = Shape extends unknown ? keyof Shape & string : never

@@ -4,7 +4,7 @@
  * has the same semantics everywhere.
  */
 import { keyBytes, type Key } from '../../base/ids.ts'
-import { describeValue } from '../../base/shown.ts'
+import { describeValue } from '../../base/describe-value.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import type { OperationKey } from '../wire/errors.ts'

@@ -6,7 +6,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
-import type { ClientCore } from './core.ts'
+import type { ClientCore } from './client-core.ts'
 import { formatOperationId, type UnresolvedOperation } from '../wire/errors.ts'
 
 /** The result of `resolve`. */

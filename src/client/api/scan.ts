@@ -6,7 +6,7 @@
 import type { Key } from '../../base/ids.ts'
 import { keyBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { ClientCore, Invocation } from './core.ts'
+import type { ClientCore, Invocation } from './client-core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../wire/entries.ts'
 import { toKey, toKeyBound, type KeyInput } from '../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'

@@ -7,7 +7,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { ClientCore } from './core.ts'
+import type { ClientCore } from './client-core.ts'
 import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../wire/entries.ts'
 import {
   isOutcomeUnknown,
@@ -25,7 +25,7 @@ import {
 } from './operations.ts'
 import type { CallOptions } from './options.ts'
 import type { WireResponse } from '../dispatch/session.ts'
-import { pauseAfterLossMs } from './pace.ts'
+import { pauseAfterLossMs } from './transaction-backoff.ts'
 import { resolveOperation, type Resolution } from './resolve.ts'
 import { Transaction } from './transaction.ts'
 

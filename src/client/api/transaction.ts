@@ -8,7 +8,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString, keyText, type Key } from '../../base/ids.ts'
 import { partitionOf, type PartitionRule } from '../../base/token.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { ClientCore } from './core.ts'
+import type { ClientCore } from './client-core.ts'
 import {
   decodeKeyedRow,
   decodeRow,

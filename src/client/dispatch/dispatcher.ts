@@ -24,7 +24,7 @@ import {
   retryAfterMs,
   type RetryAfterDetails,
 } from '../wire/errors.ts'
-import { CallQueues } from './held-calls.ts'
+import { CallQueues } from './call-queues.ts'
 import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type SessionSlot } from './session-pool.ts'

@@ -3,7 +3,7 @@
  */
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { inParts, KEYS_PER_REQUEST } from '../api/batch.ts'
-import type { ClientCore } from '../api/core.ts'
+import type { ClientCore } from '../api/client-core.ts'
 import type { WireRow } from '../wire/entries.ts'
 import type { CallOptions } from '../api/options.ts'
 import { decodeValue, typedValue } from '../wire/values.ts'

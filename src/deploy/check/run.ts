@@ -4,7 +4,7 @@ import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import { nodesOf, type Host, type Topology } from '../topology/topology.ts'
 import { Facts } from './facts.ts'
-import { evaluateHost, evaluateReachability, type Finding } from './judge.ts'
+import { evaluateHost, evaluateReachability, type Finding } from './evaluate.ts'
 
 const CLOCK_PROBES = 5
 

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
-import type { AdminClient } from '../../client/api/admin.ts'
+import type { AdminClient } from '../../client/api/admin-client.ts'
 
 /** The required subset of the Admin client, which tests can fake. */
 export type ClusterAdmin = Pick<

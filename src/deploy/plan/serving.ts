@@ -1,7 +1,7 @@
 /** Waits until a newly started cluster is available. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
-import { AdminClient } from '../../client/api/admin.ts'
+import { AdminClient } from '../../client/api/admin-client.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
 
 const POLL_INTERVAL_MS = 500

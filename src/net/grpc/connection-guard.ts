@@ -12,7 +12,7 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Server, ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
-import { EvictingBudget } from '../../base/shared-room.ts'
+import { EvictingBudget } from '../../base/evicting-budget.ts'
 import { isNodeCertificate } from '../../security/subject.ts'
 import { socketName } from './connection-limiter.ts'
 import {

@@ -5,7 +5,7 @@
  */
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { Scheduler } from '../../base/clock.ts'
-import type { RevokedCertificate } from '../../placement/invitations.ts'
+import type { RevokedCertificate } from '../../placement/state/invitations.ts'
 import { RevokedSet, type CertificateId } from '../../security/certificate-id.ts'
 import { idOfPeer } from './verified-peer.ts'
 

@@ -8,7 +8,7 @@ import type { handleBidiStreamingCall, Server } from '@grpc/grpc-js'
 import type * as reflection from '@grpc/reflection'
 import type * as health from 'grpc-health-check'
 import { wireReader } from '../wire/protobuf.ts'
-import { addLazyService, type AddToServer } from './late-service.ts'
+import { addLazyService, type AddToServer } from './lazy-service.ts'
 
 const load = createRequire(import.meta.url)
 

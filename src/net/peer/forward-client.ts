@@ -18,7 +18,7 @@ import type { NetLog } from '../grpc/net-log.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import type { Identity } from './peer-identity.ts'
 import { encodeMessage, wire } from '../wire/protobuf.ts'
-import { Redialer } from './redialler.ts'
+import { Redialer } from './redialer.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import type { ForwardResponse, ForwardRequest, NodeHandlers } from './transport.ts'
 

@@ -7,7 +7,7 @@
  * stream may be appended to the log at any later time, so its failure sets `maybeLogged`, and the
  * gateway must not report it as failed.
  */
-import { HighChurnMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/high-churn-map.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { ErrorCode } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'

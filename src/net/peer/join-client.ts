@@ -11,7 +11,7 @@ import { dial } from '../grpc/channel.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import { wire } from '../wire/protobuf.ts'
 import { decodeContacts, decodeJoinResponse, encodeContacts, encodeJoin } from './join-codec.ts'
-import { failureOf } from './placement-client.ts'
+import { failureOf } from './peer-rpc-client.ts'
 import type { JoinResponse, JoinRequest } from './transport.ts'
 
 /** Milliseconds; longer than placement waits for an election. */

@@ -10,11 +10,11 @@ import {
   type ServerUnaryCall,
   type ServerWritableStream,
 } from '@grpc/grpc-js'
-import { responseMarginMs } from '../../base/answer-margin.ts'
+import { responseMarginMs } from '../../base/response-margin.ts'
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
-import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/response-size.ts'
 import { encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ClientRequest, type RequestOwner } from './client-request.ts'
 import { REQUEST_BYTES, tooManyOpen, type Reader } from './open-requests.ts'

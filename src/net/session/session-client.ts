@@ -10,7 +10,7 @@
  * A session accepts no requests and reports no frames until its node is known to belong to the
  * expected cluster.
  */
-import { HighChurnMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/high-churn-map.ts'
 import { Metadata, status, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'

@@ -12,17 +12,17 @@
  * an open request, it gets an error response, under its own id if that is usable and otherwise
  * under 0. Only a structurally invalid frame ends the session.
  */
-import { HighChurnMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/high-churn-map.ts'
 import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js'
-import { responseMarginMs } from '../../base/answer-margin.ts'
+import { responseMarginMs } from '../../base/response-margin.ts'
 import type { ByteBudget } from '../../base/byte-budget.ts'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
-import type { EvictingBudget } from '../../base/shared-room.ts'
+import type { EvictingBudget } from '../../base/evicting-budget.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import { REQUEST_BYTES_MAX } from '../grpc/channel.ts'
-import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/response-size.ts'
 import { asRingKvError, encodeError } from '../wire/error-codec.ts'
 import { cutOffCall } from '../grpc/grpc-internals.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'

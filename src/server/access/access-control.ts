@@ -13,20 +13,20 @@ import {
   type AccessRules,
   type PasswordHash,
   type User,
-} from '../../placement/access.ts'
-import { gateProblem } from '../../placement/gates.ts'
-import { UserPermissions } from '../../placement/rights.ts'
-import type { TokenKey } from '../../placement/token-keys.ts'
+} from '../../placement/state/access.ts'
+import { gateProblem } from '../../placement/commands/feature-gates.ts'
+import { UserPermissions } from '../../placement/state/permissions.ts'
+import type { TokenKey } from '../../placement/state/token-keys.ts'
 import { readToken, signToken } from '../../security/access-token.ts'
 import { RevokedSet, type CertificateId } from '../../security/certificate-id.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Certificates } from './certificates.ts'
-import { Authorizer } from './demand.ts'
+import { Authorizer } from './authorizer.ts'
 import { LoginLimiter } from './login-limiter.ts'
 import { Passwords } from './passwords.ts'
-import { AccessDenials } from './refusals.ts'
-import { REQUEST_PERMISSIONS } from './request-rights.ts'
+import { AccessDenials } from './access-denials.ts'
+import { REQUEST_PERMISSIONS } from './request-permissions.ts'
 
 export interface AccessControlOptions {
   readonly cluster: ClusterState

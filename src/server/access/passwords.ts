@@ -6,7 +6,7 @@
  */
 import { timingSafeEqual } from 'node:crypto'
 import { RingKvError } from '../../base/errors.ts'
-import type { PasswordHash } from '../../placement/access.ts'
+import type { PasswordHash } from '../../placement/state/access.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import type { LoginAttempt, LoginLimiter } from './login-limiter.ts'
 

@@ -3,7 +3,7 @@
  * the placement leader's reports, and changes are proposed to the placement group.
  */
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js'
-import { responseMarginMs } from '../../base/answer-margin.ts'
+import { responseMarginMs } from '../../base/response-margin.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
@@ -12,13 +12,13 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 import { UndecodableRequest } from '../../net/wire/request-check.ts'
 import { ADMIN_SERVICE, type Handlers } from '../../net/grpc/services.ts'
-import { isEvictingLeaders, type NodeRecord } from '../../placement/nodes.ts'
+import { isEvictingLeaders, type NodeRecord } from '../../placement/state/nodes.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import { adoptClock, aheadOf, clockOf, wrongClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
 import { clusterProblems } from './cluster-problems.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
-import { listProtectedTimestamps, releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './holds.ts'
+import { listProtectedTimestamps, releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './protected-timestamps.ts'
 import { Invitations } from './invitations.ts'
 import {
   alterKeyspace,

@@ -6,7 +6,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { ClusterClock } from '../peers/agreed-clock.ts'
+import type { ClusterClock } from '../peers/cluster-clock.ts'
 import type { Node } from '../node/node.ts'
 
 export function wrongClocks(time: ClusterClock): wire.ClockFinding.$Properties[] {

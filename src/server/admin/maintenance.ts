@@ -4,7 +4,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { hasLabels, sameLabels } from '../../placement/nodes.ts'
+import { hasLabels, sameLabels } from '../../placement/state/nodes.ts'
 import type { Node } from '../node/node.ts'
 import { proposeWithRetry } from './propose.ts'
 

@@ -10,8 +10,8 @@ import {
   removalProblems,
   type RemovalInput,
   type RemovalProblem,
-} from '../../placement/decide/removal.ts'
-import { isEvictingLeaders, type NodeIntent } from '../../placement/nodes.ts'
+} from '../../placement/scheduler/removal.ts'
+import { isEvictingLeaders, type NodeIntent } from '../../placement/state/nodes.ts'
 import { isVoting, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 import { nodeNamed, planOf, problemsText, removalInput } from './preflight.ts'

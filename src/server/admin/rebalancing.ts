@@ -4,12 +4,12 @@
  * is applied. A different id means that the cluster has changed.
  */
 import type { wire } from '../../net/wire/protobuf.ts'
-import { balanceMoves } from '../../placement/decide/balancing.ts'
-import { ReplicaHosts } from '../../placement/decide/hosts.ts'
-import { planDifference, planId } from '../../placement/decide/plan-id.ts'
-import type { RemovalInput } from '../../placement/decide/removal.ts'
-import { TASK_MOVES_MAX, type TaskMove } from '../../placement/task.ts'
-import type { PlacementWork } from '../../placement/work.ts'
+import { balanceMoves } from '../../placement/scheduler/balance-scheduler.ts'
+import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
+import { planDifference, planId } from '../../placement/scheduler/plan-id.ts'
+import type { RemovalInput } from '../../placement/scheduler/removal.ts'
+import { TASK_MOVES_MAX, type TaskMove } from '../../placement/state/task.ts'
+import type { PlacementWork } from '../../placement/scheduler/placement-work.ts'
 import type { Node } from '../node/node.ts'
 import { planOf, removalInput } from './preflight.ts'
 import { proposeTask } from './propose.ts'

@@ -1,9 +1,9 @@
 /** The Admin RPCs for the cluster's certificate revocation list. */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
-import { describeValue } from '../../base/shown.ts'
+import { describeValue } from '../../base/describe-value.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { FINGERPRINTS_SINCE } from '../../placement/gates.ts'
+import { FINGERPRINTS_SINCE } from '../../placement/commands/feature-gates.ts'
 import { parseSerial, RevokedSet } from '../../security/certificate-id.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'

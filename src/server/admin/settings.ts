@@ -9,7 +9,7 @@ import {
   lifetimeProblem,
   settingBounds,
   settingsProblem,
-} from '../../placement/settings.ts'
+} from '../../placement/state/settings.ts'
 import type { Node } from '../node/node.ts'
 
 /**

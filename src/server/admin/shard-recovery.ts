@@ -7,7 +7,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { shardId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { encodeSurvivor, type Survivor } from '../../net/peer/survivor-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { isLost, majorityProblem, type LostShard } from '../../placement/lost-shards.ts'
+import { isLost, majorityProblem, type LostShard } from '../../placement/state/lost-shards.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 

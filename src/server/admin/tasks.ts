@@ -1,10 +1,10 @@
 /** The Admin RPCs for tasks and the event history, based on the placement leader's work report. */
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { Operator } from '../../placement/operator.ts'
+import type { Operator } from '../../placement/state/operator.ts'
 import { shardName } from '../../placement/state/shard-name.ts'
 import { displayNote } from '../../placement/state/stored-notes.ts'
-import type { Task, TaskRequest } from '../../placement/task.ts'
-import type { TaskReport } from '../../placement/work.ts'
+import type { Task, TaskRequest } from '../../placement/state/task.ts'
+import type { TaskReport } from '../../placement/scheduler/placement-work.ts'
 import type { Node } from '../node/node.ts'
 import { proposeTask } from './propose.ts'
 

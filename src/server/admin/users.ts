@@ -17,7 +17,7 @@ import {
   type KeyPermission,
   type Role,
   type User,
-} from '../../placement/access.ts'
+} from '../../placement/state/access.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { callerOf } from './guard.ts'

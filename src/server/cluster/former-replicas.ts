@@ -4,7 +4,7 @@
  * only the removals that this process has observed.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
-import type { ClusterView, MapDelta } from '../../placement/view.ts'
+import type { ClusterView, MapDelta } from '../../placement/map/cluster-view.ts'
 
 /** Maximum number of entries; several times the length of the operator history. */
 export const FORMER_REPLICAS_MAX = 1024

@@ -6,8 +6,8 @@
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { MapUpdate, Transport } from '../../net/peer/transport.ts'
-import { decodeDelta, encodeDelta } from '../../placement/delta-codec.ts'
-import type { MapDelta } from '../../placement/view.ts'
+import { decodeDelta, encodeDelta } from '../../placement/map/delta-codec.ts'
+import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import type { ClusterState } from './cluster-state.ts'
 import type { LeaderHint } from './leader-table.ts'
 

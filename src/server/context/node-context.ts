@@ -8,7 +8,7 @@ import type { Transport } from '../../net/peer/transport.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { NodeEnvironment } from './environment.ts'
-import type { EventLoopLag } from './lateness.ts'
+import type { EventLoopLag } from './event-loop-lag.ts'
 import type { Ticker } from './ticker.ts'
 
 export interface NodeContext {

@@ -8,8 +8,8 @@ import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp } from '../../base/ids.ts'
 import { EXPIRY_MICROS_MAX } from '../../base/operation-ids.ts'
 import type { StatusReport } from '../../net/peer/transport.ts'
-import { gateProblem } from '../../placement/gates.ts'
-import type { ClusterView } from '../../placement/view.ts'
+import { gateProblem } from '../../placement/commands/feature-gates.ts'
+import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 /** Added to the longest lifetime of an id, for clock skew and for the propagation of the map. */

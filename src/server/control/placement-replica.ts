@@ -16,16 +16,16 @@ import {
   type PlacementCommand,
   type PlacementRejection,
   type PlacementReply,
-} from '../../placement/command.ts'
-import { versionRejection } from '../../placement/cluster-version.ts'
-import { gateProblem } from '../../placement/gates.ts'
+} from '../../placement/commands/command.ts'
+import { versionRejection } from '../../placement/commands/cluster-version.ts'
+import { gateProblem } from '../../placement/commands/feature-gates.ts'
 import { PlacementMachine } from '../../placement/machine.ts'
-import type { MapDelta } from '../../placement/view.ts'
+import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import { confStateOf, descriptorAfter } from '../../shard/membership.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { encodePlacementRow, PLACEMENT_ROW_KEY } from './placement-row.ts'
-import type { Replica } from '../multiraft/raft-group.ts'
+import type { Replica } from '../multiraft/replica.ts'
 import type { ReplicatedState } from '../multiraft/replicated-state.ts'
 import { NOT_LEADER_RESPONSE } from '../replica/kv-replica.ts'
 import { MemberChanges, type ReconfigurableGroup } from '../replica/member-changes.ts'

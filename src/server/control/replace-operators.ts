@@ -7,14 +7,14 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
-import { mayHoldReplicas } from '../../placement/nodes.ts'
+import { mayHoldReplicas } from '../../placement/state/nodes.ts'
 import {
   mayCancel,
   currentStep,
   type Operator,
   type OperatorReport,
-} from '../../placement/operator.ts'
-import type { ClusterView } from '../../placement/view.ts'
+} from '../../placement/state/operator.ts'
+import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { isJointMembership, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 

@@ -5,8 +5,8 @@
  * applies to.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
-import type { Operator, OperatorReport } from '../../placement/operator.ts'
-import { operatorSteps } from '../../placement/operator.ts'
+import type { Operator, OperatorReport } from '../../placement/state/operator.ts'
+import { operatorSteps } from '../../placement/state/operator.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 

@@ -4,13 +4,13 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../base/ids.ts'
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/response-size.ts'
 import type { PointRead } from '../../net/wire/read-codec.ts'
 import type { ReadReply, ReadRow } from '../../shard/messages/request.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 import type { GatewayContext } from './context.ts'
-import { isSingleShard } from './parts.ts'
+import { isSingleShard } from './shard-fragments.ts'
 import { expectReply } from './replies.ts'
 
 /** The rows, in the order of the requested keys, or an error. */

@@ -18,7 +18,7 @@ import type { GatewayContext } from './context.ts'
 import { checkClockIsCurrent, isStrict, readTime } from './read-time.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { expectReply } from './replies.ts'
-import { ScanCoordinator } from './scan-run.ts'
+import { ScanCoordinator } from './scan-coordinator.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 
 export class GatewayReads {

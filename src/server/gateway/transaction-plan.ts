@@ -28,8 +28,8 @@ import {
   type KeyRef,
   type ShardFragment,
   type KeyLocator,
-} from './parts.ts'
-import { isWrite, resultsOf, type Rows } from './transaction-answers.ts'
+} from './shard-fragments.ts'
+import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
 
 /** The body of a transaction, in the form that a single shard can execute as one command. */
 export type Transaction = Pick<

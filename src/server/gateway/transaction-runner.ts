@@ -6,7 +6,7 @@
  * leader may respond synchronously. Responses that arrive during an event are therefore queued
  * until the event has finished.
  */
-import { HighChurnMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/high-churn-map.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'

@@ -15,7 +15,7 @@ import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import { insideRange } from '../../txn/locks.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
-import { ShardPollerSet, type PollerPool } from './watch-lanes.ts'
+import { ShardPollerSet, type PollerPool } from './shard-poller-set.ts'
 import {
   isAtOrAfter,
   laterOf,

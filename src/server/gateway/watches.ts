@@ -15,8 +15,8 @@ import { fingerprintOf, MARK_RANGES, type TokenMark } from '../../net/wire/watch
 import { SendWindow } from '../calls/send-window.ts'
 import { progressIntervalMs } from '../calls/watch-protocol.ts'
 import type { GatewayContext } from './context.ts'
-import { PollerPool } from './watch-lanes.ts'
-import { ClientWatch, type WatchHost } from './watch-run.ts'
+import { PollerPool } from './shard-poller-set.ts'
+import { ClientWatch, type WatchHost } from './client-watch.ts'
 import { SOURCE_LIMITS, WatchSources, type SourceLimits } from './watch-sources.ts'
 
 const TICK_MS = 250

@@ -12,10 +12,10 @@ import { RingKvError } from '../../base/errors.ts'
 import type { Command, WriteOperation } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { Rejection, WriteResult } from '../../txn/types.ts'
-import { RangeDeletion } from './delete-range.ts'
+import { RangeDeletion } from './range-deletion.ts'
 import type { GatewayContext, WriteIdentity } from './context.ts'
 import { errorOfRejection, expectReply } from './replies.ts'
-import { explainConflicts } from './repeated-conflicts.ts'
+import { explainConflicts } from './explain-conflicts.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 
 /** Maximum number of puts in one `BatchPut`. */

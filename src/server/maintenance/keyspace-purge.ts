@@ -8,7 +8,7 @@
  * later.
  */
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
-import type { ClusterView } from '../../placement/view.ts'
+import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { KeyspaceRange } from '../../shard/state/dropped-keyspaces.ts'
 import { internalCall } from '../calls/calls.ts'

@@ -13,7 +13,7 @@ import type { KvReplica } from '../replica/kv-replica.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
 import { Compactions } from './compactions.ts'
-import { GcWorker } from './garbage-keeper.ts'
+import { GcWorker } from './gc-worker.ts'
 import { KeyspacePurge } from './keyspace-purge.ts'
 import { ShardSizes } from './shard-sizes.ts'
 

@@ -11,7 +11,7 @@ import type { Config } from '../../config/config.ts'
 import type { StatusReport, NodeRejection } from '../../net/peer/transport.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
 import type { NodeLog, Resources } from '../context/environment.ts'
-import { fatalForMember } from './refusals.ts'
+import { fatalForMember } from './rejections.ts'
 
 const REPEAT_LOG_MS = 600_000
 

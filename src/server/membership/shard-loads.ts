@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import type { ShardId } from '../../base/ids.ts'
-import { loadMiddle } from '../../placement/decide/load-middle.ts'
+import { loadMiddle } from '../../placement/scheduler/load-middle.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
 /** Requests per second below which a shard counts as idle. */

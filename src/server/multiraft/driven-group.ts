@@ -6,7 +6,7 @@ import { LogWrites } from '../../raft/index.ts'
 import type { Entry, HardState, Message } from '../../raft/messages.ts'
 import type { ApplyTarget } from './apply-pump.ts'
 import { HibernationState, type HibernatingGroup } from './hibernation.ts'
-import type { Replica } from './raft-group.ts'
+import type { Replica } from './replica.ts'
 
 /** Delivers responses once the write or apply that they depend on is complete. */
 export interface Delivery {

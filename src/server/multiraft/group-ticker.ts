@@ -7,8 +7,8 @@
  * groups that are awake. Leases do not stretch, because they are measured with the clock.
  */
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
-import { MANY_REPLICAS } from './absences.ts'
-import { ElectionThrottle } from './campaigns.ts'
+import { MANY_REPLICAS } from './peer-failure-handler.ts'
+import { ElectionThrottle } from './election-throttle.ts'
 import type { HibernatingGroup, Hibernation } from './hibernation.ts'
 
 /** Largest factor by which Raft timeouts are stretched. */

@@ -22,8 +22,8 @@ import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { NONE } from '../../raft/index.ts'
 import type { Ticker } from '../context/ticker.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
-import { PeerFailureHandler } from './absences.ts'
-import type { Replica } from './raft-group.ts'
+import { PeerFailureHandler } from './peer-failure-handler.ts'
+import type { Replica } from './replica.ts'
 
 /** The hibernation state of one group. */
 export class HibernationState {

@@ -13,10 +13,10 @@ import type { Segment, ShardId } from '../../base/ids.ts'
 import type { Message, Snapshot } from '../../raft/messages.ts'
 import type { LogItem, RaftLog } from '../../storage/raft-log.ts'
 import type { ApplyPump } from './apply-pump.ts'
-import type { DiskStallDetector } from './disk-watch.ts'
+import type { DiskStallDetector } from './disk-stall-detector.ts'
 import type { DrivenGroup } from './driven-group.ts'
-import type { SnapshotInstaller } from './snapshot-installs.ts'
-import { WriteLatency } from './write-times.ts'
+import type { SnapshotInstaller } from './snapshot-installer.ts'
+import { WriteLatency } from './write-latency.ts'
 
 export interface LogWriterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>

@@ -8,9 +8,9 @@ import type { Message, Snapshot } from '../../raft/index.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { raftTicks } from '../context/raft-ticks.ts'
 import type { Peers } from '../peers/peers.ts'
-import { jitterByNode } from './out-of-step.ts'
+import { jitterByNode } from './jitter-by-node.ts'
 import { RaftDriver } from './raft-driver.ts'
-import type { Replica } from './raft-group.ts'
+import type { Replica } from './replica.ts'
 
 /** Backpressure: apply pauses while this many applied bytes wait for an engine write. */
 const PENDING_BYTES_MAX = 24 * 2 ** 20

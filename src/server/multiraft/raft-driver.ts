@@ -19,17 +19,17 @@ import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../raft/messages.t
 import type { Engine } from '../../storage/engine.ts'
 import type { Ticker } from '../context/ticker.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
-import { areSameFlags, isHealthy } from '../peers/peer-standings.ts'
+import { areSameFlags, isHealthy } from '../peers/peer-health.ts'
 import { ApplyPump } from './apply-pump.ts'
-import { DiskStallDetector } from './disk-watch.ts'
+import { DiskStallDetector } from './disk-stall-detector.ts'
 import { DrivenGroup, type Delivery } from './driven-group.ts'
 import { GroupTicker } from './group-ticker.ts'
 import { Hibernation } from './hibernation.ts'
 import { putLogMark } from './log-check.ts'
 import { LogWriter, type LogWriterOptions } from './log-writer.ts'
-import type { Replica } from './raft-group.ts'
+import type { Replica } from './replica.ts'
 import { RaftHeartbeats } from './raft-heartbeats.ts'
-import { SnapshotInstaller, type SnapshotInstallerOptions } from './snapshot-installs.ts'
+import { SnapshotInstaller, type SnapshotInstallerOptions } from './snapshot-installer.ts'
 
 export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallerOptions {
   readonly clock: Clock

@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'
 import type { HeartbeatColumns, PeerHeartbeat, RaftEnvelope } from '../../net/peer/transport.ts'
 import { message, type HeartbeatSink, type Message, type MessageType } from '../../raft/index.ts'
-import type { HeartbeatOutbox } from '../peers/beat-outbox.ts'
+import type { HeartbeatOutbox } from '../peers/heartbeat-outbox.ts'
 import type { PeerHeartbeats, RaftPayload } from '../peers/peer-heartbeats.ts'
 import type { HibernatingGroup, Hibernation } from './hibernation.ts'
 

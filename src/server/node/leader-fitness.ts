@@ -5,13 +5,13 @@
  * transfer leaderships to it.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { isEvictingLeaders } from '../../placement/nodes.ts'
+import { isEvictingLeaders } from '../../placement/state/nodes.ts'
 import type { NodeContext } from '../context/node-context.ts'
-import { LeaderEviction } from '../multiraft/leader-handover.ts'
+import { LeaderEviction } from '../multiraft/leader-eviction.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
-import { isHealthy } from '../peers/peer-standings.ts'
+import { isHealthy } from '../peers/peer-health.ts'
 import type { Peers } from '../peers/peers.ts'
-import { DiskSpace } from '../replica/disk-room.ts'
+import { DiskSpace } from '../replica/disk-space.ts'
 
 export class LeaderFitness {
   /** Free space on this node's data disk. */

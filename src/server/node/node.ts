@@ -5,9 +5,9 @@
  */
 import type { Timer } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
-import type { MapDelta } from '../../placement/view.ts'
+import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import { ComposedNode } from './compose.ts'
-import { GracefulShutdown } from './departure.ts'
+import { GracefulShutdown } from './graceful-shutdown.ts'
 
 const SECOND_MS = 1_000
 /** Interval between checks of the clock, the free disk space and the cache sizes. */

@@ -9,7 +9,7 @@ import { Gateway } from '../gateway/gateway.ts'
 import { RouteFeed } from '../gateway/route-feed.ts'
 import { TransactionRunner } from '../gateway/transaction-runner.ts'
 import type { Peers } from '../peers/peers.ts'
-import { ForwardHandler } from '../routing/forward-answers.ts'
+import { ForwardHandler } from '../routing/forward-handler.ts'
 import { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
 

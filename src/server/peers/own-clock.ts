@@ -5,8 +5,8 @@
  * clock majority. The sole voter of the placement group must therefore be able to continue alone.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { recoveryEpochOf } from '../../placement/era.ts'
-import type { ClusterView } from '../../placement/view.ts'
+import { recoveryEpochOf } from '../../placement/state/recovery-epoch.ts'
+import type { ClusterView } from '../../placement/map/cluster-view.ts'
 
 /**
  * Returns the wait in milliseconds from the start of the process; Infinity = never.

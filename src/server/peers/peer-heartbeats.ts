@@ -13,12 +13,12 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { PeerHeartbeat, HealthFlags, Transport } from '../../net/peer/transport.ts'
 import type { Ticker } from '../context/ticker.ts'
-import type { ClusterClock } from './agreed-clock.ts'
-import { HeartbeatOutbox } from './beat-outbox.ts'
-import type { LeaderAnnouncer } from './leader-news.ts'
-import { HeartbeatSchedule } from './near-peers.ts'
-import { FailureDetector } from './peer-liveness.ts'
-import { PeerHealth } from './peer-standings.ts'
+import type { ClusterClock } from './cluster-clock.ts'
+import { HeartbeatOutbox } from './heartbeat-outbox.ts'
+import type { LeaderAnnouncer } from './leader-announcer.ts'
+import { HeartbeatSchedule } from './heartbeat-schedule.ts'
+import { FailureDetector } from './failure-detector.ts'
+import { PeerHealth } from './peer-health.ts'
 
 /** The Raft layer, whose coalesced heartbeats travel inside peer heartbeats. */
 export interface RaftPayload {

@@ -6,7 +6,7 @@ import { Metrics, type ProcessCounters } from '../../metrics/definitions.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import type { Node } from '../node/node.ts'
 import type { Descriptors } from './descriptor-shortage.ts'
-import type { TransportSecurity } from './links.ts'
+import type { TransportSecurity } from './transport-security.ts'
 
 export interface HttpServer {
   close(): Promise<void>

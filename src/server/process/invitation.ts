@@ -20,7 +20,7 @@ import {
   replaceSmallFile,
   type FileSystem,
 } from '../../storage/file-system.ts'
-import { StartCancelled } from '../membership/admission.ts'
+import { StartCancelled } from '../membership/join.ts'
 import type { NodeLog } from '../context/environment.ts'
 
 export interface InvitationOptions {

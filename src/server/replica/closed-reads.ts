@@ -6,8 +6,8 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { ReadCall } from '../calls/calls.ts'
-import type { ReplicaContext } from './led-replica.ts'
-import { ShardRead, type ReadHost, type WaitReason } from './read.ts'
+import type { ReplicaContext } from './replica-context.ts'
+import { ShardRead, type ReadHost, type WaitReason } from './shard-read.ts'
 
 /** How long a read waits for a lock before it is redirected to the leader, in milliseconds. */
 const LOCK_WAIT_MS = 500

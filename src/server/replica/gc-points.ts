@@ -13,11 +13,11 @@
  * The outcome (deduplication) table expires entries by shard time, which only advances with writes.
  * Once all entries have expired, the leader proposes one no-op to advance it.
  */
-import { LazySet } from '../../base/rare-map.ts'
+import { LazySet } from '../../base/lazy-map.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
-import type { ProtectedTimestamp } from '../../placement/holds.ts'
+import type { ProtectedTimestamp } from '../../placement/state/protected-timestamps.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import { internalCall } from '../calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'

@@ -3,8 +3,8 @@
  * machine. While it is the leader, it owns a `ShardLeader` that serves requests; otherwise it
  * serves only follower reads.
  */
-import { HighChurnMap } from '../../base/busy-map.ts'
-import { LazyMap } from '../../base/rare-map.ts'
+import { HighChurnMap } from '../../base/high-churn-map.ts'
+import { LazyMap } from '../../base/lazy-map.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { assert } from '../../base/assert.ts'
 import {
@@ -32,13 +32,13 @@ import type { RowFetch } from '../../shard/reads/row-fetch.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
-import type { Replica } from '../multiraft/raft-group.ts'
+import type { Replica } from '../multiraft/replica.ts'
 import type { PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
 import { ClosedReads } from './closed-reads.ts'
 import { servingFailed, type ReplicaEnvironment } from './environment.ts'
-import { ShardLeader } from './leader.ts'
+import { ShardLeader } from './shard-leader.ts'
 import { LoadMeter } from './load-meter.ts'
-import { notLeader, rangeChanged, type ReplicaContext } from './led-replica.ts'
+import { notLeader, rangeChanged, type ReplicaContext } from './replica-context.ts'
 
 /** The leader as this replica knows it and, if that is this replica, whether it is serving. */
 interface LeadershipState {

@@ -23,7 +23,7 @@ import {
 } from '../../shard/descriptor.ts'
 import { changeProblem, logChange, type MembershipChange } from '../../shard/membership.ts'
 import { internalCall } from '../calls/calls.ts'
-import type { LeaderCore, ReplicaContext } from './led-replica.ts'
+import type { LeaderCore, ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
 
 /**

@@ -10,7 +10,7 @@
  * Nothing here rejects a command because of the data it finds. Such decisions are made during
  * apply, where they are recorded.
  */
-import { HighChurnMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/high-churn-map.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { NONE } from '../../raft/index.ts'
 import { evaluationNeededBy, isRecorded } from '../../shard/commands/index.ts'
@@ -19,9 +19,9 @@ import { collectKeyspaces } from '../../shard/entries/named-keyspaces.ts'
 import { type Batch, type Command, type KeyspaceRules } from '../../shard/messages/command.ts'
 import { internalCall, rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
 import { withoutRules } from '../cluster/shard-settings.ts'
-import { diskRejection } from './disk-room.ts'
-import { ProjectedLocks } from './foreseen-locks.ts'
-import { leadershipLost, type ReplicaContext } from './led-replica.ts'
+import { diskRejection } from './disk-space.ts'
+import { ProjectedLocks } from './projected-locks.ts'
+import { leadershipLost, type ReplicaContext } from './replica-context.ts'
 
 /**
  * How far a batch raises the read-timestamp bound beyond its last write timestamp, in microseconds.

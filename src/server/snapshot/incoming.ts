@@ -9,7 +9,7 @@
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
-import type { Replica } from '../multiraft/raft-group.ts'
+import type { Replica } from '../multiraft/replica.ts'
 
 /** Interval between checks whether an incoming snapshot is still useful, in milliseconds. */
 export const CHECK_MS = 100

@@ -34,7 +34,7 @@ import type { Engine } from '../../storage/engine.ts'
 import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
-import type { Replica } from '../multiraft/raft-group.ts'
+import type { Replica } from '../multiraft/replica.ts'
 import { CHECK_MS, IncomingSnapshot, type IncomingOptions, type Offer } from './incoming.ts'
 import { discardSegment } from './segment-garbage.ts'
 

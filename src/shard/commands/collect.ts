@@ -3,7 +3,7 @@
  * point become invisible to all readers; each replica deletes their rows later (state/garbage.ts).
  */
 import { timestamp } from '../../base/ids.ts'
-import { DONE } from '../evaluation/answers.ts'
+import { DONE } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readKeyspace, readTimestamp } from '../rows/field-codecs.ts'
 import type { CommandDefinition } from './definition.ts'

@@ -10,7 +10,7 @@
 import { timestamp, token, type Key } from '../../base/ids.ts'
 import { partitionOf } from '../../base/token.ts'
 import { blindVersion } from '../../versions/evaluate.ts'
-import { knownReply, lockedReply, record, reject } from '../evaluation/answers.ts'
+import { knownReply, lockedReply, record, reject } from '../evaluation/replies.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
 import type { CommandOf } from '../messages/command.ts'

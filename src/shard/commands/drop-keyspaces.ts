@@ -2,7 +2,7 @@
  * The `drop-keyspaces` command removes all data that dropped keyspaces still have in this shard.
  */
 import type { KeyspaceId } from '../../base/ids.ts'
-import { DONE } from '../evaluation/answers.ts'
+import { DONE } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readKeyspace } from '../rows/field-codecs.ts'
 import { inKeyspaceRange } from '../state/dropped-keyspaces.ts'

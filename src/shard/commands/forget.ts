@@ -2,7 +2,7 @@
  * The `forget` command marks cross-shard commits that every participant has applied, so that their
  * outcome records can be removed.
  */
-import { DONE } from '../evaluation/answers.ts'
+import { DONE } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readList, readOperationId, writeList, writeOperationId } from '../rows/field-codecs.ts'
 import type { CommandDefinition } from './definition.ts'

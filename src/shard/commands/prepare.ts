@@ -6,7 +6,7 @@
  */
 import { voteOf } from '../../txn/participant.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
-import { knownVote, participantReply } from '../evaluation/answers.ts'
+import { knownVote, participantReply } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { CommandOf } from '../messages/command.ts'

@@ -5,7 +5,7 @@
  */
 import { token } from '../../base/ids.ts'
 import { voteOf } from '../../txn/participant.ts'
-import { fence, outcomeResponse, participantReply, STALE_EPOCH } from '../evaluation/answers.ts'
+import { fence, outcomeResponse, participantReply, STALE_EPOCH } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { CommandOf } from '../messages/command.ts'

@@ -3,7 +3,7 @@
  * validates the read set, evaluates the writes of one branch in order, and changes the state only
  * if all of them succeed.
  */
-import { knownReply, record } from '../evaluation/answers.ts'
+import { knownReply, record } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { CommandOf } from '../messages/command.ts'

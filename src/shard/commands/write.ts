@@ -6,8 +6,8 @@ import {
   record,
   reject,
   STALE_EPOCH,
-} from '../evaluation/answers.ts'
-import { conflictRejection } from '../evaluation/conflict-refusal.ts'
+} from '../evaluation/replies.ts'
+import { conflictRejection } from '../evaluation/conflict-rejection.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { evaluateOperation } from '../evaluation/evaluate-operation.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'

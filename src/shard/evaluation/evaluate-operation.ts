@@ -6,11 +6,11 @@
  * txn/stored-messages.ts).
  */
 import { keyText, timestamp, type Timestamp } from '../../base/ids.ts'
-import { describeValue } from '../../base/shown.ts'
+import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import { decodeContext, encodeContext } from '../../versions/context.ts'
-import { truncateExplanation, SIDE_BOUNDS } from '../../versions/cut-explanation.ts'
+import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { valueBytes } from '../../versions/value-codec.ts'

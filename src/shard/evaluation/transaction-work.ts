@@ -9,7 +9,7 @@
  */
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { appended } from '../../base/short-list.ts'
-import { describeValue } from '../../base/shown.ts'
+import { describeValue } from '../../base/describe-value.ts'
 import type { LockBlock } from '../../txn/locks.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type {
@@ -22,12 +22,12 @@ import type {
 } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import { lockedReply, reject } from './answers.ts'
+import { lockedReply, reject } from './replies.ts'
 import type { CommandOf, Compare, TransactOperation, WriteOperation } from '../messages/command.ts'
 import { evaluateCompare } from './compare.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from './entry-context.ts'
-import { conflictRejection } from './conflict-refusal.ts'
+import { conflictRejection } from './conflict-rejection.ts'
 import { evaluateOperation } from './evaluate-operation.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'

@@ -5,7 +5,7 @@
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import type { Row } from '../../storage/engine.ts'
-import { truncateExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
+import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
 import { decodeConflict } from '../rows/conflict-codec.ts'
 import type { ConflictRecord } from '../rows/conflict-codec.ts'

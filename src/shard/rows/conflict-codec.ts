@@ -4,7 +4,7 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { OperationId, Timestamp } from '../../base/ids.ts'
 import type { DetectedConflict, RejectedWrite } from '../../txn/types.ts'
-import { truncateSide, SIDE_BOUNDS } from '../../versions/cut-explanation.ts'
+import { truncateSide, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { readClock, writeClock } from '../../versions/version-codec.ts'
 import {
   POLICIES,

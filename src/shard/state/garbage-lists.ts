@@ -16,7 +16,7 @@
  * Lists are local to a replica, and their grouping depends on when it wrote its batches. Taken
  * together they cover the same rows on every replica.
  */
-import { LazyMap } from '../../base/rare-map.ts'
+import { LazyMap } from '../../base/lazy-map.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import {
   timestamp,

@@ -14,7 +14,7 @@
  * the row that the sweep read decides. If the head may have changed and been evicted in between, it
  * is listed again for the next sweep.
  */
-import { LazyMap, LazySet } from '../../base/rare-map.ts'
+import { LazyMap, LazySet } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import {
   timestamp,

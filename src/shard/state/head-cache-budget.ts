@@ -1,5 +1,5 @@
 /** The memory budget shared by the head caches of all shards on a node. Sizes are estimates. */
-import { VersionBufferPages } from './journal.ts'
+import { VersionBufferPages } from './version-buffer.ts'
 
 /** The part of a cache that the budget uses. */
 interface Evictable {

@@ -12,7 +12,7 @@
  * entries that were not used since its last visits. Replicas evict differently, so evaluation must
  * never depend on which keys are cached.
  */
-import { LazyMap } from '../../base/rare-map.ts'
+import { LazyMap } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import { packsAsSimple } from '../../versions/packed-version.ts'
@@ -28,7 +28,7 @@ import {
   type DirtyHistory,
   type HeadPlace,
 } from './head-entry.ts'
-import { VersionBuffer } from './journal.ts'
+import { VersionBuffer } from './version-buffer.ts'
 
 /** Estimated bytes of an entry and its map slot, excluding key and versions. */
 const ENTRY_BYTES = 232

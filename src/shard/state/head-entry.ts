@@ -20,7 +20,7 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import type { Pointer } from '../rows/large-rows.ts'
-import type { VersionBuffer, BufferedKey } from './journal.ts'
+import type { VersionBuffer, BufferedKey } from './version-buffer.ts'
 
 /** The `sequence` of a change that is not yet in a write batch. */
 export const PENDING = -1

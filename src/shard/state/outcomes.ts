@@ -20,8 +20,8 @@
  * The file is long because records, rows and clients change together: removing a record may remove
  * its row, its client, or both.
  */
-import { HighChurnMap } from '../../base/busy-map.ts'
-import { LazyMap } from '../../base/rare-map.ts'
+import { HighChurnMap } from '../../base/high-churn-map.ts'
+import { LazyMap } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import {
   timestamp,

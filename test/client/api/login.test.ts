@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { Server, ServerCredentials, type sendUnaryData } from '@grpc/grpc-js'
 import { RingKvError } from '../../../src/base/errors.ts'
-import { AdminClient } from '../../../src/client/api/admin.ts'
-import { SessionToken } from '../../../src/client/api/login.ts'
+import { AdminClient } from '../../../src/client/api/admin-client.ts'
+import { SessionToken } from '../../../src/client/api/session-token.ts'
 import { ADMIN_SERVICE } from '../../../src/net/grpc/services.ts'
 import { encodeError, statusOfError } from '../../../src/net/wire/error-codec.ts'
 

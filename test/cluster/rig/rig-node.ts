@@ -15,7 +15,7 @@ import { RELEASE } from '../../../src/base/release.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { tokenOf } from '../../../src/base/token.ts'
 import type { Config } from '../../../src/config/config.ts'
-import { joinCluster } from '../../../src/server/membership/admission.ts'
+import { joinCluster } from '../../../src/server/membership/join.ts'
 import {
   recoverPlacementIn,
   type SurvivingPlacement,

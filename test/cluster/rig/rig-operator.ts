@@ -1,8 +1,8 @@
 /** An administrator of a simulated cluster, who follows the recovery procedures of the runbook. */
 import assert from 'node:assert/strict'
-import { findingsOf } from '../../../src/cli/kvctl/doctor-command.ts'
+import { findingsOf } from '../../../src/cli/kvctl/doctor/doctor-command.ts'
 import type { Finding } from '../../../src/cli/kvctl/doctor/finding.ts'
-import { problemsOf } from '../../../src/cli/kvctl/status-problems.ts'
+import { problemsOf } from '../../../src/cli/kvctl/cluster/status-problems.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { adminService } from '../../../src/server/admin/admin-service.ts'
 import type { RigCluster } from './rig-cluster.ts'

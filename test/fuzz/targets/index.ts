@@ -1,5 +1,5 @@
 import type { Target } from '../target.ts'
-import { RESPONSE_TARGETS } from './answers.ts'
+import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
 import { REQUEST_TARGETS } from './requests.ts'

@@ -18,7 +18,7 @@ import {
   decodeReports,
   decodeHealthFlags,
 } from '../../../src/net/peer/placement-codec.ts'
-import { decodePeerHeartbeat } from '../../../src/net/peer/raft-beat-codec.ts'
+import { decodePeerHeartbeat } from '../../../src/net/peer/peer-heartbeat-codec.ts'
 import { decodeConfState, decodeRaft } from '../../../src/net/peer/raft-codec.ts'
 import { decodeSnapshotRequest } from '../../../src/net/peer/snapshot-stream.ts'
 import { decodeSurvivor } from '../../../src/net/peer/survivor-codec.ts'

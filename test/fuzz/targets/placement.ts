@@ -11,11 +11,11 @@ import {
   decodeReply,
   encodeCommand,
   encodeReply,
-} from '../../../src/placement/command.ts'
-import { decodeDelta, encodeDelta } from '../../../src/placement/delta-codec.ts'
+} from '../../../src/placement/commands/command.ts'
+import { decodeDelta, encodeDelta } from '../../../src/placement/map/delta-codec.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
-import { ClusterView } from '../../../src/placement/view.ts'
-import { decodeWork, encodeWork, placementWork } from '../../../src/placement/work.ts'
+import { ClusterView } from '../../../src/placement/map/cluster-view.ts'
+import { decodeWork, encodeWork, placementWork } from '../../../src/placement/scheduler/placement-work.ts'
 import { timestamp } from '../../../src/base/ids.ts'
 import {
   anyCommand,
@@ -23,7 +23,7 @@ import {
   machineAfter,
   splitCommand,
   started,
-} from '../../placement/commands.ts'
+} from '../../placement/sample-commands.ts'
 import { samplesOf, type Target } from '../target.ts'
 
 const SPLIT_AT = 1000

@@ -1,10 +1,10 @@
 /** Authentication and role-based access control in a secure cluster. */
 import type { MutantGroup } from '../mutant.ts'
 
-const PERMISSIONS = 'test/server/access/rights.test.ts'
+const PERMISSIONS = 'test/server/access/permissions.test.ts'
 const CLUSTER = 'test/cluster/access.test.ts'
 const INVITATIONS = 'test/cluster/invitations.test.ts'
-const RULES = 'test/placement/access.test.ts'
+const RULES = 'test/placement/state/access.test.ts'
 const IDS = 'test/cluster/bound-ids.test.ts'
 const LOGINS = 'test/server/access/login-limiter.test.ts'
 
@@ -14,7 +14,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'narrow-permission-covers-wide-range',
       rule: 'a range request is denied unless a permission covers all of its keys',
-      where: 'src/placement/rights.ts',
+      where: 'src/placement/state/permissions.ts',
       find: 'if (startsWith(start, prefix.start) && isWithin(end, prefix.end)) return true',
       put: 'if (startsWith(start, prefix.start)) return true',
       caughtBy: { tests: [PERMISSIONS] },
@@ -46,7 +46,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'join-tokens-used-twice',
       rule: 'a join token is valid for only one data directory',
-      where: 'src/placement/invitations.ts',
+      where: 'src/placement/state/invitations.ts',
       find: 'return takenBy === undefined || takenBy === directory',
       put: 'return takenBy === undefined || directory.length === takenBy.length',
       caughtBy: { tests: [INVITATIONS] },
@@ -54,7 +54,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'revoked-administrator-changes-users',
       rule: 'an administrator who has lost access cannot change users, even through a stale node',
-      where: 'src/placement/apply-access.ts',
+      where: 'src/placement/commands/apply-access.ts',
       find: 'if (by !== undefined && !isOwnPassword(change, by) && !maySecure(rules, by)) {',
       put: 'if (by !== undefined && rules.users.length === 0) {',
       caughtBy: { tests: [RULES] },
@@ -62,7 +62,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'old-password-accepted',
       rule: 'a replaced password cannot authorize a password change, even through a stale node',
-      where: 'src/placement/apply-access.ts',
+      where: 'src/placement/commands/apply-access.ts',
       find: 'if (was !== undefined && !isDone && !isSame(before, was)) {',
       put: 'if (was !== undefined && before === undefined) {',
       caughtBy: { tests: [CLUSTER] },
@@ -78,7 +78,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'last-root-user-removed',
       rule: 'at least one user always has the root role',
-      where: 'src/placement/apply-access.ts',
+      where: 'src/placement/commands/apply-access.ts',
       find: 'if (!next.users.some(({ roles }) => roles.includes(ROOT))) {',
       put: 'if (next.users.length === 0) {',
       caughtBy: { tests: [RULES] },
@@ -134,7 +134,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'shards-created-before-version',
       rule: 'a new cluster sets its cluster version before it creates its first shards',
-      where: 'src/server/control/version-care.ts',
+      where: 'src/server/control/version-reconciler.ts',
       find: 'if (reachable > view.clusterVersion.number && !this.isAsking) return false',
       put: 'if (reachable < 0) return false',
       caughtBy: { tests: [IDS] },

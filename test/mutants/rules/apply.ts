@@ -18,7 +18,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'outcomes-lost-at-restart',
       rule: 'the outcome table is persisted with the data',
-      where: 'src/shard/state/seal.ts',
+      where: 'src/shard/state/stage-rows.ts',
       find: '  state.outcomes.seal(batch)\n',
       put: '',
       caughtBy: { tests: [OUTCOMES, PARTICIPANT] },
@@ -58,7 +58,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'expiry-not-checked',
       rule: 'a command whose id has expired is not evaluated',
-      where: 'src/shard/evaluation/answers.ts',
+      where: 'src/shard/evaluation/replies.ts',
       find: "return stamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined",
       put: 'return undefined',
       caughtBy: { tests: [PARTICIPANT] },
@@ -66,7 +66,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'mark-and-expiry-checked-before-outcome',
       rule: 'the recorded outcome is checked before the low-water mark and the expiry',
-      where: 'src/shard/evaluation/answers.ts',
+      where: 'src/shard/evaluation/replies.ts',
       find: `  const found = state.outcomes.find(id, stamp)
   if (found !== undefined) return participantReply(outcomeAnswer(found))
   const held = state.prepared.find(id)
@@ -84,7 +84,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'rejection-not-recorded',
       rule: 'a rejection at apply writes an abort record in the same entry',
-      where: 'src/shard/evaluation/answers.ts',
+      where: 'src/shard/evaluation/replies.ts',
       find: "  record(context, command, { kind: 'refused', code, message: recordable(message) })\n",
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
@@ -92,7 +92,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'vote-evaluated-again',
       rule: 'a repeated prepare returns the recorded vote without being evaluated again',
-      where: 'src/shard/evaluation/answers.ts',
+      where: 'src/shard/evaluation/replies.ts',
       find: `  if (held !== undefined) return participantReply(voteOf(held, participants))
   const code = lostCode(context, id)`,
       put: `  if (held !== undefined) context.release(held)
@@ -102,7 +102,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'rejected-vote-evaluated-again',
       rule: 'a repeated prepare returns a recorded rejection without being evaluated again',
-      where: 'src/shard/evaluation/answers.ts',
+      where: 'src/shard/evaluation/replies.ts',
       find: `  if (found !== undefined) return participantReply(outcomeAnswer(found))
   const held = state.prepared.find(id)`,
       put: `  if (found !== undefined && found.kind !== 'refused') return participantReply(outcomeAnswer(found))
@@ -128,7 +128,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'retry-waits-for-a-lock',
       rule: "a retry with a recorded outcome gets that outcome without waiting for the key's lock",
-      where: 'src/server/replica/leader.ts',
+      where: 'src/server/replica/shard-leader.ts',
       find: 'if (block !== undefined && !this.isOnRecord(call)) {',
       put: 'if (block !== undefined) {',
       caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
@@ -136,10 +136,10 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'timed-out-retry-reported-as-not-applied',
       rule: 'a lock wait that times out is reported as not applied only if no copy is in the log',
-      where: 'src/server/replica/waiting.ts',
+      where: 'src/server/replica/lock-waiters.ts',
       find: 'const maybeLogged = this.isKnown(call.command)',
       put: 'const maybeLogged = false',
-      caughtBy: { tests: ['test/server/replica/waiting.test.ts'] },
+      caughtBy: { tests: ['test/server/replica/lock-waiters.test.ts'] },
     },
     {
       name: 'one-series-of-ids',
@@ -176,7 +176,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'finished-call-still-sent',
       rule: 'a call that finishes while it is queued in the client is never sent',
-      where: 'src/client/dispatch/held-calls.ts',
+      where: 'src/client/dispatch/call-queues.ts',
       find: 'if (call.finished) continue',
       put: 'if (call.sends > 0) continue',
       caughtBy: { tests: ['test/client/overload.test.ts'] },
@@ -187,7 +187,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/server/replica/proposals.ts',
       find: 'this.replica.environment.commits.leave(count)',
       put: 'this.replica.environment.commits.leave(count - open.length)',
-      caughtBy: { tests: ['test/cluster/commit-line.test.ts'] },
+      caughtBy: { tests: ['test/cluster/commit-backlog.test.ts'] },
     },
     {
       name: 'full-table-rejects-marks',
@@ -294,7 +294,7 @@ export const LOCKS: MutantGroup = {
     {
       name: 'locks-lost-at-restart',
       rule: 'locks are rebuilt from the prepare records at startup',
-      where: 'src/shard/state/seal.ts',
+      where: 'src/shard/state/stage-rows.ts',
       find: '    else batch.put(key, encodePrepareRecord(record, incarnation))\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
@@ -302,42 +302,42 @@ export const LOCKS: MutantGroup = {
     {
       name: 'lock-waiter-queued-twice',
       rule: 'a command that is retried while it waits for a lock is queued only once',
-      where: 'src/server/replica/waiting.ts',
+      where: 'src/server/replica/lock-waiters.ts',
       find: '    this.queues.cancel(waiter)\n',
       put: '',
-      caughtBy: { tests: ['test/server/replica/waiting.test.ts'] },
+      caughtBy: { tests: ['test/server/replica/lock-waiters.test.ts'] },
     },
     {
       name: 'wait-die-ignores-the-holder',
       rule: 'wait-die: a prepare does not wait for an older holder',
-      where: 'src/txn/waiting.ts',
+      where: 'src/txn/wait-queues.ts',
       find: '  if (isOlder(holder.age, holder.id, age, id)) return true\n',
       put: '',
-      caughtBy: { tests: ['test/txn/waiting.test.ts'] },
+      caughtBy: { tests: ['test/txn/wait-queues.test.ts'] },
     },
     {
       name: 'wait-die-ignores-the-queue',
       rule: 'wait-die: a prepare does not wait behind an older queued transaction',
-      where: 'src/txn/waiting.ts',
+      where: 'src/txn/wait-queues.ts',
       find: 'return ahead?.age !== undefined && isOlder(ahead.age, ahead.id, age, id)',
       put: 'return ahead === waiter',
-      caughtBy: { tests: ['test/txn/waiting.test.ts'] },
+      caughtBy: { tests: ['test/txn/wait-queues.test.ts'] },
     },
     {
       name: 'repeated-prepare-waits-for-itself',
       rule: 'a repeated prepare does not wait for the lock that its own earlier copy took',
-      where: 'src/txn/waiting.ts',
+      where: 'src/txn/wait-queues.ts',
       find: '      if (waiter.id === holder.id) {\n',
       put: '      if (waiter.id === "") {\n',
-      caughtBy: { tests: ['test/txn/waiting.test.ts'] },
+      caughtBy: { tests: ['test/txn/wait-queues.test.ts'] },
     },
     {
       name: 'wait-die-checked-once',
       rule: 'wait-die is checked again when the lock holder changes',
-      where: 'src/txn/waiting.ts',
+      where: 'src/txn/wait-queues.ts',
       find: '      this.changeHolder(line, holder)\n      this.lookAgain(line)\n',
       put: '      this.changeHolder(line, holder)\n',
-      caughtBy: { tests: ['test/txn/waiting.test.ts'] },
+      caughtBy: { tests: ['test/txn/wait-queues.test.ts'] },
     },
   ],
 }
@@ -404,10 +404,10 @@ export const TIMESTAMPS: MutantGroup = {
     {
       name: 'shard-time-includes-read-bound',
       rule: 'shard time advances with write timestamps, never with the read-timestamp bound',
-      where: 'src/shard/evaluation/answers.ts',
+      where: 'src/shard/evaluation/replies.ts',
       find: 'if (stamp > id.expiry || state.outcomes.isAnswered(id, stamp)) {',
       put: 'if (Math.max(stamp, state.ceiling) > id.expiry || state.outcomes.isAnswered(id, stamp)) {',
-      caughtBy: { tests: ['test/txn/refusal-rows.test.ts'] },
+      caughtBy: { tests: ['test/txn/abort-records.test.ts'] },
     },
     {
       name: 'outcomes-expire-by-read-bound',

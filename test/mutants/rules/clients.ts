@@ -25,7 +25,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'abort-hides-sent-operation',
       rule: 'an abort does not report an operation that was sent as not executed',
-      where: 'src/client/api/core.ts',
+      where: 'src/client/api/client-core.ts',
       find: 'signal?.aborted === true && invocation.sentBefore !== true',
       put: 'signal?.aborted === true',
       caughtBy: { tests: ['test/client/close-and-abort.test.ts'] },

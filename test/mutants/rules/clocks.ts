@@ -1,7 +1,7 @@
 /** The hybrid logical clock and cluster time: which clock readings a node trusts. */
 import type { MutantGroup } from '../mutant.ts'
 
-const RULES = 'test/server/peers/agreed-clock.test.ts'
+const RULES = 'test/server/peers/cluster-clock.test.ts'
 const CLUSTER = 'test/cluster/wrong-clock.test.ts'
 const RECOVERY = 'test/cluster/recovery-procedures.test.ts'
 
@@ -27,15 +27,15 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'future-read-advances-clock',
       rule: 'a read never advances the clock by more than clockMaxAheadMs',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'mergeNear(this.at, clockMaxAheadMicros)',
       put: 'mergeNear(this.at, Infinity)',
-      caughtBy: { tests: ['test/server/replica/reads.test.ts'] },
+      caughtBy: { tests: ['test/server/replica/leader-reads.test.ts'] },
     },
     {
       name: 'minority-sets-cluster-time',
       rule: 'cluster time requires agreement among a majority of all nodes',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: 'return agreeing.length * 2 > nodes ? agreeing : undefined',
       put: 'return agreeing.length * 2 > nodes - nodes ? agreeing : undefined',
       caughtBy: { tests: [RULES] },
@@ -43,7 +43,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'wall-clock-jump-followed',
       rule: 'between clock comparisons, time follows the monotonic clock, so a wall clock jump never reaches a timestamp',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: ': Math.floor(this.monotonicMs() * 1000 + this.base) + this.options.shiftMicros()',
       put: ': this.options.clock.wallMicros() + this.options.shiftMicros()',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -59,7 +59,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'wrong-clock-ignores-majority',
       rule: 'a node whose clock is wrong follows the time of the majority',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: "this.follow(this.isRight(own, middle) ? own : middle.base, 'agreed')",
       put: "this.follow(own, 'agreed')",
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -67,7 +67,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'estimate-uses-latest-clock',
       rule: 'without a majority, the earliest clock is used, because timestamps that are too low do no lasting harm',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: 'const least = Math.min(',
       put: 'const least = Math.max(',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -75,7 +75,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'isolated-node-estimates-time',
       rule: 'a node that reaches no other node does not estimate the time',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: 'samples.length > 1 ? 0 : ',
       put: 'samples.length > 0 ? 0 : ',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -107,7 +107,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'estimate-jumps-forward',
       rule: 'an estimate never jumps forward, even when the node with the earliest clock is gone',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: 'Math.min(least, this.base ?? Infinity)',
       put: 'Math.min(least, Infinity)',
       caughtBy: { tests: [RULES] },
@@ -115,7 +115,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'estimate-replaces-cluster-time',
       rule: 'when the majority is lost, time continues from the last cluster time',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: '} else if (!this.confirmed) this.guess(samples, told)',
       put: '} else this.guess(samples, told)',
       caughtBy: { tests: [RULES] },
@@ -123,7 +123,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'serves-without-the-time',
       rule: 'a leader that does not know the cluster time serves no requests',
-      where: 'src/server/replica/leader.ts',
+      where: 'src/server/replica/shard-leader.ts',
       find: '      environment.conditions.isTimeKnown\n',
       put: '      (environment.conditions.isTimeKnown || !this.hasEnded)\n',
       caughtBy: { tests: [CLUSTER] },
@@ -131,7 +131,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'time-reported-before-known',
       rule: 'a node that does not know the cluster time reports no timestamp to others',
-      where: 'src/server/peers/clock-judgement.ts',
+      where: 'src/server/peers/clock-monitor.ts',
       find: 'return time.known ? clock.peek() : timestamp(0)',
       put: 'return time.known ? clock.peek() : clock.now()',
       caughtBy: { tests: [CLUSTER] },
@@ -147,7 +147,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'echo-of-an-earlier-process',
       rule: 'an echoed clock sample counts only if this process sent it',
-      where: 'src/server/peers/agreed-clock.ts',
+      where: 'src/server/peers/cluster-clock.ts',
       find: '    if (!peer.asked.includes(stamp.echoMicros)) return\n',
       put: '',
       caughtBy: { tests: [RULES] },

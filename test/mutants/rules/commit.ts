@@ -14,7 +14,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'fence-writes-nothing',
       rule: 'a fence writes an abort record',
-      where: 'src/shard/evaluation/answers.ts',
+      where: 'src/shard/evaluation/replies.ts',
       find: '  return refuseForGood(context, id, code, message)\n',
       put: "  return participantReply({ kind: 'refused', refusal: refusal(code, message) })\n",
       caughtBy: { tests: [PARTICIPANT] },
@@ -28,7 +28,7 @@ export const COMMIT: MutantGroup = {
       kind: 'refused',
       refusal: command.refusal,
     })`,
-      caughtBy: { tests: ['test/txn/refusal-rows.test.ts'] },
+      caughtBy: { tests: ['test/txn/abort-records.test.ts'] },
     },
     {
       name: 'commit-without-all-votes',
@@ -211,7 +211,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'duplicate-gets-fresh-results',
       rule: 'a duplicate of a committed transaction is answered from the record, not from its own reads',
-      where: 'src/server/gateway/several-run.ts',
+      where: 'src/server/gateway/two-phase-commit.ts',
       find: 'if (written === undefined) call.repeat(outcome)',
       put: 'if (written === undefined) call.happened({ succeeded, results: [], timestamp: at })',
       caughtBy: { tests: [RESENDS] },
@@ -358,7 +358,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'read-timestamp-above-unapplied-write',
       rule: 'the timestamp of a strict read is below every write that is in flight',
-      where: 'src/server/replica/reads.ts',
+      where: 'src/server/replica/leader-reads.ts',
       find: '      if (batch !== undefined) return batch.stamp\n',
       put: '      if (batch !== undefined) break\n',
       caughtBy: { tests: [READ_TIMESTAMPS] },

@@ -75,7 +75,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'repeated-conflict-has-newer-context',
       rule: 'a repeated rejection carries the context of the version that the write conflicted with',
-      where: 'src/server/gateway/repeated-conflicts.ts',
+      where: 'src/server/gateway/explain-conflicts.ts',
       find: 'newestAt(timestamp(own.at - 1), (newest) => {',
       put: 'newestAt(timestamp(0), (newest) => {',
       caughtBy: { tests: ['test/cluster/sent-twice.test.ts'] },

@@ -157,7 +157,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'no-own-no-op-awaited',
       rule: 'a new leader serves nothing until its own no-op is applied',
-      where: 'src/server/replica/leader.ts',
+      where: 'src/server/replica/shard-leader.ts',
       find: '      machine.appliedTerm === this.term &&\n',
       put: '',
       caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
@@ -173,7 +173,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'snapshot-term-not-adopted',
       rule: 'a replica that installs a snapshot advances to its term',
-      where: 'src/raft/accept.ts',
+      where: 'src/raft/leader-messages.ts',
       find: 'if (term > state.term) becomeFollower(state, term, NONE)',
       put: '',
       caughtBy: { tests: ['test/raft/snapshot.test.ts'] },
@@ -224,7 +224,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/store/raft-core.ts',
       find: 'leaseMarginMs: config.raftTick + config.raftLeaseDrift,',
       put: 'leaseMarginMs: config.raftTick - 5_000,',
-      caughtBy: { tests: ['test/cluster/lease-ends.test.ts'] },
+      caughtBy: { tests: ['test/cluster/lease-expiry.test.ts'] },
     },
     {
       name: 'ticks-counted-early',
@@ -237,10 +237,10 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'heartbeat-later-than-announced',
       rule: 'the next peer heartbeat is sent at the time that the previous one announced',
-      where: 'src/server/peers/near-peers.ts',
+      where: 'src/server/peers/heartbeat-schedule.ts',
       find: 'return isExpected || isTurn',
       put: 'return isTurn',
-      caughtBy: { tests: ['test/server/peers/near-peers.test.ts'] },
+      caughtBy: { tests: ['test/server/peers/heartbeat-schedule.test.ts'] },
     },
     {
       name: 'joint-commit-by-one-half',
@@ -285,7 +285,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'removed-replica-recreated',
       rule: 'replica ids are never reused: a removed replica is not recreated',
-      where: 'src/server/store/births.ts',
+      where: 'src/server/store/replica-lifecycle.ts',
       find: '      if (raftLog.smallestAcceptable(shard) > place.replica) continue\n',
       put: '',
       caughtBy: { tests: ['test/cluster/replica-ids.test.ts'] },
@@ -293,10 +293,10 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'wiped-initial-member-votes',
       rule: 'replica ids are never reused: an initial member that lost its disk is rejected before it can vote',
-      where: 'src/server/membership/founding.ts',
+      where: 'src/server/membership/bootstrapper.ts',
       find: "if (answer.identity !== '' && answer.identity !== identity) {",
       put: "if (answer.identity !== '' && answer.identity === 'another') {",
-      caughtBy: { tests: ['test/cluster/founding.test.ts'] },
+      caughtBy: { tests: ['test/cluster/bootstrap.test.ts'] },
     },
     {
       name: 'message-for-another-replica',
@@ -309,7 +309,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'snapshot-without-configuration',
       rule: 'a snapshot restores its Raft configuration',
-      where: 'src/raft/accept.ts',
+      where: 'src/raft/leader-messages.ts',
       find: '  restoreMembership(state, confState)\n',
       put: '',
       caughtBy: { tests: ['test/raft/snapshot.test.ts'] },
@@ -317,7 +317,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'restarted-leader-not-noticed',
       rule: "a peer's new boot id wakes the hibernating shards that it led",
-      where: 'src/server/peers/peer-liveness.ts',
+      where: 'src/server/peers/failure-detector.ts',
       find: 'const restarted = known.bootId !== bootId',
       put: 'const restarted = false',
       caughtBy: { tests: ['test/cluster/hibernation.test.ts'] },
@@ -325,10 +325,10 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'returning-member-never-catches-up',
       rule: "a shard that hibernated without a member wakes when that member's node returns",
-      where: 'src/server/multiraft/absences.ts',
+      where: 'src/server/multiraft/peer-failure-handler.ts',
       find: '      if (group !== undefined) wake(group)\n',
       put: '',
-      caughtBy: { tests: ['test/server/multiraft/heartbeats.test.ts'] },
+      caughtBy: { tests: ['test/server/multiraft/raft-heartbeats.test.ts'] },
     },
     {
       name: 'lagging-member-hibernates',
@@ -336,23 +336,23 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/multiraft/raft-heartbeats.ts',
       find: ' && commit === node.lastIndex',
       put: '',
-      caughtBy: { tests: ['test/server/multiraft/heartbeats.test.ts'] },
+      caughtBy: { tests: ['test/server/multiraft/raft-heartbeats.test.ts'] },
     },
     {
       name: 'hibernates-without-quorum',
       rule: 'a leader does not hibernate while a majority is unreachable',
-      where: 'src/raft/rest.ts',
+      where: 'src/raft/hibernation.ts',
       find: 'return away.length === 0 ||',
       put: 'return away.length >= 0 ||',
-      caughtBy: { tests: ['test/raft/rest.test.ts'] },
+      caughtBy: { tests: ['test/raft/hibernation.test.ts'] },
     },
     {
       name: 'lease-kept-while-hibernating',
       rule: 'a hibernating leader has no lease',
-      where: 'src/raft/rest.ts',
+      where: 'src/raft/hibernation.ts',
       find: '  state.rounds.dropLease()\n',
       put: '',
-      caughtBy: { tests: ['test/raft/rest.test.ts'] },
+      caughtBy: { tests: ['test/raft/hibernation.test.ts'] },
     },
     {
       name: 'stale-leader-announcement-accepted',

@@ -51,7 +51,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     {
       name: 'history-row-deleted-early',
       rule: 'a history row is kept until its last version is collected',
-      where: 'src/shard/state/seal.ts',
+      where: 'src/shard/state/stage-rows.ts',
       find: 'entry, at, versions[next - 1]!.supersededAt)',
       put: 'entry, at, versions[first]!.supersededAt)',
       caughtBy: { tests: [GARBAGE] },
@@ -139,10 +139,10 @@ export const GARBAGE_GROUP: MutantGroup = {
     {
       name: 'protected-timestamp-outside-retention',
       rule: 'a timestamp can be protected only while it is within retention',
-      where: 'src/placement/apply-holds.ts',
+      where: 'src/placement/commands/apply-protected-timestamps.ts',
       find: '  if (readAt < oldest) {',
       put: '  if (readAt < 0) {',
-      caughtBy: { tests: ['test/placement/apply-holds.test.ts'] },
+      caughtBy: { tests: ['test/placement/commands/apply-protected-timestamps.test.ts'] },
     },
     {
       name: 'collected-past-read',

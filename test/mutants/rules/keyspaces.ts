@@ -68,18 +68,18 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'scan-crosses-partition',
       rule: 'a scan of one partition excludes other partitions with the same token',
-      where: 'src/server/gateway/scan-run.ts',
+      where: 'src/server/gateway/scan-coordinator.ts',
       find: '      if (!this.page.isOfPartition(row.key)) continue\n',
       put: '',
-      caughtBy: { tests: ['test/server/gateway/scan-run.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/scan-coordinator.test.ts'] },
     },
     {
       name: 'scan-parts-overlap',
       rule: 'each part of a scan ends where the next one starts',
-      where: 'src/server/gateway/scan-run.ts',
+      where: 'src/server/gateway/scan-coordinator.ts',
       find: 'const covered = Math.min(read, this.until)',
       put: 'const covered = read',
-      caughtBy: { tests: ['test/server/gateway/scan-run.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/scan-coordinator.test.ts'] },
     },
     {
       name: 'range-delete-crosses-partition',

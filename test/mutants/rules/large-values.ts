@@ -58,7 +58,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'large-row-of-a-collected-head',
       rule: 'a large-value row is deleted when its collected head is overwritten',
-      where: 'src/shard/state/seal.ts',
+      where: 'src/shard/state/stage-rows.ts',
       find: '    batch.delete(largeKeyFor(rowKey, replaced.at))\n',
       put: '',
       caughtBy: { tests: [ROWS] },

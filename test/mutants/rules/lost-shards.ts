@@ -1,7 +1,7 @@
 /** Recovery of shards that have lost their quorum, and fencing of replicas that return. */
 import type { MutantGroup } from '../mutant.ts'
 
-const MAP = 'test/placement/lost-shards.test.ts'
+const MAP = 'test/placement/state/lost-shards.test.ts'
 const CLUSTER = 'test/cluster/shard-recovery.test.ts'
 
 export const LOST_SHARDS: MutantGroup = {
@@ -10,7 +10,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'abandoned-despite-quorum',
       rule: 'a shard is abandoned only if its replicas on live nodes cannot elect a leader',
-      where: 'src/placement/lost-shards.ts',
+      where: 'src/placement/state/lost-shards.ts',
       find: 'half.filter(isGone).length * 2 >= half.length',
       put: 'half.some(isGone)',
       caughtBy: { tests: [MAP] },
@@ -18,7 +18,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'two-replicas-seed-replacement',
       rule: 'only one replica of a lost shard may seed the replacement shard',
-      where: 'src/placement/apply-lost-shards.ts',
+      where: 'src/placement/commands/apply-lost-shards.ts',
       find: '  if (known.replica !== replica || known.node === 0) {',
       put: '  if (known.node === 0) {',
       caughtBy: { tests: [MAP] },
@@ -26,7 +26,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'lost-shard-reenters-map',
       rule: 'neither a lost shard nor its unreported splits ever reenter the shard map',
-      where: 'src/placement/map.ts',
+      where: 'src/placement/map/shard-map.ts',
       find: '    if (this.barred.has(descriptor.shard)) return false\n',
       put: '',
       caughtBy: { tests: [MAP] },
@@ -34,7 +34,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'old-majority-serves',
       rule: 'after a long absence, a node takes no part in elections until it has a current shard map',
-      where: 'src/server/membership/map-trust.ts',
+      where: 'src/server/membership/map-freshness.ts',
       find: '    if (this.isAway(this.options.clock.monotonicMs())) this.set(false)\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -42,7 +42,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'paused-majority-serves',
       rule: 'a long pause of the process also counts as an absence',
-      where: 'src/server/membership/map-trust.ts',
+      where: 'src/server/membership/map-freshness.ts',
       find: '    if (hasPaused && this.isAway(nowMs)) this.set(false)\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -66,11 +66,11 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'two-survivors-share-an-epoch',
       rule: 'two survivors that both recover the placement group get different recovery epochs',
-      where: 'src/placement/era.ts',
+      where: 'src/placement/state/recovery-epoch.ts',
       find: 'view.nodes().filter(({ id }) => id < node).length',
       put: '0 * node',
       caughtBy: {
-        tests: ['test/placement/era.test.ts', 'test/cluster/recovery-procedures.test.ts'],
+        tests: ['test/placement/state/recovery-epoch.test.ts', 'test/cluster/recovery-procedures.test.ts'],
       },
     },
     {
@@ -84,7 +84,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'watch-resumes-across-data-loss',
       rule: 'a watch that may have seen lost writes is rejected',
-      where: 'src/server/replica/watches.ts',
+      where: 'src/server/replica/shard-watches.ts',
       find: 'if (read.at !== 0 && read.at < machine.beganAnewAt) {',
       put: 'if (read.at < 0) {',
       caughtBy: { tests: [CLUSTER] },

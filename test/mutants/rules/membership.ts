@@ -7,18 +7,18 @@ export const MEMBERSHIP: MutantGroup = {
     {
       name: 'copied-directory-serves',
       rule: 'of the processes that run on copies of one data directory, only the newest may continue',
-      where: 'src/placement/apply-nodes.ts',
+      where: 'src/placement/commands/apply-nodes.ts',
       find: 'boot.counter < newest.counter || (boot.counter === newest.counter && boot.id !== newest.id)',
       put: 'boot.counter < newest.counter && boot.id === newest.id',
-      caughtBy: { tests: ['test/placement/apply-nodes.test.ts'] },
+      caughtBy: { tests: ['test/placement/commands/apply-nodes.test.ts'] },
     },
     {
       name: 'older-address-accepted',
       rule: 'of two addresses of a node, the one from the later boot wins',
-      where: 'src/server/peers/contact-book.ts',
+      where: 'src/server/peers/address-book.ts',
       find: 'known.bootCounter >= news.bootCounter',
       put: 'known.address === news.address',
-      caughtBy: { tests: ['test/server/peers/contact-book.test.ts'] },
+      caughtBy: { tests: ['test/server/peers/address-book.test.ts'] },
     },
   ],
 }

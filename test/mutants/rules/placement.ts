@@ -3,9 +3,9 @@
  */
 import type { MutantGroup } from '../mutant.ts'
 
-const DECIDING = 'test/placement/decide/deciding.test.ts'
-const NODES = 'test/placement/apply-nodes.test.ts'
-const SHARDS = 'test/placement/apply-shards.test.ts'
+const DECIDING = 'test/placement/scheduler/placement-scheduler.test.ts'
+const NODES = 'test/placement/commands/apply-nodes.test.ts'
+const SHARDS = 'test/placement/commands/apply-shards.test.ts'
 
 export const PLACEMENT: MutantGroup = {
   title: 'Placement',
@@ -13,7 +13,7 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'placement-member-removed',
       rule: 'a node is not removed while it is a member of the placement group',
-      where: 'src/placement/apply-nodes.ts',
+      where: 'src/placement/commands/apply-nodes.ts',
       find: '    shards.push(PLACEMENT_SHARD)\n',
       put: '',
       caughtBy: { tests: [NODES] },
@@ -21,7 +21,7 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'unreplaced-replica-removed',
       rule: 'a replica without a replacement is removed only if enough live voters remain',
-      where: 'src/placement/apply-shards.ts',
+      where: 'src/placement/commands/apply-shards.ts',
       find: '  return left < wanted\n',
       put: '  return left < wanted - 3\n',
       caughtBy: { tests: [SHARDS] },
@@ -29,7 +29,7 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'divergent-replica-keeps-leading',
       rule: 'a replica is never rebuilt from a divergent one',
-      where: 'src/placement/decide/urgent.ts',
+      where: 'src/placement/scheduler/schedule-fix.ts',
       find: 'if (leading !== undefined && observations',
       put: 'if (leading !== undefined && shard < 0 && observations',
       caughtBy: { tests: [DECIDING] },
@@ -45,7 +45,7 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'old-recovery-epoch-continues',
       rule: 'a placement replica from an earlier recovery epoch stops participating',
-      where: 'src/server/store/placement-host.ts',
+      where: 'src/server/store/placement-lifecycle.ts',
       find: 'if (placement === undefined || era <= eraOf(placement.descriptor)) return',
       put: 'if (placement === undefined || era >= 0) return',
       caughtBy: { tests: ['test/cluster/placement-recovery.test.ts'] },
@@ -53,10 +53,10 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'ids-reused-after-recovery',
       rule: 'no id is allocated twice, even if the quorum that allocated it is lost',
-      where: 'src/placement/era.ts',
+      where: 'src/placement/state/recovery-epoch.ts',
       find: 'next[name] += jump',
       put: 'next[name] += 0',
-      caughtBy: { tests: ['test/placement/era.test.ts'] },
+      caughtBy: { tests: ['test/placement/state/recovery-epoch.test.ts'] },
     },
   ],
 }

@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
-const READS = 'test/server/replica/reads.test.ts'
+const READS = 'test/server/replica/leader-reads.test.ts'
 const FOLLOWERS = 'test/cluster/follower-reads.test.ts'
 const SUSPEND = 'test/cluster/suspend.test.ts'
 const READ_ONLY = 'test/cluster/read-only-transactions.test.ts'
@@ -13,7 +13,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'lease-checked-before-the-read',
       rule: 'the lease is checked after the value has been read',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: '    this.isSettled = !place.isLeader\n',
       put: `    this.isSettled = !place.isLeader
     this.isConfirmed = place.replica.node.hasLease(call.deadlineMs)
@@ -23,7 +23,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'lease-not-checked',
       rule: 'a strict read needs a lease or a confirmed round',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: "return readMode === 'lease' && node.hasLease(",
       put: "return readMode === 'lease' || node.hasLease(",
       caughtBy: { sim: { faults: ['depose'], workloads: ['fresh'], seconds: 20 }, tests: [READS] },
@@ -42,7 +42,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'suspended-majority-serves',
       rule: 'after a long suspend, leaders delay requests until the placement group confirms the map',
-      where: 'src/server/node/conditions.ts',
+      where: 'src/server/node/subsystem-conditions.ts',
       find: 'isMapInDoubt() || ',
       put: '',
       caughtBy: { tests: [SUSPEND] },
@@ -50,7 +50,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'expiry-ignores-a-suspend',
       rule: 'after a suspend, leaders delay requests until other nodes confirm the time',
-      where: 'src/server/node/conditions.ts',
+      where: 'src/server/node/subsystem-conditions.ts',
       find: 'time.possibleLagMicros() > 0',
       put: 'time.possibleLagMicros() < 0',
       caughtBy: { tests: [SUSPEND] },
@@ -74,7 +74,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'read-before-its-index-is-applied',
       rule: 'a confirmed read waits until its read index is applied',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'this.stepWhenApplied(index)',
       put: 'this.stepWhenApplied(0 * index)',
       caughtBy: { tests: [READS] },
@@ -122,7 +122,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'snapshot-read-above-read-bound',
       rule: 'a snapshot read needs a read-timestamp bound at or above its timestamp',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'if (machine.ceiling < this.at) {',
       put: 'if (machine.ceiling < 0) {',
       caughtBy: { tests: [READS] },
@@ -130,7 +130,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'read-bound-not-awaited',
       rule: 'the read-timestamp bound is applied before a read is served under it',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: "      this.place.wait(this, 'ceiling')\n      return\n",
       put: "      this.place.wait(this, 'ceiling')\n",
       caughtBy: { tests: [READS] },
@@ -138,7 +138,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'open-proposals-not-awaited',
       rule: 'a snapshot read waits for proposals at or below its timestamp',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'this.stepWhenApplied(node.lastIndex)',
       put: 'this.stepWhenApplied(0 * node.lastIndex)',
       caughtBy: { tests: [READS] },
@@ -146,7 +146,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'later-write-below-read',
       rule: "writes after a snapshot read get timestamps above the read's timestamp",
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'if (!environment.clock.mergeNear(',
       put: 'if (!environment.clock.isNear(',
       caughtBy: { tests: [READS] },
@@ -154,7 +154,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'expired-beyond-read-bound',
       rule: 'the read-timestamp bound is raised before a version is treated as expired beyond it',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'else if (expiredBeyond(',
       put: 'else if (machine.ceiling < 0 && expiredBeyond(',
       caughtBy: { tests: [READS] },
@@ -162,7 +162,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'scan-keeps-timestamp-after-lock-wait',
       rule: 'after a lock wait, everything is read again, and a scan of the newest data picks a new timestamp',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: '    this.chooseTime()\n    this.isSettled',
       put: '    this.isSettled',
       caughtBy: { tests: ['test/server/replica/newest-scans.test.ts'] },
@@ -194,7 +194,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-does-not-wait',
       rule: 'a confirmation waits for the read-timestamp bound and for in-flight proposals, and later writes are above it',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'else if (!this.isSettled) this.settle()',
       put: "else if (!this.isSettled && read.kind !== 'confirm') this.settle()",
       caughtBy: { tests: [READS] },
@@ -202,7 +202,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-checks-expiry-in-the-past',
       rule: "a confirmation checks expiry again, against the leader's clock",
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: 'machine.confirm(read.reads, read.ranges, keyspaces, now, this.fetched)',
       put: 'machine.confirm(read.reads, read.ranges, keyspaces, (read.at - 10 ** 9) as typeof read.at, this.fetched)',
       caughtBy: { tests: [READS, READ_ONLY] },
@@ -210,7 +210,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-without-lease',
       rule: 'a confirmation checks the lease or a heartbeat round as its last step',
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: "this.vouch({ kind: 'confirmed', changed, readAt: read.at })",
       put: `this.answer({
       kind: 'read',
@@ -264,7 +264,7 @@ export const READS_GROUP: MutantGroup = {
       where: 'src/server/multiraft/raft-heartbeats.ts',
       find: 'closed === 0 ? 0 : node.lastIndex',
       put: 'closed === 0 ? 0 : commit',
-      caughtBy: { tests: ['test/server/multiraft/heartbeats.test.ts'] },
+      caughtBy: { tests: ['test/server/multiraft/raft-heartbeats.test.ts'] },
     },
     {
       name: 'follower-reads-above-closed-timestamp',

@@ -3,9 +3,9 @@ import type { MutantGroup } from '../mutant.ts'
 
 const SPLIT = 'test/shard/split.test.ts'
 const CLUSTER = 'test/cluster/split.test.ts'
-const READS = 'test/server/replica/reads.test.ts'
+const READS = 'test/server/replica/leader-reads.test.ts'
 const HOST = 'test/cluster/split-crashes.test.ts'
-const PLACEMENT = 'test/placement/apply-shards.test.ts'
+const PLACEMENT = 'test/placement/commands/apply-shards.test.ts'
 
 export const SPLITS: MutantGroup = {
   title: 'Splits',
@@ -133,7 +133,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'parent-serves-during-split',
       rule: "the parent's leader serves no reads between proposing and applying the split",
-      where: 'src/server/replica/read.ts',
+      where: 'src/server/replica/shard-read.ts',
       find: "    else if (place.isSilent) place.wait(this, 'split')\n",
       put: '',
       caughtBy: { tests: [READS] },
@@ -149,7 +149,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-log-from-the-beginning',
       rule: "the right-hand shard's log starts at the index of the split",
-      where: 'src/server/store/births.ts',
+      where: 'src/server/store/replica-lifecycle.ts',
       find: 'const { shard, appliedIndex: index, appliedTerm: term } = machine',
       put: 'const { shard } = machine\n  const { index, term } = FOUNDING_POSITION',
       caughtBy: { tests: [CLUSTER] },
@@ -157,7 +157,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-acts-before-its-log-is-durable',
       rule: "the right-hand shard's hard state is durable before it acts",
-      where: 'src/server/store/births.ts',
+      where: 'src/server/store/replica-lifecycle.ts',
       find: '    await this.startLog(machine, id)\n    this.creating',
       put: '    void this.startLog(machine, id)\n    this.creating',
       caughtBy: { tests: [CLUSTER] },
@@ -165,7 +165,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-log-before-its-rows',
       rule: "the right-hand shard's initial state is durable before its log, or a snapshot of the parent could leave a log without state",
-      where: 'src/server/store/births.ts',
+      where: 'src/server/store/replica-lifecycle.ts',
       find: '    await driver.pump.caughtUp()\n    await engine.flush()\n',
       put: '',
       caughtBy: { tests: [HOST] },
@@ -173,7 +173,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'removed-child-recreated',
       rule: 'a replayed split does not recreate a removed replica',
-      where: 'src/server/store/births.ts',
+      where: 'src/server/store/replica-lifecycle.ts',
       find: '      raftLog.smallestAcceptable(shard) > place.replica\n    ) {',
       put: '      raftLog.smallestAcceptable(shard) < 0\n    ) {',
       caughtBy: { tests: [HOST] },
@@ -181,7 +181,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-before-its-parent-has-shrunk',
       rule: 'messages for a right-hand shard wait until the local replica that owns its range has split',
-      where: 'src/server/store/births.ts',
+      where: 'src/server/store/replica-lifecycle.ts',
       find: ' || this.owns(descriptor.range)) return',
       put: ' || this.owns === undefined) return',
       caughtBy: { tests: [HOST] },
@@ -189,7 +189,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-of-a-child-being-created',
       rule: 'a replica that is being created already owns its range, so messages for its right-hand shards wait',
-      where: 'src/server/store/births.ts',
+      where: 'src/server/store/replica-lifecycle.ts',
       find: '    for (const own of this.creating.values()) if (rangesOverlap(own, range)) return true\n',
       put: '',
       caughtBy: { tests: [HOST] },
@@ -197,7 +197,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'hole-in-the-ring',
       rule: 'both halves of a split enter the shard map together',
-      where: 'src/placement/apply-shards.ts',
+      where: 'src/placement/commands/apply-shards.ts',
       find: '  dropHoles(state, accepted)\n',
       put: '',
       caughtBy: { tests: [PLACEMENT] },

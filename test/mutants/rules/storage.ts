@@ -82,7 +82,7 @@ export const STORAGE: MutantGroup = {
     {
       name: 'applied-index-without-data',
       rule: 'the applied index is in the same batch as the data',
-      where: 'src/shard/state/seal.ts',
+      where: 'src/shard/state/stage-rows.ts',
       find: '  batch.put(metaKey(shard), encodeMeta(state.meta()))\n',
       put: '    if (sequence % 2 === 0) batch.put(metaKey(shard), encodeMeta(state.meta()))\n',
       caughtBy: { sim: { faults: ['crash', 'crash-all', 'restart'] } },
@@ -143,7 +143,7 @@ export const STORAGE: MutantGroup = {
       caughtBy: {
         tests: [
           'test/cluster/snapshots.test.ts',
-          'test/server/multiraft/snapshot-installs.test.ts',
+          'test/server/multiraft/snapshot-installer.test.ts',
         ],
       },
     },
@@ -217,18 +217,18 @@ export const STORAGE: MutantGroup = {
     {
       name: 'page-reused-too-early',
       rule: 'a version buffer page is reused only after all its entries are replayed',
-      where: 'src/shard/state/journal.ts',
+      where: 'src/shard/state/version-buffer.ts',
       find: 'if (--page.notes > 0) return',
       put: 'page.notes--',
-      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
     },
     {
       name: 'version-is-a-view-of-its-page',
       rule: 'versions are copied out of a version buffer page, never referenced',
-      where: 'src/shard/state/journal.ts',
+      where: 'src/shard/state/version-buffer.ts',
       find: 'Buffer.from(writer.view(starts[note], ends[note]))',
       put: 'writer.view(starts[note], ends[note])',
-      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
     },
     {
       name: 'write-overtakes-buffered-versions',
@@ -236,7 +236,7 @@ export const STORAGE: MutantGroup = {
       where: 'src/shard/state/head-entry.ts',
       find: '    this.journal?.replay()\n    const packed',
       put: '    const packed',
-      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
     },
     {
       name: 'history-omits-buffered-versions',
@@ -244,7 +244,7 @@ export const STORAGE: MutantGroup = {
       where: 'src/shard/state/head-entry.ts',
       find: '    this.journal?.replay()\n    return this.past',
       put: '    return this.past',
-      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
     },
   ],
 }

@@ -4,7 +4,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const CLUSTER = 'test/cluster/versions.test.ts'
-const MACHINE = 'test/placement/cluster-version.test.ts'
+const MACHINE = 'test/placement/commands/cluster-version.test.ts'
 
 export const VERSIONS: MutantGroup = {
   title: 'Mixed-version clusters',
@@ -20,7 +20,7 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'version-over-old-node',
       rule: 'the cluster version is raised only to one that every node supports',
-      where: 'src/placement/cluster-version.ts',
+      where: 'src/placement/commands/cluster-version.ts',
       find: '    .filter((report) => speaks(report.speaks, to))\n',
       put: '',
       caughtBy: { tests: [MACHINE] },
@@ -28,7 +28,7 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'version-over-restart',
       rule: 'a version report from an earlier boot of a node does not count',
-      where: 'src/placement/cluster-version.ts',
+      where: 'src/placement/commands/cluster-version.ts',
       find: 'life.node === id && life.boot === boot.counter',
       put: 'life.node === id',
       caughtBy: { tests: [MACHINE] },
@@ -36,7 +36,7 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'old-software-registers',
       rule: 'a node that does not support the cluster version cannot register',
-      where: 'src/placement/apply-nodes.ts',
+      where: 'src/placement/commands/apply-nodes.ts',
       find: "unspoken === undefined ? undefined : refuse('UNIMPLEMENTED', unspoken)",
       put: "unspoken !== '' ? undefined : refuse('UNIMPLEMENTED', unspoken)",
       caughtBy: { tests: [MACHINE] },
@@ -44,7 +44,7 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'version-pin-ignored',
       rule: 'a pinned cluster version is raised only by an administrator',
-      where: 'src/server/control/version-care.ts',
+      where: 'src/server/control/version-reconciler.ts',
       find: '(held && view.shards.size > 0)',
       put: '(held && view.shards.size < 0)',
       caughtBy: { tests: [CLUSTER] },
@@ -52,7 +52,7 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'version-pin-overtaken',
       rule: 'the cluster version is not raised after an entry that pins it, even if that entry is not yet applied',
-      where: 'src/server/control/version-care.ts',
+      where: 'src/server/control/version-reconciler.ts',
       find: 'if (!replica.isCurrent) return',
       put: 'if (replica.appliedIndex === 0) return',
       caughtBy: { tests: [CLUSTER] },

@@ -5,7 +5,7 @@ const WATCH = 'test/cluster/watch.test.ts'
 const CHANGES = 'test/cluster/changes.test.ts'
 const DUPLICATES = 'test/cluster/watch-duplicates.test.ts'
 const MANY = 'test/cluster/watch-many.test.ts'
-const WATCHER = 'test/server/replica/watcher.test.ts'
+const WATCHER = 'test/server/replica/shard-watcher.test.ts'
 
 export const WATCHES_GROUP: MutantGroup = {
   title: 'Watches',
@@ -21,7 +21,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'resolved-above-unsent-events',
       rule: 'a watcher receives a resolved timestamp only with all events at or below it',
-      where: 'src/server/replica/watcher.ts',
+      where: 'src/server/replica/shard-watcher.ts',
       find: 'most = Math.min(most, version.timestamp - 1)',
       put: 'most = Math.max(most, version.timestamp)',
       caughtBy: { tests: [WATCHER] },
@@ -29,7 +29,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'buffer-overflow-forgets',
       rule: 'a watcher whose buffer overflows catches up from history',
-      where: 'src/server/replica/watcher.ts',
+      where: 'src/server/replica/shard-watcher.ts',
       find: '    this.live = false\n    this.position = undefined\n    this.searches++',
       put: '    this.searches++',
       caughtBy: { tests: [WATCHER, WATCH] },
@@ -37,7 +37,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'seam-between-history-and-live',
       rule: 'changes that are applied while a page of history is being read are buffered',
-      where: 'src/server/replica/watcher.ts',
+      where: 'src/server/replica/shard-watcher.ts',
       find: 'if (!live && !reading && !passed) return false',
       put: 'if (!live && !passed) return false',
       caughtBy: { tests: [WATCHER] },
@@ -45,7 +45,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'changes-found-twice-out-of-order',
       rule: 'changes ahead of the catch-up scan are left to the scan, not buffered',
-      where: 'src/server/replica/watcher.ts',
+      where: 'src/server/replica/shard-watcher.ts',
       find: 'const kept = this.buffer.filter(({ token, key }) => isBefore(token, key, next))',
       put: 'const kept = this.buffer.filter(() => next.key.length >= 0)',
       caughtBy: { tests: [WATCHER, CHANGES] },
@@ -85,7 +85,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'lost-response-not-repeated',
       rule: 'a response that a watcher did not receive is sent again',
-      where: 'src/server/replica/watches.ts',
+      where: 'src/server/replica/shard-watches.ts',
       find: 'if (watcher.sent === received && watcher.resolved === at) return watcher',
       put: 'if (watcher.resolved === at || watcher.sent > received) return watcher',
       caughtBy: { tests: [CHANGES] },
@@ -93,7 +93,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'response-numbers-reused',
       rule: 'a leader never gives two responses the same number, even after a watcher restarts',
-      where: 'src/server/replica/watches.ts',
+      where: 'src/server/replica/shard-watches.ts',
       find: 'watcher.sent = ++this.sent',
       put: 'watcher.sent = (watcher.sent || this.sent) + 1',
       caughtBy: { tests: [DUPLICATES] },
@@ -101,7 +101,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'reusable-number-trusted',
       rule: 'after a duplicated request, a watcher at a leader of an earlier release is replaced',
-      where: 'src/server/gateway/watch-lane.ts',
+      where: 'src/server/gateway/shard-poller.ts',
       find: '    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.rename()\n',
       put: '',
       caughtBy: { tests: [DUPLICATES] },
@@ -109,7 +109,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'token-unchanged-by-events',
       rule: 'a response with events has a new token, even if no timestamp has advanced',
-      where: 'src/server/gateway/watch-run.ts',
+      where: 'src/server/gateway/client-watch.ts',
       find: '    if (rows.length > 0) this.mark = host.newMark()\n',
       put: '',
       caughtBy: { tests: [DUPLICATES] },
@@ -125,15 +125,15 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'start-timestamp-chosen-again',
       rule: 'a watch from the current time picks its start timestamp once, even if a shard has no leader',
-      where: 'src/server/gateway/watch-lane.ts',
+      where: 'src/server/gateway/shard-poller.ts',
       find: 'if (begins) this.at = this.told = beginning',
       put: 'if (begins) this.told = beginning',
-      caughtBy: { tests: ['test/cluster/watch-begins.test.ts'] },
+      caughtBy: { tests: ['test/cluster/watch-start.test.ts'] },
     },
     {
       name: 'token-before-all-ranges-started',
       rule: 'no resume token is issued until every range of the ring is being watched',
-      where: 'src/server/gateway/watch-run.ts',
+      where: 'src/server/gateway/client-watch.ts',
       find: '    if (!source.hasBegun) return\n',
       put: '',
       caughtBy: { tests: [WATCH] },
@@ -144,7 +144,7 @@ export const WATCHES_GROUP: MutantGroup = {
       where: 'src/server/node/compose.ts',
       find: 'timeGuessed: () => this.time.guessed,\n      monotonic: this.time,',
       put: 'timeGuessed: () => this.time.guessed,\n      monotonic: this.environment.clock,',
-      caughtBy: { tests: ['test/cluster/watch-begins.test.ts'] },
+      caughtBy: { tests: ['test/cluster/watch-start.test.ts'] },
     },
   ],
 }

@@ -21,7 +21,7 @@ import {
 } from '../../../src/net/grpc/tls.ts'
 import { GrpcTransport } from '../../../src/net/peer/grpc-transport.ts'
 import { PeerAddresses } from '../../../src/net/peer/peer-addresses.ts'
-import { PeerRpcClient } from '../../../src/net/peer/placement-client.ts'
+import { PeerRpcClient } from '../../../src/net/peer/peer-rpc-client.ts'
 import type { NodeHandlers } from '../../../src/net/peer/transport.ts'
 import { readCredentials, type Credentials } from '../../../src/security/credentials.ts'
 import { CertificateSandbox, DAY_MS } from '../../security/support.ts'

@@ -5,7 +5,7 @@
  * the election is simulated.
  */
 import type { ReplicaId } from '../../../src/base/ids.ts'
-import { assertProgress } from './aftermath.ts'
+import { assertProgress } from './liveness-checks.ts'
 import { isElectable } from './majorities.ts'
 import type { Plan } from './plans.ts'
 import type { ReplicaGroup } from './replica-group.ts'

@@ -1,13 +1,13 @@
 /** The texts of the event history, as administrators read them. */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId, shardId, timestamp } from '../../../src/base/ids.ts'
-import type { Operator, OperatorAction } from '../../../src/placement/operator.ts'
+import type { Operator, OperatorAction } from '../../../src/placement/state/operator.ts'
 import { STORED_NOTES } from '../../../src/placement/state/stored-notes.ts'
 import { listEvents, taskInfo } from '../../../src/server/admin/tasks.ts'
 import { ClusterState } from '../../../src/server/cluster/cluster-state.ts'
 import { FORMER_REPLICAS_MAX } from '../../../src/server/cluster/former-replicas.ts'
 import type { Node } from '../../../src/server/node/node.ts'
-import { started } from '../../placement/commands.ts'
+import { started } from '../../placement/sample-commands.ts'
 
 const AT = timestamp(1)
 

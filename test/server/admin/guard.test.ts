@@ -9,7 +9,7 @@ import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { Audit } from '../../../src/server/admin/audit.ts'
 import { guarded } from '../../../src/server/admin/guard.ts'
 import { addUser } from '../../../src/server/admin/users.ts'
-import type { PlacementCommand } from '../../../src/placement/command.ts'
+import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import type { Node } from '../../../src/server/node/node.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 

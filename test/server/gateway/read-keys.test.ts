@@ -4,7 +4,7 @@ import type { GatewayContext } from '../../../src/server/gateway/context.ts'
 import { readKeys, type ReadKeysResult } from '../../../src/server/gateway/read-keys.ts'
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import { KEYSPACE } from '../../shard/replica.ts'
-import { NumericKeyLocator } from './numbered-places.ts'
+import { NumericKeyLocator } from './numeric-key-locator.ts'
 
 describe('a multi-key read across shards', () => {
   let locator: NumericKeyLocator

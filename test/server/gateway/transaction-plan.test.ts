@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText, keyText, timestamp, type Timestamp } from '../../../src/base/ids.ts'
-import { qualifiedKey, tokensOf } from '../../../src/server/gateway/parts.ts'
+import { qualifiedKey, tokensOf } from '../../../src/server/gateway/shard-fragments.ts'
 import {
   planBranch,
   planConfirmation,
@@ -11,7 +11,7 @@ import {
 import type { Compare, TransactOperation } from '../../../src/shard/messages/command.ts'
 import type { ReadRow } from '../../../src/shard/messages/request.ts'
 import { KEYSPACE, put, readCheck, text } from '../../shard/replica.ts'
-import { NumericKeyLocator } from './numbered-places.ts'
+import { NumericKeyLocator } from './numeric-key-locator.ts'
 
 const exists = (name: string): Compare => ({
   ...{ kind: 'exists', keyspace: KEYSPACE, key: keyOfText(name) },

@@ -20,10 +20,10 @@ import {
   type MessageType,
   type Snapshot,
 } from '../../../src/raft/messages.ts'
-import { LeaderAnnouncer } from '../../../src/server/peers/leader-news.ts'
+import { LeaderAnnouncer } from '../../../src/server/peers/leader-announcer.ts'
 import { PeerHeartbeats } from '../../../src/server/peers/peer-heartbeats.ts'
 import { RaftDriver } from '../../../src/server/multiraft/raft-driver.ts'
-import type { Replica } from '../../../src/server/multiraft/raft-group.ts'
+import type { Replica } from '../../../src/server/multiraft/replica.ts'
 import type { ReplicatedState } from '../../../src/server/multiraft/replicated-state.ts'
 import { MemoryStore } from '../../../src/storage/memory/memory-engine.ts'
 import { RaftLog, type LogItem } from '../../../src/storage/raft-log.ts'

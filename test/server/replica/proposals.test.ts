@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { keyspaceId, timestamp } from '../../../src/base/ids.ts'
 import type { CommandCall } from '../../../src/server/calls/calls.ts'
-import { leadershipLost } from '../../../src/server/replica/led-replica.ts'
+import { leadershipLost } from '../../../src/server/replica/replica-context.ts'
 import { Proposals } from '../../../src/server/replica/proposals.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
 import {

@@ -21,12 +21,12 @@ import type {
   ReadCall,
   ReadOutcome,
 } from '../../../src/server/calls/calls.ts'
-import { CommitBacklog } from '../../../src/server/calls/commit-line.ts'
-import type { NodeConditions } from '../../../src/server/replica/conditions.ts'
+import { CommitBacklog } from '../../../src/server/calls/commit-backlog.ts'
+import type { NodeConditions } from '../../../src/server/replica/node-conditions.ts'
 import type { ReplicaEnvironment } from '../../../src/server/replica/environment.ts'
-import { ShardLeader } from '../../../src/server/replica/leader.ts'
-import type { LeaderCore, ReplicaContext } from '../../../src/server/replica/led-replica.ts'
-import type { ReplicaEvent } from '../../../src/server/replica/news.ts'
+import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
+import type { LeaderCore, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
+import type { ReplicaEvent } from '../../../src/server/replica/replica-event.ts'
 import { WatchedShards } from '../../../src/server/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../src/shard/machine.ts'
 import { decodeBatch, encodeCommand } from '../../../src/shard/entries/command-codec.ts'

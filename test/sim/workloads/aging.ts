@@ -5,7 +5,7 @@
  * `SNAPSHOT_TOO_OLD`, and must return the value while a protected timestamp covers it.
  */
 import assert from 'node:assert/strict'
-import type { PlacementCommand, PlacementReply } from '../../../src/placement/command.ts'
+import type { PlacementCommand, PlacementReply } from '../../../src/placement/commands/command.ts'
 import { timestamp } from '../../../src/base/ids.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
-import { ClientCrashed, type ClientProcess } from '../client-life.ts'
+import { ClientCrashed, type ClientProcess } from '../client-process.ts'
 import type { WatchChange, WatchEvent } from '../../../src/client/api/watch.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'

@@ -1,7 +1,7 @@
 /** The finding type of `kvctl doctor`, and helpers shared by its rules. */
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Node } from '../kinds/node.ts'
-import type { Shard } from '../kinds/shard.ts'
+import type { Node } from '../layouts/node.ts'
+import type { Shard } from '../layouts/shard.ts'
 
 export const SEVERITIES = ['error', 'warning', 'note'] as const
 

@@ -1,5 +1,5 @@
 /** `kvctl doctor` rules for individual nodes: liveness, disks, clocks and versions. */
-import { clockOffsetText } from '../status-problems.ts'
+import { clockOffsetText } from '../cluster/status-problems.ts'
 import { counted, finding, votersOf, type Cluster, type Finding } from './finding.ts'
 import { unresponsiveNodeAdvice, timeAdvice } from './recovery-findings.ts'
 

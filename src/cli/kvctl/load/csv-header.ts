@@ -3,7 +3,7 @@
  */
 import { parse, type Options } from 'csv-parse/sync'
 import { quoted } from '../../../base/printable.ts'
-import { usageError } from '../exit.ts'
+import { usageError } from '../common/exit.ts'
 import { withoutPaddedQuotes } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX } from './record.ts'
 import { checkUnused, fieldNamed, type Field, type RowOptions } from './row.ts'

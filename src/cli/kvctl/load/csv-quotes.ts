@@ -4,8 +4,8 @@
  * even if that cell has swallowed other rows.
  */
 import { quoted } from '../../../base/printable.ts'
-import { describeValue } from '../../../base/shown.ts'
-import { usageError } from '../exit.ts'
+import { describeValue } from '../../../base/describe-value.ts'
+import { usageError } from '../common/exit.ts'
 
 /** Returns the intended content of a cell. Throws a usage error if its quotes are unbalanced. */
 export function checkedCell(cell: string, rawRow: string, delimiter: string): string {

@@ -1,9 +1,9 @@
 /** Reads the rows of a CSV or TSV file, yielding one record per line of the file. */
 import { finished } from 'node:stream/promises'
 import { CsvError, parse } from 'csv-parse'
-import { usageError } from '../exit.ts'
-import { textOfBytes } from '../strict-text.ts'
-import { parseValue, type ValueFlags } from '../values.ts'
+import { usageError } from '../common/exit.ts'
+import { textOfBytes } from '../syntax/strict-text.ts'
+import { parseValue, type ValueFlags } from '../syntax/values.ts'
 import { parserOptions, type CsvLayout } from './csv-header.ts'
 import { checkedCell } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'

@@ -1,8 +1,8 @@
 /** Recognizes the format of a load's input from its first bytes, and opens the matching reader. */
 import { quoted } from '../../../base/printable.ts'
-import { describeValue } from '../../../base/shown.ts'
-import { usageError } from '../exit.ts'
-import type { ValueFlags } from '../values.ts'
+import { describeValue } from '../../../base/describe-value.ts'
+import { usageError } from '../common/exit.ts'
+import type { ValueFlags } from '../syntax/values.ts'
 import { DELIMITERS, layoutByHeader, layoutWithoutHeader } from './csv-header.ts'
 import { csvRecords } from './csv-records.ts'
 import { elementRecords, lineRecords } from './json-records.ts'

@@ -2,9 +2,9 @@
  * Splits JSON input into records without parsing it, so that the size limit applies before the
  * parser runs and an invalid record does not affect the others.
  */
-import { parseExactJson } from '../exact-json.ts'
-import { usageError } from '../exit.ts'
-import { textOfBytes } from '../strict-text.ts'
+import { parseExactJson } from '../syntax/exact-json.ts'
+import { usageError } from '../common/exit.ts'
+import { textOfBytes } from '../syntax/strict-text.ts'
 import { NOT_UTF8_ADVICE, RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
 import { rowOfJson, type LoadRow, type RowOptions } from './row.ts'
 import type { Chunks } from './text-stream.ts'

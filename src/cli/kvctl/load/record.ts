@@ -1,6 +1,6 @@
 /** The record type that the readers of all input formats pass to the loader. */
-import { usageError, type CliError } from '../exit.ts'
-import { formatBytes } from '../units.ts'
+import { usageError, type CliError } from '../common/exit.ts'
+import { formatBytes } from '../syntax/units.ts'
 import type { LoadRow } from './row.ts'
 
 /**

@@ -5,12 +5,12 @@
 import { isRecord } from '../../../base/is-record.ts'
 import { quoted } from '../../../base/printable.ts'
 import { durationOf } from '../../../base/quantities.ts'
-import { describeValue } from '../../../base/shown.ts'
+import { describeValue } from '../../../base/describe-value.ts'
 import type { KeyInput } from '../../../client/index.ts'
 import type { Value } from '../../../client/wire/values.ts'
-import { usageError } from '../exit.ts'
-import { parseMoment } from '../times.ts'
-import { valueOfJson } from '../values.ts'
+import { usageError } from '../common/exit.ts'
+import { parseMoment } from '../syntax/times.ts'
+import { valueOfJson } from '../syntax/values.ts'
 
 export interface LoadRow {
   readonly key: KeyInput

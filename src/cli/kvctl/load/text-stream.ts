@@ -3,7 +3,7 @@
  * character per byte, so that an invalid byte is reported with its row instead of being replaced.
  */
 import { encodingOf } from '../../../base/text-encoding.ts'
-import { usageError } from '../exit.ts'
+import { usageError } from '../common/exit.ts'
 
 export type Chunks = AsyncIterable<string>
 

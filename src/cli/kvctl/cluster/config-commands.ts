@@ -1,0 +1,84 @@
+/** `kvctl config`: shows and changes cluster-wide settings. */
+import type { Command } from 'commander'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { usageError } from '../common/exit.ts'
+import { SETTING_CHANGES, SETTINGS, unitOf } from '../layouts/setting.ts'
+import type { Output } from '../output/output.ts'
+import type { RunCommand } from '../common/session.ts'
+import { parseBytes, parseDuration } from '../syntax/units.ts'
+import { addView } from '../output/view.ts'
+
+interface SetFlags {
+  readonly plan?: boolean
+}
+
+export function addConfigCommands(program: Command, run: RunCommand): void {
+  const config = program.command('config').description('manage cluster-wide settings')
+  addConfigShow(config, run)
+  addConfigSet(config, run)
+}
+
+function addConfigShow(config: Command, run: RunCommand): void {
+  const show = config
+    .command('show')
+    .description('list the cluster settings and their values')
+    .addHelpText(
+      'after',
+      `
+For per-node settings, see "kvd --help". Examples:
+  kvctl config show
+  kvctl config show -o wide       include the minimum and maximum`,
+    )
+  addView(show, run, async (session) => {
+    const rows = await session.admin().listSettings()
+    return { print: (output) => output.list({ ...SETTINGS, rows }) }
+  })
+}
+
+function addConfigSet(config: Command, run: RunCommand): void {
+  config
+    .command('set <change...>')
+    .description('change one or more cluster settings atomically, each given as NAME=VALUE')
+    .option('--plan', 'show what would change without changing it')
+    .addHelpText(
+      'after',
+      `
+Sizes and durations accept units. A change applies to subsequent requests. Examples:
+  kvctl config set valueBytes=2MiB --plan
+  kvctl config set transactionLifetimeMs=30s transactionOperations=2000`,
+    )
+    .action((words: readonly string[], { plan = false }: SetFlags, self: Command) =>
+      run(self, async (session) => {
+        const settings = words.map(parseSetting)
+        const changes = await session.admin().changeSettings({ settings, plan })
+        printChanges(session.output, changes, plan)
+      }),
+    )
+}
+
+/** Parses `NAME=VALUE`, or throws a usage error. The server validates names and bounds. */
+export function parseSetting(word: string): { readonly name: string; readonly value: number } {
+  const [, name = '', text = ''] = /^(\w+)=(.+)$/.exec(word) ?? []
+  if (name === '') throw usageError(`invalid setting "${word}"; expected NAME=VALUE`)
+  if (/^-?\d+(\.\d+)?$/.test(text)) return { name, value: Number(text) }
+  const unit = unitOf(name)
+  if (unit === 'bytes') return { name, value: parseBytes(text) }
+  if (unit === 'ms') return { name, value: parseDuration(text) }
+  throw usageError(`${name} must be a number, not "${text}"`)
+}
+
+/** Exported for tests. */
+export function printChanges(
+  output: Output,
+  rows: readonly wire.SettingChange.$Properties[],
+  plan: boolean,
+): void {
+  if (output.structured) {
+    output.data({ applied: !plan, changes: rows.map(SETTING_CHANGES.data) })
+    return
+  }
+  output.list({ ...SETTING_CHANGES, rows })
+  if (rows.length === 0 || output.format === 'name') return
+  if (plan) output.line('no changes made; run without --plan to apply')
+  else output.line(`${output.paint('green', 'OK')} changed`)
+}

@@ -1,0 +1,96 @@
+/** `kvctl status`: a summary of the cluster's health. */
+import type { Command } from 'commander'
+import { printable } from '../../../base/printable.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { EXIT_UNHEALTHY } from '../common/exit.ts'
+import { byId, NODES, type Node } from '../layouts/node.ts'
+import type { Output } from '../output/output.ts'
+import type { RunCommand } from '../common/session.ts'
+import { problemsOf } from './status-problems.ts'
+import { addView } from '../output/view.ts'
+
+type Status = wire.StatusResponse.$Properties
+
+export function addStatusCommand(program: Command, run: RunCommand): void {
+  const status = program
+    .command('status')
+    .description('show the health of the cluster and its nodes')
+    .addHelpText(
+      'after',
+      `
+Exits with code ${EXIT_UNHEALTHY} if the cluster is unhealthy: a node is down, rejected by the cluster, slow, low on
+disk space or memory, or has a wrong clock; or a shard has no leader or is under-replicated. Run
+"kvctl doctor" for remedies.
+
+Examples:
+  kvctl status
+  kvctl status --watch
+  kvctl status -o json          with all problems`,
+    )
+  addView(status, run, async (session) => {
+    const found = await session.admin().status()
+    const nodes = [...(await session.admin().listNodes())].sort(byId)
+    return {
+      print: (output) => printStatus(output, found, nodes),
+      exitCode: problemsOf(found).length > 0 ? EXIT_UNHEALTHY : undefined,
+    }
+  })
+}
+
+/** Exported for tests. */
+export function printStatus(output: Output, status: Status, nodes: readonly Node[]): void {
+  if (output.structured) {
+    output.data({ ...statusData(status), nodes: nodes.map(NODES.data) })
+    return
+  }
+  if (output.format === 'name') {
+    output.line(status.clusterId ?? '')
+    return
+  }
+  const problems = problemsOf(status).map((text) => printable(output.hints.within(text)))
+  const health =
+    problems.length === 0 ? output.paint('green', 'healthy') : output.paint('yellow', 'unhealthy')
+  const rows: [string, string][] = [
+    ['cluster', `${status.clusterId ?? ''}  ${health}`],
+    ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up`],
+    [
+      'shards',
+      `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader, ${status.underReplicated ?? 0} under-replicated (${status.replicasWanted ?? 0} replicas each)`,
+    ],
+    ['placement', `led by node ${status.placementLeader || 'unknown'}`],
+    [
+      'stale reads',
+      `at most ${status.closedLagMs ?? 0} ms behind on this node, for shards with active writes`,
+    ],
+    ['reported by', `node ${status.nodeId ?? 0}, version ${status.version ?? ''}`],
+  ]
+  const [first, ...others] = problems
+  if (first !== undefined) rows.splice(1, 0, ['problems', first], ...others.map(unnamed))
+  for (const [name, text] of rows) output.line(`${output.paint('dim', name.padEnd(11))} ${text}`)
+  output.list({ ...NODES, rows: nodes })
+}
+
+function unnamed(text: string): [string, string] {
+  return ['', text]
+}
+
+function statusData(status: Status): object {
+  return {
+    cluster: status.clusterId,
+    healthy: problemsOf(status).length === 0,
+    problems: problemsOf(status),
+    causes: (status.problems ?? []).map(({ kind, node, text }) => ({ kind, node, text })),
+    nodesUp: status.nodesUp,
+    nodesTotal: status.nodes,
+    shards: status.shards,
+    shardsWithLeader: status.shardsWithLeader,
+    shardsLeaderUnknown: status.shardsLeaderUnknown,
+    underReplicated: status.underReplicated,
+    replicasWanted: status.replicasWanted,
+    placementLeader: status.placementLeader,
+    answeredBy: status.nodeId,
+    version: status.version,
+    clock: status.clock,
+    closedLagMs: status.closedLagMs,
+  }
+}

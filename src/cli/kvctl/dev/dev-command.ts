@@ -1,0 +1,362 @@
+/**
+ * `kvctl dev`: a local development cluster. Each node is a separate process, which the user can
+ * kill to observe failover; a dead node is restarted only on request. Ctrl-C shuts all nodes down
+ * gracefully, and the data persists across runs.
+ */
+import { dirname, resolve } from 'node:path'
+import { createInterface } from 'node:readline'
+import type { Command } from 'commander'
+import { quotedWord } from '../../../base/hints.ts'
+import type { AdminClient } from '../../../client/api/admin-client.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { FATAL_EXIT_CODES } from '../../../base/errors.ts'
+import { ensureCertificates } from './dev-certificates.ts'
+import { describeExit, DevNode, type NodeExit } from './dev-node.ts'
+import {
+  checkPorts,
+  createDataDirectory,
+  markRemoved,
+  planCluster,
+  planJoin,
+  withoutRunning,
+  writeEndpoints,
+  type DevPlan,
+} from './dev-plan.ts'
+import { CliError, EXIT_FAILED } from '../common/exit.ts'
+import { Output } from '../output/output.ts'
+import { DEFAULT_ENDPOINTS, ENDPOINTS_FILE, type Environment } from '../common/session.ts'
+import { parseCount } from '../syntax/units.ts'
+
+/** Startup fails if it makes no progress for this long. */
+const STUCK_AFTER_MS = 60_000
+const POLL_MS = 100
+const STOP_GRACE_MS = 10_000
+
+interface DevFlags {
+  readonly nodes?: string
+  readonly data: string
+  readonly basePort: string
+  readonly shards?: string
+  readonly secure?: boolean
+}
+
+export function addDevCommand(program: Command, environment: Environment): void {
+  const dev = program
+    .command('dev')
+    .description('run a local development cluster until Ctrl-C')
+    .option('--nodes <count>', 'number of nodes (default: 3, or the size of the existing cluster)')
+    .option('--data <directory>', 'directory for data and logs', './data')
+    .option(
+      '--base-port <port>',
+      'node N listens on this port + N, and serves HTTP 100 ports higher',
+      '7400',
+    )
+    .option('--shards <count>', 'number of shards of a new cluster (default: 4 per node)')
+    .option('--secure', 'enable mTLS: create certificates and require one from every client')
+    .addHelpText(
+      'after',
+      `\nRaising --nodes adds nodes to an existing cluster. A secure cluster stays secure.\n\nExamples:\n  kvctl dev\n  kvctl dev --secure\n  kvctl dev --nodes 5 --data /tmp/ring --base-port 9000`,
+    )
+    .action(async (flags: DevFlags) => {
+      const plan = planCluster({
+        nodes: flags.nodes === undefined ? undefined : parseCount(flags.nodes, '--nodes'),
+        data: flags.data,
+        basePort: parseCount(flags.basePort, '--base-port'),
+        shards: flags.shards === undefined ? undefined : parseCount(flags.shards, '--shards'),
+        secure: flags.secure === true,
+      })
+      const missing = await withoutRunning(plan)
+      createDataDirectory(plan)
+      if (plan.tls !== undefined) await ensureCertificates(plan.data)
+      await new DevCluster(missing, outputOf(environment)).run()
+    })
+  dev
+    .command('join')
+    .description('add a node to the running local cluster and run it until Ctrl-C')
+    .addHelpText('after', `\nExamples:\n  kvctl dev join\n  kvctl dev join --data /tmp/ring`)
+    .action(async (_flags: unknown, command: Command) => {
+      const plan = planJoin(command.optsWithGlobals<DevFlags>().data)
+      await checkPorts(plan, 'stop the process that uses it')
+      await new DevCluster(plan, outputOf(environment)).run()
+    })
+}
+
+function outputOf({ isTerminal, write, isColored }: Environment): Output {
+  return new Output('table', isTerminal, write, isColored)
+}
+
+class DevCluster {
+  private readonly plan: DevPlan
+  private readonly output: Output
+  private nodes: readonly DevNode[]
+  private ready = false
+  private stopping = false
+  /** Whether standard input has closed. */
+  private isInputClosed = false
+  /**
+   * Set when a node dies during startup, or when all nodes are dead and standard input has closed.
+   */
+  private failure: string | undefined
+  private endRun: () => void = () => undefined
+
+  constructor(plan: DevPlan, output: Output) {
+    this.plan = plan
+    this.output = output
+    this.nodes = plan.nodes.map(
+      (node) => new DevNode(node, (ended, exit) => this.died(ended, exit)),
+    )
+  }
+
+  /** Resolves when everything has stopped. */
+  async run(): Promise<void> {
+    const ended = new Promise<void>((end) => {
+      this.endRun = end
+    })
+    const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+    const onSignal = (): void => this.interrupted()
+    for (const signal of signals) process.on(signal, onSignal)
+    // However this process exits, it must not leave nodes behind.
+    const killAll = (): void => this.nodes.forEach((node) => node.kill())
+    process.on('exit', killAll)
+    try {
+      await this.startNodes()
+      await this.waitUntilReady()
+      if (!this.stopping) {
+        this.ready = true
+        writeEndpoints(this.plan)
+        this.printSummary()
+        const keyboard = this.listenToKeyboard()
+        await ended
+        keyboard.close()
+        if (this.failure !== undefined) throw new CliError(EXIT_FAILED, this.failure)
+      }
+    } finally {
+      await this.stopAll()
+      process.removeListener('exit', killAll)
+      for (const signal of signals) process.removeListener(signal, onSignal)
+    }
+  }
+
+  // ---- start ------------------------------------------------------------------------------------
+
+  /** Joining nodes start one at a time, so that node ids match the directory names. */
+  private async startNodes(): Promise<void> {
+    const joining: DevNode[] = []
+    for (const node of this.nodes) {
+      if (node.plan.id > this.plan.bootstrap.nodes && !node.isMember) joining.push(node)
+      else node.start()
+    }
+    const giveUpAt = performance.now() + STUCK_AFTER_MS
+    for (const node of joining) {
+      if (this.hasFailed()) return
+      node.start()
+      while (!node.isMember) {
+        if (this.hasFailed() || performance.now() > giveUpAt) return
+        await new Promise((wake) => setTimeout(wake, POLL_MS))
+      }
+    }
+  }
+
+  /** A method, because both fields can change across an `await`. */
+  private hasFailed(): boolean {
+    return this.stopping || this.failure !== undefined
+  }
+
+  private async waitUntilReady(): Promise<void> {
+    const count = this.nodes.length
+    // These modules load slowly, so import them after the nodes have been started.
+    const { default: ora } = await import('ora')
+    const { AdminClient } = await import('../../../client/api/admin-client.ts')
+    const spinner = ora({
+      text: `${this.plan.action === 'bootstrap' ? 'bootstrapping' : 'starting'} ${count} ${count === 1 ? 'node' : 'nodes'}`,
+      isEnabled: this.output.isTerminal,
+      isSilent: !this.output.isTerminal,
+      discardStdin: false,
+    }).start()
+    const { nodes, tls } = this.plan
+    const admins = nodes.map(({ listen }) => new AdminClient([listen], { timeoutMs: 2000, tls }))
+    try {
+      let giveUpAt = performance.now() + STUCK_AFTER_MS
+      const progress = (text: string): void => {
+        if (text !== spinner.text) giveUpAt = performance.now() + STUCK_AFTER_MS
+        spinner.text = text
+      }
+      while (!this.stopping && !(await this.isReady(admins, progress))) {
+        if (this.failure !== undefined) throw new CliError(EXIT_FAILED, this.failure)
+        if (performance.now() > giveUpAt) {
+          throw new CliError(
+            EXIT_FAILED,
+            `the cluster did not become ready: no progress for ${STUCK_AFTER_MS / 1000} s ` +
+              `(${spinner.text}); see the logs in ${this.plan.data}`,
+          )
+        }
+        await new Promise((wake) => setTimeout(wake, POLL_MS))
+      }
+    } finally {
+      spinner.stop()
+      for (const admin of admins) admin.close()
+    }
+  }
+
+  /** Whether every node reports the cluster ready, since the next command may use any of them. */
+  private async isReady(
+    admins: readonly AdminClient[],
+    progress: (text: string) => void,
+  ): Promise<boolean> {
+    if (!this.nodes.every(({ hasData }) => hasData)) return false
+    try {
+      const views = await Promise.all(admins.map((admin) => admin.status()))
+      const { nodesUp, nodes, shards, shardsWithLeader } = views[0]!
+      progress(
+        `${nodesUp} of ${nodes} nodes up, ${shardsWithLeader} of ${shards} shards have a leader`,
+      )
+      if (!views.every((view) => view.nodesUp >= this.nodes.length && isAvailable(view))) return false
+      // After a restart on different ports, every node must advertise the new addresses.
+      const lists = await Promise.all(admins.map((admin) => admin.listNodes()))
+      return lists.every((list) => {
+        const addresses = new Set(list.map(({ address }) => address))
+        return this.nodes.every(({ plan }) => addresses.has(plan.listen))
+      })
+    } catch {
+      // Not listening yet.
+      return false
+    }
+  }
+
+  private printSummary(): void {
+    const { output, plan } = this
+    const count = this.nodes.length
+    const isWhole = plan.action !== 'join'
+    const what = isWhole
+      ? `RingKV is running: ${plan.endpoints.length} ${plan.endpoints.length === 1 ? 'node' : 'nodes'}`
+      : `node ${this.nodes[0]!.id} has joined`
+    output.line(
+      `${output.paint('green', '✔')} ${output.paint('bold', what)}  (cluster ${plan.clusterId})`,
+    )
+    for (const { plan: node, id, pid } of this.nodes) {
+      output.line(`  node ${id}  ${node.listen}  http://${node.http}  pid ${pid ?? 0}`)
+    }
+    output.line(`  data and logs in ${plan.data}`)
+    if (plan.tls !== undefined) {
+      output.line(`  clients need a certificate; yours is ${plan.tls.certificate}`)
+    }
+    output.line('')
+    output.line('Try these commands in another terminal:')
+    const commands = ['put greeting hello', 'get greeting', 'status'].map((it) => `npx kvctl ${it}`)
+    if (!this.isFoundByDefault) {
+      commands.unshift(`export RINGKV_ENDPOINTS=${quotedWord(plan.endpoints.join(','))}`)
+    }
+    const { tls } = plan
+    if (tls !== undefined && plan.data !== dirname(resolve(ENDPOINTS_FILE))) {
+      const { ca, certificate, key } = tls
+      commands.unshift(
+        `export RINGKV_TLS_CA=${quotedWord(ca)} RINGKV_TLS_CERT=${quotedWord(certificate)} RINGKV_TLS_KEY=${quotedWord(key)}`,
+      )
+    }
+    for (const command of commands) output.line(`  ${output.paint('cyan', command)}`)
+    output.line('')
+    const isAll = count === plan.endpoints.length
+    const stops = isAll ? 'the cluster' : count === 1 ? 'this node' : 'these nodes'
+    output.line(output.paint('dim', `Ctrl-C stops ${stops}; the data is kept for the next start`))
+  }
+
+  /** Whether kvctl finds this cluster without options when run in the same directory. */
+  private get isFoundByDefault(): boolean {
+    return (
+      this.plan.data === dirname(resolve(ENDPOINTS_FILE)) ||
+      DEFAULT_ENDPOINTS.includes(this.plan.endpoints[0]!)
+    )
+  }
+
+  // ---- supervision ----
+
+  private listenToKeyboard(): { close(): void } {
+    const keyboard = createInterface({ input: process.stdin })
+    keyboard.on('line', (line) => {
+      const word = line.trim().toLowerCase()
+      if (word === 'r') this.restartDead()
+      else if (word === 'q') this.interrupted()
+      else if (word !== '')
+        this.output.line('r restarts dead nodes, q (or Ctrl-C) stops the cluster')
+    })
+    keyboard.on('close', () => {
+      this.isInputClosed = true
+      this.endIfLost()
+    })
+    return {
+      close: () => {
+        keyboard.close()
+        process.stdin.destroy()
+      },
+    }
+  }
+
+  private restartDead(): void {
+    const dead = this.nodes.filter((node) => !node.running)
+    if (dead.length === 0) this.output.line('all nodes are running')
+    for (const node of dead) {
+      node.start()
+      this.output.line(`node ${node.id} restarted, pid ${node.pid ?? 0}`)
+    }
+  }
+
+  private died(node: DevNode, exit: NodeExit): void {
+    if (this.stopping) return
+    if (exit.code === FATAL_EXIT_CODES['node-removed']) {
+      this.removed(node)
+      return
+    }
+    const lines = node.lastOutput().map((line) => `    ${line}`)
+    const what = `node ${node.id} died: ${describeExit(exit)}`
+    if (!this.ready) {
+      this.failure ??= [`${what}. Last output:`, ...lines].join('\n')
+      return
+    }
+    const { output } = this
+    output.line(output.paint('red', what))
+    for (const line of lines) output.line(output.paint('dim', line))
+    const left = this.nodes.filter(({ running }) => running).length
+    output.line(
+      `  ${left} of ${this.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to restart it`,
+    )
+    this.endIfLost()
+  }
+
+  private endIfLost(): void {
+    if (this.stopping || !this.isInputClosed || this.nodes.some(({ running }) => running)) return
+    this.failure = 'all nodes have died'
+    this.endRun()
+  }
+
+  private removed(node: DevNode): void {
+    markRemoved(this.plan, node.plan)
+    this.nodes = this.nodes.filter((other) => other !== node)
+    const { data } = node.plan
+    this.output.line(`node ${node.id} was removed from the cluster; ${data} can be deleted`)
+    if (this.nodes.length === 0) this.interrupted()
+  }
+
+  private interrupted(): void {
+    if (this.stopping) {
+      // A second interrupt kills the nodes.
+      for (const node of this.nodes) node.kill()
+      return
+    }
+    this.stopping = true
+    this.output.line(this.output.paint('dim', 'stopping …'))
+    this.endRun()
+  }
+
+  private async stopAll(): Promise<void> {
+    this.stopping = true
+    await Promise.all(this.nodes.map((node) => node.stop(STOP_GRACE_MS)))
+    if (this.failure === undefined) this.output.line(this.output.paint('dim', 'stopped'))
+  }
+}
+
+/** Whether all shards and the placement group have leaders, according to the responding node. */
+function isAvailable(status: wire.StatusResponse): boolean {
+  const { shards, shardsWithLeader, placementLeader, problems, timeAgreed } = status
+  const hasPlacementLeader = placementLeader > 0 && !problems.some(({ kind }) => kind === 'no-reports')
+  return shards > 0 && shardsWithLeader >= shards && hasPlacementLeader && timeAgreed
+}

@@ -1,0 +1,40 @@
+/** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
+import type { Hints } from '../../../base/hints.ts'
+import { describeConflict, type Conflict } from '../../../client/wire/conflicts.ts'
+import { keyspaceFlag } from '../common/hints.ts'
+import { nameOfKey } from '../syntax/key-names.ts'
+
+/** Longest context, in bytes, that is shown as part of a command to copy. */
+const CONTEXT_SHOWN_MAX = 512
+
+/** Returns a multi-line explanation. `at` identifies the conflict in the conflict log. */
+export function explainConflict(
+  conflict: Conflict,
+  hints: Hints,
+  at = conflict.mine.timestamp,
+): string {
+  const { newestContext } = conflict
+  const key = nameOfKey(conflict.keyBytes)
+  const keyspace = keyspaceFlag(conflict.keyspace)
+  const context = contextText(newestContext)
+  const isContextShown = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
+  return describeConflict(conflict, {
+    readAgain: isContextShown
+      ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { keyspace, context })}`
+      : `Read it again with ${hints.command('get', [key], { keyspace, context: true })}, ` +
+        'reapply your change to the current value, and write it with that context.',
+    overwrite:
+      `To overwrite their value: ${hints.command('put', [key, 'VALUE'], { keyspace })}, ` +
+      'without --context; theirs stays in history.',
+    overwriteExisting: 'To overwrite it, omit --if-absent.',
+    lastWins: 'To let the last write win, add --on-conflict lww.',
+    byLines: 'For text, add --on-conflict text to merge changes to different lines.',
+    merge: 'To merge automatically where possible, add --on-conflict auto.',
+    rest: hints.command('why', [key], { keyspace, at }),
+  })
+}
+
+/** Encodes a context for the command line. */
+export function contextText(context: Uint8Array): string {
+  return Buffer.from(context).toString('base64url')
+}

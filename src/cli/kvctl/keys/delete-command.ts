@@ -1,0 +1,103 @@
+/** `kvctl del`: deletes keys, or a range within one partition. */
+import type { Command } from 'commander'
+import { RingKvError } from '../../../base/errors.ts'
+import type { KeyInput, WriteResult } from '../../../client/index.ts'
+import { Failures, usageError } from '../common/exit.ts'
+import { keyOfArgument } from '../syntax/key-names.ts'
+import type { Output } from '../output/output.ts'
+import type { CliSession, RunCommand } from '../common/session.ts'
+import { addOverwriteFlags, overwriteOptions, type OverwriteFlags } from './write-flags.ts'
+import { printWrite } from './write-result.ts'
+
+const BATCHED_DELETE_NOTE =
+  'a large range is deleted in batches, and resolve reports only on the last batch sent; ' +
+  'scan the range, or delete it again'
+
+interface DeleteFlags extends OverwriteFlags {
+  readonly partitionOf?: string
+  readonly prefix?: string
+  readonly start?: string
+  readonly end?: string
+  readonly all?: boolean
+}
+
+export function addDeleteCommand(program: Command, run: RunCommand): void {
+  const command = program
+    .command('del [key...]')
+    .description('delete keys, or a range of keys within one partition')
+    .option('--partition-of <key>', 'delete a range within the partition of this key')
+    .option('--prefix <prefix>', 'with --partition-of: keys with this prefix')
+    .option('--start <key>', 'with --partition-of: first key of the range (inclusive)')
+    .option('--end <key>', 'with --partition-of: end of the range (exclusive)')
+    .option('--all', 'with --partition-of: the whole partition')
+  addOverwriteFlags(command)
+    .addHelpText(
+      'after',
+      `
+A range of up to 1000 keys is deleted atomically; larger ranges are deleted in batches.
+
+Examples:
+  kvctl del greeting answer
+  kvctl del --keyspace users --partition-of user:17 --prefix user:17:draft:`,
+    )
+    .action((names: string[], flags: DeleteFlags, self: Command) =>
+      run(self, async (session) => {
+        const keys = names.map(keyOfArgument)
+        if (flags.partitionOf !== undefined) {
+          if (keys.length > 0) throw usageError('specify keys or a range, not both')
+          await deleteRange(session, flags, flags.partitionOf)
+          return
+        }
+        if (keys.length === 0) throw usageError('specify keys, or a range with --partition-of')
+        if (flags.context !== undefined && keys.length > 1) {
+          throw usageError('--context applies to a single key; specify only one')
+        }
+        const kv = await session.kv()
+        const options = overwriteOptions(flags)
+        const results = await Promise.allSettled(keys.map((key) => kv.delete(key, options)))
+        printDeletes(session.output, keys, results)
+      }),
+    )
+}
+
+/** Each key is a separate write, so each failure is reported, with its own operation id. */
+function printDeletes(
+  output: Output,
+  keys: readonly KeyInput[],
+  results: readonly PromiseSettledResult<WriteResult>[],
+): void {
+  const errors: unknown[] = []
+  results.forEach((result, index) => {
+    if (result.status === 'fulfilled') printWrite(output, keys[index]!, result.value)
+    else errors.push(result.reason)
+  })
+  if (errors.length > 0) throw new Failures(errors)
+}
+
+async function deleteRange(
+  session: CliSession,
+  flags: DeleteFlags,
+  partitionOf: string,
+): Promise<void> {
+  const { prefix, start, end, all } = flags
+  // Empty bounds count as absent, so that deleting a whole partition always requires --all.
+  const isBounded = [prefix, start, end].some((bound) => bound !== undefined && bound !== '')
+  if (isBounded === (all === true)) {
+    throw usageError('specify either bounds (--prefix, or --start and --end) or --all')
+  }
+  const kv = await session.kv()
+  const result = await kv
+    .deleteRange({
+      partitionOf: keyOfArgument(partitionOf),
+      ...(prefix === undefined ? {} : { prefix: keyOfArgument(prefix) }),
+      ...(start === undefined ? {} : { start: keyOfArgument(start) }),
+      ...(end === undefined ? {} : { end: keyOfArgument(end) }),
+    })
+    .catch((error: unknown) => {
+      const isUnknown = error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN'
+      throw isUnknown ? new Failures([error, new Error(BATCHED_DELETE_NOTE)]) : error
+    })
+  const { output } = session
+  if (output.structured) output.data(result)
+  else output.line(`${output.paint('green', 'OK')} ${result.deleted ?? 'some'} deleted`)
+}

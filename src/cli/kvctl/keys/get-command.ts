@@ -1,0 +1,74 @@
+/** `kvctl get`: prints the value of a key and, optionally, its metadata. */
+import type { Command } from 'commander'
+import type { Entry, KeyInput } from '../../../client/index.ts'
+import { contextText } from './conflict-text.ts'
+import { clockText, entryData, notFound } from './entry-data.ts'
+import { usageError } from '../common/exit.ts'
+import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import type { Output } from '../output/output.ts'
+import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
+import type { RunCommand } from '../common/session.ts'
+import { formatTimestamp } from '../syntax/times.ts'
+import { displayValue, plainValue, rawValue } from '../syntax/values.ts'
+
+interface GetFlags extends ReadFlags {
+  readonly meta?: boolean
+  readonly context?: boolean
+  readonly raw?: boolean
+}
+
+export function addGetCommand(program: Command, run: RunCommand): void {
+  program
+    .command('get <key>')
+    .description('print the value of a key (exit code 3 if not found)')
+    .option('--meta', 'also print the write timestamp, author and expiry')
+    .option('--context', 'also print the context for a later put, and its version vector')
+    .option('--raw', 'print only the raw bytes of the value, for files and pipes')
+    .option(...AT_FLAG)
+    .option(...STALE_FLAG)
+    .addHelpText(
+      'after',
+      `
+Examples:
+  kvctl get greeting
+  kvctl get greeting --stale 5s       from any replica, at most 5 seconds old
+  kvctl get greeting --meta
+  kvctl get greeting --context
+  kvctl get greeting -o json          all metadata, including the context
+  kvctl get photo --raw > me.jpg
+  kvctl get greeting --at -5m         as it was five minutes ago
+  kvctl get greeting --at 2026-01-31T12:00:00Z`,
+    )
+    .action((name: string, flags: GetFlags, command: Command) =>
+      run(command, async (session) => {
+        const key = keyOfArgument(name)
+        checkRaw(flags, session.output)
+        const kv = await session.kv()
+        const entry = await kv.get(key, readOptions(kv, flags))
+        if (entry === undefined) throw notFound(key)
+        printEntry(session.output, key, entry, flags)
+      }),
+    )
+}
+
+function checkRaw({ raw, meta, context }: GetFlags, { format }: Output): void {
+  if (raw === true && (meta === true || context === true || format !== 'table')) {
+    throw usageError('--raw cannot be combined with --meta, --context or -o')
+  }
+}
+
+function printEntry(output: Output, key: KeyInput, entry: Entry, flags: GetFlags): void {
+  if (flags.raw === true) output.raw(rawValue(entry.value))
+  else if (output.structured) output.data(entryData(key, entry))
+  else if (output.format === 'name') output.line(nameOfKey(key))
+  else if (flags.meta === true || flags.context === true || output.format === 'wide') {
+    output.fields([
+      ['value', displayValue(entry.value)],
+      ['written', `${formatTimestamp(entry.timestamp)} (${entry.timestamp})`],
+      ['author', entry.author],
+      ['expires', formatTimestamp(entry.expiry)],
+      ['clock', clockText(entry.context)],
+      ['context', contextText(entry.context)],
+    ])
+  } else output.plain(plainValue(entry.value))
+}

@@ -1,0 +1,84 @@
+/** `kvctl put`: sets the value of a key, from the command line or a file. */
+import type { Command } from 'commander'
+import type { PutOptions, RingKvClient } from '../../../client/index.ts'
+import { usageError } from '../common/exit.ts'
+import { keyOfArgument } from '../syntax/key-names.ts'
+import type { RunCommand } from '../common/session.ts'
+import { readInput, textOfBytes } from '../syntax/strict-text.ts'
+import { parseTime } from '../syntax/times.ts'
+import { parseDuration } from '../syntax/units.ts'
+import { parseValue, type ValueFlags } from '../syntax/values.ts'
+import {
+  addOverwriteFlags,
+  addValueFlags,
+  overwriteOptions,
+  type OverwriteFlags,
+} from './write-flags.ts'
+import { printWrite } from './write-result.ts'
+
+interface PutFlags extends ValueFlags, OverwriteFlags {
+  readonly ifAbsent?: boolean
+  readonly ttl?: string
+  readonly expires?: string
+  readonly fromFile?: string
+}
+
+export function addPutCommand(program: Command, run: RunCommand): void {
+  const command = program
+    .command('put <key> [value]')
+    .description('set the value of a key (as text unless --int, --bytes or --json is given)')
+  addOverwriteFlags(addValueFlags(command))
+    .option('--if-absent', 'write only if the key does not exist (otherwise exit code 4)')
+    .option('--ttl <duration>', 'expire the value after this duration, e.g. 10s, 5m, 2h or 7d')
+    .option('--expires <time>', 'expire the value at this time: a date, or microseconds since 1970')
+    .option(
+      '--from-file <path>',
+      'read the value from a file (- for standard input): UTF-8 text, or raw bytes with --bytes',
+    )
+    .addHelpText(
+      'after',
+      `
+Examples:
+  kvctl put greeting hello
+  kvctl put answer 42 --int
+  kvctl put tags '["a","b",3]' --json
+  kvctl put lock:job me --if-absent --ttl 30s
+  kvctl put offer 42 --int --expires 2027-01-31T12:00:00Z
+  kvctl put doc "$(cat doc.txt)" --context AQAG… --on-conflict text
+  kvctl put photo --from-file me.jpg --bytes      read it back with: kvctl get photo --raw
+  kvctl put note -- --starts-with-dashes`,
+    )
+    .action((name: string, text: string | undefined, flags: PutFlags, self: Command) =>
+      run(self, async (session) => {
+        const key = keyOfArgument(name)
+        const value = putValue(text, flags)
+        const kv = await session.kv()
+        const options: PutOptions = {
+          ...overwriteOptions(flags),
+          ...(flags.ifAbsent === true ? { ifAbsent: true } : {}),
+          ...(flags.ttl === undefined ? {} : { ttlMs: parseDuration(flags.ttl) }),
+          ...(flags.expires === undefined ? {} : { expiry: parseExpiry(flags.expires, kv) }),
+        }
+        printWrite(session.output, key, await kv.put(key, value, options))
+      }),
+    )
+}
+
+function parseExpiry(text: string, kv: RingKvClient): number {
+  const now = kv.dispatcher.clusterClock.now()
+  const expiry = parseTime(text, now)
+  if (expiry <= now) throw usageError(`--expires ${text} is in the past`)
+  return expiry
+}
+
+function putValue(text: string | undefined, flags: PutFlags): ReturnType<typeof parseValue> {
+  if (flags.fromFile === undefined) {
+    if (text === undefined) throw usageError('specify a value or --from-file')
+    return parseValue(text, flags)
+  }
+  if (text !== undefined) throw usageError('specify a value or --from-file, not both')
+  const content = readInput(flags.fromFile)
+  if (flags.bytes === true && flags.int !== true && flags.json !== true) return content
+  const what = flags.fromFile === '-' ? 'standard input' : flags.fromFile
+  return parseValue(textOfBytes(content, what, 'add --bytes to store it as raw bytes'), flags)
+}

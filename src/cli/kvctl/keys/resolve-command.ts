@@ -1,0 +1,71 @@
+/** `kvctl resolve`: determines the outcome of a write that failed with OUTCOME_UNKNOWN. */
+import type { Command } from 'commander'
+import { quotedWord } from '../../../base/hints.ts'
+import { timestamp, type OperationId } from '../../../base/ids.ts'
+import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
+import { bytesOfName } from '../syntax/key-names.ts'
+import type { CliSession, RunCommand } from '../common/session.ts'
+
+export function addResolveCommand(program: Command, run: RunCommand): void {
+  program
+    .command('resolve <operation> <key...>')
+    .description('determine the outcome of a write whose response was lost')
+    .option(
+      '--user <name>',
+      'user who made the write; the command fails if you are a different user',
+    )
+    .addHelpText(
+      'after',
+      `
+Copy the complete command from the error message. Exits with code 4 if the write was not applied.
+Only the shards of the given keys are queried, so with a different key, keyspace, cluster or user,
+an applied write is reported as aborted.
+
+Example:
+  kvctl resolve 0f5c…/17/1763856000000000 'user:1'`,
+    )
+    .action((operation: string, keys: string[], flags: { readonly user?: string }, self: Command) =>
+      run(self, async (session) => {
+        const id = parseOperationId(operation)
+        if (flags.user !== undefined) await checkUser(session, flags.user)
+        const kv = await session.kv()
+        const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
+        const resolution = await kv.resolve({
+          id,
+          keys: keys.map((name) => ({ keyspace: keyspace ?? '', key: bytesOfName(name) })),
+        })
+        if (session.output.structured) session.output.data(resolution)
+        else if (resolution.outcome === 'committed') {
+          session.output.line(`committed at ${resolution.timestamp}: the write was applied`)
+        } else {
+          session.output.line('aborted: the write was not applied and never will be')
+          session.output.line(session.output.paint('dim', scopeOf(keys, keyspace)))
+        }
+        if (resolution.outcome === 'aborted') throw new CliError(EXIT_CONFLICT, '')
+      }),
+    )
+}
+
+/** Operation ids are scoped by user, so any other user would get "aborted". */
+async function checkUser(session: CliSession, expected: string): Promise<void> {
+  const { user } = await session.admin().whoAmI()
+  // An insecure cluster has no users.
+  if (user === expected || user === '') return
+  throw usageError(
+    `the write was made as user ${quotedWord(expected)}, and you are ${user}: only its user can resolve it. Use the same RINGKV_USER and RINGKV_PASSWORD, or certificate`,
+  )
+}
+
+/** A shard without a record of the operation cannot tell whether the query was misdirected. */
+function scopeOf(keys: readonly string[], keyspace = 'default'): string {
+  const what = keys.length === 1 ? `key ${quotedWord(keys[0]!)}` : `these ${keys.length} keys`
+  return `this holds only if the write went to ${what} in keyspace ${quotedWord(keyspace)} of this cluster, as the same user`
+}
+
+function parseOperationId(text: string): OperationId {
+  const match = /^([0-9a-f]{32})\/(\d+)\/(\d+)$/.exec(text)
+  if (match === null) {
+    throw usageError(`"${text}" is not an operation id; copy it from the error message`)
+  }
+  return { client: match[1]!, sequence: Number(match[2]), expiry: timestamp(Number(match[3])) }
+}

@@ -1,0 +1,123 @@
+/** `kvctl scan`: prints rows as a table, or as JSON lines that `kvctl load` can read back. */
+import type { Command } from 'commander'
+import type { KeyedEntry, ScanOptions } from '../../../client/index.ts'
+import { jsonOfKey } from '../syntax/exact-json.ts'
+import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import type { Column, Output } from '../output/output.ts'
+import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
+import type { RunCommand } from '../common/session.ts'
+import { formatTimestamp } from '../syntax/times.ts'
+import { jsonOfValue, valueCell } from '../syntax/values.ts'
+import { parseCount } from '../syntax/units.ts'
+
+interface ScanFlags extends ReadFlags {
+  readonly start?: string
+  readonly end?: string
+  readonly partitionOf?: string
+  readonly limit?: string
+  readonly keysOnly?: boolean
+}
+
+/** Rows per table. Long output is split into tables, since column widths depend on all rows. */
+const TABLE_ROWS = 500
+
+export function addScanCommand(program: Command, run: RunCommand): void {
+  program
+    .command('scan [prefix]')
+    .description('list keys and values, optionally only those with a prefix')
+    .option('--start <key>', 'first key of the range (inclusive)')
+    .option('--end <key>', 'end of the range (exclusive)')
+    .option('--partition-of <key>', 'scan only the partition of this key, in key order')
+    .option('--limit <rows>', 'maximum number of rows')
+    .option(...AT_FLAG)
+    .option(...STALE_FLAG)
+    .option('--keys-only', 'do not fetch values')
+    .addHelpText(
+      'after',
+      `
+Rows are returned in token order, and in key order within a partition. All rows are read from one
+consistent snapshot. Keys with a common prefix are spread over all shards, so the whole keyspace is
+read unless you specify --partition-of. With -o json, each row is one line that "kvctl load" accepts.
+
+Examples:
+  kvctl scan
+  kvctl scan user: --limit 20
+  kvctl scan user: --at -1h
+  kvctl scan -o json > backup.jsonl && kvctl load backup.jsonl
+  kvctl scan --keys-only -o name | wc -l`,
+    )
+    .action((prefix: string | undefined, flags: ScanFlags, self: Command) =>
+      run(self, async (session) => {
+        const options = scanOptions(prefix, flags)
+        const kv = await session.kv()
+        const rows = kv.scan({ ...options, ...readOptions(kv, flags) })
+        await printRows(session.output, rows, flags.keysOnly === true)
+      }),
+    )
+}
+
+function scanOptions(prefix: string | undefined, flags: ScanFlags): ScanOptions {
+  const { start, end, partitionOf, limit } = flags
+  return {
+    ...(prefix === undefined ? {} : { prefix: keyOfArgument(prefix) }),
+    ...(start === undefined ? {} : { start: keyOfArgument(start) }),
+    ...(end === undefined ? {} : { end: keyOfArgument(end) }),
+    ...(partitionOf === undefined ? {} : { partitionOf: keyOfArgument(partitionOf) }),
+    ...(limit === undefined ? {} : { limit: parseCount(limit, '--limit') }),
+    ...(flags.keysOnly === true ? { keysOnly: true } : {}),
+  }
+}
+
+/** The JSON form of a row in a dump. `expiry` is present only if the value expires. */
+export function dumpRow(row: KeyedEntry, keysOnly: boolean): object {
+  return {
+    key: jsonOfKey(row.keyBytes),
+    ...(keysOnly ? {} : { value: jsonOfValue(row.value) }),
+    ...(row.expiry === 0 ? {} : { expiry: row.expiry }),
+  }
+}
+
+async function printRows(
+  output: Output,
+  rows: AsyncIterable<KeyedEntry>,
+  keysOnly: boolean,
+): Promise<void> {
+  let batch: KeyedEntry[] = []
+  let any = false
+  for await (const row of rows) {
+    any = true
+    if (output.structured) output.dataLine(dumpRow(row, keysOnly))
+    else if (output.format === 'name') output.line(nameOfKey(row.keyBytes))
+    else {
+      batch.push(row)
+      if (batch.length === TABLE_ROWS) {
+        printTable(output, batch, keysOnly)
+        batch = []
+      }
+    }
+  }
+  if (!output.structured && output.format !== 'name' && (batch.length > 0 || !any)) {
+    printTable(output, batch, keysOnly)
+  }
+}
+
+function printTable(output: Output, rows: readonly KeyedEntry[], keysOnly: boolean): void {
+  const value: Column<KeyedEntry> = {
+    title: 'value',
+    text: (row) => valueCell(row.value),
+  }
+  output.list({
+    rows,
+    columns: [
+      { title: 'key', text: (row) => nameOfKey(row.keyBytes) },
+      ...(keysOnly ? [] : [value]),
+      { title: 'written', text: (row) => formatTimestamp(row.timestamp), wide: true },
+      { title: 'version', text: (row) => String(row.timestamp), right: true, wide: true },
+      { title: 'author', text: (row) => row.author, wide: true },
+      { title: 'expires', text: (row) => formatTimestamp(row.expiry), wide: true },
+    ],
+    data: (row) => dumpRow(row, keysOnly),
+    name: (row) => nameOfKey(row.keyBytes),
+    empty: 'no keys',
+  })
+}

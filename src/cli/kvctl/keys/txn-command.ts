@@ -1,0 +1,160 @@
+/** `kvctl txn`: runs a one-shot transaction over any number of shards. */
+import type { Command } from 'commander'
+import type { OneShotResult, Operation, OperationResult } from '../../../client/index.ts'
+import { addDecideCommands } from './decide-commands.ts'
+import { jsonOfKey } from '../syntax/exact-json.ts'
+import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
+import { nameOfKey } from '../syntax/key-names.ts'
+import type { Output } from '../output/output.ts'
+import type { RunCommand } from '../common/session.ts'
+import { readInput, textOfFile } from '../syntax/strict-text.ts'
+import { parseCondition, parseOperation, parseScript, type Script } from './txn-parser.ts'
+import { displayValue, jsonOfValue } from '../syntax/values.ts'
+import { describeWrite } from './write-result.ts'
+
+interface TxnFlags {
+  readonly if?: string[]
+  readonly else?: string[]
+  readonly file?: string
+}
+
+const HELP = `
+Operations (each one argument, or one line of a file):
+  put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]
+  get KEY                     del KEY                    incr KEY [BY]
+  append KEY ELEMENT…         prepend KEY ELEMENT…       remove KEY ELEMENT…
+
+Conditions (--if, all must hold; in a file: lines that begin with "if"):
+  'KEY exists'   'KEY absent'   'KEY = VALUE'   'KEY != VALUE'
+  'KEY < 5 --int'   'KEY version = TIME'
+
+The transaction is atomic. Exit code 4 if a condition does not hold and there is no --else.
+
+Examples:
+  kvctl txn 'put a 1 --int' 'incr b 5' 'get c'
+  kvctl txn 'incr acct:1 -10' 'incr acct:2 10' --if 'acct:1 > 9 --int'
+  kvctl txn 'put lock me' --if 'lock absent' --else 'get lock'
+  printf 'if a exists\\nput b "two words"\\n' | kvctl txn --file -`
+
+export function addTransactionCommand(program: Command, run: RunCommand): void {
+  const collect = (text: string, previous: string[] = []): string[] => [...previous, text]
+  const txn = program
+    .command('txn [operation...]')
+    .description('run several operations as one atomic transaction, across any shards')
+    .option(
+      '--if <condition>',
+      'run the operations only if this condition holds (repeatable)',
+      collect,
+    )
+    .option(
+      '--else <operation>',
+      'operation to run instead if a condition does not hold (repeatable)',
+      collect,
+    )
+    .option(
+      '-f, --file <path>',
+      'read operations and conditions from a file (- for standard input)',
+    )
+    .addHelpText('after', HELP)
+    .action((lines: string[], flags: TxnFlags, self: Command) =>
+      run(self, async (session) => {
+        const script = scriptOf(lines, flags)
+        const kv = await session.kv()
+        const result = await kv.transactOnce(script)
+        printResult(session.output, script, result)
+        if (!result.succeeded && script.else.length === 0) throw new CliError(EXIT_CONFLICT, '')
+      }),
+    )
+  addDecideCommands(txn, run)
+}
+
+function scriptOf(lines: readonly string[], flags: TxnFlags): Script {
+  const script: Script = {
+    compare: (flags.if ?? []).map(parseCondition),
+    then: lines.map(parseOperation),
+    else: (flags.else ?? []).map(parseOperation),
+  }
+  if (flags.file !== undefined) {
+    const advice = 'write bytes of keys as \\xHH, and values as base64 with --bytes'
+    const fromFile = parseScript(textOfFile(readInput(flags.file), flags.file, advice))
+    script.compare.push(...fromFile.compare)
+    script.then.push(...fromFile.then)
+    script.else.push(...fromFile.else)
+  }
+  if (script.then.length === 0) {
+    throw usageError("specify at least one operation, for example: kvctl txn 'put a 1' 'get b'")
+  }
+  return script
+}
+
+interface ResultRow {
+  readonly operation: Operation
+  readonly result: OperationResult | undefined
+}
+
+function printResult(output: Output, script: Script, result: OneShotResult): void {
+  const branch = result.succeeded ? script.then : script.else
+  const rows = branch.map((operation, index) => ({ operation, result: result.results?.[index] }))
+  if (output.structured) {
+    output.data({
+      succeeded: result.succeeded,
+      timestamp: result.timestamp,
+      results: rows.map(rowData),
+    })
+    return
+  }
+  if (output.format !== 'name') output.line(headline(output, script, result))
+  if (rows.length === 0) return
+  output.list({
+    rows,
+    columns: [
+      { title: 'operation', text: ({ operation }) => operation.op },
+      { title: 'key', text: ({ operation }) => nameOfKey(operation.key) },
+      { title: 'result', text: (row) => describeResult(row.result) },
+      {
+        title: 'version',
+        text: (row) => String(versionOf(row.result) ?? ''),
+        right: true,
+        wide: true,
+      },
+    ],
+    data: rowData,
+    name: ({ operation }) => nameOfKey(operation.key),
+    empty: '',
+  })
+}
+
+function headline(output: Output, script: Script, result: OneShotResult): string {
+  if (result.succeeded) return output.paint('green', `committed at ${result.timestamp}`)
+  return script.else.length === 0
+    ? output.paint('yellow', 'not applied: a condition does not hold')
+    : output.paint(
+        'yellow',
+        `a condition does not hold: committed the else branch at ${result.timestamp}`,
+      )
+}
+
+function describeResult(result: OperationResult | undefined): string {
+  if (result === undefined) return 'committed (the result was lost with the response)'
+  if (result.kind === 'read') {
+    return result.entry === undefined ? '(no value)' : displayValue(result.entry.value)
+  }
+  return result.outcome === 'APPLIED' && result.value !== undefined
+    ? displayValue(result.value)
+    : describeWrite(result)
+}
+
+function versionOf(result: OperationResult | undefined): number | undefined {
+  return result?.kind === 'read' ? result.entry?.timestamp : result?.timestamp
+}
+
+function rowData({ operation, result }: ResultRow): object {
+  const value = result?.kind === 'read' ? result.entry?.value : result?.value
+  return {
+    operation: operation.op,
+    key: jsonOfKey(operation.key),
+    ...(result?.kind === 'written' ? { outcome: result.outcome } : {}),
+    ...(value === undefined ? {} : { value: jsonOfValue(value) }),
+    timestamp: versionOf(result) ?? 0,
+  }
+}

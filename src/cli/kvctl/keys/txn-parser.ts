@@ -1,0 +1,179 @@
+/**
+ * The parser of `kvctl txn` scripts. Each line or argument is one operation or condition.
+ *
+ * ```
+ * Operations:  put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]
+ *              get KEY | del KEY | incr KEY [BY]
+ *              append|prepend|remove KEY ELEMENT… [--int|--bytes|--json]
+ * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|> TIME
+ *              KEY =|!=|<|> VALUE [--int|--bytes|--json]
+ * ```
+ *
+ * In a file, a condition starts with `if`, an operation of the else branch with `else`, and a
+ * comment with `#`.
+ */
+import type { Compare, Operation, Relation } from '../../../client/index.ts'
+import { intOfText } from '../syntax/exact-json.ts'
+import { usageError } from '../common/exit.ts'
+import { keyOfArgument } from '../syntax/key-names.ts'
+import { splitWords, trimBlanks, type Word } from './shell-words.ts'
+import { parseMoment } from '../syntax/times.ts'
+import { parseElement, parseValue, type ValueFlags } from '../syntax/values.ts'
+import { parseDuration } from '../syntax/units.ts'
+
+export interface Script {
+  readonly compare: Compare[]
+  readonly then: Operation[]
+  readonly else: Operation[]
+}
+
+const RELATIONS: readonly Relation[] = ['=', '!=', '<', '>']
+
+interface Parts {
+  /** The positional words. */
+  readonly words: readonly string[]
+  readonly flags: ReadonlyMap<string, string | true>
+}
+
+/** The flags of an operation, and whether each takes a value. */
+const FLAGS: Readonly<Record<string, boolean>> = {
+  '--int': false,
+  '--bytes': false,
+  '--json': false,
+  '--if-absent': false,
+  '--ttl': true,
+}
+
+/** Parses one operation. Throws a usage error that quotes the line. */
+export function parseOperation(line: string): Operation {
+  const { words, flags } = partsOf(splitWords(line), line)
+  const [name, keyName, ...rest] = words
+  if (name === undefined) throw usageError('an operation is empty')
+  if (keyName === undefined) throw syntaxError(line, `${name} needs a key`)
+  const key = keyOfArgument(keyName)
+  const allowed = (...names: string[]): void => {
+    for (const flag of flags.keys()) {
+      if (!names.includes(flag)) throw syntaxError(line, `${name} does not accept ${flag}`)
+    }
+  }
+  switch (name) {
+    case 'put':
+      allowed(...Object.keys(FLAGS))
+      if (rest.length !== 1)
+        throw syntaxError(line, 'put needs a key and one value (quote values with spaces)')
+      return {
+        op: 'put',
+        key,
+        value: parseValue(rest[0]!, valueFlags(flags)),
+        ...putOptions(flags),
+      }
+    case 'get':
+      allowed()
+      if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
+      return { op: 'get', key }
+    case 'del':
+      allowed()
+      if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
+      return { op: 'delete', key }
+    case 'incr':
+      allowed('--int')
+      if (rest.length > 1) throw syntaxError(line, 'incr takes a key and a number')
+      return { op: 'increment', key, by: intOfText(rest[0] ?? '1') }
+    case 'append':
+    case 'prepend':
+    case 'remove':
+      allowed('--int', '--bytes', '--json')
+      if (rest.length === 0) throw syntaxError(line, `${name} needs at least one element`)
+      return {
+        op: name,
+        key,
+        elements: rest.map((text) => parseElement(text, valueFlags(flags))),
+      }
+    default:
+      throw syntaxError(line, `unknown operation "${name}"`)
+  }
+}
+
+/** Parses one condition. Throws a usage error that shows the valid forms. */
+export function parseCondition(line: string): Compare {
+  const { words, flags } = partsOf(splitWords(line), line)
+  const [keyName, verb, ...rest] = words
+  if (keyName === undefined || verb === undefined) throw invalidCondition(line)
+  const key = keyOfArgument(keyName)
+  if ((verb === 'exists' || verb === 'absent') && rest.length === 0) {
+    return { key, exists: verb === 'exists' }
+  }
+  if (verb === 'version' && rest.length === 2) {
+    // 0 stands for a key that never had a version.
+    const timestamp = rest[1] === '0' ? 0 : parseMoment(rest[1]!)
+    return { key, is: relationOf(rest[0]!, line), timestamp }
+  }
+  if (rest.length !== 1) throw invalidCondition(line)
+  return { key, is: relationOf(verb, line), value: parseValue(rest[0]!, valueFlags(flags)) }
+}
+
+/** Parses a whole script. Errors include the line number. */
+export function parseScript(text: string): Script {
+  const script: Script = { compare: [], then: [], else: [] }
+  text.split(text.includes('\n') ? '\n' : '\r').forEach((raw, index) => {
+    const line = trimBlanks(raw)
+    if (line === '' || line.startsWith('#')) return
+    try {
+      if (/^if\s/.test(line)) script.compare.push(parseCondition(line.slice(3)))
+      else if (/^else\s/.test(line)) script.else.push(parseOperation(line.slice(5)))
+      else script.then.push(parseOperation(line))
+    } catch (error) {
+      throw usageError(`line ${index + 1}: ${error instanceof Error ? error.message : ''}`)
+    }
+  })
+  return script
+}
+
+function partsOf(all: readonly Word[], line: string): Parts {
+  const words: string[] = []
+  const flags = new Map<string, string | true>()
+  let literal = false
+  for (let i = 0; i < all.length; i++) {
+    const { text, quoted } = all[i]!
+    if (literal || quoted || !text.startsWith('--')) words.push(text)
+    else if (text === '--') literal = true
+    else if (FLAGS[text] === undefined) {
+      throw syntaxError(line, `unknown flag ${text}; if it is a value, quote it or put -- before it`)
+    } else if (!FLAGS[text]) flags.set(text, true)
+    else {
+      const next = all[++i]
+      if (next === undefined) throw syntaxError(line, `${text} needs a value`)
+      flags.set(text, next.text)
+    }
+  }
+  return { words, flags }
+}
+
+function valueFlags(flags: Parts['flags']): ValueFlags {
+  return { int: flags.has('--int'), bytes: flags.has('--bytes'), json: flags.has('--json') }
+}
+
+function putOptions(flags: Parts['flags']): { ifAbsent?: true; ttlMs?: number } {
+  const ttl = flags.get('--ttl')
+  return {
+    ...(flags.has('--if-absent') ? { ifAbsent: true as const } : {}),
+    ...(typeof ttl === 'string' ? { ttlMs: parseDuration(ttl) } : {}),
+  }
+}
+
+function relationOf(text: string, line: string): Relation {
+  const relation = RELATIONS.find((known) => known === text)
+  if (relation === undefined) throw invalidCondition(line)
+  return relation
+}
+
+function syntaxError(line: string, problem: string): Error {
+  return usageError(`${problem}: ${trimBlanks(line)}`)
+}
+
+function invalidCondition(line: string): Error {
+  return syntaxError(
+    line,
+    "a condition is 'KEY exists', 'KEY absent', 'KEY = VALUE' (or != < >), or 'KEY version = TIME'",
+  )
+}

@@ -1,0 +1,123 @@
+/** `kvctl watch`: streams change events, one per line, until it is interrupted. */
+import type { Command } from 'commander'
+import { printable } from '../../../base/printable.ts'
+import type { WatchChange, WatchEvent, WatchOptions, WatchProgress } from '../../../client/index.ts'
+import { bytesOfBase64, jsonOfKey } from '../syntax/exact-json.ts'
+import { usageError } from '../common/exit.ts'
+import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import type { Output } from '../output/output.ts'
+import type { RunCommand } from '../common/session.ts'
+import { formatTimestamp, parseTime } from '../syntax/times.ts'
+import { displayValue, jsonOfValue } from '../syntax/values.ts'
+import { parseCount } from '../syntax/units.ts'
+
+interface WatchFlags {
+  readonly prefix?: string
+  readonly from?: string
+  readonly limit?: string
+  readonly progress?: boolean
+}
+
+export function addWatchCommand(program: Command, run: RunCommand): void {
+  program
+    .command('watch [key]')
+    .description('stream changes to a key, a prefix or the whole keyspace')
+    .option('--prefix <prefix>', 'watch all keys with this prefix')
+    .option(
+      '--from <token|timestamp>',
+      'start after this point instead of now: a token from -o json, or a time (-5m, a date, a timestamp)',
+    )
+    .option('--limit <events>', 'exit after this many events')
+    .option(
+      '--progress',
+      'also print the resolved timestamp (all events up to it are delivered) about once per second',
+    )
+    .addHelpText(
+      'after',
+      `
+The versions of a key arrive in the order in which they were written. The watch resumes after a
+broken connection or a node failure, and may then repeat some events. With -o json, each line has a
+resume token: --from TOKEN continues after that line on any node without a gap, but repeats the
+events of the same batch.
+
+If the history is no longer retained, the watch fails with SNAPSHOT_TOO_OLD; start a new watch and
+scan for the current values. Expiry produces no event; the put event includes the expiry time.
+
+Examples:
+  kvctl watch greeting
+  kvctl watch --prefix user: -o json
+  kvctl watch --prefix user: --from=-5m`,
+    )
+    .action((key: string | undefined, flags: WatchFlags, self: Command) =>
+      run(self, async (session) => {
+        const limit = flags.limit === undefined ? Infinity : parseCount(flags.limit, '--limit')
+        const kv = await session.kv()
+        const options = watchOptions(key, flags, kv.dispatcher.clusterClock.now())
+        let printed = 0
+        for await (const event of kv.watch(options)) {
+          printEvent(session.output, event)
+          if (event.type !== 'progress' && ++printed >= limit) return
+        }
+      }),
+    )
+}
+
+function watchOptions(key: string | undefined, flags: WatchFlags, now: number): WatchOptions {
+  if (key !== undefined && flags.prefix !== undefined) {
+    throw usageError('specify a key or --prefix, not both')
+  }
+  return {
+    ...(key === undefined ? {} : { key: keyOfArgument(key) }),
+    ...(flags.prefix === undefined ? {} : { prefix: keyOfArgument(flags.prefix) }),
+    ...(flags.from === undefined ? {} : { from: fromOf(flags.from, now) }),
+    ...(flags.progress === true ? { progress: true } : {}),
+  }
+}
+
+/** Tokens are base64 and never start like a time. */
+function fromOf(text: string, now: number): Uint8Array | number {
+  if (text === '') throw usageError('--from is empty; omit it to start now')
+  return /^-?\d/.test(text) ? parseTime(text, now) : bytesOfBase64(text)
+}
+
+function printEvent(output: Output, event: WatchEvent): void {
+  if (output.structured) output.dataLine(eventData(event))
+  else if (event.type === 'progress') {
+    output.line(output.paint('dim', progressLine(event)))
+  } else if (output.format === 'name') output.line(nameOfKey(event.keyBytes))
+  else output.line(changeLine(output, event))
+}
+
+function progressLine({ resolved, uncovered = [] }: WatchProgress): string {
+  const shards = uncovered.map(({ shard }) => shard)
+  const waiting =
+    shards.length === 0 ? '' : `; waiting for shards without a leader: ${shards.join(' ')}`
+  return resolved === 0
+    ? `no resolved timestamp yet${waiting}`
+    : `all events up to ${formatTimestamp(resolved)} delivered${waiting}`
+}
+
+function changeLine(output: Output, event: WatchChange): string {
+  const { type, keyBytes, value, timestamp, author } = event
+  const what = output.paint(type === 'put' ? 'green' : 'red', type.padEnd(6))
+  const parts = [output.paint('dim', formatTimestamp(timestamp)), what, nameOfKey(keyBytes)]
+  if (value !== undefined) parts.push(displayValue(value))
+  if (event.expiry !== 0) parts.push(output.paint('dim', `until ${formatTimestamp(event.expiry)}`))
+  if (author !== '') parts.push(output.paint('dim', `by ${printable(author)}`))
+  return parts.join('  ')
+}
+
+function eventData(event: WatchEvent): object {
+  const token = Buffer.from(event.token).toString('base64')
+  if (event.type === 'progress') return { ...event, token }
+  const { type, timestamp, author, expiry, value } = event
+  return {
+    type,
+    key: jsonOfKey(event.keyBytes),
+    ...(value === undefined ? {} : { value: jsonOfValue(value) }),
+    timestamp,
+    author,
+    ...(expiry === 0 ? {} : { expiry }),
+    token,
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * `kvctl why`: explains a key's recent conflicts and their outcomes, from the shard's conflict log.
+ */
+import type { Command } from 'commander'
+import type { ConflictHistory, ConflictSide, KeyInput, LoggedConflict } from '../../../client/index.ts'
+import {
+  describeChange,
+  describeClock,
+  describeTime,
+  describeValue,
+} from '../../../versions/describe.ts'
+import { typedValue } from '../../../client/wire/values.ts'
+import { explainConflict } from './conflict-text.ts'
+import { jsonOfKey } from '../syntax/exact-json.ts'
+import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import type { Output } from '../output/output.ts'
+import type { RunCommand } from '../common/session.ts'
+import { parseMoment } from '../syntax/times.ts'
+import { jsonOfValue } from '../syntax/values.ts'
+import { parseCount } from '../syntax/units.ts'
+
+interface WhyFlags {
+  readonly limit: string
+  readonly at?: string
+}
+
+const MERGED_BYTES_MAX = 400
+
+export function addWhyCommand(program: Command, run: RunCommand): void {
+  program
+    .command('why <key>')
+    .description('explain the recent conflicts of a key: both sides, the reason and the outcome')
+    .option('--limit <count>', 'maximum number of conflicts to explain, newest first', '5')
+    .option(
+      '--at <time>',
+      'explain only the conflict with this time or version, with its values in full',
+    )
+    .addHelpText(
+      'after',
+      `
+Examples:
+  kvctl why shopping
+  kvctl why shopping --limit 1 -o json
+  kvctl why shopping --at 1795396292651000`,
+    )
+    .action((name: string, flags: WhyFlags, self: Command) =>
+      run(self, async (session) => {
+        const key = keyOfArgument(name)
+        const limit = parseCount(flags.limit, '--limit')
+        const at = flags.at === undefined ? undefined : parseMoment(flags.at)
+        const kv = await session.kv()
+        const history = await kv.conflicts(key, { limit, ...(at === undefined ? {} : { at }) })
+        printHistory(session.output, key, history)
+      }),
+    )
+}
+
+/** Exported for tests. */
+export function printHistory(
+  output: Output,
+  key: KeyInput,
+  { conflicts, since }: ConflictHistory,
+): void {
+  if (output.structured) {
+    output.data({
+      key: jsonOfKey(key),
+      since,
+      conflicts: conflicts.map((each) => conflictData(each, output)),
+    })
+    return
+  }
+  if (output.format === 'name') {
+    for (const { at } of conflicts) output.line(String(at))
+    return
+  }
+  const reach =
+    since === 0
+      ? "the shard's conflict log is empty"
+      : `the shard's conflict log goes back to ${describeTime(since)}`
+  if (conflicts.length === 0) {
+    output.line(output.paint('dim', `no conflicts recorded for "${nameOfKey(key)}"; ${reach}`))
+    return
+  }
+  conflicts.forEach((conflict) => {
+    output.line(output.paint('bold', headline(conflict)))
+    output.line('')
+    output.line(explainConflict(conflict, output.hints, conflict.at))
+    for (const line of mergedLines(conflict)) output.line(line)
+    output.line('')
+  })
+  output.line(output.paint('dim', reach))
+}
+
+function headline({ at, outcome, policy, reason }: LoggedConflict): string {
+  const how = outcome === undefined ? `rejected (${reason})` : OUTCOME_TEXT[outcome]
+  return `${describeTime(at)}  ${how}, policy ${policy}`
+}
+
+const OUTCOME_TEXT = {
+  APPLIED: 'applied',
+  MERGED: 'merged',
+  WON: 'mine won, theirs stays in history',
+  LOST: 'mine lost and is kept only in the conflict log',
+} as const
+
+function mergedLines({ base, merged }: LoggedConflict): string[] {
+  if (merged === undefined) return []
+  const value = typedValue(merged.value)
+  const from = typedValue(base?.value)
+  const label = '  result  '
+  const margin = ' '.repeat(label.length)
+  return [
+    '',
+    label + describeValue(value, MERGED_BYTES_MAX, !merged.truncated),
+    `${margin}version ${describeTime(merged.timestamp)} (${merged.timestamp})`,
+    ...describeChange(from, value).map((change) => `${margin}  ${change}`),
+  ]
+}
+
+function conflictData(conflict: LoggedConflict, { hints }: Output): object {
+  const { at, outcome, policy, relation, reason, detail, base, theirs, mine, merged } = conflict
+  const { client, sequence, expiry } = conflict.id
+  return {
+    at,
+    time: describeTime(at),
+    outcome: outcome ?? 'REFUSED',
+    policy,
+    relation,
+    reason,
+    ...(detail === undefined ? {} : { detail }),
+    base: base === undefined ? null : sideData(base),
+    theirs: theirs === undefined ? null : sideData(theirs),
+    mine: sideData(mine),
+    ...(merged === undefined ? {} : { merged: sideData(merged) }),
+    operation: `${client}/${sequence}/${expiry}`,
+    explanation: explainConflict(conflict, hints, at),
+  }
+}
+
+function sideData(side: ConflictSide): object {
+  const { timestamp, value, author, truncated, clock, clockDropped } = side
+  const actors = Object.keys(clock).sort()
+  const counters = actors.map((actor) => clock[actor]!)
+  return {
+    timestamp,
+    time: describeTime(timestamp),
+    value: value === undefined ? null : jsonOfValue(value),
+    deleted: value === undefined,
+    author,
+    truncated,
+    clock,
+    clockText: describeClock({ actors, counters, dropped: clockDropped }),
+  }
+}

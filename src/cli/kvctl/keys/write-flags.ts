@@ -1,0 +1,48 @@
+/** Flags shared by the write commands: the value type and conflict handling. */
+import { Option, type Command } from 'commander'
+import type { OverwriteOptions } from '../../../client/index.ts'
+import { POLICIES, type Policy } from '../../../versions/version.ts'
+import { bytesOfBase64 } from '../syntax/exact-json.ts'
+import { usageError } from '../common/exit.ts'
+
+export interface OverwriteFlags {
+  readonly context?: string
+  readonly onConflict?: Policy
+}
+
+/** Adds `--int`, `--bytes` and `--json`. */
+export function addValueFlags(command: Command): Command {
+  return command
+    .option('--int', 'the value is a 64-bit integer')
+    .option('--bytes', 'the value is bytes, given as base64')
+    .option('--json', 'the value is JSON: a string, an integer, {"bytes":"<base64>"} or a list')
+}
+
+export function addOverwriteFlags(command: Command): Command {
+  return command
+    .option(
+      '--context <text>',
+      'context of the version this write is based on (from get --context), to detect conflicts',
+    )
+    .addOption(
+      new Option(
+        '--on-conflict <policy>',
+        "conflict resolution policy (default: the keyspace's policy)",
+      ).choices(POLICIES),
+    )
+}
+
+export function overwriteOptions(flags: OverwriteFlags): OverwriteOptions {
+  return {
+    ...(flags.context === undefined ? {} : { context: contextOf(flags.context) }),
+    ...(flags.onConflict === undefined ? {} : { onConflict: flags.onConflict }),
+  }
+}
+
+/**
+ * Rejects an empty context, such as an unset shell variable, which would overwrite unconditionally.
+ */
+function contextOf(text: string): Uint8Array {
+  if (text === '') throw usageError('--context is empty; omit it to overwrite')
+  return bytesOfBase64(text)
+}

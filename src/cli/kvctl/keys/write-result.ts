@@ -1,0 +1,39 @@
+/** Prints the result of a write. */
+import type { KeyInput, WriteResult } from '../../../client/index.ts'
+import { jsonOfKey } from '../syntax/exact-json.ts'
+import { nameOfKey } from '../syntax/key-names.ts'
+import type { Output } from '../output/output.ts'
+import { displayValue, jsonOfValue } from '../syntax/values.ts'
+
+/** Prints one line, or structured data. */
+export function printWrite(output: Output, key: KeyInput, result: WriteResult): void {
+  if (output.structured) output.data(writeData(key, result))
+  else if (output.format === 'name') output.line(nameOfKey(key))
+  else {
+    const version = output.format === 'wide' ? `  version ${result.timestamp}` : ''
+    output.line(`${output.paint('green', describeWrite(result))}${version}`)
+  }
+}
+
+/** Returns `OK`, or how a conflict was resolved. */
+export function describeWrite(result: WriteResult): string {
+  switch (result.outcome) {
+    case 'APPLIED':
+      return 'OK'
+    case 'MERGED':
+      return `MERGED with another write${result.value === undefined ? '' : `: ${displayValue(result.value)}`}`
+    case 'WON':
+      return 'WON against another write'
+    case 'LOST':
+      return 'LOST against a later write, which is kept'
+  }
+}
+
+function writeData(key: KeyInput, result: WriteResult): object {
+  return {
+    key: jsonOfKey(key),
+    outcome: result.outcome,
+    timestamp: result.timestamp,
+    ...(result.value === undefined ? {} : { value: jsonOfValue(result.value) }),
+  }
+}

@@ -1,0 +1,38 @@
+/** Output layouts for planned replica moves and for problems that block a node's removal. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { Layout } from '../output/output.ts'
+import { formatBytes } from '../syntax/units.ts'
+
+export type Move = wire.PlannedMove.$Properties
+
+export const MOVES: Layout<Move> = {
+  columns: [
+    { title: 'shard', text: shardText, right: true },
+    { title: 'from node', text: ({ from }) => (from ? String(from) : ''), right: true },
+    { title: 'to node', text: ({ to }) => (to ? String(to) : 'any'), right: true },
+    { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },
+  ],
+  data: ({ shard, from, to, bytes }) => ({ shard, from, to, bytes }),
+  name: ({ shard }) => String(shard),
+  empty: 'no replicas need to move',
+}
+
+export const REMOVAL_PROBLEMS: Layout<wire.RemovalProblem.$Properties> = {
+  columns: [
+    { title: 'shard', text: shardText, right: true },
+    { title: 'reason', text: ({ code }) => REASONS[code ?? ''] ?? code ?? '' },
+    { title: 'domain', text: ({ domain }) => domain ?? '' },
+  ],
+  data: ({ shard, code, domain }) => ({ shard, code, domain }),
+  name: ({ shard }) => String(shard),
+  empty: 'no blocking problems',
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  NO_QUORUM: 'would lose its quorum',
+  NO_TARGET: 'no node can take the replica',
+}
+
+function shardText({ shard }: { readonly shard?: number | null }): string {
+  return shard ? String(shard) : 'placement group'
+}

@@ -1,0 +1,86 @@
+/** Output layout for nodes. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { Layout } from '../output/output.ts'
+import { clockOffsetText } from '../cluster/status-problems.ts'
+import { formatTimestamp } from '../syntax/times.ts'
+import { formatBytes, formatSeconds } from '../syntax/units.ts'
+
+export type Node = wire.NodeInfo.$Properties
+
+/** Labels that name failure domains, the widest first. */
+export const DOMAINS = ['zone', 'rack', 'host'] as const
+
+export const NODES: Layout<Node> = {
+  columns: [
+    { title: 'node', text: (node) => String(node.id), right: true },
+    { title: 'address', text: (node) => node.address ?? '' },
+    { title: 'state', text: stateText },
+    { title: 'leaders', text: (node) => String(node.leaders ?? 0), right: true },
+    { title: 'replicas', text: (node) => String(node.replicas ?? 0), right: true },
+    { title: 'clock', text: clockText },
+    { title: 'memory', text: (node) => known(node.memoryBytes, formatBytes), right: true },
+    { title: 'disk free', text: (node) => known(node.diskFreeBytes, formatBytes), right: true },
+    { title: 'uptime', text: (node) => known(node.uptimeSeconds, formatSeconds), right: true },
+    { title: 'version', text: (node) => node.version ?? '', wide: true },
+    { title: 'labels', text: (node) => labelsText(node.labels), wide: true },
+  ],
+  data: nodeData,
+  name: (node) => String(node.id),
+  empty: 'no nodes',
+}
+
+/** A node that is down reports no values. */
+function known(value: number | null | undefined, format: (value: number) => string): string {
+  return value ? format(value) : '?'
+}
+
+export function byId(left: Node, right: Node): number {
+  return (left.id ?? 0) - (right.id ?? 0)
+}
+
+/** For example `up` or `down, draining`. */
+export function stateText({ liveness, intent, restsUntil }: Node): string {
+  if (intent === 'removed') return intent
+  if (intent === 'draining') return `${liveness}, ${intent}`
+  return restsUntil
+    ? `${liveness}, leaders evicted until ${minuteOf(restsUntil)}`
+    : (liveness ?? '')
+}
+
+/** For example `14:05Z`. The date is omitted because a leader eviction lasts hours at most. */
+function minuteOf(timestamp: number): string {
+  return `${formatTimestamp(timestamp).slice(11, 16)}Z`
+}
+
+function clockText({ clockKnown, clockAheadMs, clockWrong }: Node): string {
+  if (clockKnown !== true) return '?'
+  return clockWrong === true ? clockOffsetText(clockAheadMs ?? 0) : 'ok'
+}
+
+export function labelsText(labels: Node['labels']): string {
+  return Object.entries(labels ?? {})
+    .map(([name, value]) => `${name}=${value}`)
+    .join(',')
+}
+
+function nodeData(node: Node): object {
+  return {
+    id: node.id,
+    address: node.address,
+    // Derived here, because nodes of 0.2 and 0.3 do not send it.
+    state: node.intent === 'draining' || node.intent === 'removed' ? node.intent : node.liveness,
+    liveness: node.liveness,
+    intent: node.intent,
+    restsUntil: node.restsUntil || undefined,
+    version: node.version,
+    labels: { ...node.labels },
+    leaders: node.leaders,
+    replicas: node.replicas,
+    memoryBytes: node.memoryBytes,
+    diskFreeBytes: node.diskFreeBytes,
+    diskTotalBytes: node.diskTotalBytes,
+    uptimeSeconds: node.uptimeSeconds,
+    clockAheadMs: node.clockKnown === true ? node.clockAheadMs : undefined,
+    clockWrong: node.clockWrong,
+  }
+}

@@ -1,0 +1,92 @@
+/** Output layouts for tasks, the shards that they wait for, and events. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { Layout } from '../output/output.ts'
+import { formatTimestamp } from '../syntax/times.ts'
+import { formatBytes, formatSeconds } from '../syntax/units.ts'
+
+export type Task = wire.TaskInfo.$Properties
+type WaitingShard = wire.WaitingShard.$Properties
+
+export const TASKS: Layout<Task> = {
+  columns: [
+    { title: 'task', text: ({ id }) => String(id), right: true },
+    { title: 'description', text: ({ text }) => text ?? '' },
+    { title: 'state', text: ({ state }) => state ?? '' },
+    { title: 'remaining', text: (task) => ofRunning(task, String(task.left ?? 0)), right: true },
+    {
+      title: 'size',
+      text: (task) => ofRunning(task, formatBytes(task.bytesLeft ?? 0)),
+      right: true,
+    },
+    { title: 'time left', text: timeLeftText, right: true },
+    { title: 'waiting for', text: waitsText },
+    { title: 'note', text: ({ note }) => note ?? '' },
+    { title: 'requested by', text: ({ by }) => by ?? '', wide: true },
+    { title: 'created at', text: ({ createdAt }) => formatTimestamp(createdAt ?? 0), wide: true },
+    { title: 'ended at', text: ({ endedAt }) => formatTimestamp(endedAt ?? 0), wide: true },
+  ],
+  data: taskData,
+  name: ({ id }) => String(id),
+  empty: 'no tasks',
+}
+
+export const WAITING: Layout<WaitingShard> = {
+  columns: [
+    {
+      title: 'shard',
+      text: ({ shard }) => (shard ? String(shard) : 'placement group'),
+      right: true,
+    },
+    { title: 'waiting for', text: waitingText },
+  ],
+  data: ({ shard, code, detail }) => ({ shard, code, detail }),
+  name: ({ shard }) => String(shard),
+  empty: 'no shards are waiting',
+}
+
+export const EVENTS: Layout<wire.EventInfo.$Properties> = {
+  columns: [
+    { title: 'time', text: ({ at }) => formatTimestamp(at ?? 0) },
+    { title: 'description', text: ({ text }) => text ?? '' },
+    { title: 'result', text: ({ state }) => state ?? '' },
+    { title: 'note', text: ({ note }) => note ?? '' },
+    { title: 'requested by', text: ({ by }) => by ?? '' },
+    { title: 'id', text: ({ kind, id }) => `${kind ?? ''} ${id ?? 0}`, wide: true },
+  ],
+  data: ({ at, kind, id, text, state, note, by }) => ({ at, kind, id, text, state, note, by }),
+  name: ({ kind, id }) => `${kind ?? ''} ${id ?? 0}`,
+  empty: 'no recent events',
+}
+
+/** Estimated remaining time at the rate of the last minute; empty if there was no progress. */
+export function timeLeftText({ left, lately, bytesLeft, bytesLately }: Task): string {
+  const [remaining, moved] = bytesLately ? [bytesLeft, bytesLately] : [left, lately]
+  return moved && remaining ? formatSeconds((remaining / moved) * 60) : ''
+}
+
+/** The first waiting shard and the number of others. */
+export function waitsText({ waiting }: Task): string {
+  const [first, ...more] = waiting ?? []
+  if (first === undefined) return ''
+  const others = more.length === 0 ? '' : `, and ${more.length} more`
+  const whose = first.shard ? `shard ${first.shard}` : 'the placement group'
+  return `${waitingText(first)} of ${whose}${others}`
+}
+
+function waitingText({ code, detail }: WaitingShard): string {
+  return detail ? `${code ?? ''}(${detail})` : (code ?? '')
+}
+
+function ofRunning({ state }: Task, text: string): string {
+  return state === 'running' ? text : ''
+}
+
+function taskData(task: Task): object {
+  const { id, kind, text, by, state, note, createdAt, endedAt } = task
+  const { left, done, dropped, bytesLeft, lately, bytesLately } = task
+  return {
+    ...{ id, kind, text, by, state, note, createdAt, endedAt },
+    ...{ left, done, dropped, bytesLeft, lately, bytesLately },
+    waiting: (task.waiting ?? []).map(WAITING.data),
+  }
+}

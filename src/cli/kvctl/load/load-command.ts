@@ -1,0 +1,333 @@
+/** `kvctl load`: resumable bulk import of JSON or CSV rows from a file or standard input. */
+import { accessSync, constants, createReadStream, statSync } from 'node:fs'
+import type { Readable } from 'node:stream'
+import { setTimeout } from 'node:timers/promises'
+import { Option, type Command } from 'commander'
+import { systemClock } from '../../../base/clock.ts'
+import { ERROR_TABLE } from '../../../base/errors.ts'
+import { printable } from '../../../base/printable.ts'
+import type { RingKvClient } from '../../../client/index.ts'
+import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, exitCodeOf, usageError } from '../common/exit.ts'
+import { dryRunTarget } from './dry-run.ts'
+import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from './input.ts'
+import { LoadCheckpoint, type LoadState } from './load-checkpoint.ts'
+import { Loader, resolveOutcome } from './loader.ts'
+import type { Output } from '../output/output.ts'
+import { ProgressLine, renderProgress } from '../output/progress.ts'
+import type { CliSession, RunCommand } from '../common/session.ts'
+import { formatSeconds, parseCount } from '../syntax/units.ts'
+
+interface LoadFlags extends InputOptions {
+  readonly dryRun?: boolean
+  readonly inFlight: string
+  readonly maxErrors: string
+  readonly skip?: string
+  readonly restart?: boolean
+}
+
+const CHECKPOINT_MS = 1000
+/** Maximum wait for the puts of a killed load. After this time their operation ids have expired. */
+const WAIT_MS_MAX = 600_000
+
+export function addLoadCommand(program: Command, run: RunCommand): void {
+  program
+    .command('load [file]')
+    .description('bulk-load keys from a JSON, CSV or TSV file (default: standard input)')
+    .addOption(
+      new Option('--format <format>', 'input format (default: detected from the content)').choices(
+        INPUT_FORMATS,
+      ),
+    )
+    .option('--key-column <name>', 'column or JSON field that contains the key (default: key)')
+    .option(
+      '--value-column <name>',
+      'column or JSON field that contains the value; unknown ones are then ignored',
+    )
+    .option(
+      '--delimiter <character>',
+      'CSV delimiter (default: , ; tab or |, detected from the header)',
+    )
+    .option('--no-header', 'the CSV input has no header and two columns: key and value')
+    .option('--int', 'parse CSV values as 64-bit integers (default: text)')
+    .option('--bytes', 'parse CSV values as base64-encoded bytes')
+    .option('--json', 'parse CSV values as JSON')
+    .option(
+      '--dry-run',
+      'validate the input and show its first rows without contacting the cluster',
+    )
+    .option('--in-flight <puts>', 'maximum number of concurrent writes', '512')
+    .option('--max-errors <lines>', 'number of invalid lines to skip before aborting', '10')
+    .option('--skip <lines>', 'skip this many lines at the start of the input')
+    .option('--restart', 'start at the first line instead of resuming an interrupted load')
+    .addHelpText(
+      'after',
+      `
+The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has these fields:
+  key        text, or in JSON {"bytes":"<base64>"}
+  value      in JSON a string, an integer, {"bytes":"<base64>"} or a list of those
+  ttl        optional: a duration such as 30m, or a number of seconds
+  expiry     optional: 2030-01-31T12:00:00Z, or Unix seconds, milliseconds or microseconds;
+             an expired row is counted but not stored
+  keyspace   optional
+Lines above the CSV header and empty lines are skipped. A row has at most 32 MiB.
+To resume an interrupted load of a file, run the same command again.
+
+Examples:
+  kvctl load users.jsonl
+  kvctl load prices.csv --key-column sku --value-column cents --int --dry-run
+  kvctl scan user: -o json | kvctl load --endpoints other:7401`,
+    )
+    .action((file: string | undefined, flags: LoadFlags, self: Command) =>
+      run(self, async (session) => {
+        const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
+        await load(session, file === '-' ? undefined : file, { ...flags, keyspace })
+      }),
+    )
+}
+
+async function load(
+  session: CliSession,
+  file: string | undefined,
+  flags: LoadFlags,
+): Promise<void> {
+  const size = file === undefined ? undefined : fileSize(file)
+  const inFlight = parseCount(flags.inFlight, '--in-flight')
+  const errorsMax = parseCount(flags.maxErrors, '--max-errors', 0)
+  const { output } = session
+  const stream: Readable = file === undefined ? process.stdin : createReadStream(file)
+  const { unit, records } = await openInput(stream.setEncoding('latin1'), flags)
+  const kv = flags.dryRun === true ? undefined : await session.kv()
+  const checkpoint =
+    kv && file !== undefined ? new LoadCheckpoint(file, targetOf(session, kv, flags)) : undefined
+  const earlier = checkpoint?.read()
+  if (kv && earlier) await resolveEarlierWrites(kv, earlier, output)
+  const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
+  const loader = new Loader(kv ?? dryRunTarget(output), skip, {
+    inFlight,
+    errorsMax,
+    now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
+    onBadLine: (line, error) => {
+      progress.printAbove(
+        `line ${line}: ${printable(error instanceof Error ? error.message : String(error))}`,
+      )
+    },
+  })
+  const progress = new ProgressLine(process.stderr, (elapsedMs) => {
+    const { stored: rows, bytes } = loader.counts
+    return renderProgress({ rows, fraction: size ? bytes / size : undefined }, elapsedMs)
+  })
+  const checkpointer = new Checkpointer(loader, checkpoint, session.timeoutMs, (text) =>
+    progress.printAbove(text),
+  )
+  const position = (): string =>
+    kv === undefined ? 'dry run: nothing was stored' : resumeAdvice(checkpointer, loader, unit)
+  checkpointer.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
+  try {
+    await runLoader(loader, checkpointer, stream, records)
+  } catch (error) {
+    checkpointer.ended()
+    const message = error instanceof Error ? error.message : String(error)
+    throw new CliError(loadExitCode(error), `${message}\n${position()}`)
+  } finally {
+    progress.end()
+  }
+  checkpointer.drop()
+  report(output, loader, progress.elapsedMs, kv === undefined)
+  if (checkpointer.hadBadLines) {
+    throw new CliError(
+      EXIT_FAILED,
+      'lines that an earlier run of this load reported as invalid were not stored',
+    )
+  }
+}
+
+/** Periodically writes the checkpoint of a load. */
+class Checkpointer {
+  /** Whether running the same command again resumes this load. */
+  isResumable: boolean
+  /** Whether an earlier run of this load rejected lines. */
+  hadBadLines = false
+  private readonly loader: Loader
+  private readonly checkpoint: LoadCheckpoint | undefined
+  private readonly timeoutMs: number
+  private readonly warn: (text: string) => void
+
+  constructor(
+    loader: Loader,
+    checkpoint: LoadCheckpoint | undefined,
+    timeoutMs: number,
+    warn: (text: string) => void,
+  ) {
+    this.loader = loader
+    this.checkpoint = checkpoint
+    this.timeoutMs = timeoutMs
+    this.warn = warn
+    this.isResumable = checkpoint !== undefined
+  }
+
+  /**
+   * Called periodically during the load. A put sent before the next call may be in flight until it
+   * times out.
+   */
+  running(): void {
+    const untilMs = Math.ceil(wallMs()) + 2 * CHECKPOINT_MS + this.timeoutMs
+    this.save(untilMs)
+  }
+
+  /** Call when the load has ended and no put is in flight. */
+  ended(): void {
+    this.save(0)
+  }
+
+  drop(): void {
+    this.checkpoint?.drop()
+  }
+
+  private save(untilMs: number): void {
+    if (!this.isResumable) return
+    const { doneThrough, unresolved } = this.loader
+    const hadBadLines = this.hadBadLines || this.loader.counts.bad > 0
+    try {
+      this.checkpoint!.save({ line: doneThrough, hadBadLines, unresolved, untilMs })
+    } catch (error) {
+      this.isResumable = false
+      const why = error instanceof Error ? error.message : String(error)
+      this.warn(`cannot save a checkpoint next to the input file: ${why}`)
+    }
+  }
+}
+
+/** Runs to the end, writing checkpoints. Throws a `CliError` when the user interrupts it. */
+async function runLoader(
+  loader: Loader,
+  checkpointer: Checkpointer,
+  stream: Readable,
+  records: LoadInput['records'],
+): Promise<void> {
+  let interruption: CliError | undefined
+  const interrupt = (): void => {
+    interruption = new CliError(EXIT_INTERRUPTED, 'interrupted')
+    loader.stop()
+    // Close the input: a terminal may never send another line.
+    stream.destroy()
+  }
+  process.once('SIGINT', interrupt)
+  process.once('SIGTERM', interrupt)
+  // Checkpoint before the first put, so that the next run detects a load that was killed early.
+  checkpointer.running()
+  const timer = setInterval(() => checkpointer.running(), CHECKPOINT_MS)
+  try {
+    await loader.run(records)
+  } catch (error) {
+    throw interruption ?? error
+  } finally {
+    clearInterval(timer)
+    process.removeListener('SIGINT', interrupt)
+    process.removeListener('SIGTERM', interrupt)
+  }
+  if (interruption !== undefined) throw interruption
+}
+
+/** Waits until no put of an earlier load can be applied, since it could overwrite a newer row. */
+async function resolveEarlierWrites(
+  kv: RingKvClient,
+  { unresolved, untilMs }: LoadState,
+  output: Output,
+): Promise<void> {
+  const waitMs = Math.min(untilMs - wallMs(), WAIT_MS_MAX)
+  if (waitMs > 0) {
+    if (!output.structured) {
+      const text = `an earlier load was killed; waiting ${formatSeconds(waitMs / 1000)} for its in-flight writes`
+      output.line(output.paint('dim', text))
+    }
+    await setTimeout(waitMs)
+  }
+  for (const operation of unresolved) {
+    if ((await resolveOutcome(kv, operation)) !== 'unknown') continue
+    throw new CliError(
+      ERROR_TABLE.OUTCOME_UNKNOWN.exit,
+      'the outcome of a write from an earlier load is still unknown; run the same command again later',
+    )
+  }
+}
+
+/** Identifies the destination. It includes the parsing options, since they change the rows. */
+function targetOf({ endpoints }: CliSession, kv: RingKvClient, flags: LoadFlags): string {
+  const { keyColumn, valueColumn, delimiter, int, bytes, json } = flags
+  const reading = JSON.stringify({ keyColumn, valueColumn, delimiter, int, bytes, json })
+  const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
+  return reading === '{}' ? place : `${place} ${reading}`
+}
+
+function wallMs(): number {
+  return systemClock.wallMicros() / 1000
+}
+
+function loadExitCode(error: unknown): number {
+  const code = (error as { exitCode?: unknown }).exitCode
+  return typeof code === 'number' ? code : exitCodeOf(error)
+}
+
+function resumeAdvice(
+  { isResumable }: Checkpointer,
+  { doneThrough: line, unresolved }: Loader,
+  unit: LoadInput['unit'],
+): string {
+  if (isResumable) return `stored through ${unit} ${line}; run the same command again to resume`
+  const doubt =
+    unresolved.length === 0
+      ? ''
+      : '; a write may still be in flight, so wait a minute first or it may overwrite a later line'
+  return `stored through ${unit} ${line}; resume with --skip ${line}${doubt}`
+}
+
+function report(output: Output, { counts }: Loader, elapsedMs: number, isDryRun: boolean): void {
+  const { stored: rows, bad, expired } = counts
+  const rate = Math.round((rows * 1000) / Math.max(1, elapsedMs))
+  const count = (number: number): string => number.toLocaleString('en-US')
+  if (output.structured) {
+    const stored = isDryRun ? { stored: 0, valid: rows, dryRun: true } : { stored: rows }
+    output.data({ ...stored, bad, expired, seconds: elapsedMs / 1000, perSecond: rate })
+  } else if (isDryRun) output.line(`${count(rows)} rows are valid; dry run: nothing was stored`)
+  else {
+    const time =
+      elapsedMs < 10_000 ? `${(elapsedMs / 1000).toFixed(1)}s` : formatSeconds(elapsedMs / 1000)
+    output.line(`loaded ${count(rows)} rows in ${time} (${count(rate)}/s)`)
+  }
+  if (expired > 0) {
+    const rowsHave = expired === 1 ? 'row has' : 'rows have'
+    process.stderr.write(`warning: ${count(expired)} ${rowsHave} already expired: not stored\n`)
+  }
+  if (bad > 0)
+    throw new CliError(
+      EXIT_FAILED,
+      `${bad} ${bad === 1 ? 'line was' : 'lines were'} invalid${isDryRun ? '' : ' and not stored'}`,
+    )
+}
+
+// ---- start position ----
+
+function firstLine(
+  stored: number,
+  unit: LoadInput['unit'],
+  flags: LoadFlags,
+  output: Output,
+): number {
+  if (flags.skip !== undefined) return parseCount(flags.skip, '--skip', 0)
+  if (flags.restart === true) return 0
+  if (stored > 0 && !output.structured) {
+    output.line(output.paint('dim', `resuming after ${unit} ${stored} (--restart starts over)`))
+  }
+  return stored
+}
+
+function fileSize(file: string): number {
+  try {
+    const stats = statSync(file)
+    if (stats.isDirectory()) throw new Error('it is a directory')
+    accessSync(file, constants.R_OK)
+    return stats.size
+  } catch (error) {
+    throw usageError(`cannot read ${file}: ${error instanceof Error ? error.message : ''}`)
+  }
+}

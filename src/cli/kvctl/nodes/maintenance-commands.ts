@@ -1,0 +1,119 @@
+/** `kvctl maintenance`: maintenance windows, which suspend replica repair for a failure domain. */
+import type { Command } from 'commander'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { usageError } from '../common/exit.ts'
+import { MAINTENANCE } from '../layouts/maintenance.ts'
+import { DOMAINS } from '../layouts/node.ts'
+import type { Output } from '../output/output.ts'
+import type { RunCommand } from '../common/session.ts'
+import { parseDuration } from '../syntax/units.ts'
+import { addView } from '../output/view.ts'
+
+type DomainFlags = Partial<Record<(typeof DOMAINS)[number], string>>
+
+interface MaintenanceFlags extends DomainFlags {
+  readonly for: string
+  readonly plan?: boolean
+}
+
+export function addMaintenanceCommands(program: Command, run: RunCommand): void {
+  const group = program
+    .command('maintenance')
+    .description('suspend replica repair during planned work on nodes')
+  addOn(group, run)
+  addOff(group, run)
+  addList(group, run)
+}
+
+function addOn(group: Command, run: RunCommand): void {
+  withDomains(group.command('on'))
+    .description('start a maintenance window: suspend replica repair for the selected nodes')
+    .requiredOption('--for <duration>', 'length of the maintenance window, at most 7d')
+    .option('--plan', 'show the affected nodes without changing anything')
+    .addHelpText(
+      'after',
+      `
+A shard that is one failure away from losing its quorum is still repaired. With three replicas
+that is the case as soon as one is down, so only shards with five or more replicas defer repair.
+Run the command again to extend the window. Examples:
+  kvctl maintenance on --zone a --for 1h
+  kvctl maintenance on --rack 7 --for 30m --plan`,
+    )
+    .action((flags: MaintenanceFlags, self: Command) =>
+      run(self, async (session) => {
+        const labels = labelsOf(flags)
+        if (labels.length === 0) throw usageError('specify --zone, --rack or --host')
+        const forMs = Math.round(parseDuration(flags.for))
+        if (forMs === 0) throw usageError('--for must be greater than 0')
+        const { plan = false } = flags
+        const { nodes } = await session.admin().setMaintenance({ labels, forMs, plan })
+        const suspended = plan ? 'would be suspended' : 'is suspended'
+        printNodes(session.output, nodes, plan, `${suspended} for ${flags.for}`)
+      }),
+    )
+}
+
+function addOff(group: Command, run: RunCommand): void {
+  withDomains(group.command('off'))
+    .description('end a maintenance window and resume replica repair (default: all windows)')
+    .option('--plan', 'show the affected nodes without changing anything')
+    .addHelpText(
+      'after',
+      `
+Specify the labels that the window was started with. Examples:
+  kvctl maintenance off --zone a
+  kvctl maintenance off`,
+    )
+    .action((flags: Omit<MaintenanceFlags, 'for'>, self: Command) =>
+      run(self, async (session) => {
+        const { output } = session
+        const { plan = false } = flags
+        const request = { labels: labelsOf(flags), forMs: 0, plan }
+        const { nodes, nothing } = await session.admin().setMaintenance(request)
+        if (nothing && !output.structured) output.line('no matching maintenance window')
+        else printNodes(output, nodes, plan, plan ? 'would resume' : 'has resumed')
+      }),
+    )
+}
+
+function addList(group: Command, run: RunCommand): void {
+  const list = group
+    .command('list')
+    .description('list the maintenance windows and their nodes')
+    .addHelpText(
+      'after',
+      `
+Example:
+  kvctl maintenance list`,
+    )
+  addView(list, run, async (session) => {
+    const rows = await session.admin().listMaintenance()
+    return { print: (output) => output.list({ ...MAINTENANCE, rows }) }
+  })
+}
+
+function withDomains(command: Command): Command {
+  for (const name of DOMAINS)
+    command.option(`--${name} <name>`, `select the nodes with this ${name} label`)
+  return command
+}
+
+function labelsOf(flags: DomainFlags): wire.Label.$Properties[] {
+  return DOMAINS.flatMap((name) => {
+    const value = flags[name]
+    return value === undefined ? [] : [{ name, value }]
+  })
+}
+
+function printNodes(output: Output, nodes: readonly number[], plan: boolean, what: string): void {
+  if (output.structured) output.data({ nodes, applied: !plan })
+  else if (output.format === 'name') for (const node of nodes) output.line(String(node))
+  else {
+    const where =
+      nodes.length === 0
+        ? 'no nodes'
+        : `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`
+    const ok = plan ? '' : `${output.paint('green', 'OK')} `
+    output.line(`${ok}replica repair on ${where} ${what}`)
+  }
+}

@@ -1,0 +1,71 @@
+/** `kvctl node`: the command group, with `list` and `show`. */
+import type { Command } from 'commander'
+import { CliError, EXIT_NOT_FOUND } from '../common/exit.ts'
+import { byId, NODES, type Node } from '../layouts/node.ts'
+import { replicasOn, REPLICAS_OF_NODE } from '../layouts/replica.ts'
+import type { Shard } from '../layouts/shard.ts'
+import { addInviteCommand } from './invite-command.ts'
+import { addNodeTaskCommands } from './node-task-commands.ts'
+import type { Output } from '../output/output.ts'
+import type { RunCommand } from '../common/session.ts'
+import { parseCount } from '../syntax/units.ts'
+import { addView } from '../output/view.ts'
+
+export function addNodeCommands(program: Command, run: RunCommand): void {
+  const node = program.command('node').description('inspect, add, drain and remove nodes')
+  addNodeList(node, run)
+  addNodeShow(node, run)
+  addInviteCommand(node, run)
+  addNodeTaskCommands(node, run)
+}
+
+function addNodeList(node: Command, run: RunCommand): void {
+  const list = node.command('list').description('list the nodes')
+  list.addHelpText(
+    'after',
+    `
+Examples:
+  kvctl node list
+  kvctl node list --watch
+  kvctl node list -o wide       include versions and labels`,
+  )
+  addView(list, run, async (session) => {
+    const nodes = [...(await session.admin().listNodes())].sort(byId)
+    // `-o name` output feeds other commands, which cannot act on a removed node.
+    const isNamed = ({ intent }: Node): boolean => intent !== 'removed'
+    return {
+      print: (output) => {
+        const rows = output.format === 'name' ? nodes.filter(isNamed) : nodes
+        output.list({ ...NODES, rows })
+      },
+    }
+  })
+}
+
+function addNodeShow(node: Command, run: RunCommand): void {
+  const show = node
+    .command('show <node>')
+    .description('show the details and replicas of a node (exit code 3 if not found)')
+  show.addHelpText(
+    'after',
+    `
+Examples:
+  kvctl node show 2
+  kvctl node show 2 -o json`,
+  )
+  addView(show, run, async (session, argument) => {
+    const id = parseCount(argument, 'the node id')
+    const found = (await session.admin().listNodes()).find((each) => each.id === id)
+    if (found === undefined) {
+      throw new CliError(EXIT_NOT_FOUND, `node ${id} not found; see "kvctl node list"`)
+    }
+    const shards = await session.admin().listShards()
+    return { print: (output) => printNode(output, found, shards) }
+  })
+}
+
+/** Exported for tests. */
+export function printNode(output: Output, node: Node, shards: readonly Shard[]): void {
+  const rows = replicasOn(node.id ?? 0, shards)
+  output.show(NODES, node, { ...REPLICAS_OF_NODE, rows, field: 'shards' })
+}

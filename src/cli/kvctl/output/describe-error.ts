@@ -1,0 +1,51 @@
+/** Converts any error into a message that states what happened and what to do next. */
+import { RingKvError } from '../../../base/errors.ts'
+import type { Hints } from '../../../base/hints.ts'
+import { printableLines } from '../../../base/printable.ts'
+import { formatOperationId, isConflict, isOutcomeUnknown } from '../../../client/wire/errors.ts'
+import { explainConflict } from '../keys/conflict-text.ts'
+import { Failures } from '../common/exit.ts'
+import { keyspaceFlag, kvctlHints } from '../common/hints.ts'
+import { nameOfKey } from '../syntax/key-names.ts'
+
+const PERMISSION_ADVICE =
+  '  "kvctl whoami" shows your permissions; an administrator can add more with "kvctl role grant"'
+
+/**
+ * Formats an error without a stack trace and with control characters escaped. An empty result means
+ * that nothing should be printed.
+ * @param user the user who ran the command, if known
+ */
+export function describeError(error: unknown, hints = kvctlHints(), user?: string): string {
+  return printableLines(textOf(error, hints, user))
+}
+
+function textOf(error: unknown, hints: Hints, user: string | undefined): string {
+  if (error instanceof Failures) {
+    return [...new Set(error.errors.map((each) => textOf(each, hints, user)))].join('\n')
+  }
+  if (isConflict(error)) {
+    const explained = error.details!.conflicts.map((conflict) => explainConflict(conflict, hints))
+    return [errorLine(error), ...explained].join('\n\n')
+  }
+  if (isOutcomeUnknown(error)) {
+    const { id, keys } = error.details!
+    const names = new Set(keys.map(({ key }) => nameOfKey(key)))
+    // All keys of one kvctl command are in one keyspace.
+    const keyspace = keyspaceFlag(keys[0]?.keyspace)
+    const resolve = hints.command('resolve', [formatOperationId(id), ...names], { keyspace, user })
+    return `error: ${error.message.split('; the operation')[0]!}; it may or may not have been applied (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
+  }
+  if (error instanceof RingKvError) {
+    // Earlier releases call a permission a "right".
+    const lacksPermission =
+      error.code === 'PERMISSION_DENIED' && /lacks the (permission|right)/.test(error.message)
+    return hints.within(lacksPermission ? `${errorLine(error)}\n${PERMISSION_ADVICE}` : errorLine(error))
+  }
+  const message = error instanceof Error ? error.message : String(error)
+  return message === '' ? '' : `error: ${hints.within(message)}`
+}
+
+function errorLine(error: RingKvError): string {
+  return `error: ${error.message} (${error.code})`
+}

@@ -1,0 +1,90 @@
+/** Prints the plan or the state of a task, and waits for the task if `--wait` is given. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { MOVES } from '../layouts/move.ts'
+import type { Output } from '../output/output.ts'
+import type { CliSession } from '../common/session.ts'
+import { waitForTask } from './task-wait.ts'
+import { formatBytes, formatSeconds } from '../syntax/units.ts'
+
+export type Planned = wire.PlannedTask.$Properties
+
+export interface PlannedFlags {
+  readonly plan?: boolean
+  readonly wait?: boolean
+}
+
+export async function finishPlanned(
+  session: CliSession,
+  planned: Planned,
+  { plan = false, wait = false }: PlannedFlags,
+): Promise<void> {
+  const { output } = session
+  const id = planned.task?.id
+  const waits = wait && id != null
+  if (waits) await waitForTask(session, id)
+  printPlanned(output, planned, plan, waits)
+}
+
+/** Exported for tests. */
+export function printPlanned(
+  output: Output,
+  planned: Planned,
+  plan: boolean,
+  isDone: boolean,
+): void {
+  const { task, nothing, moves, bytes } = planned
+  if (output.structured) {
+    output.data(plannedData(planned, isDone))
+    return
+  }
+  if (output.format === 'name') {
+    if (task != null) output.line(String(task.id))
+    else if (planned.plan) output.line(planned.plan)
+    else if (plan) output.list({ ...MOVES, rows: moves ?? [] })
+    return
+  }
+  if (nothing) {
+    output.line(`${output.paint('green', 'OK')} ${nothing}`)
+    return
+  }
+  if (plan) output.list({ ...MOVES, rows: moves ?? [] })
+  if (moves?.length) {
+    const count = moves.length === 1 ? '1 replica' : `${moves.length} replicas`
+    const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
+    output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
+  }
+  if (plan) output.line(nextText(planned, output))
+  else if (task != null)
+    output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone, output)}`)
+}
+
+function nextText({ plan }: Planned, { hints }: Output): string {
+  return plan
+    ? `no changes made; to apply this plan, run "${hints.command('rebalance', [], { apply: plan })}"`
+    : 'no changes made; run without --plan to apply'
+}
+
+function stateText({ task, existed }: Planned, isDone: boolean, { hints }: Output): string {
+  const id = task?.id ?? 0
+  if (isDone) return `task ${id} is done`
+  const state = `task ${id} ${existed ? 'is already running' : 'started'}`
+  return `${state}; to wait for it, run "${hints.command('task wait', [id])}"`
+}
+
+/** The failure tolerance of the most exposed shard among those that move. */
+function failuresText(planned: Planned): string {
+  const { failuresBefore = 0, failuresDuring = 0, failuresAfter = 0 } = planned
+  const phases = [failuresBefore, failuresDuring, failuresAfter].map((count) => count ?? 0)
+  return `node failures tolerated: ${phases[0]!} before, ${phases[1]!} during, ${phases[2]!} after`
+}
+
+function plannedData(planned: Planned, isDone: boolean): object {
+  const { task, existed, nothing, plan, bytes, moves } = planned
+  const { failuresBefore, failuresDuring, failuresAfter } = planned
+  return {
+    task: task?.id,
+    ...{ existed, done: isDone, nothing, plan, bytes, seconds: planned.seconds },
+    ...{ failuresBefore, failuresDuring, failuresAfter },
+    moves: (moves ?? []).map(MOVES.data),
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Applies the commands that start and end tasks. A task and the node intent that it implies change
+ * atomically, in one log entry.
+ */
+import { timestamp } from '../../base/ids.ts'
+import { setNodeIntent } from './apply-nodes.ts'
+import type { PlacementCommand } from './command.ts'
+import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
+import { cancelOperator, mayCancel, requestProblem } from '../state/operator.ts'
+import type { EntityChanges, Outcome, PlacementState } from '../state/placement-state.ts'
+import { reject } from '../state/placement-state.ts'
+import type { Task, TaskRequest } from '../state/task.ts'
+import { moveProblem } from '../state/task.ts'
+import { STORED_NOTES } from '../state/stored-notes.ts'
+
+type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
+
+/**
+ * Number of finished tasks retained for the event history, and the maximum number of running tasks.
+ */
+const ENDED_TASKS_MAX = 256
+const RUNNING_TASKS_MAX = 64
+/** Maximum number of inapplicable moves that a rejection lists. */
+const NAMED_PROBLEMS = 5
+
+/** Idempotent: an identical request returns the task that is already running. */
+export function addTask(state: PlacementState, command: Command<'task-add'>): Outcome {
+  const { at, by } = command
+  const request = requestOf(command.request)
+  const running = [...state.tasks.values()].filter((task) => task.state === 'running')
+  const same = running.find((task) => JSON.stringify(task.request) === JSON.stringify(request))
+  if (same !== undefined) return { reply: { kind: 'task', task: same } }
+  if (running.length >= RUNNING_TASKS_MAX) {
+    return reject(
+      'OVERLOADED',
+      `the limit of ${running.length} running tasks is reached: cancel some, or wait until they finish`,
+    )
+  }
+  const task: Task = {
+    id: state.next.task,
+    request,
+    by,
+    state: 'running',
+    note: '',
+    createdAt: at,
+    endedAt: timestamp(0),
+  }
+  if (request.kind !== 'drain' && request.kind !== 'remove') {
+    const problem = problemOf(state, request)
+    return problem === undefined ? storeTask(state, task) : reject('CONFLICT', problem)
+  }
+  const { node } = request
+  if (request.kind === 'remove' && state.view.node(node)?.intent === 'removed') {
+    const note = STORED_NOTES.alreadyRemoved(node)
+    return storeTask(state, { ...task, state: 'done', note, endedAt: at })
+  }
+  const conflicting = running.find((other) => 'node' in other.request && other.request.node === node)
+  if (conflicting !== undefined) {
+    return reject(
+      'ALREADY_EXISTS',
+      `task ${conflicting.id} is already running on node ${node}: cancel it first`,
+    )
+  }
+  const intent = setNodeIntent(state, { kind: 'set-node-intent', node, to: 'draining' })
+  return intent.reply.kind === 'error' ? intent : storeTask(state, task, intent.changes)
+}
+
+/**
+ * Completing a removal marks the node as removed; cancelling it makes the node a member again.
+ * Cancelling a move task also cancels its operators, where that is still possible.
+ */
+export function endTask(state: PlacementState, command: Command<'task-end'>): Outcome {
+  const { at, state: end, note } = command
+  const task = state.tasks.get(command.task)
+  if (task === undefined) {
+    return reject(
+      'NOT_FOUND',
+      `there is no task ${command.task}, or it has been dropped from the history`,
+    )
+  }
+  if (task.state !== 'running') return { reply: { kind: 'task', task } }
+  const to = intentAfter(task.request, end)
+  const node = 'node' in task.request ? task.request.node : undefined
+  const intent =
+    to === undefined || node === undefined
+      ? undefined
+      : setNodeIntent(state, { kind: 'set-node-intent', node, to })
+  if (intent?.reply.kind === 'error') return intent
+  if (end === 'cancelled') cancelMoves(state, task.request, note, at)
+  return storeTask(state, { ...task, state: end, note, endedAt: at }, intent?.changes)
+}
+
+/**
+ * Only move tasks need this: the scheduler cancels a drain's operators once the node is a member
+ * again.
+ */
+function cancelMoves(
+  { operators, view }: PlacementState,
+  request: TaskRequest,
+  note: string,
+  at: Task['endedAt'],
+): void {
+  if (request.kind !== 'move') return
+  for (const operator of operators.values()) {
+    const { id, shard, action, reason } = operator
+    if (action.kind !== 'replace' || reason !== 'asked') continue
+    const isOfTask = request.moves.some((move) => move.shard === shard && move.to === action.add)
+    if (!isOfTask || !mayCancel(operator, view.shards.byShard(shard))) continue
+    operators.set(id, cancelOperator(operator, note, at))
+  }
+}
+
+function intentAfter(
+  { kind }: TaskRequest,
+  end: Command<'task-end'>['state'],
+): 'removed' | 'member' | undefined {
+  if (kind !== 'drain' && kind !== 'remove') return undefined
+  if (end !== 'done') return 'member'
+  return kind === 'remove' ? 'removed' : undefined
+}
+
+/** Stores the task. This mutates the state, so call it only after all checks have passed. */
+function storeTask(state: PlacementState, task: Task, changes?: EntityChanges): Outcome {
+  state.tasks.set(task.id, task)
+  state.next.task = Math.max(state.next.task, task.id + 1)
+  const ended = [...state.tasks.values()]
+    .filter((other) => other.state !== 'running')
+    .sort((a, b) => a.endedAt - b.endedAt || a.id - b.id)
+  for (const { id } of ended.slice(0, Math.max(0, ended.length - ENDED_TASKS_MAX))) {
+    state.tasks.delete(id)
+  }
+  const reply = { kind: 'task', task } as const
+  return changes === undefined ? { reply } : { reply, changes }
+}
+
+/** A plan is accepted as a whole or not at all, so every move in it must be applicable now. */
+function problemOf(
+  { view }: PlacementState,
+  request: Extract<TaskRequest, { kind: 'move' | 'split' }>,
+): string | undefined {
+  if (request.kind === 'split') {
+    const descriptor = view.shards.byShard(request.shard)
+    if (descriptor === undefined) return `there is no shard ${request.shard}`
+    return requestProblem({ kind: 'split', token: request.token }, descriptor)
+  }
+  const problems = request.moves
+    .map((move) => {
+      const node = view.node(move.to)
+      if (node === undefined) return `there is no node ${move.to}`
+      if (!mayHoldReplicas(node)) return `node ${node.id} is ${conditionOf(node)}`
+      return moveProblem(move, view.shards.byShard(move.shard))
+    })
+    .filter((problem) => problem !== undefined)
+  if (problems.length === 0) return undefined
+  const more = problems.length - NAMED_PROBLEMS
+  const named = problems.slice(0, NAMED_PROBLEMS).join('; ')
+  return `the plan is no longer applicable: ${named}${more > 0 ? `; and ${more} more` : ''}`
+}
+
+/**
+ * Copies field by field, so that unknown fields of the request do not enter the replicated state.
+ */
+function requestOf(request: TaskRequest): TaskRequest {
+  switch (request.kind) {
+    case 'drain':
+    case 'remove':
+      return { kind: request.kind, node: request.node }
+    case 'split':
+      return { kind: 'split', shard: request.shard, token: request.token }
+    case 'move': {
+      const moves = request.moves.map(({ shard, from, to }) => ({ shard, from, to }))
+      return { kind: 'move', plan: request.plan, moves }
+    }
+  }
+}

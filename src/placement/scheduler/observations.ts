@@ -1,0 +1,79 @@
+/**
+ * The scheduler's soft state: what the placement leader knows from status reports, in addition to
+ * the replicated state. A new leader starts without it, so scheduling must be safe when any entry
+ * is missing.
+ */
+import type { NodeId, ReplicaId, ShardId, Timestamp, Token } from '../../base/ids.ts'
+import { replicaOn } from '../../shard/descriptor.ts'
+import type { ClusterView } from '../map/cluster-view.ts'
+
+/** What a shard's leader reports. */
+export interface ShardReport {
+  /** The leader's node; 0 = no known leader. */
+  readonly leader: NodeId | 0
+  /** Size of one replica, in bytes. */
+  readonly bytes: number
+  /** Requests per second. */
+  readonly load: number
+  /** Median token by data size; undefined if unknown, or if all data has one token. */
+  readonly byteMiddle: Token | undefined
+  /** Median token by requests (see load-middle.ts). */
+  readonly loadMiddle: Token | undefined
+}
+
+export interface NodeReport {
+  /** A full disk accepts no new replicas; the replicas on a dead disk are lost. */
+  readonly disk: 'good' | 'full' | 'dead'
+  /**
+   * Whether the node should not lead: it is unhealthy (a full disk, for example), shutting down, or
+   * under leader eviction.
+   */
+  readonly shouldNotLead: boolean
+}
+
+/** A maintenance window, which suspends replica repair during planned work. */
+export interface Maintenance {
+  /** The window covers the nodes that have all of these labels. */
+  readonly labels: Readonly<Record<string, string>>
+  readonly until: Timestamp
+}
+
+export interface Observations {
+  readonly shards: ReadonlyMap<ShardId, ShardReport>
+  readonly nodes: ReadonlyMap<NodeId, NodeReport>
+  /** Replicas that have a log but no state, or that failed a consistency check. */
+  readonly broken: ReadonlyMap<ShardId, readonly ReplicaId[]>
+  readonly maintenance: readonly Maintenance[]
+}
+
+/** A report that the shard's replica on `node` is broken; 0 = it is unknown which replica is. */
+interface Alarm {
+  readonly shard: ShardId
+  readonly node: NodeId | 0
+}
+
+/** @param alarms the alarms in each node's latest status report */
+export function brokenReplicas(
+  view: ClusterView,
+  alarms: Iterable<readonly [NodeId, readonly Alarm[]]>,
+): Observations['broken'] {
+  const broken = new Map<ShardId, ReplicaId[]>()
+  for (const [reporter, reported] of alarms) {
+    // The last report of a node that is not up may be outdated.
+    if (view.node(reporter)?.liveness !== 'up') continue
+    for (const { shard, node } of reported) {
+      const descriptor = view.shards.byShard(shard)
+      const place = descriptor && node !== 0 ? replicaOn(descriptor, node) : undefined
+      if (place !== undefined) broken.set(shard, [...(broken.get(shard) ?? []), place.replica])
+    }
+  }
+  return broken
+}
+
+/** The observations of a new placement leader. */
+export const NOTHING_OBSERVED: Observations = Object.freeze({
+  shards: new Map(),
+  nodes: new Map(),
+  broken: new Map(),
+  maintenance: [],
+})

@@ -1,0 +1,95 @@
+/**
+ * Preflight checks for draining or removing nodes. An impossible request fails immediately instead
+ * of becoming a task that never finishes.
+ */
+import type { NodeId, ShardId } from '../../base/ids.ts'
+import type { Descriptor } from '../../shard/descriptor.ts'
+import { isVoting } from '../../shard/descriptor.ts'
+import type { NodeRecord } from '../state/nodes.ts'
+import type { ClusterView } from '../map/cluster-view.ts'
+import { ReplicaHosts } from './replica-hosts.ts'
+import type { Observations } from './observations.ts'
+import { domainOf } from './target-selector.ts'
+
+export interface RemovalProblem {
+  /**
+   * - `NO_QUORUM`: too few of the shard's replicas would remain available.
+   * - `NO_TARGET`: no remaining node could accept the shard's replica.
+   */
+  readonly code: 'NO_QUORUM' | 'NO_TARGET'
+  readonly shard: ShardId
+  /**
+   * Failure domain of the replica that has no destination, such as `zone=a`; empty without labels.
+   */
+  readonly domain: string
+}
+
+export interface RemovalInput {
+  readonly view: ClusterView
+  readonly replicas: number
+  readonly observations: Observations
+}
+
+/**
+ * The shards that would lose their quorum if all of these nodes disappeared now; empty if there are
+ * none.
+ */
+export function removalProblems(
+  nodes: readonly NodeId[],
+  input: RemovalInput,
+): readonly RemovalProblem[] {
+  const { view, replicas, observations } = input
+  const hosts = new ReplicaHosts(view.nodes(), observations, replicas)
+  const problems: RemovalProblem[] = []
+  for (const descriptor of affected(nodes, input)) {
+    const broken = observations.broken.get(descriptor.shard) ?? []
+    const voters = descriptor.replicas.filter(({ role }) => isVoting(role))
+    const left = voters.filter(({ node, replica, role }) => {
+      // A joint configuration needs a quorum of both voter sets, so count only voters that are in
+      // both.
+      return (
+        role === 'voter' && !nodes.includes(node) && hosts.isLive(node) && !broken.includes(replica)
+      )
+    })
+    if (left.length * 2 > voters.length) continue
+    problems.push({ code: 'NO_QUORUM', shard: descriptor.shard, domain: '' })
+  }
+  return problems
+}
+
+/**
+ * The shards whose replicas would have no destination if these nodes were drained; empty if there
+ * are none.
+ */
+export function drainProblems(
+  nodes: readonly NodeId[],
+  input: RemovalInput,
+): readonly RemovalProblem[] {
+  const { view, replicas, observations } = input
+  const records = new Map<NodeId, NodeRecord>(view.nodes().map((node) => [node.id, node]))
+  const staying = view.nodes().filter(({ id }) => !nodes.includes(id))
+  const hosts = new ReplicaHosts(staying, observations, replicas)
+  const problems: RemovalProblem[] = []
+  for (const { shard, replicas: places } of affected(nodes, input)) {
+    const voters = places.filter(({ role }) => isVoting(role))
+    if (hosts.wanted >= Math.min(voters.length, replicas)) continue
+    const leaving = voters.find(({ node }) => nodes.includes(node))
+    const labels = leaving === undefined ? {} : (records.get(leaving.node)?.labels ?? {})
+    problems.push({ code: 'NO_TARGET', shard, domain: domainOf(labels) })
+  }
+  return problems
+}
+
+/** The descriptors with a replica on one of the nodes, the placement group's first. */
+function* affected(nodes: readonly NodeId[], { view }: RemovalInput): Generator<Descriptor, void> {
+  const { placement } = view
+  if (placement?.replicas.some(({ node }) => nodes.includes(node)) === true) yield placement
+  const { shards } = view
+  for (const slot of shards.slots()) {
+    for (let position = 0; position < shards.replicaCountAt(slot); position++) {
+      if (!nodes.includes(shards.nodeAt(slot, position))) continue
+      yield shards.descriptorAt(slot)
+      break
+    }
+  }
+}

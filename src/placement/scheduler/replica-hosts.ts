@@ -1,0 +1,91 @@
+/**
+ * Classifies the nodes for one scheduling round: whether a node's replicas are lost, must move or
+ * may stay, and whether it accepts new ones. A _host_ here is a node that is eligible to hold
+ * replicas. Failure-domain limits (failure-domains.ts) are computed from all hosts, including those
+ * that temporarily accept no new replicas.
+ */
+import type { NodeId, Timestamp } from '../../base/ids.ts'
+import { FailureDomains } from '../balance/failure-domains.ts'
+import { isLost } from '../state/lost-shards.ts'
+import { hasLabels, mayHoldReplicas, type NodeRecord } from '../state/nodes.ts'
+import type { Observations } from './observations.ts'
+
+export class ReplicaHosts {
+  /**
+   * The hosts, sorted by id. `domains` and all load arrays refer to a host by its index in this
+   * list.
+   */
+  readonly list: readonly NodeRecord[]
+  readonly domains: FailureDomains
+  /** Achievable replication factor: at most one replica per host. */
+  readonly wanted: number
+  private readonly indexes = new Map<NodeId, number>()
+  private readonly records: ReadonlyMap<NodeId, NodeRecord>
+  private readonly observations: Pick<Observations, 'nodes' | 'maintenance'>
+
+  /** @param replicas the configured replication factor */
+  constructor(
+    nodes: readonly NodeRecord[],
+    observations: Pick<Observations, 'nodes' | 'maintenance'>,
+    replicas: number,
+  ) {
+    this.records = new Map(nodes.map((node) => [node.id, node]))
+    this.observations = observations
+    this.list = nodes.filter((node) => mayHoldReplicas(node) && !this.hasDeadDisk(node.id))
+    this.list.forEach(({ id }, index) => this.indexes.set(id, index))
+    this.domains = new FailureDomains(this.list, replicas)
+    this.wanted = Math.min(replicas, this.list.length)
+  }
+
+  /** The node's index in `list`; undefined if it is not a host. */
+  indexOf(node: NodeId): number | undefined {
+    return this.indexes.get(node)
+  }
+
+  /** Whether the node's replicas count as lost. */
+  hasLost(node: NodeId): boolean {
+    return isLost(this.records.get(node)) || this.hasDeadDisk(node)
+  }
+
+  /** Whether a voter on the node is currently available. */
+  isLive(node: NodeId): boolean {
+    return this.records.get(node)?.liveness === 'up' && !this.hasLost(node)
+  }
+
+  isDraining(node: NodeId): boolean {
+    return this.records.get(node)?.intent === 'draining'
+  }
+
+  /** Whether the node has been permanently removed, or is unknown. */
+  isRemoved(node: NodeId): boolean {
+    return (this.records.get(node)?.intent ?? 'removed') === 'removed'
+  }
+
+  /** Whether the node currently accepts new replicas. */
+  acceptsReplicas(node: NodeId): boolean {
+    const isFull = (this.observations.nodes.get(node)?.disk ?? 'good') !== 'good'
+    return this.indexes.has(node) && this.isLive(node) && !isFull
+  }
+
+  /** Whether the node is a member in an active maintenance window, and so is expected to return. */
+  isInMaintenance(node: NodeId, now: Timestamp): boolean {
+    const record = this.records.get(node)
+    if (record?.intent !== 'member') return false
+    return this.observations.maintenance.some(
+      ({ until, labels }) => until > now && hasLabels(record.labels, labels),
+    )
+  }
+
+  /**
+   * A string that changes when the hosts, their capacities or their acceptance of replicas change.
+   */
+  fingerprint(): string {
+    return this.list
+      .map(({ id, capacity }) => `${id}${this.acceptsReplicas(id) ? '+' : '-'}${capacity}`)
+      .join(' ')
+  }
+
+  private hasDeadDisk(node: NodeId): boolean {
+    return this.observations.nodes.get(node)?.disk === 'dead'
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * Derives the progress of running tasks from the shard map: the work that remains, and which tasks
+ * have finished.
+ */
+import type { NodeId, Timestamp } from '../../base/ids.ts'
+import type { PlacementCommand } from '../commands/command.ts'
+import type { ShardMap } from '../map/shard-map.ts'
+import type { Operator } from '../state/operator.ts'
+import type { MoveState, Task, TaskMove } from '../state/task.ts'
+import { moveState } from '../state/task.ts'
+import type { ClusterView } from '../map/cluster-view.ts'
+
+export interface TaskProgress {
+  /** Completed and total replica moves or splits. */
+  readonly done: number
+  readonly total: number
+  /** Moves that are no longer applicable because their shard has changed. */
+  readonly dropped: number
+}
+
+/** A split that an administrator requested. */
+export interface RequestedSplit {
+  readonly shard: TaskMove['shard']
+  readonly token: number
+}
+
+/** The remaining moves and splits that administrators requested, in request order. */
+export function requestedWork(
+  tasks: readonly Task[],
+  shards: ShardMap,
+): { readonly moves: readonly TaskMove[]; readonly splits: readonly RequestedSplit[] } {
+  const moves: TaskMove[] = []
+  const splits: RequestedSplit[] = []
+  for (const { state, request } of tasks) {
+    if (state !== 'running') continue
+    if (request.kind === 'move') {
+      moves.push(...request.moves.filter((move) => moveState(move, shards) === 'left'))
+    } else if (request.kind === 'split' && !isSplit(request, shards)) splits.push(request)
+  }
+  return { moves, splits }
+}
+
+/**
+ * For a drain only the remaining work is known, so `total` is the number of remaining replicas and
+ * `done` is 0.
+ */
+export function progressOf({ request }: Task, shards: ShardMap): TaskProgress {
+  switch (request.kind) {
+    case 'drain':
+    case 'remove':
+      return { done: 0, total: replicasOn(shards, request.node), dropped: 0 }
+    case 'split':
+      return { done: Number(isSplit(request, shards)), total: 1, dropped: 0 }
+    case 'move': {
+      const states = request.moves.map((move) => moveState(move, shards))
+      const count = (of: string): number => states.filter((state) => state === of).length
+      return { done: count('done'), total: states.length, dropped: count('void') }
+    }
+  }
+}
+
+/**
+ * Nodes being removed that no longer hold any data shard. They may still be members of the
+ * placement group.
+ */
+export function emptiedNodes(tasks: readonly Task[], shards: ShardMap): readonly NodeId[] {
+  return tasks
+    .filter(({ state }) => state === 'running')
+    .flatMap(({ request }) => (request.kind === 'remove' ? [request.node] : []))
+    .filter((node) => replicasOn(shards, node) === 0)
+}
+
+/**
+ * The commands that end finished tasks. A task succeeds only if all of its moves were made.
+ * @param operators running operators and the history
+ */
+export function endedTasks(
+  tasks: readonly Task[],
+  view: Pick<ClusterView, 'node' | 'shards' | 'placement'>,
+  operators: readonly Operator[],
+  now: Timestamp,
+): readonly Extract<PlacementCommand, { kind: 'task-end' }>[] {
+  // The cluster rejects a removed node's messages, so the node must leave the placement group
+  // first.
+  const isNeeded = ({ request }: Task): boolean =>
+    request.kind === 'remove' &&
+    view.placement?.replicas.some(({ node }) => node === request.node) === true
+  return tasks
+    .filter((task) => task.state === 'running' && !isNeeded(task))
+    .flatMap((task) => {
+      const end = endOf(task, view, operators)
+      return end === undefined
+        ? []
+        : [{ kind: 'task-end', at: now, task: task.id, ...end } as const]
+    })
+}
+
+/** Undefined while the task has work left. */
+function endOf(
+  task: Task,
+  view: Pick<ClusterView, 'node' | 'shards'>,
+  operators: readonly Operator[],
+): { readonly state: 'done' | 'failed'; readonly note: string } | undefined {
+  const { request } = task
+  if (request.kind !== 'move') {
+    const { done, total } = progressOf(task, view.shards)
+    return done < total ? undefined : { state: 'done', note: '' }
+  }
+  const dropped: TaskMove[] = []
+  for (const move of request.moves) {
+    const outcome = outcomeOf(move, task, view, operators)
+    if (outcome === 'left') return undefined
+    if (outcome === 'void') dropped.push(move)
+  }
+  const [first] = dropped
+  if (first === undefined) return { state: 'done', note: '' }
+  const count = `${dropped.length} of ${request.moves.length} moves were no longer applicable`
+  const why =
+    view.node(first.to)?.intent === 'removed'
+      ? `node ${first.to} was removed`
+      : `the replicas of shard ${first.shard} changed`
+  return { state: 'failed', note: `${count}: ${why}` }
+}
+
+/** `moveState`, refined with the node registry and the operator history. */
+function outcomeOf(
+  move: TaskMove,
+  { createdAt }: Task,
+  view: Pick<ClusterView, 'node' | 'shards'>,
+  operators: readonly Operator[],
+): MoveState {
+  const state = moveState(move, view.shards)
+  if (state === 'done') return state
+  if (state === 'left') return view.node(move.to)?.intent === 'removed' ? 'void' : state
+  const own = operators.filter(({ shard, action, reason }) => {
+    const isRequested = reason === 'asked' && action.kind === 'replace'
+    return isRequested && shard === move.shard && action.add === move.to
+  })
+  // During a swap both nodes may have a voter.
+  if (own.some((operator) => operator.state === 'running')) return 'left'
+  // The move completed, but the replica moved again while the task's other moves were running.
+  const hasArrived =
+    (move.from === 0 || !isOn(view.shards, move.shard, move.from)) &&
+    own.some((operator) => operator.state === 'done' && operator.createdAt >= createdAt)
+  return hasArrived ? 'done' : 'void'
+}
+
+function isOn(shards: ShardMap, shard: TaskMove['shard'], node: NodeId): boolean {
+  return shards.byShard(shard)?.replicas.some((place) => place.node === node) === true
+}
+
+/** Number of replicas on the node, in any role. */
+export function replicasOn(shards: ShardMap, node: NodeId): number {
+  let count = 0
+  for (const slot of shards.slots()) {
+    for (let position = 0; position < shards.replicaCountAt(slot); position++) {
+      if (shards.nodeAt(slot, position) === node) count++
+    }
+  }
+  return count
+}
+
+/** Whether a shard boundary exists at the requested token. */
+export function isSplit({ token }: RequestedSplit, shards: ShardMap): boolean {
+  const slot = shards.slotOf(token as Parameters<ShardMap['slotOf']>[0])
+  return slot >= 0 && shards.startAt(slot) === token
+}

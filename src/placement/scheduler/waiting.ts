@@ -1,0 +1,51 @@
+/** The reasons, shown to administrators, why scheduled work is not progressing. */
+import type { ShardId } from '../../base/ids.ts'
+import type { Operator, OperatorReason } from '../state/operator.ts'
+import { currentStep } from '../state/operator.ts'
+
+export type WaitingCode =
+  /** A new replica is receiving data. Detail: progress as `done/total`. */
+  | 'CATCHING_UP'
+  /** A concurrency limit has been reached. */
+  | 'THROTTLED'
+  /** No node can accept the replica. Detail: the failure domain that lacks one. */
+  | 'NO_TARGET'
+  /** Another operator is running on the shard. Detail: its id. */
+  | 'SHARD_BUSY'
+  /** Too few replicas are available to change the membership. */
+  | 'NO_QUORUM'
+  /** A required node is unavailable. Detail: its id. */
+  | 'NODE_DOWN'
+  /** A split is waiting for transaction locks. Detail: their number. */
+  | 'LOCKS_HELD'
+  /** The work is suspended. Detail: the reason. */
+  | 'PAUSED'
+  /** The last attempt failed and the shard is backing off. Detail: the error. */
+  | 'FAILED'
+  /** A single token has all the load, so a split would not help. */
+  | 'HOT_TOKEN'
+
+export interface Waiting {
+  readonly reason: OperatorReason
+  readonly shard: ShardId
+  readonly code: WaitingCode
+  /** Empty if the code needs no detail. */
+  readonly detail: string
+}
+
+/** What a running operator is waiting for. */
+export function waitingFor(operator: Operator): Waiting {
+  const { id, shard, reason, progress, note } = operator
+  const { done, total } = progress
+  switch (currentStep(operator)) {
+    case 'add-learner':
+    case 'catch-up':
+      return { reason, shard, code: 'CATCHING_UP', detail: `${done}/${total}` }
+    case 'release-locks':
+      return { reason, shard, code: 'LOCKS_HELD', detail: `${total - done}` }
+    default:
+      return note === ''
+        ? { reason, shard, code: 'SHARD_BUSY', detail: `${id}` }
+        : { reason, shard, code: 'PAUSED', detail: note }
+  }
+}

@@ -1,0 +1,32 @@
+/**
+ * The minimum number of live voters that a shard must keep when a replica is removed without
+ * replacement.
+ */
+import type { NodeId } from '../../base/ids.ts'
+import type { NodeRecord } from './nodes.ts'
+
+/**
+ * Whether a voter on the node counts as live. A removed node's liveness is no longer tracked, so it
+ * never does.
+ */
+export function countsAsLive({
+  liveness,
+  intent,
+}: Pick<NodeRecord, 'liveness' | 'intent'>): boolean {
+  return liveness === 'up' && intent !== 'removed'
+}
+
+/**
+ * The required number of live voters: the replication factor, or one per live node if there are
+ * fewer nodes.
+ * @param replicas the replication factor
+ * @param lost the node whose replica is being removed because it is lost or broken; 0 = none
+ */
+export function votersWanted(
+  nodes: readonly NodeRecord[],
+  replicas: number,
+  lost: NodeId | 0 = 0,
+): number {
+  const available = nodes.filter((node) => node.id !== lost && countsAsLive(node))
+  return Math.min(replicas, available.length)
+}

@@ -1,0 +1,100 @@
+/**
+ * Cluster-wide settings, stored by placement and changeable at run time. Most are limits that shard
+ * leaders copy into the entries they propose, because deterministic apply must not read local
+ * configuration. A change is validated and applied as a whole.
+ */
+import { describeValue } from '../../base/describe-value.ts'
+export interface Settings {
+  /** Maximum key size, in bytes. */
+  readonly keyBytes: number
+  /** Maximum size of an encoded value, in bytes. */
+  readonly valueBytes: number
+  /** Maximum number of actors in a vector clock; the oldest are pruned beyond it. */
+  readonly clockActors: number
+  /** Maximum number of operations in a transaction. */
+  readonly transactionOperations: number
+  /** Maximum total size of a transaction's keys and values, in bytes. */
+  readonly transactionBytes: number
+  /** Maximum number of shards that participate in a transaction. */
+  readonly transactionParticipants: number
+  /** How long after the creation of its id a transaction may still commit, in milliseconds. */
+  readonly transactionLifetimeMs: number
+  /** How far a client's timestamps may be ahead of the node's clock, in milliseconds. */
+  readonly clockMaxAheadMs: number
+  /**
+   * Offset of cluster time from real time, in milliseconds. Timestamps cannot go backwards, so if
+   * logs contain future timestamps, an administrator advances cluster time to them with `kvctl
+   * clock adopt`.
+   */
+  readonly clockShiftMs: number
+  /** 1 = rebalance replicas automatically; 0 = only on request. */
+  readonly balance: number
+}
+
+export const DEFAULT_SETTINGS: Settings = Object.freeze({
+  keyBytes: 4096,
+  valueBytes: 1024 * 1024,
+  clockActors: 64,
+  transactionOperations: 1024,
+  transactionBytes: 8 * 1024 * 1024,
+  transactionParticipants: 64,
+  transactionLifetimeMs: 60_000,
+  clockMaxAheadMs: 500,
+  clockShiftMs: 0,
+  balance: 1,
+})
+
+/** The supported minimum and maximum of each setting. */
+const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest: number]>> = {
+  keyBytes: [1, 65_536],
+  valueBytes: [1, 64 * 1024 * 1024],
+  clockActors: [1, 4096],
+  transactionOperations: [1, 65_536],
+  transactionBytes: [1, 256 * 1024 * 1024],
+  transactionParticipants: [1, 1024],
+  transactionLifetimeMs: [1000, 600_000],
+  clockMaxAheadMs: [1, 60_000],
+  // A hundred years.
+  clockShiftMs: [0, 3_155_760_000_000],
+  balance: [0, 1],
+}
+
+/**
+ * Validates changes to settings. Returns a message with the setting, its value and its bounds, or
+ * undefined if all are valid.
+ */
+export function settingsProblem(changes: Readonly<Record<string, unknown>>): string | undefined {
+  for (const [name, value] of Object.entries(changes)) {
+    if (!isSetting(name)) return `there is no setting ${name}`
+    const [least, greatest] = BOUNDS[name]
+    if (!Number.isSafeInteger(value) || Number(value) < least || Number(value) > greatest) {
+      return `${name} must be an integer from ${least} to ${greatest}, not ${describeValue(value)}`
+    }
+  }
+  return undefined
+}
+
+/**
+ * Checks that every keyspace retains history for at least the transaction lifetime. Returns the
+ * error message, or undefined if they all do.
+ */
+export function lifetimeProblem(
+  { transactionLifetimeMs }: Settings,
+  keyspaces: readonly { readonly name: string; readonly retentionMs: number }[],
+): string | undefined {
+  const short = keyspaces.find(({ retentionMs }) => retentionMs < transactionLifetimeMs)
+  return (
+    short &&
+    `transactionLifetimeMs ${transactionLifetimeMs} exceeds the retention of keyspace ` +
+      `${short.name}, ${short.retentionMs} ms: raise that first`
+  )
+}
+
+/** Every setting with its minimum and maximum. */
+export function settingBounds(): readonly (readonly [keyof Settings, readonly [number, number]])[] {
+  return Object.entries(BOUNDS) as [keyof Settings, readonly [number, number]][]
+}
+
+function isSetting(name: string): name is keyof Settings {
+  return Object.hasOwn(BOUNDS, name)
+}

@@ -1,0 +1,101 @@
+/**
+ * Enforces one user's RBAC permissions: each check throws an error that names the missing
+ * permission. Authorization precedes any lookup, so the error reveals neither stored data nor
+ * whether the keyspace exists.
+ */
+import { rejectionError, type RingKvError } from '../../base/errors.ts'
+import { keyOfBytes, keyText } from '../../base/ids.ts'
+import { truncated } from '../../base/text.ts'
+import { bytesOf } from '../../net/wire/request-context.ts'
+import { endOfPrefix } from '../../net/wire/read-codec.ts'
+import { EVERY_KEYSPACE, type ClusterPermission, type KeyPermission } from '../../placement/state/access.ts'
+import type { UserPermissions } from '../../placement/state/permissions.ts'
+
+type Bytes = Uint8Array | null | undefined
+type Name = string | null | undefined
+
+/** All keys with the prefix, or those from start to end; neither = all keys. */
+export interface KeyRange {
+  readonly keyspace?: Name
+  readonly prefix?: Bytes
+  readonly start?: Bytes
+  readonly end?: Bytes
+}
+
+const DEFAULT_KEYSPACE = 'default'
+const NO_BYTES = new Uint8Array(0)
+const SHOWN_CHARS = 100
+
+export class Authorizer {
+  readonly permissions: UserPermissions
+
+  constructor(permissions: UserPermissions) {
+    this.permissions = permissions
+  }
+
+  /** @throws RingKvError PERMISSION_DENIED, like all checks of this class */
+  cluster(permission: ClusterPermission): void {
+    if (!this.permissions.allows(permission)) throw this.permissionDenied(permission, 'the cluster')
+  }
+
+  key(permission: KeyPermission, keyspace: Name, key: Bytes): void {
+    const name = keyspace || DEFAULT_KEYSPACE
+    if (this.permissions.coversKey(permission, name, bytesOf(key))) return
+    throw this.permissionDenied(permission, `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`)
+  }
+
+  /** Requires either the read or the write permission on the key. */
+  readOrWrite(keyspace: Name, key: Bytes): void {
+    if (this.permissions.coversKey('write', keyspace || DEFAULT_KEYSPACE, bytesOf(key))) return
+    this.key('read', keyspace, key)
+  }
+
+  /** Requires the permission on every key of the range. */
+  range(permission: KeyPermission, range: KeyRange): void {
+    const name = range.keyspace || DEFAULT_KEYSPACE
+    const prefix = bytesOf(range.prefix)
+    const from = bytesOf(range.start)
+    const to = bytesOf(range.end)
+    if (prefix.length === 0) {
+      if (this.permissions.coversRange(permission, name, from, to)) return
+      const all = from.length === 0 && to.length === 0
+      const keys = all ? 'all keys' : `the keys from ${shownKey(from)} to ${shownKey(to)}`
+      throw this.permissionDenied(permission, `${keys} of keyspace "${shown(name)}"`)
+    }
+    // A prefix should come without other bounds. A request with both needs the permission on all
+    // keys.
+    const isPlain = from.length === 0 && to.length === 0
+    const end = isPlain ? Buffer.from(endOfPrefix(keyOfBytes(prefix)), 'latin1') : NO_BYTES
+    if (this.permissions.coversRange(permission, name, isPlain ? prefix : NO_BYTES, end)) return
+    throw this.permissionDenied(permission, `the keys ${shownKey(prefix)}… of keyspace "${shown(name)}"`)
+  }
+
+  /** Whether the user has the `admin` permission on the keyspace; empty = on all of them. */
+  administers(name: Name): boolean {
+    return this.permissions.coversRange('admin', name || EVERY_KEYSPACE, NO_BYTES, NO_BYTES)
+  }
+
+  /** Requires the `admin` permission on the keyspace; empty = on all of them. */
+  keyspace(name: Name): void {
+    if (this.administers(name)) return
+    const keyspace = name || EVERY_KEYSPACE
+    const which = keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${shown(keyspace)}"`
+    throw this.permissionDenied('admin', which)
+  }
+
+  private permissionDenied(permission: KeyPermission | ClusterPermission, what: string): RingKvError {
+    const { name } = this.permissions.user
+    return rejectionError(
+      'PERMISSION_DENIED',
+      `user "${name}" lacks the permission "${permission}" on ${what}`,
+    )
+  }
+}
+
+function shownKey(key: Uint8Array): string {
+  return `"${shown(keyText(keyOfBytes(key.subarray(0, SHOWN_CHARS))))}"`
+}
+
+function shown(text: string): string {
+  return truncated(text, SHOWN_CHARS)
+}

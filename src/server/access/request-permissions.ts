@@ -1,0 +1,89 @@
+/**
+ * The RBAC table for client requests: the permissions that each requires on every key and range
+ * that it touches. A write also requires `read` if its response can reveal stored data: an
+ * increment returns the sum, and a conflict returns other clients' values.
+ */
+import type { wire } from '../../net/wire/protobuf.ts'
+import type { Authorizer } from './authorizer.ts'
+
+type RequestBody = NonNullable<wire.Request['body']>
+
+/** @throws RingKvError PERMISSION_DENIED */
+type Check<Body> = (authorizer: Authorizer, body: Body) => void
+
+type Overwrite = wire.PutRequest.$Properties & wire.DeleteRequest.$Properties
+type Edit = Pick<wire.IncrementRequest.$Properties, 'keyspace' | 'key'>
+
+export const REQUEST_PERMISSIONS: {
+  readonly [Body in RequestBody]: Check<NonNullable<wire.Request[Body]>>
+} = {
+  get: readKey,
+  batchGet: (authorizer, { keyspace, keys }) => {
+    for (const key of keys ?? []) authorizer.key('read', keyspace, key)
+  },
+  scan: (authorizer, range) => authorizer.range('read', range),
+  watch: (authorizer, watch) => {
+    if ((watch.key?.length ?? 0) > 0) authorizer.key('read', watch.keyspace, watch.key)
+    else authorizer.range('read', watch)
+  },
+  conflicts: readKey,
+  history: readKey,
+  put: overwrite,
+  delete: overwrite,
+  increment: edit,
+  listAppend: edit,
+  listPrepend: edit,
+  listRemove: edit,
+  // The response reveals the number of keys.
+  deleteRange: (authorizer, range) => {
+    authorizer.range('write', range)
+    authorizer.range('read', range)
+  },
+  batchPut: (authorizer, { puts }) => {
+    for (const put of puts ?? []) overwrite(authorizer, put)
+  },
+  transact: (authorizer, { compare, then, otherwise }) => {
+    for (const each of compare ?? []) readKey(authorizer, each)
+    for (const operation of then ?? []) checkOperation(authorizer, operation)
+    for (const operation of otherwise ?? []) checkOperation(authorizer, operation)
+  },
+  // Returns only a timestamp, so no permission is required.
+  begin: () => undefined,
+  commit: (authorizer, { reads, ranges, writes }) => {
+    for (const read of reads ?? []) readKey(authorizer, read)
+    for (const range of ranges ?? []) {
+      authorizer.range('read', range)
+      for (const row of range.rows ?? []) authorizer.key('read', range.keyspace, row.key)
+    }
+    for (const operation of writes ?? []) checkOperation(authorizer, operation)
+  },
+  // The operation being resolved may have read some of its keys and written others.
+  resolve: (authorizer, { keys }) => {
+    for (const { keyspace, key } of keys ?? []) authorizer.readOrWrite(keyspace, key)
+  },
+}
+
+function readKey(authorizer: Authorizer, { keyspace, key }: Edit): void {
+  authorizer.key('read', keyspace, key)
+}
+
+function edit(authorizer: Authorizer, { keyspace, key }: Edit): void {
+  authorizer.key('write', keyspace, key)
+  authorizer.key('read', keyspace, key)
+}
+
+function overwrite(authorizer: Authorizer, write: Overwrite): void {
+  const { keyspace, key, context, ownDots, ifAbsent } = write
+  authorizer.key('write', keyspace, key)
+  const isPlain = !context?.length && !ownDots?.length && ifAbsent !== true
+  if (!isPlain) authorizer.key('read', keyspace, key)
+}
+
+/** A malformed operation may set several kinds at once, so each is checked. */
+function checkOperation(authorizer: Authorizer, operation: wire.Operation.$Properties): void {
+  const { put, get, increment, listAppend, listPrepend, listRemove } = operation
+  if (put) overwrite(authorizer, put)
+  if (operation.delete) overwrite(authorizer, operation.delete)
+  if (get) readKey(authorizer, get)
+  for (const each of [increment, listAppend, listPrepend, listRemove]) if (each) edit(authorizer, each)
+}

@@ -1,0 +1,77 @@
+/**
+ * Drives cluster bootstrap on the placement leader. It proposes the bootstrap command, waits until
+ * all initial members have registered, and then creates the initial shards. Each step is triggered
+ * by events instead of waiting for the next tick, to keep startup fast.
+ */
+import type { HybridClock } from '../../base/hybrid-clock.ts'
+import { nodeId } from '../../base/ids.ts'
+import type { PlacementCommand } from '../../placement/commands/command.ts'
+import type { PlacementReplica } from './placement-replica.ts'
+
+export interface ClusterBootstrapOptions {
+  readonly clock: HybridClock
+  readonly clusterId: string
+  readonly members: readonly { readonly node: number; readonly address: string }[]
+  readonly replicas: number
+  readonly initialShards: number
+  readonly version: string
+  /** Whether the cluster version has been determined, so that the initial shards may be created. */
+  readonly mayCreateShards: (replica: PlacementReplica) => boolean
+  readonly log: (message: string, fields: Record<string, unknown>) => void
+}
+
+export class ClusterBootstrap {
+  private readonly options: ClusterBootstrapOptions
+  private isProposing = false
+
+  constructor(options: ClusterBootstrapOptions) {
+    this.options = options
+  }
+
+  /**
+   * Takes the next step if possible. Call on the placement leader whenever the state may have
+   * changed.
+   */
+  advance(replica: PlacementReplica): void {
+    if (this.isProposing || !replica.serving) return
+    const command = this.next(replica)
+    if (command === undefined) return
+    const { log } = this.options
+    const what = command.kind
+    this.isProposing = true
+    void replica.propose(command).then((reply) => {
+      this.isProposing = false
+      if (reply?.kind === 'error') log(`${what} rejected: ${reply.message}`, { what })
+      else if (reply !== undefined) log(`${what} done`, { what })
+    })
+  }
+
+  private next(replica: PlacementReplica): PlacementCommand | undefined {
+    const { cluster, view } = replica.machine
+    if (cluster === undefined) return this.bootstrap()
+    if (view.shards.size > 0) return undefined
+    const registered = view.nodes().filter(({ identity }) => identity !== '')
+    const { members, mayCreateShards } = this.options
+    const isReady = registered.length >= members.length && mayCreateShards(replica)
+    return isReady ? { kind: 'create-initial-shards' } : undefined
+  }
+
+  private bootstrap(): PlacementCommand {
+    const { clock, clusterId, members, replicas, initialShards, version } = this.options
+    return {
+      kind: 'bootstrap',
+      at: clock.now(),
+      clusterId,
+      replicas,
+      initialShards,
+      settings: {},
+      members: members.map(({ node, address }) => ({
+        id: nodeId(node),
+        addresses: { rpc: address, http: '' },
+        labels: {},
+        capacity: 1,
+        version,
+      })),
+    }
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Balances leaders across nodes by load. The placement leader periodically requests leadership
+ * transfers for a few shards. The requests are best-effort: a transfer that fails or gets no
+ * response is retried in a later round.
+ */
+import type { NodeId, ShardId } from '../../base/ids.ts'
+import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
+import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
+import { leaderMoves } from '../../placement/scheduler/leader-balance.ts'
+import type { Observations } from '../../placement/scheduler/observations.ts'
+import type { PlacementMachine } from '../../placement/machine.ts'
+
+/**
+ * Interval between rounds. Load fluctuates constantly, and each transfer delays clients by a few
+ * milliseconds.
+ */
+const INTERVAL_MS = 5_000
+/** How long other shards take precedence after a transfer was requested for a shard. */
+const COOLDOWN_MS = 60_000
+
+/** Sends a request to the node that leads a shard. Rejects if the node does not respond. */
+export type AskLeader = (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
+
+export class LeaderBalancer {
+  private readonly ask: AskLeader
+  /** Whether the last `tick` ran a round and found nothing to move. */
+  isBalanced = false
+  private lastMs: number | undefined
+  /** When a transfer was last requested for each shard, in monotonic milliseconds. */
+  private readonly requestedAtMs = new Map<ShardId, number>()
+
+  constructor(ask: AskLeader) {
+    this.ask = ask
+  }
+
+  /** Call once a second on the placement leader, unless scheduling is idle. */
+  tick(machine: PlacementMachine, observations: Observations, nowMs: number): void {
+    const { cluster, view } = machine
+    this.isBalanced = false
+    this.lastMs ??= nowMs
+    if (cluster === undefined || nowMs - this.lastMs < INTERVAL_MS) return
+    this.lastMs = nowMs
+    const hosts = new ReplicaHosts(view.nodes(), observations, cluster.replicas)
+    const { shards } = view
+    const operators = machine.operators()
+    for (const [shard, atMs] of this.requestedAtMs) {
+      if (atMs + COOLDOWN_MS <= nowMs) this.requestedAtMs.delete(shard)
+    }
+    const requestedAtMs = new Set(this.requestedAtMs.keys())
+    const moves = leaderMoves({ shards, hosts, operators, observations, asked: requestedAtMs })
+    this.isBalanced = moves.length === 0
+    for (const { shard, from, replica } of moves) {
+      this.requestedAtMs.set(shard, nowMs)
+      const { epoch } = shards.byShard(shard)!
+      const step = { kind: 'lead', replica, forBalance: true } as const
+      this.ask(from, { shard, epoch, step }).catch(() => undefined)
+    }
+  }
+}

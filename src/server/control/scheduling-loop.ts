@@ -1,0 +1,178 @@
+/**
+ * Runs the placement scheduler once a second on the placement leader. It assembles the scheduler's
+ * observations from the status reports, and proposes the resulting commands, which the state
+ * machine validates again when it applies them.
+ */
+import type { Clock } from '../../base/clock.ts'
+import type { HybridClock } from '../../base/hybrid-clock.ts'
+import { token, type NodeId, type ShardId, type Token } from '../../base/ids.ts'
+import type { StatusReport, ShardReport as WireShardReport } from '../../net/peer/transport.ts'
+import { PlacementScheduler, type ScheduleResult } from '../../placement/scheduler/placement-scheduler.ts'
+import {
+  brokenReplicas,
+  type NodeReport,
+  type Observations,
+  type ShardReport,
+} from '../../placement/scheduler/observations.ts'
+import { endedTasks } from '../../placement/scheduler/task-progress.ts'
+import type { PlacementMachine } from '../../placement/machine.ts'
+import type { LeaderHint } from '../cluster/leader-table.ts'
+import { isHealthy } from '../peers/peer-health.ts'
+import { LeaderBalancer, type AskLeader } from './leader-balancer.ts'
+import type { PlacementReplica } from './placement-replica.ts'
+
+/** Time budget for rebalance planning per tick. Planning blocks the event loop. */
+const PLANNING_MS = 10
+/**
+ * Scheduling interval while the inputs are unchanged and no work is pending. Most clusters are idle
+ * most of the time, and scanning many shards is expensive. Only time-based conditions need these
+ * rounds.
+ */
+const IDLE_INTERVAL_MS = 10_000
+
+/** The soft state that the placement leader has from status reports. */
+export interface Reports {
+  /** A counter that increases whenever a report about a shard arrives. */
+  readonly version: () => number
+  readonly nodes: ReadonlyMap<NodeId, StatusReport>
+  readonly leaders: ReadonlyMap<ShardId, LeaderHint>
+  /** Replica size of each shard, in bytes. */
+  readonly bytes: ReadonlyMap<ShardId, number>
+  readonly loads: ReadonlyMap<ShardId, ShardLoadReport>
+}
+
+/** A shard leader's report of its load and its candidate split points. */
+export type ShardLoadReport = Pick<WireShardReport, 'byteMiddle' | 'load' | 'loadMiddle'>
+
+export interface SchedulingLoopOptions {
+  readonly clock: HybridClock
+  readonly monotonic: Pick<Clock, 'monotonicMs'>
+  readonly reports: Reports
+  readonly askLeader: AskLeader
+}
+
+export class SchedulingLoop {
+  private readonly options: SchedulingLoopOptions
+  private readonly scheduler = new PlacementScheduler()
+  private readonly leaderBalancer: LeaderBalancer
+  private last: ScheduleResult | undefined
+  /** Fingerprint of the last round's inputs, and its monotonic time. */
+  private lastFingerprint = ''
+  private lastMs = -Infinity
+  /** Cached, and rebuilt only after a new shard report, because there may be many shards. */
+  private shards: ReadonlyMap<ShardId, ShardReport> = new Map()
+  private versionOfShards = -1
+  /** Number of proposals whose outcome is not known yet. */
+  private inFlight = 0
+
+  constructor(options: SchedulingLoopOptions) {
+    this.options = options
+    this.leaderBalancer = new LeaderBalancer(options.askLeader)
+  }
+
+  /** The work that was blocked in the last round, with the reasons. */
+  get waiting(): ScheduleResult['waiting'] {
+    return this.last?.waiting ?? []
+  }
+
+  /** Call once a second on the placement leader. */
+  tick(replica: PlacementReplica): void {
+    const { machine } = replica
+    const { cluster } = machine
+    // Scheduling again before the last round's proposals are applied would propose everything
+    // twice.
+    if (cluster === undefined || machine.view.shards.size === 0 || this.inFlight > 0) return
+    const { scheduler } = this
+    const { clock, monotonic } = this.options
+    const now = clock.peek()
+    const observations = this.observations(machine)
+    const nowMs = monotonic.monotonicMs()
+    if (this.canSkip(this.fingerprintOf(replica, observations), nowMs)) return
+    this.last = scheduler.schedule({
+      view: machine.view,
+      replicas: cluster.replicas,
+      operators: machine.operators(),
+      observations,
+      tasks: machine.tasks(),
+      now,
+    })
+    for (const command of this.last.commands) {
+      this.propose(replica, command, (why) => {
+        if (command.kind === 'operator-add') scheduler.rejected(command, clock.peek(), why)
+      })
+    }
+    for (const command of endedTasks(machine.tasks(), machine.view, machine.operators(), now)) {
+      this.propose(replica, command, () => undefined)
+    }
+    this.leaderBalancer.tick(machine, observations, nowMs)
+    const untilMs = monotonic.monotonicMs() + PLANNING_MS
+    while (scheduler.plan() && monotonic.monotonicMs() < untilMs);
+  }
+
+  /** A string that changes whenever the scheduler's inputs may have changed. */
+  private fingerprintOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
+    const reported = [...nodes].map(([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`)
+    return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
+  }
+
+  private canSkip(fingerprint: string, nowMs: number): boolean {
+    const { last, scheduler, leaderBalancer } = this
+    const isDone = last?.commands.length === 0 && last.waiting.length === 0
+    const isBalanced = scheduler.isBalanced && leaderBalancer.isBalanced
+    if (isDone && isBalanced && fingerprint === this.lastFingerprint && nowMs - this.lastMs < IDLE_INTERVAL_MS) return true
+    this.lastFingerprint = fingerprint
+    this.lastMs = nowMs
+    return false
+  }
+
+  private propose(
+    replica: PlacementReplica,
+    command: Parameters<PlacementReplica['propose']>[0],
+    onRejected: (why: string) => void,
+  ): void {
+    this.inFlight++
+    void replica.propose(command).then((reply) => {
+      this.inFlight--
+      if (reply?.kind === 'error') onRejected(reply.message)
+    })
+  }
+
+  private shardReports(): ReadonlyMap<ShardId, ShardReport> {
+    const { reports } = this.options
+    const version = reports.version()
+    if (version === this.versionOfShards) return this.shards
+    const shards = new Map<ShardId, ShardReport>()
+    for (const [shard, { leader }] of reports.leaders) {
+      const bytes = reports.bytes.get(shard) ?? 0
+      const reported = reports.loads.get(shard)
+      shards.set(shard, {
+        leader,
+        bytes,
+        load: reported?.load ?? 0,
+        byteMiddle: middleOf(reported?.byteMiddle),
+        loadMiddle: middleOf(reported?.loadMiddle),
+      })
+    }
+    this.versionOfShards = version
+    this.shards = shards
+    return shards
+  }
+
+  private observations(machine: PlacementMachine): Observations {
+    const { reports } = this.options
+    const maintenance = machine.maintenance(this.options.clock.peek())
+    const nodes = new Map<NodeId, NodeReport>()
+    for (const [node, { healthFlags }] of reports.nodes) {
+      const disk = healthFlags.diskFull ? 'full' : 'good'
+      nodes.set(node, { disk, shouldNotLead: !isHealthy(healthFlags) })
+    }
+    const alarms = [...reports.nodes].map(([node, reported]) => [node, reported.alarms] as const)
+    const broken = brokenReplicas(machine.view, alarms)
+    return { shards: this.shardReports(), nodes, broken, maintenance }
+  }
+}
+
+/** Reports encode "no split point" as 0. */
+function middleOf(at: number | undefined): Token | undefined {
+  return at === undefined || at === 0 ? undefined : token(at)
+}

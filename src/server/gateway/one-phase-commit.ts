@@ -1,0 +1,92 @@
+/**
+ * One-phase commit: a transaction whose keys all belong to one shard runs as a single command in
+ * one Raft entry.
+ */
+import { RingKvError } from '../../base/errors.ts'
+import type { Token } from '../../base/ids.ts'
+import type { Command } from '../../shard/messages/command.ts'
+import type { CommandReply } from '../../shard/messages/request.ts'
+import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
+import { isSingleShard } from './shard-fragments.ts'
+import { errorOfRejection, expectReply } from './replies.ts'
+import type { TransactionCall, TransactionExecutor } from './transaction-call.ts'
+import { isReadOnly, type OneShardPlan, type Transaction } from './transaction-plan.ts'
+
+export class OnePhaseCommit implements RoutedRequest {
+  readonly read = undefined
+  readonly isCommitStep = false
+  readonly token: Token
+  readonly command: Extract<Command, { kind: 'transact' }>
+  readonly deadlineMs: number
+  readonly resent: boolean
+  private readonly executor: TransactionExecutor
+  private readonly call: TransactionCall
+  private readonly tokens: readonly Token[]
+
+  constructor(executor: TransactionExecutor, call: TransactionCall, plan: OneShardPlan) {
+    const { id, lowWater, author, resent } = call.writeIdentity
+    this.executor = executor
+    this.call = call
+    this.tokens = plan.tokens
+    this.token = plan.tokens[0]!
+    this.command = { kind: 'transact', id, lowWater, author, ...plan.transaction }
+    this.deadlineMs = call.caller.deadlineMs
+    this.resent = resent
+  }
+
+  start(): void {
+    this.call.context.router.send(this)
+  }
+
+  isSingleShard(): boolean {
+    return isSingleShard(this.call.context.shards, this.tokens)
+  }
+
+  done(result: RoutedResult): void {
+    if (result.kind === 'spans-shards') {
+      this.onSplit(result.maybeLogged)
+      return
+    }
+    const reply = expectReply(result, 'transacted', 'recorded', 'participant', 'refused')
+    if (reply instanceof RingKvError) this.call.caller.fail(reply)
+    else if (reply.kind === 'refused') this.call.respondRejected(errorOfRejection(reply.rejection))
+    else if (reply.kind === 'transacted') {
+      const { succeeded, results, timestamp } = reply
+      const resultsTooLarge = lacksResults(reply, this.command)
+      this.call.respondCommitted({ succeeded, results, timestamp, resultsTooLarge })
+    } else this.onDuplicate(reply)
+  }
+
+  /** Handles a split that has spread the keys over several shards. */
+  private onSplit(maybeLogged: boolean): void {
+    if (maybeLogged && !isReadOnly(this.call.request.transaction)) {
+      this.call.resolve()
+      return
+    }
+    try {
+      this.executor.start(this.call)
+    } catch (error) {
+      this.call.caller.fail(error)
+    }
+  }
+
+  /**
+   * The shard already knows the operation id. Another attempt may have taken the other branch,
+   * which may involve more shards than this one.
+   */
+  private onDuplicate(reply: Extract<CommandReply, { kind: 'recorded' | 'participant' }>): void {
+    const { context, request } = this.call
+    if (reply.kind === 'recorded' && isSingleShard(context.shards, request.tokens)) {
+      const { at, succeeded, outcomes } = reply
+      this.call.respondFromRecord({ at, succeeded, participants: [] }, outcomes)
+    } else this.call.resolve()
+  }
+}
+
+/** Whether a remote leader omitted the results because they were too large to send. */
+function lacksResults(
+  { succeeded, results }: Extract<CommandReply, { kind: 'transacted' }>,
+  { then, otherwise }: Pick<Transaction, 'then' | 'otherwise'>,
+): boolean {
+  return results.length === 0 && (succeeded ? then : otherwise).length > 0
+}

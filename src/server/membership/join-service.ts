@@ -1,0 +1,129 @@
+/**
+ * Serves join requests; join.ts is the joining node's side. It checks the cluster id, the versions
+ * and the advertised address, then registers the node with the placement group, which assigns its
+ * node id.
+ */
+import type { Scheduler } from '../../base/clock.ts'
+import { NO_CONTACTS } from '../../base/contacts.ts'
+import { RingKvError, type ErrorCode } from '../../base/errors.ts'
+import type { NodeId } from '../../base/ids.ts'
+import { rangeProblem } from '../../base/release.ts'
+import { PROTOCOL, protocolProblem } from '../../base/version.ts'
+import type { JoinResponse, JoinRequest, Transport } from '../../net/peer/transport.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { PlacementClient } from './placement-client.ts'
+import { ADDRESS_UNREACHABLE } from './rejections.ts'
+
+/** Well below the timeout of the join request, so that the joining node learns the reason. */
+const PROBE_TIMEOUT_MS = 2_000
+
+export interface JoinServiceOptions {
+  readonly self: NodeId
+  readonly clusterId: string
+  readonly cluster: ClusterState
+  readonly placement: Pick<PlacementClient, 'propose'>
+  readonly transport: Pick<Transport, 'exchangeContacts'>
+  readonly scheduler: Scheduler
+  readonly peers: Pick<Peers, 'clock' | 'addressBook' | 'isReachable'>
+}
+
+export class JoinService {
+  private readonly options: JoinServiceOptions
+
+  constructor(options: JoinServiceOptions) {
+    this.options = options
+  }
+
+  /** Never rejects. Idempotent: a repeated request gets the same node id. */
+  async handle(request: JoinRequest): Promise<JoinResponse> {
+    const { clusterId, peers } = this.options
+    const problem = this.validate(request)
+    if (problem !== undefined) return problem
+    if (request.listening) {
+      const { rpc } = request.addresses
+      const failure = await this.probe(rpc)
+      if (failure !== undefined) {
+        const message = `node ${this.options.self} cannot reach it at its advertised address ${rpc} (${failure}): correct --advertise, or open the firewall for that address`
+        return rejected(ADDRESS_UNREACHABLE, message)
+      }
+    }
+    try {
+      const node = request.node === 0 ? await this.register(request) : request.node
+      return typeof node === 'number'
+        ? { kind: 'member', clusterId, node, contacts: peers.addressBook.contacts }
+        : node
+    } catch (error) {
+      // The joining node retries. If the command was logged, its directory id finds the
+      // registration.
+      const { code, message } =
+        error instanceof RingKvError ? error : new RingKvError('INTERNAL', String(error))
+      return rejected(code, message)
+    }
+  }
+
+  private validate({ clusterId, protocol, speaks, identity, addresses }: JoinRequest) {
+    const own = this.options.clusterId
+    if (clusterId !== '' && clusterId !== own) {
+      return rejected('UNAUTHENTICATED', `this is cluster ${own}, not ${clusterId}`)
+    }
+    if (protocol !== PROTOCOL) return rejected('UNIMPLEMENTED', protocolProblem(protocol))
+    const { self, cluster, peers } = this.options
+    const unsupported = rangeProblem(speaks, cluster.view.clusterVersion)
+    if (unsupported !== undefined) return rejected('UNIMPLEMENTED', unsupported)
+    const holder = cluster.view.nodes().find((node) => {
+      const isOther = node.identity !== identity && node.intent !== 'removed'
+      return (
+        isOther &&
+        node.addresses.rpc === addresses.rpc &&
+        (node.id === self || peers.isReachable(node.id))
+      )
+    })
+    if (holder === undefined) return undefined
+    // The error is temporary if that node has just failed, as when its machine rejoins with a new
+    // disk.
+    const where = `node ${holder.id} already uses the address ${addresses.rpc}`
+    return rejected('NO_QUORUM', `${where}: give this node a different address`)
+  }
+
+  /** Dials the joining node. Resolves to the reason for a failure, or to undefined on success. */
+  private probe(address: string): Promise<string | undefined> {
+    const { transport, scheduler } = this.options
+    return new Promise((resolve) => {
+      const timer = scheduler.after(PROBE_TIMEOUT_MS, () => {
+        resolve(`no response within ${PROBE_TIMEOUT_MS} ms`)
+      })
+      const dial = async (): Promise<string | undefined> => {
+        const { nodes } = await transport.exchangeContacts(address, NO_CONTACTS)
+        return nodes.length === 0 ? undefined : 'another node of this cluster responds there'
+      }
+      void dial()
+        .catch((error: unknown) => (error instanceof Error ? error.message : String(error)))
+        .then(resolve)
+        .finally(() => timer.cancel())
+    })
+  }
+
+  private async register(request: JoinRequest): Promise<NodeId | JoinResponse> {
+    const { identity, boot, speaks, addresses, labels, capacity, version, node } = request
+    const { peers, placement } = this.options
+    const profile = { addresses, labels, capacity, version }
+    const reply = await placement.propose({
+      kind: 'register-node',
+      at: peers.clock.now(),
+      identity,
+      node: node as NodeId,
+      boot,
+      speaks,
+      ...profile,
+    })
+    if (reply.kind === 'node') return reply.node.id
+    return reply.kind === 'error'
+      ? rejected(reply.error, reply.message)
+      : rejected('INTERNAL', `unexpected reply from placement: ${reply.kind}`)
+  }
+}
+
+function rejected(error: ErrorCode, message: string): JoinResponse {
+  return { kind: 'refused', rejection: { error, message } }
+}

@@ -1,0 +1,89 @@
+/**
+ * Implements `SubsystemConditions`, the node-wide state that replicas consult, on top of the subsystems.
+ */
+import type { NodeId } from '../../base/ids.ts'
+import type { ShardSettings } from '../cluster/shard-settings.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { NodeConditions } from '../replica/node-conditions.ts'
+import type { LeaderFitness } from './leader-fitness.ts'
+
+/**
+ * Longest wait for other nodes to confirm the time after a possible suspend. A shard must stay
+ * available when its own majority is up and that of all nodes is not.
+ */
+const TIME_WAIT_MS = 2_000
+
+export interface ConditionSources {
+  readonly peers: Pick<Peers, 'time' | 'suspends' | 'heartbeats' | 'isLive'>
+  readonly fitness: Pick<LeaderFitness, 'diskSpace' | 'mayLead'>
+  /** Whether the cached cluster map may be stale after a suspend of the machine. */
+  readonly isMapInDoubt: () => boolean
+  readonly replicaCount: () => number
+}
+
+export class SubsystemConditions implements NodeConditions {
+  private readonly context: NodeContext
+  private readonly sources: ConditionSources
+  /** Monotonic time of the last wall clock step after which leaders were allowed to continue. */
+  private checkedStepMs = -Infinity
+
+  constructor(context: NodeContext, sources: ConditionSources) {
+    this.context = context
+    this.sources = sources
+  }
+
+  get settings(): ShardSettings {
+    return this.context.cluster.shardSettings
+  }
+
+  get isTimeKnown(): boolean {
+    return this.sources.peers.time.known
+  }
+
+  get isTimeGuessed(): boolean {
+    return this.sources.peers.time.guessed
+  }
+
+  get outcomeBytesMax(): number {
+    return this.context.config.outcomesMax / this.sources.replicaCount()
+  }
+
+  get isAnyDiskShort(): boolean {
+    const { fitness, peers } = this.sources
+    return fitness.diskSpace.isShort || !peers.heartbeats.health.areAllHealthy
+  }
+
+  get isDiskNearlyOut(): boolean {
+    return this.sources.fitness.diskSpace.isNearlyOut
+  }
+
+  clockStepMs(): number {
+    return this.isResuming() ? Infinity : this.checkedStepMs
+  }
+
+  isResuming(): boolean {
+    const { peers, isMapInDoubt } = this.sources
+    const { suspends, time } = peers
+    const { lastStepMs } = suspends
+    if (lastStepMs === this.checkedStepMs) return false
+    const mayLag = time.possibleLagMicros() > 0
+    if (isMapInDoubt() || (mayLag && time.monotonicMs() < lastStepMs + TIME_WAIT_MS)) return true
+    this.checkedStepMs = lastStepMs
+    return false
+  }
+
+  isDiskShort(node: NodeId): boolean {
+    const { fitness, peers } = this.sources
+    if (node === this.context.self) return fitness.diskSpace.isShort
+    return peers.heartbeats.health.of(node).diskFull
+  }
+
+  isLive(node: NodeId): boolean {
+    return this.sources.peers.isLive(node)
+  }
+
+  mayLead(node: NodeId): boolean {
+    return this.sources.fitness.mayLead(node)
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * The transport security of this node: mTLS with its certificate, or plaintext in an insecure
+ * cluster. The certificate files are reloaded when they change and on SIGHUP, without a restart.
+ */
+import { credentials, ServerCredentials, type ChannelCredentials } from '@grpc/grpc-js'
+import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
+import { FatalError, RingKvError } from '../../base/errors.ts'
+import type { Config } from '../../config/config.ts'
+import { Revocations } from '../../net/grpc/revocations.ts'
+import { peerCredentials, TlsServerCredentials } from '../../net/grpc/tls.ts'
+import { RevokedSet } from '../../security/certificate-id.ts'
+import { readNodeCredentials } from '../../security/credentials.ts'
+import { RenewedCredentials } from '../../security/renewal.ts'
+import type { Audit } from '../admin/audit.ts'
+import type { NodeEnvironment, NodeLog, ProcessAlarm } from '../context/environment.ts'
+import { certificateAlarms, validitiesOf, type CertificateValidity } from './certificate-expiry.ts'
+
+const DAY_MS = 24 * 3600 * 1000
+const REVOKED_ALARM: ProcessAlarm = {
+  kind: 'certificate',
+  text: 'its certificate has been revoked, and the other nodes reject it: replace it with a new one',
+}
+
+export interface TransportSecurity {
+  /** Whether connections use mTLS. */
+  readonly secure: boolean
+  /** The revoked certificates, which are rejected from clients and peers alike. */
+  readonly revocations: Revocations
+  readonly certificates: NodeEnvironment['certificates']
+  readonly serverCredentials: ServerCredentials
+  /**
+   * Credentials for dialing a peer. Read this for each connection, because a reload replaces them.
+   */
+  readonly dialCredentials: ChannelCredentials
+  /** The remaining validity of the certificates in use; empty without TLS. */
+  validities(): readonly CertificateValidity[]
+  alarms(): readonly ProcessAlarm[]
+  close(): void
+}
+
+/**
+ * @param audit records certificate reloads
+ * @throws FatalError `bad-configuration`, naming the file that is missing or invalid
+ */
+export function openTransportSecurity(
+  { tlsCa, tlsCert, tlsKey }: Config,
+  log: NodeLog,
+  audit?: Pick<Audit, 'write'>,
+): TransportSecurity {
+  const revocations = new Revocations(systemScheduler)
+  if (tlsCa === undefined || tlsCert === undefined || tlsKey === undefined) {
+    const dialCredentials = credentials.createInsecure()
+    const serverCredentials = ServerCredentials.createInsecure()
+    const noCertificates = { validities: () => [], alarms: () => [], close: () => undefined }
+    return { secure: false, revocations, certificates: undefined, serverCredentials, dialCredentials, ...noCertificates }
+  }
+  const record = (outcome: string, detail: object): void => {
+    const target = { tlsCa, tlsCert, tlsKey, ...detail }
+    audit?.write({ subject: 'node', address: '', action: 'renew certificate', target, outcome })
+  }
+  let reloadError = ''
+  const renewed = renewedCredentials({
+    files: { ca: tlsCa, certificate: tlsCert, key: tlsKey },
+    read: (files) => readNodeCredentials(files, systemClock.wallMicros() / 1000),
+    onRenewed: (next) => {
+      reloadError = ''
+      serverCredentials.renew(next)
+      dialCredentials = peerCredentials(next, revocations)
+      log('info', 'new connections use the new certificate', { expires: next.expires })
+      record('ok', { expires: next.expires })
+    },
+    onRejected: (reason) => {
+      const { expires } = renewed.current
+      const message = 'the changed certificate files were rejected; the previous ones stay in use'
+      log('warn', message, { reason, expires })
+      reloadError = reason
+      record('refused', { reason })
+    },
+  })
+  const serverCredentials = new TlsServerCredentials(renewed.current)
+  let dialCredentials = peerCredentials(renewed.current, revocations)
+  const reload = (): void => renewed.reload()
+  const expiry = warnOfExpiry(renewed, log)
+  renewed.watch()
+  process.on('SIGHUP', reload)
+  return {
+    secure: true,
+    revocations,
+    certificates: {
+      get own() {
+        const { serial, fingerprint } = renewed.current
+        return { serial, fingerprint }
+      },
+      isRevoked: (certificate) => revocations.covers(certificate),
+      revoke: (certificates) => {
+        revocations.add(certificates)
+        if (new RevokedSet(certificates).covers(renewed.current)) {
+          log('error', `this node: ${REVOKED_ALARM.text}`)
+        }
+      },
+    },
+    serverCredentials,
+    get dialCredentials() {
+      return dialCredentials
+    },
+    validities: () => validitiesOf(renewed.current, nowMs()),
+    alarms: () => [
+      ...certificateAlarms(renewed.current, reloadError, nowMs()),
+      ...(revocations.covers(renewed.current) ? [REVOKED_ALARM] : []),
+    ],
+    close: () => {
+      expiry.cancel()
+      renewed.close()
+      process.removeListener('SIGHUP', reload)
+    },
+  }
+}
+
+/** Logs a warning once a day, starting 30 days before a certificate in use expires. */
+function warnOfExpiry(renewed: RenewedCredentials, log: NodeLog): Timer {
+  let timer: Timer
+  const check = (): void => {
+    for (const { text } of certificateAlarms(renewed.current, '', nowMs())) {
+      log('warn', `${text}: renew it with kvctl cert renew`, { expires: renewed.current.expires })
+    }
+    timer = systemScheduler.after(DAY_MS, check)
+  }
+  check()
+  return { cancel: () => timer.cancel() }
+}
+
+function nowMs(): number {
+  return systemClock.wallMicros() / 1000
+}
+
+function renewedCredentials(
+  options: ConstructorParameters<typeof RenewedCredentials>[0],
+): RenewedCredentials {
+  try {
+    return new RenewedCredentials(options)
+  } catch (error) {
+    if (!(error instanceof RingKvError)) throw error
+    throw new FatalError('bad-configuration', error.message, { cause: error })
+  }
+}

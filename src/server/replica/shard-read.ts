@@ -1,0 +1,392 @@
+/**
+ * The state machine of one read on a replica. `step` advances it until it completes, has to wait,
+ * or reads from the engine. After any wait, the read is evaluated again from the start.
+ *
+ * A linearizable read of the latest versions is a lease read. It is evaluated first, and the lease
+ * is checked _afterwards_, because a process that paused between the two steps could otherwise
+ * return stale data. Without a lease (just after an election, or with `reads: read-index`) it uses
+ * ReadIndex: it waits for a heartbeat round, and is evaluated once the round is confirmed and
+ * everything committed by then is applied.
+ *
+ * An MVCC read at timestamp T:
+ *
+ * 1. merges T into the clock, so that every later write timestamp is above T;
+ * 2. waits for a read-timestamp bound at or above T, so that the same holds for later leaders;
+ * 3. waits until every proposal with a timestamp at or below T is applied;
+ * 4. waits for exclusive locks whose prepare timestamp is at or below T.
+ *
+ * The rows as of T are then immutable under any leader, so no lease is needed. If T is closed, only
+ * step 4 applies.
+ *
+ * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing
+ * in the read set has changed or is locked, and checks the lease last.
+ */
+import type { Timestamp } from '../../base/ids.ts'
+import { currentScope, runInScope } from '../../base/request-scope.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/response-size.ts'
+import type { KeyspaceRules } from '../../shard/messages/command.ts'
+import type { Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
+import type { ReadElsewhere, ReadTooOld } from '../../shard/reads/reads.ts'
+import type { RowFetch } from '../../shard/reads/row-fetch.ts'
+import { rejected, snapshotTooOld, type ReadCall, type ReadOutcome } from '../calls/calls.ts'
+import { rowsBytes } from '../calls/row-bytes.ts'
+import { withoutRules } from '../cluster/shard-settings.ts'
+import { loadRows } from './engine-rows.ts'
+import { readFailed, servingFailed } from './environment.ts'
+import { leadershipLost, type ReplicaContext } from './replica-context.ts'
+import { scanPage } from './scan-page.ts'
+
+type GetRead = Extract<Read, { kind: 'get' }>
+type ScanRead = Extract<Read, { kind: 'scan' }>
+type ConfirmRead = Extract<Read, { kind: 'confirm' }>
+type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
+
+/** Maximum bytes that one multi-key read may load from the engine, to protect the node's memory. */
+const LOADED_BYTES_MAX = 2 * RESPONSE_BYTES_MAX
+const TOO_MUCH_TO_READ = `the values of these keys exceed ${LOADED_BYTES_MAX} bytes in total: request fewer keys at once`
+
+/** The reasons why the state machine cannot return a result. */
+type NoResult =
+  | ReadElsewhere
+  | ReadTooOld
+  | { readonly kind: 'locked' }
+  | { readonly kind: 'needs'; readonly fetch: RowFetch }
+
+/** What a read is waiting for. */
+export type WaitReason =
+  /** A ReadIndex heartbeat round that confirms leadership. */
+  | 'round'
+  /** The commit or abort of a transaction that holds a lock. */
+  | 'lock'
+  /** A read-timestamp bound at or above the read's timestamp. */
+  | 'readBound'
+  /** The clock, because the read's timestamp is still in the future. */
+  | 'time'
+  /** A log index that is not applied yet. */
+  | 'index'
+  /** A split that is proposed but not applied. */
+  | 'split'
+
+/**
+ * The component that serves a read: the leader, or any replica on which the read's timestamp is
+ * closed.
+ */
+export interface ReadHost {
+  readonly replica: ReplicaContext
+  /** If false, only reads at a closed timestamp are served. */
+  readonly isLeader: boolean
+  readonly canServe: boolean
+  /** A split is in flight, so the right-hand shard may already have changed the keys being read. */
+  readonly isSplitInFlight: boolean
+  /** The timestamp of the oldest write that is proposed here but not applied; `Infinity` = none. */
+  readonly firstUnappliedTimestamp: number
+  /** Parks the read until the condition is met. */
+  wait(read: ShardRead, reason: WaitReason): void
+}
+
+export class ShardRead {
+  readonly call: ReadCall
+  /** The read timestamp; 0 = the latest versions. A scan of the latest versions is assigned one. */
+  at: Timestamp
+  /** The read resumes when this log index is applied. */
+  index = 0
+  /** Monotonic time at which the read stops waiting, in milliseconds. */
+  readonly untilMs: number
+  private readonly host: ReadHost
+  private readonly scope = currentScope()
+  /** A heartbeat round that started after the call arrived has been confirmed. */
+  private isConfirmed = false
+  /** The rows as of the read timestamp can no longer change. */
+  private isStable: boolean
+  /** Rows loaded from the engine for this read. Set only during the step that uses them. */
+  private fetched: RowFetch | undefined = undefined
+
+  constructor(host: ReadHost, call: ReadCall, untilMs: number) {
+    this.host = host
+    this.call = call
+    this.at = call.read.at
+    this.untilMs = untilMs
+    this.isStable = !host.isLeader
+    this.chooseTime()
+  }
+
+  /** Advances the read until it completes or has to wait. */
+  step(): void {
+    this.isolated(() => this.advance())
+  }
+
+  /** Runs `run` in this read's request scope, so that an exception fails no other request. */
+  private isolated(run: () => void): void {
+    runInScope(this.scope, () => {
+      try {
+        run()
+      } catch (error) {
+        servingFailed(this.host.replica.environment, error)
+      }
+    })
+  }
+
+  private advance(): void {
+    const { host, call } = this
+    const { read } = call
+    if (!host.canServe) this.redirect()
+    else if (host.isSplitInFlight) host.wait(this, 'split')
+    else if (read.kind === 'conflicts') this.findConflicts(read)
+    else if (read.kind === 'get' && this.at === 0) this.getNewest(read)
+    else if (!this.isStable) this.awaitStable()
+    else if (read.kind === 'get') this.getAt(read)
+    else if (read.kind === 'scan') this.scan(read)
+    else if (read.kind === 'confirm') this.confirm(read)
+  }
+
+  /** Called when a heartbeat round has confirmed leadership as of `index`. */
+  confirmed(index: number): void {
+    this.isConfirmed = true
+    this.isStable = false
+    this.stepWhenApplied(index)
+  }
+
+  /**
+   * Called when a transaction has released its locks. Its commit timestamp can be above the
+   * timestamp chosen for a scan of the latest versions. Such a scan takes a new timestamp, or it
+   * could miss a commit that was acknowledged before the scan started.
+   */
+  unlocked(): void {
+    this.chooseTime()
+    this.isStable = !this.host.isLeader
+    this.step()
+  }
+
+  respond(outcome: ReadOutcome): void {
+    const { call } = this
+    // Checked before the reply is encoded for another node, because a request may repeat one key
+    // thousands of times.
+    const isRows = outcome.kind === 'read' && outcome.reply.kind === 'rows'
+    const bytes = isRows ? rowsBytes(outcome.reply.rows) : 0
+    if (bytes <= RESPONSE_BYTES_MAX) call.onReadOutcome(outcome)
+    else call.onReadOutcome(rejected('ANSWER_TOO_LARGE', responseTooLarge(bytes).message))
+  }
+
+  redirect(): void {
+    this.respond(leadershipLost(this.host.replica))
+  }
+
+  private chooseTime(): void {
+    const { read } = this.call
+    if (read.kind === 'scan' && read.at === 0) this.at = this.host.replica.environment.clock.now()
+  }
+
+  private stepWhenApplied(index: number): void {
+    this.index = index
+    if (this.host.replica.machine.appliedIndex >= index) this.step()
+    else this.host.wait(this, 'index')
+  }
+
+  /** Continues the read once the rows as of its timestamp can no longer change. */
+  private awaitStable(): void {
+    const { machine, raft, environment } = this.host.replica
+    const { clockMaxAheadMicros } = environment.conditions.settings.limits
+    if (!environment.clock.mergeNear(this.at, clockMaxAheadMicros)) {
+      this.awaitTime(2 * clockMaxAheadMicros)
+      return
+    }
+    if (machine.readBound < this.at) {
+      this.host.wait(this, 'readBound')
+      return
+    }
+    this.isStable = true
+    // Any entry proposed so far may have a timestamp at or below the read's; later entries are
+    // above it.
+    this.stepWhenApplied(raft.lastIndex)
+  }
+
+  /**
+   * Handles a read timestamp in the future. Two correct clocks can differ by twice the maximum
+   * offset, so a timestamp within that distance is waited for, and a later one is rejected. A node
+   * that only estimates cluster time always waits.
+   */
+  private awaitTime(maxWaitMicros: number): void {
+    const { clock, conditions } = this.host.replica.environment
+    const { at } = this
+    // Cluster time may just have been advanced to the timestamps in the log.
+    const isSoon = clock.isNear(at, maxWaitMicros) || at <= clock.peek() + maxWaitMicros
+    if (isSoon || conditions.isTimeGuessed) {
+      this.host.wait(this, 'time')
+      return
+    }
+    const aheadMs = Math.round((at - clock.peek()) / 1000)
+    this.respond(
+      rejected(
+        'CLOCK_AHEAD',
+        `read timestamp ${at} is ${aheadMs / 1000} s ahead of the shard leader's clock: a node's clock is wrong; "kvctl node list" shows which`,
+      ),
+    )
+  }
+
+  private getNewest(read: GetRead): void {
+    const { machine, environment } = this.host.replica
+    const rules = this.rulesOf(read)
+    if (rules === undefined) return
+    const now = environment.clock.pin()
+    const result = machine.getNewest(read, rules, now, this.fetched)
+    if (result.kind !== 'rows') this.handleNoResult(result)
+    else if (expiredBeyond(result.rows, machine.readBound, now)) this.host.wait(this, 'readBound')
+    else this.finishNewest(result.rows, now)
+  }
+
+  /**
+   * The rows do not include in-flight writes, so they form a snapshot only below the first of
+   * those.
+   */
+  private finishNewest(rows: readonly ReadRow[], now: Timestamp): void {
+    const { firstUnappliedTimestamp, replica } = this.host
+    const readAt = Math.min(now, firstUnappliedTimestamp - 1) as Timestamp
+    if (expiredBeyond(rows, readAt, now)) this.stepWhenApplied(replica.raft.lastIndex)
+    else this.respondIfLeader({ kind: 'rows', rows, readAt })
+  }
+
+  private getAt(read: GetRead): void {
+    const { at, fetched } = this
+    const rules = this.rulesOf(read)
+    if (rules === undefined) return
+    const result = this.host.replica.machine.getAt({ ...read, at }, rules, fetched)
+    if (result.kind !== 'rows') this.handleNoResult(result)
+    else this.respond({ kind: 'read', reply: { kind: 'rows', rows: result.rows, readAt: at } })
+  }
+
+  private scan(read: ScanRead): void {
+    const { machine, environment } = this.host.replica
+    if (this.rulesOf(read) === undefined) return
+    // The shard may have split while the read was waiting. The page would stop at the shard's new
+    // end, which the gateway would mistake for the old one.
+    if (this.call.rangeEpoch !== machine.descriptor.epoch.range) {
+      this.handleNoResult({ kind: 'stale-epoch' })
+      return
+    }
+    const planned = machine.planScan({ ...read, at: this.at }, this.at)
+    if (planned.kind !== 'plan') {
+      this.handleNoResult(planned)
+      return
+    }
+    scanPage(planned.plan, environment.engine, read.limit, read.maxBytes).then(
+      (page) =>
+        this.isolated(() => {
+          if (!this.host.canServe) this.redirect()
+          else if (read.at !== 0) this.respond({ kind: 'read', reply: page })
+          else this.respondIfLeader(page)
+        }),
+      (error: unknown) => readFailed(environment, error),
+    )
+  }
+
+  /**
+   * Validates a read set. All earlier proposals are applied, and later commands get timestamps
+   * above the reads. A version that is unchanged now was therefore the latest when validation
+   * started, on all shards at once.
+   */
+  private confirm(read: ConfirmRead): void {
+    const { machine, environment } = this.host.replica
+    const { clock, conditions } = environment
+    const { keyspaces } = conditions.settings
+    const now = clock.peek()
+    const result = machine.confirm(read.reads, read.ranges, keyspaces, now, this.fetched)
+    if (result.kind !== 'unchanged' && result.kind !== 'changed') {
+      this.handleNoResult(result)
+      return
+    }
+    const changed = result.kind === 'changed' ? result.key : undefined
+    this.respondIfLeader({ kind: 'confirmed', changed, readAt: read.at })
+  }
+
+  /** Reads the current conflict log, and checks the lease afterwards. */
+  private findConflicts(read: ConflictsRead): void {
+    const { machine, environment } = this.host.replica
+    const rules = this.rulesOf(read)
+    if (rules === undefined) return
+    const plan = machine.planConflicts(read, rules)
+    if (plan.kind !== 'plan') {
+      this.handleNoResult(plan)
+      return
+    }
+    const { clock, engine } = environment
+    engine.iterate(plan.bounds).then(
+      (rows) =>
+        this.isolated(() => {
+          if (!this.host.canServe) this.redirect()
+          else this.respondIfLeader({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
+        }),
+      (error: unknown) => readFailed(environment, error),
+    )
+  }
+
+  /**
+   * Responds if leadership is confirmed by a lease or a ReadIndex round, and otherwise waits for a
+   * round. Call after reading the data.
+   */
+  private respondIfLeader(reply: ReadReply): void {
+    if (this.isConfirmed || this.hasLease()) this.respond({ kind: 'read', reply })
+    else this.host.wait(this, 'round')
+  }
+
+  private hasLease(): boolean {
+    const { raft, environment } = this.host.replica
+    const { readMode, monotonic, conditions } = environment
+    return readMode === 'lease' && raft.hasLease(monotonic.monotonicMs(), conditions.clockStepMs())
+  }
+
+  /** Handles a state machine result without data: waits, loads rows or rejects the read. */
+  private handleNoResult(result: NoResult): void {
+    switch (result.kind) {
+      case 'locked':
+        this.host.wait(this, 'lock')
+        break
+      case 'needs':
+        this.fetch(result.fetch)
+        break
+      case 'stale-epoch':
+        this.respond(rejected('STALE_EPOCH', 'the requested keys are no longer in this shard'))
+        break
+      case 'too-old':
+        this.respond(snapshotTooOld(this.at, result.gcPoint))
+        break
+    }
+  }
+
+  private fetch(fetch: RowFetch): void {
+    const { machine, environment } = this.host.replica
+    const bytesMax = this.call.read.kind === 'get' ? LOADED_BYTES_MAX : Infinity
+    loadRows(environment.engine, machine, fetch, bytesMax).then(
+      (isLoaded) => {
+        if (!isLoaded && this.host.canServe) {
+          this.respond(rejected('ANSWER_TOO_LARGE', TOO_MUCH_TO_READ))
+          return
+        }
+        this.fetched = fetch
+        this.step()
+        this.fetched = undefined
+      },
+      (error: unknown) => readFailed(environment, error),
+    )
+  }
+
+  /**
+   * Returns the keyspace's rules, or rejects the read if there are none. A keyspace that the shard
+   * knows to be dropped has none, even if this node has not received that update.
+   */
+  private rulesOf({ keyspace }: GetRead | ScanRead | ConflictsRead): KeyspaceRules | undefined {
+    const { machine, environment } = this.host.replica
+    const { settings } = environment.conditions
+    const rules = machine.wasDropped(keyspace) ? undefined : settings.keyspaces.get(keyspace)
+    if (rules === undefined) this.respond(withoutRules(settings, keyspace))
+    return rules
+  }
+}
+
+/**
+ * Whether a row was considered expired at a time above `readBound`. A later leader with a slower
+ * clock could still see that row as live.
+ */
+function expiredBeyond(rows: readonly ReadRow[], readBound: Timestamp, now: Timestamp): boolean {
+  if (now <= readBound) return false
+  return rows.some(({ expiry }) => expiry !== 0 && expiry > readBound && expiry <= now)
+}

@@ -1,0 +1,31 @@
+/**
+ * Builds the rejection of a command whose writes conflict. The message lists the keys, because the
+ * abort record stores only the message and not the explanations. Since it is stored, the message
+ * must not change (see txn/stored-messages.ts).
+ */
+import { keyText } from '../../base/ids.ts'
+import { describeValue } from '../../base/describe-value.ts'
+import type { Rejection, RejectedWrite } from '../../txn/types.ts'
+import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
+
+/** Maximum number of keys listed in the message, about as many as fit in an abort record. */
+const NAMED_MAX = 3
+
+/** @param rejected one item per key whose conflict could not be resolved; at least one */
+export function conflictRejection(rejected: readonly RejectedWrite[]): Rejection {
+  const bounds = sideBoundsOf(rejected.length)
+  const conflicts = rejected.map((each) => ({
+    ...each,
+    conflict: truncateExplanation(each.conflict, bounds),
+  }))
+  return { code: 'CONFLICT', message: messageOf(rejected), conflicts }
+}
+
+function messageOf(rejected: readonly RejectedWrite[]): string {
+  const names = rejected.slice(0, NAMED_MAX).map(({ key }) => `"${describeValue(keyText(key))}"`)
+  const more = rejected.length - names.length
+  const keys = names.join(', ') + (more > 0 ? ` and ${more} more` : '')
+  return rejected.length === 1
+    ? `the write of key ${keys} conflicts with what is stored`
+    : `the writes of keys ${keys} conflict with what is stored`
+}

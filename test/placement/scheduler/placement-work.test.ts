@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict'
+import { nodeId, PLACEMENT_SHARD, timestamp } from '../../../src/base/ids.ts'
+import type { Waiting } from '../../../src/placement/scheduler/waiting.ts'
+import { initialGroup } from '../../../src/placement/state/initial-group.ts'
+import type { Task } from '../../../src/placement/state/task.ts'
+import { ClusterView } from '../../../src/placement/map/cluster-view.ts'
+import { placementWork } from '../../../src/placement/scheduler/placement-work.ts'
+
+const AT = timestamp(1)
+
+describe('the placement work report', () => {
+  const waiting: Waiting = {
+    reason: 'repair',
+    shard: PLACEMENT_SHARD,
+    code: 'NO_QUORUM',
+    detail: '',
+  }
+
+  const reportOf = (kind: 'drain' | 'remove') => {
+    const request = { kind, node: nodeId(2) }
+    const task: Task = {
+      id: 1,
+      by: '',
+      state: 'running',
+      note: '',
+      createdAt: AT,
+      endedAt: AT,
+      request,
+    }
+    const [report] = placementWork({
+      ...{ tasks: [task], operators: [], shards: new ClusterView().shards },
+      placement: initialGroup('c', [1, 2, 3].map(nodeId)),
+      ...{ bytes: new Map(), waiting: [waiting], maintenance: [], now: AT },
+    }).tasks
+    return report!
+  }
+
+  it("counts the placement group's replica as remaining work of a removal", () => {
+    const { left, waiting: why } = reportOf('remove')
+    assert.deepEqual([left.count, why], [1, [waiting]])
+  })
+
+  it('does not count it for a drain, because a drained node may remain a placement voter', () => {
+    const { left, waiting: why } = reportOf('drain')
+    assert.deepEqual([left.count, why], [0, []])
+  })
+})

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict'
+import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
+import { SeededRandom } from '../../../src/base/random.ts'
+import { NOTHING_OBSERVED, type ShardReport } from '../../../src/placement/scheduler/observations.ts'
+import { LeaderBalancer } from '../../../src/server/control/leader-balancer.ts'
+import { started } from '../../placement/sample-commands.ts'
+
+/** Each shard's leader after a few minutes. A transfer succeeds unless `rejects` returns true. */
+async function leadersAfter(
+  seconds: number,
+  loads: readonly ((second: number) => number)[],
+  rejects: (shard: ShardId) => boolean,
+) {
+  const machine = started()
+  const leaders = new Map<ShardId, NodeId>(loads.map((_, at) => [shardId(at + 1), nodeId(1)]))
+  let moves = 0
+  const spread = new LeaderBalancer((from, { shard, step }) => {
+    assert.equal(leaders.get(shard), from)
+    const { replicas } = machine.view.shards.byShard(shard)!
+    const transferee = replicas.find(({ replica }) => step.kind === 'lead' && replica === step.replica)!
+    if (!rejects(shard)) leaders.set(shard, transferee.node)
+    moves++
+    return Promise.resolve({ notLeader: false, done: false, note: '', entries: 0, entriesTotal: 0 })
+  })
+  for (let second = 0; second < seconds; second++) {
+    const shards = new Map<ShardId, ShardReport>(
+      [...leaders].map(([shard, leader]) => {
+        const load = loads[shard - 1]!(second)
+        return [shard, { leader, bytes: 1, load, byteMiddle: undefined, loadMiddle: undefined }]
+      }),
+    )
+    spread.tick(machine, { ...NOTHING_OBSERVED, shards }, second * 1000)
+    await Promise.resolve()
+  }
+  return { leaders, moves }
+}
+
+describe('leader balancing', () => {
+  it('continues with other shards if the busiest shard rejects its transfer', async () => {
+    const pinned = shardId(1)
+    const loads = [1000, 100, 100, 100, 100, 100, 100, 100].map((load) => () => load)
+    const { leaders } = await leadersAfter(300, loads, (shard) => shard === pinned)
+    const others = [...leaders].filter(([shard, node]) => shard !== pinned && node === nodeId(1))
+    assert.deepEqual(others, [])
+  })
+
+  it('converges with few busy shards, despite noisy load figures', async () => {
+    const random = new SeededRandom(1)
+    const loads = Array.from({ length: 8 }, () => () => (random.float() < 0.5 ? 1000 : 1250))
+    const { moves } = await leadersAfter(600, loads, () => false)
+    assert.ok(moves < 20, `${moves} moves in ten minutes`)
+  })
+})
