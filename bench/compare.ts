@@ -187,7 +187,12 @@ function writeResults(results: string): void {
 }
 
 /** Formats the results of a run as Markdown. */
-function resultsOf(about: string, found: readonly WorkloadResults[], ratios: string, starts: string): string {
+function resultsOf(
+  about: string,
+  found: readonly WorkloadResults[],
+  ratios: string,
+  starts: string,
+): string {
   return `${about}.
 
 ${ratesTable(found)}

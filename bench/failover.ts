@@ -80,7 +80,9 @@ async function round(cluster: Cluster, fault: string, keys: readonly string[]): 
   const bySdk: Put = (key) => kv.put(key, 'probe')
   const probesByPath = new Map<string, Put>([['sdk', bySdk]])
   gateways.forEach(({ put }, at) => probesByPath.set(`gateway ${others[at]!.id}`, put))
-  const probes = [...probesByPath].map(([name, put]) => [name, new Probes(put, keys, EVERY_MS)] as const)
+  const probes = [...probesByPath].map(
+    ([name, put]) => [name, new Probes(put, keys, EVERY_MS)] as const,
+  )
   try {
     await pause(SETTLE_MS)
     for (const [, probe] of probes) probe.take()

@@ -186,7 +186,11 @@ try {
     const picture = lineChart(
       'A cluster grows and shrinks under load',
       [
-        { name: 'responses', unit: 'per second', values: seconds.map(({ responses }) => responses) },
+        {
+          name: 'responses',
+          unit: 'per second',
+          values: seconds.map(({ responses }) => responses),
+        },
         { name: 'p99', unit: 'ms', values: seconds.map(({ p99Ms }) => p99Ms) },
       ],
       marks,

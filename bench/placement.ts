@@ -153,7 +153,8 @@ const loads = new Map(hosts.list.map(({ id }) => [id, 0]))
 const change = (node: ReturnType<typeof nodeId> | undefined, by: number) => {
   if (node !== undefined) loads.set(node, loads.get(node)! + by)
 }
-for (const { nodes } of runToCompletion(planShards(input))) for (const node of nodes) change(node, 1)
+for (const { nodes } of runToCompletion(planShards(input)))
+  for (const node of nodes) change(node, 1)
 for (const { from, to } of moves) {
   change(from, -1)
   change(to, 1)
@@ -232,7 +233,9 @@ function statusReportShare(): number {
   const costs = Array.from({ length: RUNS }, () => {
     const from = cpuMs()
     for (const frame of frames) {
-      const { rejection } = controller.heartbeat(decodeStatusReport(wire.HeartbeatRequest.decode(frame)))
+      const { rejection } = controller.heartbeat(
+        decodeStatusReport(wire.HeartbeatRequest.decode(frame)),
+      )
       if (rejection !== undefined) throw new Error(rejection.message)
     }
     return cpuMs() - from

@@ -118,7 +118,11 @@ try {
   console.log('| --: | --: | --: |')
   for (const size of SIZES) {
     while (cluster.nodes.length < size) await cluster.join()
-    await eventually('replicas and leaders are balanced', () => isBalanced(cluster), MOVED_WITHIN_MS)
+    await eventually(
+      'replicas and leaders are balanced',
+      () => isBalanced(cluster),
+      MOVED_WITHIN_MS,
+    )
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     await capacity(kv, size, WARM_SECONDS * (size / SIZES[0]!))
     for (const node of cluster.nodes) throttle(node)

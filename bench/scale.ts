@@ -184,7 +184,12 @@ async function prices(): Promise<Prices> {
   child.kill()
   hub.transport.close()
   const priceOf = (share: number): number => (share - quiet) / ((PEERS * 1000) / INTERVAL_MS)
-  return { heartbeat: priceOf(heartbeats), report: priceOf(reports), change: priceOf(maps), peerBytes }
+  return {
+    heartbeat: priceOf(heartbeats),
+    report: priceOf(reports),
+    change: priceOf(maps),
+    peerBytes,
+  }
 }
 
 /** The fraction of a core that each node of an idle three-node cluster uses. */

@@ -96,7 +96,8 @@ export class FencedResource {
   private highestToken = 0
 
   write(token: number, what: string): void {
-    if (token < this.highestToken) throw new Fenced(`token ${token} is older than ${this.highestToken}`)
+    if (token < this.highestToken)
+      throw new Fenced(`token ${token} is older than ${this.highestToken}`)
     this.highestToken = token
     this.accepted.push(what)
   }

@@ -82,7 +82,9 @@ async function commit(
     const results = await session.commit(kv)
     const outcomes = results.map(({ key, outcome }) => `${key} ${String(outcome)}`)
     print(`  ${name.padEnd(10)} ${outcomes.join(', ')}`)
-    print(`             list: ${formatList(session)}      stock of oats: ${String(session.get(STOCK))}`)
+    print(
+      `             list: ${formatList(session)}      stock of oats: ${String(session.get(STOCK))}`,
+    )
   } catch (error) {
     if (!isConflict(error)) throw error
     print(`  ${name.padEnd(10)} rejected: ${error.message}`)

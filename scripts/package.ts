@@ -67,7 +67,8 @@ function manifestOf(root: string): string {
   const entries = readdirSync(root, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => !entry.isDirectory())
   const specialFile = files.find((entry) => !entry.isFile())
-  if (specialFile !== undefined) throw new Error(`${specialFile.name} is neither file nor directory`)
+  if (specialFile !== undefined)
+    throw new Error(`${specialFile.name} is neither file nor directory`)
   const paths = files.map((entry) => relative(root, join(entry.parentPath, entry.name)))
   return paths
     .sort()

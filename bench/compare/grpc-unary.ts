@@ -40,7 +40,10 @@ export class GrpcUnary {
   private readonly socket: Socket
   private readonly firstHeaders: Buffer
   private readonly calls = new Map<number, Call>()
-  private readonly waiting: { readonly request: Uint8Array; readonly answered: ResponseCallback }[] = []
+  private readonly waiting: {
+    readonly request: Uint8Array
+    readonly answered: ResponseCallback
+  }[] = []
   private outbox: Buffer[] = []
   private rest: Buffer = Buffer.alloc(0)
   private nextStream = 1
@@ -127,7 +130,8 @@ export class GrpcUnary {
     else if (type === WINDOW_UPDATE && stream === 0) {
       this.window += body.readUInt32BE(0)
       const { waiting } = this
-      for (const { request, answered: onResponse } of waiting.splice(0)) this.call(request, onResponse)
+      for (const { request, answered: onResponse } of waiting.splice(0))
+        this.call(request, onResponse)
     } else if (type === GOAWAY) this.socket.destroy()
     const isOver = type === RST_STREAM || (flags & END_STREAM) !== 0
     if (call === undefined || !isOver || (type !== HEADERS && type !== RST_STREAM)) return

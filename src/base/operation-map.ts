@@ -24,7 +24,8 @@ export class OperationMap<Value> {
 
   set(id: OperationId, value: Value): void {
     let values = this.clients.get(id.client)
-    if (values === undefined) this.clients.set(id.client, (values = new HighChurnMap<number, Value>()))
+    if (values === undefined)
+      this.clients.set(id.client, (values = new HighChurnMap<number, Value>()))
     const before = values.size
     values.set(id.sequence, value)
     this.count += values.size - before

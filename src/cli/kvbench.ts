@@ -23,7 +23,9 @@ async function fill(plan: BenchPlan): Promise<void> {
   const line = new ProgressLine(process.stderr, (elapsedMs) => {
     return `loading keys ${renderProgress({ rows, fraction: rows / plan.keys }, elapsedMs)}`
   })
-  line.printAbove(`loading ${plan.keys.toLocaleString('en-US')} keys to read; use --no-fill to skip this`)
+  line.printAbove(
+    `loading ${plan.keys.toLocaleString('en-US')} keys to read; use --no-fill to skip this`,
+  )
   try {
     await fillKeys(plan, () => rows++)
   } catch (error) {

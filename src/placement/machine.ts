@@ -15,8 +15,17 @@ import type { Descriptor } from '../shard/descriptor.ts'
 import { changeAccess } from './commands/apply-access.ts'
 import { bootstrap, createInitialShards, setSettings } from './commands/apply-cluster.ts'
 import { finalizeMembership } from './commands/apply-group.ts'
-import { releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './commands/apply-protected-timestamps.ts'
-import { alterKeyspace, createKeyspace, dropKeyspace, evaluateQuota } from './commands/apply-keyspaces.ts'
+import {
+  releaseProtectedTimestamp,
+  renewProtectedTimestamp,
+  protectTimestamp,
+} from './commands/apply-protected-timestamps.ts'
+import {
+  alterKeyspace,
+  createKeyspace,
+  dropKeyspace,
+  evaluateQuota,
+} from './commands/apply-keyspaces.ts'
 import { abandonShard, replaceLostShard } from './commands/apply-lost-shards.ts'
 import { activeMaintenance, setMaintenance } from './commands/apply-maintenance.ts'
 import {

@@ -260,7 +260,11 @@ function describeVoter(state: RaftState): string {
   )
 }
 
-function describeCandidate(state: RaftState, request: Message, preposition: 'for' | 'from'): string {
+function describeCandidate(
+  state: RaftState,
+  request: Message,
+  preposition: 'for' | 'from',
+): string {
   return `${describeRequest(request, preposition)} at term ${state.term}`
 }
 

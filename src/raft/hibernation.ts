@@ -28,7 +28,10 @@ export function canLeaderHibernate(state: RaftState, unreachable: readonly Repli
     if (peer.id === id || unreachable.includes(peer.id)) continue
     if (!isCaughtUp(peer, log.lastIndex)) return false
   }
-  return unreachable.length === 0 || quorumVote(state.conf, (voter) => !unreachable.includes(voter)) === 'won'
+  return (
+    unreachable.length === 0 ||
+    quorumVote(state.conf, (voter) => !unreachable.includes(voter)) === 'won'
+  )
 }
 
 /** Whether a follower of `leader` may hibernate. `commit` is the last index of the leader's log. */

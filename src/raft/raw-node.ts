@@ -38,7 +38,13 @@ import {
 } from './proposals.ts'
 import { applyConfChange } from './reconfigure.ts'
 import { ReadyAssembler, type Ready } from './ready.ts'
-import { hibernate, canFollowerHibernate, canLeaderHibernate, wakeForFailover, wakeUp } from './hibernation.ts'
+import {
+  hibernate,
+  canFollowerHibernate,
+  canLeaderHibernate,
+  wakeForFailover,
+  wakeUp,
+} from './hibernation.ts'
 import { sendPending } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 import { RaftState, type Role } from './state.ts'

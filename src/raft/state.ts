@@ -84,8 +84,7 @@ export class RaftState {
 
   // Bound once, so that quorum arithmetic allocates no closures.
   private readonly matchOf = (id: ReplicaId): number => this.progress.get(id)?.match ?? 0
-  private readonly ackedRoundOf = (id: ReplicaId): number =>
-    this.progress.get(id)?.ackedRound ?? 0
+  private readonly ackedRoundOf = (id: ReplicaId): number => this.progress.get(id)?.ackedRound ?? 0
 
   constructor(config: RaftConfig, storage: LogStorage) {
     this.config = config

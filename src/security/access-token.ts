@@ -50,7 +50,8 @@ export function readToken(
   const [of, user, since, untilMs, keyId] = fieldsOf(body)
   if (of !== cluster) throw unauthenticated('the token belongs to another cluster')
   const key = keys.find(({ id }) => id === keyId)
-  if (key === undefined) throw unauthenticated('the token is too old, or was not issued by this cluster')
+  if (key === undefined)
+    throw unauthenticated('the token is too old, or was not issued by this cluster')
   const expected = signatureOf(`${FORMAT}.${body}`, key)
   const presented = Buffer.from(signature, 'base64url')
   if (presented.length !== expected.length || !timingSafeEqual(presented, expected)) {

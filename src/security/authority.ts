@@ -57,7 +57,11 @@ export async function createAuthority(name: string, period: ValidityPeriod): Pro
  * Creates a key and a certificate signed by `authority`, which expires no later than the CA. Throws
  * `INVALID_ARGUMENT` for an invalid name.
  */
-export async function issue(authority: Pair, subject: Subject, period: ValidityPeriod): Promise<Pair> {
+export async function issue(
+  authority: Pair,
+  subject: Subject,
+  period: ValidityPeriod,
+): Promise<Pair> {
   const issuer = new x509.X509Certificate(authority.certificate)
   const keys = await newKeys()
   const { notBefore, notAfter } = validity(period)

@@ -221,7 +221,9 @@ export class CertificateStore {
 /**
  * Describes the certificate's subject. Throws `INVALID_ARGUMENT` if it is not a CA, node or user.
  */
-export function kindAndName(certificate: X509Certificate): Pick<StoredCertificate, 'kind' | 'name'> {
+export function kindAndName(
+  certificate: X509Certificate,
+): Pick<StoredCertificate, 'kind' | 'name'> {
   if (certificate.ca) return { kind: 'CA', name: certificate.subject.replace(/^CN=/, '') }
   const subject = subjectOf(certificate)
   if ('user' in subject) return { kind: 'client', name: subject.user }

@@ -133,7 +133,8 @@ export function descriptorProblem(descriptor: Descriptor): string | undefined {
   if (!isTokenBound(range.start) || !isTokenBound(range.end)) {
     return `range ${describeValue(range.start)}–${describeValue(range.end)} is not inside the ring`
   }
-  if (range.start >= range.end) return `range ${describeValue(range.start)}–${describeValue(range.end)} is empty`
+  if (range.start >= range.end)
+    return `range ${describeValue(range.start)}–${describeValue(range.end)} is empty`
   if (!isCount(epoch.config) || !isCount(epoch.range)) return 'an epoch counter is out of range'
   if (typeof incarnation !== 'string' || incarnation === '') return 'the incarnation is empty'
   if (replicas.length === 0) return 'there are no replicas'
@@ -144,13 +145,15 @@ export function descriptorProblem(descriptor: Descriptor): string | undefined {
   const replicaIds = new Set<ReplicaId>()
   const nodes = new Set<NodeId>()
   for (const { replica, node, role } of replicas) {
-    if (!isCount(replica) || replica < 1) return `replica id ${describeValue(replica)} is out of range`
+    if (!isCount(replica) || replica < 1)
+      return `replica id ${describeValue(replica)} is out of range`
     if (replica >= nextReplica)
       return `replica ${describeValue(replica)} is not below next id ${describeValue(nextReplica)}`
     if (!isCount(node) || node < 1) return `node id ${describeValue(node)} is out of range`
     if (replicaIds.has(replica)) return `replica ${describeValue(replica)} appears twice`
     if (nodes.has(node)) return `node ${describeValue(node)} holds two replicas`
-    if (!REPLICA_ROLES.includes(role)) return `replica ${describeValue(replica)} has an unknown role`
+    if (!REPLICA_ROLES.includes(role))
+      return `replica ${describeValue(replica)} has an unknown role`
     replicaIds.add(replica)
     nodes.add(node)
   }

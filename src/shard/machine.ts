@@ -456,7 +456,8 @@ export class ShardMachine {
       }
       assert(
         writeTimestamp > state.maxCommitTimestamp,
-        () => `write timestamp ${writeTimestamp} is not above commit timestamp ${state.maxCommitTimestamp}`,
+        () =>
+          `write timestamp ${writeTimestamp} is not above commit timestamp ${state.maxCommitTimestamp}`,
       )
       const command = batch.commands[i]!
       replies.push(definitionOf(command).apply(context, command))
@@ -496,7 +497,8 @@ export class ShardMachine {
     const { lastTimestamp } = this.state
     assert(
       batch.writeTimestamp > lastTimestamp,
-      () => `write timestamp ${batch.writeTimestamp} is not above the previous one, ${lastTimestamp}`,
+      () =>
+        `write timestamp ${batch.writeTimestamp} is not above the previous one, ${lastTimestamp}`,
     )
   }
 
@@ -523,7 +525,10 @@ export class ShardMachine {
    */
   storeLargeFrom(bytes: number): void {
     const { state } = this
-    state.large ??= { bytes, since: timestamp(Math.max(state.lastTimestamp, state.maxCommitTimestamp)) }
+    state.large ??= {
+      bytes,
+      since: timestamp(Math.max(state.lastTimestamp, state.maxCommitTimestamp)),
+    }
   }
 
   /**

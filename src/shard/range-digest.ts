@@ -75,7 +75,8 @@ export function resolvedState(machine: ShardMachine): ResolvedState {
   // Later write timestamps are above both values. A prepared transaction commits at or above its
   // prepare timestamp.
   let settledAt = Math.max(lastTimestamp, maxCommitTimestamp)
-  for (const prepared of machine.preparedRecords()) settledAt = Math.min(settledAt, prepared.prepareTimestamp - 1)
+  for (const prepared of machine.preparedRecords())
+    settledAt = Math.min(settledAt, prepared.prepareTimestamp - 1)
   return { index, settledAt: timestamp(settledAt) }
 }
 

@@ -37,7 +37,10 @@ export function replacementMeta(lost: MetaRow, replacement: Descriptor, at: Time
  * The surviving replica may have missed a split, in which case part of its range now belongs to
  * another shard.
  */
-function replacementUsage({ usage, descriptor }: MetaRow, replacement: Descriptor): MetaRow['usage'] {
+function replacementUsage(
+  { usage, descriptor }: MetaRow,
+  replacement: Descriptor,
+): MetaRow['usage'] {
   const share = widthOf(replacement.range) / widthOf(descriptor.range)
   if (share === 1) return usage
   return new Map([...usage].map(([keyspace, use]) => [keyspace, use.divide(share)]))

@@ -56,7 +56,8 @@ export function decodeChunk(bytes: Buffer, segment: Segment): Row[] {
   const rows: Row[] = []
   for (let i = 0; i < count; i++) {
     const keyWithoutSegment = reader.bytes()
-    if (keyWithoutSegment.length < SEGMENT_OFFSET) throw new MalformedBytes('a row key has no table byte')
+    if (keyWithoutSegment.length < SEGMENT_OFFSET)
+      throw new MalformedBytes('a row key has no table byte')
     rows.push({ key: withSegment(keyWithoutSegment, segment), value: reader.bytes() })
   }
   reader.expectEnd()

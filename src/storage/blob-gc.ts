@@ -77,7 +77,8 @@ export async function freeBlobSpace(database: BlobDatabase): Promise<void> {
     if (!isWasteful(sizes)) return
     const files = await database.files()
     newest ??= files.at(-1)?.number
-    const usableBytes = (await database.freeBytes()) * FREE_SPACE_SHARE - Math.min(STEP_BYTES, sizes.tables)
+    const usableBytes =
+      (await database.freeBytes()) * FREE_SPACE_SHARE - Math.min(STEP_BYTES, sizes.tables)
     const last = lastToMove(files, Math.min(usableBytes, Math.max(STEP_BYTES, sizes.tables)))
     if (last === undefined || last <= done) return
     await pass(database, last)

@@ -155,7 +155,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   checkIdentity(path, stored?.membership, options.expected)
   checkVersion(path, stored?.clusterVersion, options.release)
   await checkSubdirectories(fileSystem, path, stored !== undefined)
-  if (stored === undefined) await withDirectoryErrors(path, () => createSubdirectories(fileSystem, path))
+  if (stored === undefined)
+    await withDirectoryErrors(path, () => createSubdirectories(fileSystem, path))
   const engine = await openEngine(options, stored === undefined)
   try {
     await withDirectoryErrors(path, () => writeLockFile(options))
@@ -173,7 +174,9 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     let isClosed = false
     await write()
     let contacts =
-      stored === undefined ? NO_CONTACTS : await withDirectoryErrors(path, () => readContacts(fileSystem, path))
+      stored === undefined
+        ? NO_CONTACTS
+        : await withDirectoryErrors(path, () => readContacts(fileSystem, path))
     return {
       get membership() {
         return membership
@@ -266,7 +269,11 @@ async function readStored(options: DataDirectoryOptions): Promise<NodeFile | und
   return content && parseStored(file, content.toString('utf8'), options.bootstrap)
 }
 
-function parseStored(file: string, text: string, configured: BootstrapConfig | undefined): NodeFile {
+function parseStored(
+  file: string,
+  text: string,
+  configured: BootstrapConfig | undefined,
+): NodeFile {
   let fields: Record<string, unknown> | null = null
   try {
     fields = JSON.parse(text) as Record<string, unknown> | null
@@ -287,7 +294,11 @@ function parseStored(file: string, text: string, configured: BootstrapConfig | u
   }
   const isAssigned = typeof clusterId === 'string' && isPositive(id)
   const isUnassigned = clusterId === undefined && id === undefined
-  if (typeof directoryId !== 'string' || !isPositive(bootCounter) || !(isAssigned || isUnassigned)) {
+  if (
+    typeof directoryId !== 'string' ||
+    !isPositive(bootCounter) ||
+    !(isAssigned || isUnassigned)
+  ) {
     throw unusable(
       `${file} lacks clusterId, nodeId, directoryId or bootCounter: ${RESTORE_OR_REBUILD}`,
     )
@@ -368,7 +379,10 @@ async function checkSubdirectories(
   }
 }
 
-async function withDirectoryErrors<Result>(path: string, run: () => Promise<Result>): Promise<Result> {
+async function withDirectoryErrors<Result>(
+  path: string,
+  run: () => Promise<Result>,
+): Promise<Result> {
   try {
     return await run()
   } catch (error) {

@@ -345,7 +345,8 @@ export class RaftLog {
   /** Writes all pending appends, then closes the files. No method may be called afterwards. */
   async close(): Promise<void> {
     await this.reclaim.stop()
-    for (const { generation } of this.wal.liveFiles) await this.context.reader.waitForReads(generation)
+    for (const { generation } of this.wal.liveFiles)
+      await this.context.reader.waitForReads(generation)
     await this.wal.close()
   }
 

@@ -125,8 +125,7 @@ export class ShardRecords {
   encodeRemoval(writer: ByteWriter, minReplicaId: ReplicaId): void {
     assert(
       minReplicaId > this.replica && minReplicaId >= this.minReplicaId,
-      () =>
-        `removal of replicas below ${minReplicaId} of shard ${this.shard}: has ${this.replica}`,
+      () => `removal of replicas below ${minReplicaId} of shard ${this.shard}: has ${this.replica}`,
     )
     this.minReplicaId = minReplicaId
     this.replica = NO_REPLICA

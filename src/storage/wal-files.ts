@@ -134,7 +134,9 @@ export class WalFiles {
    */
   async createLarge(generation: number, frameBytes: number): Promise<WalFile | undefined> {
     if (this.ready.length > 0) return undefined
-    return this.awaitUnthrottled(this.create(generation, FIRST_FRAME_OFFSET + roundUpToPage(frameBytes)))
+    return this.awaitUnthrottled(
+      this.create(generation, FIRST_FRAME_OFFSET + roundUpToPage(frameBytes)),
+    )
   }
 
   /** Frees the oldest file. No read of it may be in flight. */

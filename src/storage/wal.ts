@@ -177,7 +177,8 @@ export class Wal {
   }
 
   private async write(writer: ByteWriter): Promise<FrameLocation> {
-    if (this.offset + roundUpToPage(writer.size) > this.current.bytes) await this.rotate(writer.size)
+    if (this.offset + roundUpToPage(writer.size) > this.current.bytes)
+      await this.rotate(writer.size)
     const { file, generation, seed } = this.current
     const { offset } = this
     const bytes = finishFrame(writer, this.sequence + 1, seed)

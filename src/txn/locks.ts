@@ -154,7 +154,9 @@ export class LockTable {
    */
   readBlocker(keyspace: KeyspaceId, key: Key, upTo: number): LockBlock | undefined {
     const holder = this.keys.get(keyspace)?.get(key)?.exclusive
-    return holder !== undefined && holder.prepareTimestamp <= upTo ? { holder, keyspace, key } : undefined
+    return holder !== undefined && holder.prepareTimestamp <= upTo
+      ? { holder, keyspace, key }
+      : undefined
   }
 
   /**
@@ -194,7 +196,8 @@ export class LockTable {
   ): LockBlock | undefined {
     let oldest: LockBlock | undefined
     for (const { point, exclusive } of this.keys.get(keyspace)?.values() ?? []) {
-      if (exclusive === undefined || exclusive.prepareTimestamp > upTo || point === undefined) continue
+      if (exclusive === undefined || exclusive.prepareTimestamp > upTo || point === undefined)
+        continue
       if (!inside(point)) continue
       const { key } = point
       const isOlder = oldest === undefined || older(oldest.holder, exclusive) === exclusive
@@ -210,7 +213,8 @@ export class LockTable {
     let locks = this.keys.get(keyspace)
     if (locks === undefined) this.keys.set(keyspace, (locks = new HighChurnMap<Key, KeyLock>()))
     let lock = locks.get(key)
-    if (lock === undefined) locks.set(key, (lock = { point, exclusive: undefined, shared: NO_HOLDERS }))
+    if (lock === undefined)
+      locks.set(key, (lock = { point, exclusive: undefined, shared: NO_HOLDERS }))
     return lock
   }
 

@@ -79,13 +79,24 @@ function footprintOf(record: PrepareRecord): Footprint {
  * different participant list, the record is not a vote for it; the caller receives the record's
  * list and recovers by that. An empty list, from a client that resolves by keys, matches any list.
  */
-export function voteOf(record: PrepareRecord, callerList: readonly Participant[]): ParticipantResponse {
+export function voteOf(
+  record: PrepareRecord,
+  callerList: readonly Participant[],
+): ParticipantResponse {
   const { participants, succeeded, plan, prepareTimestamp, leastExpiry, results } = record
   if (callerList.length > 0 && !sameParticipants(callerList, participants)) {
     return { kind: 'other-list', participants }
   }
   const kind = 'prepared'
-  const vote = { kind, prepareTimestamp, leastExpiry, participants, succeeded, plan, results } as const
+  const vote = {
+    kind,
+    prepareTimestamp,
+    leastExpiry,
+    participants,
+    succeeded,
+    plan,
+    results,
+  } as const
   return record.inherited ? { ...vote, inherited: true } : vote
 }
 

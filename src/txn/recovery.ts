@@ -36,12 +36,22 @@ import { assert, unreachable } from '../base/assert.ts'
 import type { OperationId, Timestamp } from '../base/ids.ts'
 import type { Random } from '../base/random.ts'
 import { ABORT_CODES } from './abort-codes.ts'
-import type { AbortRecord, Outcome, RecoveryActions, AnchorParticipant } from './recovery-actions.ts'
+import type {
+  AbortRecord,
+  Outcome,
+  RecoveryActions,
+  AnchorParticipant,
+} from './recovery-actions.ts'
 import { Round, type TransactionTiming } from './round.ts'
 import type { Participant, ParticipantResponse, Rejection } from './types.ts'
 import { sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
 
-export type { AbortRecord, Outcome, RecoveryActions, AnchorParticipant } from './recovery-actions.ts'
+export type {
+  AbortRecord,
+  Outcome,
+  RecoveryActions,
+  AnchorParticipant,
+} from './recovery-actions.ts'
 
 export interface RecoveryOptions {
   readonly id: OperationId
@@ -488,7 +498,8 @@ export class Recovery {
     const isKnown = this.cleanupTargets.some(
       (other) => other.lookupBy === lookupBy && sameParticipants(other.participants, participants),
     )
-    if (participants.length > 0 && !isKnown && this.cleanupTargets.length < LISTS_MAX) this.cleanupTargets.push(target)
+    if (participants.length > 0 && !isKnown && this.cleanupTargets.length < LISTS_MAX)
+      this.cleanupTargets.push(target)
   }
 
   /**

@@ -146,12 +146,14 @@ export class Votes {
     switch (response.kind) {
       case 'prepared':
         this.states[index] = 'prepared'
-        if (this.prepared > 0 && response.plan !== this.plan) this.firstRejection ??= PLAN_MISMATCH_REJECTION
+        if (this.prepared > 0 && response.plan !== this.plan)
+          this.firstRejection ??= PLAN_MISMATCH_REJECTION
         this.prepared++
         this.plan = response.plan
         if (response.inherited === true) this.hasInherited = true
         this.branch = response.succeeded
-        if (response.prepareTimestamp > this.highestTimestamp) this.highestTimestamp = response.prepareTimestamp
+        if (response.prepareTimestamp > this.highestTimestamp)
+          this.highestTimestamp = response.prepareTimestamp
         if (response.leastExpiry !== 0 && response.leastExpiry < this.leastExpiry) {
           this.leastExpiry = response.leastExpiry
         }

@@ -262,7 +262,8 @@ export class WaitQueues<Command> {
   /** Returns the key's queue, creating it if needed, and makes it wait for `holder`. */
   private queueOf(keyspace: KeyspaceId, key: Key, holder: WaitHolder): KeyQueue<Command> {
     let queues = this.queues.get(keyspace)
-    if (queues === undefined) this.queues.set(keyspace, (queues = new Map<Key, KeyQueue<Command>>()))
+    if (queues === undefined)
+      this.queues.set(keyspace, (queues = new Map<Key, KeyQueue<Command>>()))
     let queue = queues.get(key)
     if (queue === undefined) {
       queue = { keyspace, key, holder, head: undefined, tail: undefined, lastPrepare: undefined }

@@ -83,7 +83,8 @@ export function evaluateWrite(input: WriteInput): Evaluation {
   const { current, incoming } = input
   assert(
     current === undefined || input.writeTimestamp > current.timestamp,
-    () => `write timestamp ${input.writeTimestamp} is not above the head's ${current?.timestamp ?? 0}`,
+    () =>
+      `write timestamp ${input.writeTimestamp} is not above the head's ${current?.timestamp ?? 0}`,
   )
   const { context, ownDots } = incoming
   if (ownDots.length > 0) {
@@ -196,7 +197,8 @@ function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   const { actor } = input.incoming
   if (actor !== '' && mayHaveLaterDot(head.clock, base?.clock ?? EMPTY_CLOCK, actor)) return 'gone'
   if (base === undefined) return seen.context.timestamp === 0 ? undefined : 'gone'
-  if (base.value !== undefined && base.expiry !== 0 && base.expiry <= input.writeTimestamp) return 'gone'
+  if (base.value !== undefined && base.expiry !== 0 && base.expiry <= input.writeTimestamp)
+    return 'gone'
   return base.value
 }
 
@@ -237,7 +239,10 @@ export function blindVersion(
   author: string,
 ): Version {
   const head = current?.timestamp ?? NEVER
-  assert(writeTimestamp > head, () => `write timestamp ${writeTimestamp} is not above the head's ${head}`)
+  assert(
+    writeTimestamp > head,
+    () => `write timestamp ${writeTimestamp} is not above the head's ${head}`,
+  )
   const until = value === undefined ? NEVER : expiry
   return storeVersion(current?.clock, writeTimestamp, incarnation, author, until, value)
 }
@@ -260,7 +265,14 @@ function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
 function keptVersion(input: WriteInput, head: Version): Version {
   const { dot, author, value } = head
   const expiry = value === undefined ? NEVER : head.expiry
-  return { timestamp: input.writeTimestamp, clock: clockWithOwnDot(input), dot, author, expiry, value }
+  return {
+    timestamp: input.writeTimestamp,
+    clock: clockWithOwnDot(input),
+    dot,
+    author,
+    expiry,
+    value,
+  }
 }
 
 function mergedVersion(input: WriteInput, head: Version, value: Value | undefined): Version {

@@ -13,7 +13,11 @@ import { advanceClock, greatestCounter } from './vector-clock.ts'
 import type { Dot, VectorClock, Version } from './version.ts'
 
 /** The store's next dot on a key with `clock`. */
-export function nextStoreDot(clock: VectorClock, writeTimestamp: Timestamp, incarnation: string): Dot {
+export function nextStoreDot(
+  clock: VectorClock,
+  writeTimestamp: Timestamp,
+  incarnation: string,
+): Dot {
   const counter = Math.max(writeTimestamp, greatestCounter(clock) + 1)
   return { actor: storeActor(incarnation), counter }
 }
@@ -32,7 +36,8 @@ export function storeVersion(
 ): Version {
   const store = storeActor(incarnation)
   if (clock === undefined || (clock instanceof StoreEvent && clock.actor === store)) {
-    const counter = clock === undefined ? writeTimestamp : Math.max(writeTimestamp, clock.counter + 1)
+    const counter =
+      clock === undefined ? writeTimestamp : Math.max(writeTimestamp, clock.counter + 1)
     const event = new StoreEvent(store, counter)
     return { timestamp: writeTimestamp, clock: event, dot: event, author, expiry, value }
   }

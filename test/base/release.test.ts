@@ -7,7 +7,9 @@ describe('the release', () => {
   it('has a cluster version for its newest evaluation version, and never goes back to an older one', () => {
     const { versions, supported } = RELEASE
     assert.equal(featuresAt(RELEASE, supported.newest).evaluation, EVALUATION_VERSION)
-    versions.slice(1).forEach(({ evaluation }, at) => assert(evaluation >= versions[at]!.evaluation))
+    versions
+      .slice(1)
+      .forEach(({ evaluation }, at) => assert(evaluation >= versions[at]!.evaluation))
   })
 
   it('does not attribute its newest cluster version to software newer than itself', () => {

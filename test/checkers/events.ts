@@ -86,5 +86,8 @@ export function badEvent(event: HistoryEvent, message: string): never {
 export function keyOf(event: HistoryEvent): string {
   const { key } = event
   if (typeof key === 'string' || typeof key === 'number') return String(key)
-  return badEvent(event, `the key of a ${event.f} must be text or a number, not ${describeValue(key)}`)
+  return badEvent(
+    event,
+    `the key of a ${event.f} must be text or a number, not ${describeValue(key)}`,
+  )
 }

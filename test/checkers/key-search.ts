@@ -75,7 +75,10 @@ export class KeySearch<State, Call, Response> {
   private readonly stateNumbers = new Map<string | number, number>()
   private deepest: Configuration<State>
 
-  constructor(model: Model<State, Call, Response>, operations: readonly Operation<Call, Response>[]) {
+  constructor(
+    model: Model<State, Call, Response>,
+    operations: readonly Operation<Call, Response>[],
+  ) {
     this.model = model
     this.timeline = keyTimeline(model, operations)
     this.deepest = {

@@ -141,7 +141,12 @@ describe('linearizability', () => {
   })
 
   it('finds an invalid key even if another key is intractable', () => {
-    const bad = operation<TextCall, TextResponse>(91, [0, 1], { f: 'get' }, { f: 'get', value: '?' })
+    const bad = operation<TextCall, TextResponse>(
+      91,
+      [0, 1],
+      { f: 'get' },
+      { f: 'get', value: '?' },
+    )
     const options = { configurationsMax: 10_000 }
     assert.equal(checkLinearizable(textModel, [...hardText(12), bad], options).verdict, 'invalid')
   })
@@ -260,7 +265,10 @@ function lying(truth: RegisterOperation, value: number): RegisterOperation {
     case 'read':
       return { ...truth, outcome: { type: 'ok', response: { f: 'read', value } } }
     case 'cas':
-      return { ...truth, outcome: { type: 'ok', response: { f: 'cas', swapped: !response.swapped } } }
+      return {
+        ...truth,
+        outcome: { type: 'ok', response: { f: 'cas', swapped: !response.swapped } },
+      }
     case 'write':
       return { ...truth, call: { f: 'write', value } }
   }

@@ -118,7 +118,8 @@ function refuted<State, Call, Response>(
   deepest: DeepestOrder<State, Call, Response>,
 ): LinearizabilityResult<State, Call, Response> {
   const { order, state } = deepest
-  const describe = (operation: Operation<Call, Response>): string => describeOperation(model, operation)
+  const describe = (operation: Operation<Call, Response>): string =>
+    describeOperation(model, operation)
   const last = order.slice(-SHOWN_MAX).map((operation) => `  ${describe(operation)}`)
   const unplaced = deepest.unplaced.map((operation) => `  ${describe(operation)}`)
   const skipped = order.length - last.length
@@ -133,7 +134,9 @@ function refuted<State, Call, Response>(
       ? [`(nor would it help that any of these happened, whose outcome is unknown:`]
       : []),
     ...deepest.unknown.slice(0, SHOWN_MAX).map((operation) => `  ${describe(operation)}`),
-    ...(deepest.unknown.length > SHOWN_MAX ? [`  … ${deepest.unknown.length - SHOWN_MAX} more`] : []),
+    ...(deepest.unknown.length > SHOWN_MAX
+      ? [`  … ${deepest.unknown.length - SHOWN_MAX} more`]
+      : []),
   ]
   const explanation = `${lines.join('\n')}${deepest.unknown.length > 0 ? ')' : ''}`
   return { verdict: 'invalid', explanation, key, ...deepest }

@@ -79,7 +79,10 @@ export function checkListAppend(
  * Whether one of `anomalies` has the same name, or is a cycle over the same transactions that rules
  * out the same models.
  */
-function isReported({ name, transactions, rulesOut }: Anomaly, anomalies: readonly Anomaly[]): boolean {
+function isReported(
+  { name, transactions, rulesOut }: Anomaly,
+  anomalies: readonly Anomaly[],
+): boolean {
   return anomalies.some((reported) => {
     if (reported.name === name) return true
     return (

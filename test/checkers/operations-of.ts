@@ -191,7 +191,10 @@ function storeResponse(event: HistoryEvent, call: StoreCall): StoreResponse {
 function storeValue(event: HistoryEvent, value: unknown): StoreValue {
   if (isStoreScalar(value)) return value
   if (Array.isArray(value) && value.every(isStoreScalar)) return value
-  return badEvent(event, `a value is an integer, text or a list of those, not ${describeValue(value)}`)
+  return badEvent(
+    event,
+    `a value is an integer, text or a list of those, not ${describeValue(value)}`,
+  )
 }
 
 function isStoreScalar(value: unknown): value is StoreScalar {

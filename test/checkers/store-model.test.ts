@@ -15,7 +15,9 @@ type StoreOperation = Operation<StoreCall, StoreResponse>
 
 /** A sequential history. */
 function sequential(...steps: readonly (readonly [StoreCall, StoreResponse])[]): StoreOperation[] {
-  return steps.map(([call, responseTo], id) => operation(id, [id * 10, id * 10 + 1], call, responseTo))
+  return steps.map(([call, responseTo], id) =>
+    operation(id, [id * 10, id * 10 + 1], call, responseTo),
+  )
 }
 
 function verdict(operations: readonly StoreOperation[]): string {

@@ -214,7 +214,9 @@ function describeResponse(call: StoreCall, seen: Seen<StoreResponse>): string {
   if (seen.type === 'info') return ''
   const { response } = seen
   const version =
-    response.type === 'refused' || response.version === undefined ? '' : ` (version ${response.version})`
+    response.type === 'refused' || response.version === undefined
+      ? ''
+      : ` (version ${response.version})`
   switch (response.type) {
     case 'read':
       return ` ${shownValue(response.value)}${version}`

@@ -10,7 +10,12 @@ import { parsePartition, parseRetention } from '../../src/cli/kvctl/keyspaces/ke
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
 import { describeExit } from '../../src/cli/kvctl/dev/dev-node.ts'
 import { CliError, exitCodeOf } from '../../src/cli/kvctl/common/exit.ts'
-import { Output, parseFormat, type Format, type Listing } from '../../src/cli/kvctl/output/output.ts'
+import {
+  Output,
+  parseFormat,
+  type Format,
+  type Listing,
+} from '../../src/cli/kvctl/output/output.ts'
 import { buildProgram, commandsCalled } from '../../src/cli/kvctl/program.ts'
 import { findEndpoints } from '../../src/cli/kvctl/common/session.ts'
 import { printHistory } from '../../src/cli/kvctl/keys/why-command.ts'

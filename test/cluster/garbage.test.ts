@@ -299,7 +299,8 @@ describe('garbage collection', () => {
       await cluster.time.pass(60_000)
       const read = cluster.waitFor(client.get('key', readAt))
       await assert.rejects(read, { code: 'SNAPSHOT_TOO_OLD' })
-      for (const { node } of cluster.running) assert.deepEqual(node.cluster.view.protectedTimestamps, [])
+      for (const { node } of cluster.running)
+        assert.deepEqual(node.cluster.view.protectedTimestamps, [])
     })
 
     it('that a leader may not have received', async () => {
@@ -311,9 +312,7 @@ describe('garbage collection', () => {
       cluster.network.tap = ({ from, kind }) =>
         from === leader.id && kind === 'call' && leader.id !== placementLeader ? 'drop' : 'pass'
       if (leader.id === placementLeader) {
-        replica.raft.transferLeader(
-          replica.raft.confState.voters.find((v) => v !== replica.id)!,
-        )
+        replica.raft.transferLeader(replica.raft.confState.voters.find((v) => v !== replica.id)!)
         await cluster.time.pass(2_000)
       }
       const { node: unaware } = cluster.leader(shard)

@@ -39,7 +39,10 @@ async function hibernating(cluster: RigCluster): Promise<void> {
 
 /** Shards with messages in this packet, except the placement group. */
 function shardsIn({ envelopes, heartbeats = [] }: Packet): ShardId[] {
-  const columns = heartbeats.flatMap(({ heartbeats, heartbeatResponses }) => [heartbeats, heartbeatResponses])
+  const columns = heartbeats.flatMap(({ heartbeats, heartbeatResponses }) => [
+    heartbeats,
+    heartbeatResponses,
+  ])
   return [
     ...envelopes.map(({ shard }) => shard),
     ...columns.flatMap(({ shards }) => shards),
@@ -365,7 +368,11 @@ describe('a lost hibernation message', () => {
     const lost = new Map<number, number>()
     cluster.network.tap = ({ from, heartbeats = [] }) => {
       const count = lost.get(from) ?? 0
-      if (count >= 3 || !heartbeats.some(({ heartbeatResponses }) => heartbeatResponses.asleep.includes(true))) return 'pass'
+      if (
+        count >= 3 ||
+        !heartbeats.some(({ heartbeatResponses }) => heartbeatResponses.asleep.includes(true))
+      )
+        return 'pass'
       lost.set(from, count + 1)
       return 'drop'
     }

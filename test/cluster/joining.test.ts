@@ -237,7 +237,10 @@ describe('the cluster rejects', () => {
     }
     const initialMember = cluster.node(2)
     initialMember.crash()
-    initialMember.config = { ...initialMember.config, members: initialMember.config.members.slice(0, 2) }
+    initialMember.config = {
+      ...initialMember.config,
+      members: initialMember.config.members.slice(0, 2),
+    }
     await rejected(cluster, initialMember, 'data-directory-foreign')
   })
 })

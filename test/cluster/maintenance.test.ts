@@ -83,7 +83,10 @@ describe('maintenance', () => {
       [set('7', 30 * 86_400_000), 'INVALID_ARGUMENT'],
     ] as const
     for (const [rejection, code] of rejections) {
-      await assert.rejects(rejection, (error) => error instanceof RingKvError && error.code === code)
+      await assert.rejects(
+        rejection,
+        (error) => error instanceof RingKvError && error.code === code,
+      )
     }
     assert.deepEqual(await list(), [])
   })

@@ -123,7 +123,8 @@ describe('the placement group', () => {
 
   it('is rediscovered after a full restart, also by nodes that missed its move', async () => {
     cluster.crash(1)
-    for (const [step, from] of INITIAL_MEMBERS.entries()) await done(await replace(LATER[step]!, from))
+    for (const [step, from] of INITIAL_MEMBERS.entries())
+      await done(await replace(LATER[step]!, from))
     for (const { id } of cluster.running) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
@@ -174,7 +175,8 @@ describe('the placement group', () => {
         overtakes: random.float() < 0.1,
       }
     }
-    for (const [step, from] of INITIAL_MEMBERS.entries()) await done(await replace(LATER[step]!, from))
+    for (const [step, from] of INITIAL_MEMBERS.entries())
+      await done(await replace(LATER[step]!, from))
     cluster.network.behavior = AS_IT_SHOULD
     await isOn(...LATER)
     await works()

@@ -31,7 +31,8 @@ describe('recovered placement', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  const recoveryEpochOn = ({ node }: RigNode): number => recoveryEpochOf(node.cluster.view.placement)
+  const recoveryEpochOn = ({ node }: RigNode): number =>
+    recoveryEpochOf(node.cluster.view.placement)
 
   /** Nodes 1 and 2 are lost; node 3 continues alone, and others join it. */
   async function recover(): Promise<void> {

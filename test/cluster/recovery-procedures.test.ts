@@ -191,7 +191,10 @@ describe('recovery procedures', () => {
       'done',
     )
     cluster.network.heal()
-    await cluster.time.until(() => recoveryEpochOf(loser.node.cluster.view.placement) === higher, 'one epoch')
+    await cluster.time.until(
+      () => recoveryEpochOf(loser.node.cluster.view.placement) === higher,
+      'one epoch',
+    )
     assert.equal(leads(loser), false)
     assert.notEqual(loser.node.cluster.limits.keyBytes, 2_000)
     await recoverShards()

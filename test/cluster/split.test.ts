@@ -247,7 +247,8 @@ describe('a hibernating shard', () => {
   it('wakes to be split, and both halves hibernate afterwards', async () => {
     const cluster = await filled(90, { raftHibernateAfter: '500ms' })
     const [shard] = cluster.shards
-    const hibernating = (): boolean => cluster.running.every(({ node }) => node.driver.awakeCount === 1)
+    const hibernating = (): boolean =>
+      cluster.running.every(({ node }) => node.driver.awakeCount === 1)
     await cluster.time.until(hibernating, 'sleep', 60_000)
     const child = await splitShard(cluster, shard!)
     await cluster.ready()

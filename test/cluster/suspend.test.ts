@@ -125,7 +125,10 @@ describe('a suspended machine', () => {
     const isVoter = ({ node }: RigNode): boolean => node.store.placement !== undefined
     await cluster.time.until(() => cluster.running.every(isVoter), 'five placement members', 60_000)
     leader = cluster.leader(shard).node
-    const suspended = [leader, others().find(({ node }) => node.store.replica(shard) !== undefined)!]
+    const suspended = [
+      leader,
+      others().find(({ node }) => node.store.replica(shard) !== undefined)!,
+    ]
     for (const { time } of suspended) time.suspend()
     cluster.network.isolate(...suspended.map(({ id }) => nodeId(id)))
     await cluster.time.pass(25_000)

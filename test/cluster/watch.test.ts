@@ -143,7 +143,10 @@ describe('a watch', () => {
     const at = await write('neighbour', near)
     assert.ok(at > prepareTimestamp)
     await cluster.time.pass(1_500)
-    assert.ok(watch.resolved < prepareTimestamp, `${watch.resolved} is resolved, ${prepareTimestamp} is prepared`)
+    assert.ok(
+      watch.resolved < prepareTimestamp,
+      `${watch.resolved} is resolved, ${prepareTimestamp} is prepared`,
+    )
     await cluster.waitFor(submit({ kind: 'commit', id, at: prepareTimestamp }))
     await watch.until(1)
     assert.deepEqual(watch.values, ['prepared'])

@@ -83,7 +83,10 @@ function checkProperties(
   reached: Reached,
   result: number,
 ): void {
-  assert.equal(Math.min(naiveCommitIndex(incoming, reached), naiveCommitIndex(outgoing, reached)), result)
+  assert.equal(
+    Math.min(naiveCommitIndex(incoming, reached), naiveCommitIndex(outgoing, reached)),
+    result,
+  )
   assert.equal(committed(outgoing, incoming, reached), result, 'halves swapped')
   const alone = majorityReached(incoming, (id) => reached.get(id) ?? 0)
   assert.equal(committed(incoming, [], reached), alone, 'joint with an empty set')

@@ -70,7 +70,10 @@ function sendEverything(nodes: number, isSecure: boolean): void {
 
   before(async () => {
     certificates = new CertificateSandbox()
-    const tls = { node: certificates.files('node-127.0.0.1'), client: certificates.files('client-admin') }
+    const tls = {
+      node: certificates.files('node-127.0.0.1'),
+      client: certificates.files('client-admin'),
+    }
     if (isSecure) {
       await certificates.store().createAuthority('test', DAY_MS)
       await certificates.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
@@ -205,13 +208,17 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     send: (target: Target, bytes: Buffer) => Promise<Failure>,
   ): Promise<void> {
     const requests = targets.map((target) => anyMessage(typeOf(target)))
-    const property = fc.asyncProperty(fc.tuple(...requests), fc.nat(7), async (messages, corrupted) => {
-      const sent = targets.map((target, at) => {
-        const bytes = encode(typeOf(target), messages[at]!)
-        return send(target, at % 8 === corrupted ? withInvalidUtf8(bytes) : bytes)
-      })
-      await Promise.all(sent)
-    })
+    const property = fc.asyncProperty(
+      fc.tuple(...requests),
+      fc.nat(7),
+      async (messages, corrupted) => {
+        const sent = targets.map((target, at) => {
+          const bytes = encode(typeOf(target), messages[at]!)
+          return send(target, at % 8 === corrupted ? withInvalidUtf8(bytes) : bytes)
+        })
+        await Promise.all(sent)
+      },
+    )
     await fc.assert(property, { seed: SEED, numRuns: RUNS, endOnFailure: true })
   }
 

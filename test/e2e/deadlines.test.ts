@@ -154,7 +154,8 @@ describe('call deadlines at a node that cannot reach its peers', () => {
     // A watch may start while shards are unavailable, and reports the ranges that have not
     // responded.
     for (const response of responses) {
-      if (!response.watch && !response.get) assert(WRITE_FAILURES.includes(errorOf(response)!), errorOf(response))
+      if (!response.watch && !response.get)
+        assert(WRITE_FAILURES.includes(errorOf(response)!), errorOf(response))
     }
   })
 
@@ -169,7 +170,9 @@ describe('call deadlines at a node that cannot reach its peers', () => {
         assert(read.reason instanceof RingKvError, String(read.reason))
     }
     const name = `deadlines-${process.pid}`
-    const { code } = await rejectionOf(client.call(ADMIN_SERVICE.CreateKeyspace, { name }, TIMEOUT_MS))
+    const { code } = await rejectionOf(
+      client.call(ADMIN_SERVICE.CreateKeyspace, { name }, TIMEOUT_MS),
+    )
     assert(['OUTCOME_UNKNOWN', 'NO_QUORUM'].includes(code), code)
   })
 

@@ -22,7 +22,10 @@ describe('an invited node', () => {
     await certificates.store().createAuthority('test', 3650 * DAY_MS)
     await certificates.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
     await certificates.store().create({ user: 'admin' }, 365 * DAY_MS)
-    const tls = { node: certificates.files('node-127.0.0.1'), client: certificates.files('client-admin') }
+    const tls = {
+      node: certificates.files('node-127.0.0.1'),
+      client: certificates.files('client-admin'),
+    }
     cluster = await Cluster.start({ nodes: 3, shards: 2, tls })
     const [first, second] = await freePorts(2)
     listen = `127.0.0.1:${first}`
@@ -58,7 +61,10 @@ describe('an invited node', () => {
   }
 
   async function nodeIdAt(address: string): Promise<number> {
-    const admin = new AdminClient([address], { timeoutMs: 2_000, tls: certificates.files('client-admin') })
+    const admin = new AdminClient([address], {
+      timeoutMs: 2_000,
+      tls: certificates.files('client-admin'),
+    })
     try {
       return await eventually(
         `a node responds at ${address}`,
@@ -88,14 +94,24 @@ describe('an invited node', () => {
 
   it('is rejected if its token is already used, mistyped, or for another host', async () => {
     const rejection = async (joinToken: string, address = other): Promise<string> => {
-      const child = kvd(address, 'refused', '--join', cluster.endpoints[0]!, '--join-token', joinToken)
+      const child = kvd(
+        address,
+        'refused',
+        '--join',
+        cluster.endpoints[0]!,
+        '--join-token',
+        joinToken,
+      )
       assert.equal((await child.exit()).code, 64, child.stderr)
       return child.stderr
     }
     assert.match(await rejection(token), /has been used by another data directory/)
     assert.match(await rejection(`${token.slice(0, -1)}!`), /join token is mistyped/)
     const elsewhere = (await kvctl('node', 'invite', 'db9.example', '-o', 'name')).trim()
-    assert.match(await rejection(elsewhere), /is for db9\.example, and others reach this node at 127/)
+    assert.match(
+      await rejection(elsewhere),
+      /is for db9\.example, and others reach this node at 127/,
+    )
     assert.match(await kvctl('node', 'invite', '--list'), /127\.0\.0\.1 .* used[^]*db9\.example/)
   })
 
@@ -136,6 +152,9 @@ describe('an invited node', () => {
       await kvctl('cert', 'revoke', 'node-127.0.0.1.crt'),
       /^4: .*renew their certificates first/,
     )
-    assert.equal(readFileSync(certificates.files('node-127.0.0.1').key, 'utf8').includes('PRIVATE'), true)
+    assert.equal(
+      readFileSync(certificates.files('node-127.0.0.1').key, 'utf8').includes('PRIVATE'),
+      true,
+    )
   })
 })

@@ -106,7 +106,9 @@ describe('a secure cluster', () => {
         Promise.resolve(cluster.nodes.every((node) => node.log().includes(text))),
       )
     await waitForLog('the previous ones stay in use')
-    await (await RingKv.connect(cluster.endpoints, { tls: certificates.files('client-admin') })).close()
+    await (
+      await RingKv.connect(cluster.endpoints, { tls: certificates.files('client-admin') })
+    ).close()
     writeFileSync(key, renewed)
     await waitForLog('new connections use the new certificate')
     // A restarted node connects to its peers with the new certificate.
@@ -126,7 +128,10 @@ describe('a secure cluster', () => {
       )
     }
     const before = cluster.node(1).log().split('new connections use').length - 1
-    copyFileSync(certificates.files('client-admin').certificate, `${certificates.directory}/old.crt`)
+    copyFileSync(
+      certificates.files('client-admin').certificate,
+      `${certificates.directory}/old.crt`,
+    )
     copyFileSync(certificates.files('client-admin').key, `${certificates.directory}/old.key`)
     const old = {
       ca: certificates.files(NODE).ca,
@@ -141,7 +146,9 @@ describe('a secure cluster', () => {
     certificates.store('ca-2').retireOtherAuthorities()
     await waitForLog(before + 3)
     await assertRejected(old, /not signed by a CA/)
-    await (await RingKv.connect(cluster.endpoints, { tls: certificates.files('client-admin') })).close()
+    await (
+      await RingKv.connect(cluster.endpoints, { tls: certificates.files('client-admin') })
+    ).close()
     await cluster.waitUntilHealthy()
   })
 })

@@ -20,7 +20,10 @@ describe('users of a secure cluster', () => {
     await certificates.store().createAuthority('test', 3650 * DAY_MS)
     await certificates.store().create({ hosts: ['127.0.0.1'] }, 365 * DAY_MS)
     for (const user of ['admin', 'ada']) await certificates.store().create({ user }, 365 * DAY_MS)
-    const tls = { node: certificates.files('node-127.0.0.1'), client: certificates.files('client-admin') }
+    const tls = {
+      node: certificates.files('node-127.0.0.1'),
+      client: certificates.files('client-admin'),
+    }
     cluster = await Cluster.start({ nodes: 3, shards: 2, tls })
   })
 

@@ -56,7 +56,11 @@ describe('a broken host', function () {
   }
 
   /** Starts a command, and powers a host off as soon as the command prints `text`. */
-  async function powerOffDuring(id: number, text: string, ...args: readonly string[]): Promise<Child> {
+  async function powerOffDuring(
+    id: number,
+    text: string,
+    ...args: readonly string[]
+  ): Promise<Child> {
     const child = administrator.start(...args)
     await child.waitForOutput(text)
     hosts.kill(id)
@@ -84,7 +88,11 @@ describe('a broken host', function () {
     writeFileSync(hosts.sshConfig, config.replace(key, wrong.join('\n')))
     const ended = await administrator.expectExit(EXIT_FAILED, 'deploy')
     writeFileSync(hosts.sshConfig, config)
-    assertPrinted(ended, `${address}: root@${address}: Permission denied`, `does "ssh ${address} true" work`)
+    assertPrinted(
+      ended,
+      `${address}: root@${address}: Permission denied`,
+      `does "ssh ${address} true" work`,
+    )
   })
 
   it('is rejected before any change if its port is in use or its clock is wrong', async () => {
@@ -144,7 +152,11 @@ describe('a broken host', function () {
     const node = `${address}:7400`
     const change = ['config', '--limit', address]
     const ended = await powerOffDuring(BROKEN, `${node}: transferring the leadership`, ...change)
-    assertPrinted(ended, node, `"ringkv-deploy resume --file ${administrator.topology} --ssh-config `)
+    assertPrinted(
+      ended,
+      node,
+      `"ringkv-deploy resume --file ${administrator.topology} --ssh-config `,
+    )
     await bootAndFinish(BROKEN, 'resume')
     assert.equal(await administrator.deploy(...change, '-o', 'name'), '')
   })
@@ -152,7 +164,12 @@ describe('a broken host', function () {
   it('fails during a rolling restart, which can be resumed', async () => {
     const again = ['rolling-restart', address]
     const ended = await powerOffDuring(BROKEN, `: restart ${address}`, ...again, '--wait', '2s')
-    assertPrinted(ended, `${address}:7400`, `does "ssh ${address} true" work`, 'ringkv-deploy resume')
+    assertPrinted(
+      ended,
+      `${address}:7400`,
+      `does "ssh ${address} true" work`,
+      'ringkv-deploy resume',
+    )
     await bootAndFinish(BROKEN, 'resume')
   })
 
@@ -172,7 +189,10 @@ describe('a broken host', function () {
   it('fails during scale-out and scale-in, which can be repeated', async () => {
     administrator.write([1, 2, 3, NEW_HOST], 'defaults: {settings: {logLevel: debug}}')
     const newHost = hosts.addressOf(NEW_HOST)
-    assertPrinted(await powerOffDuring(NEW_HOST, `${newHost}: install`, 'scale-out'), `${newHost}: `)
+    assertPrinted(
+      await powerOffDuring(NEW_HOST, `${newHost}: install`, 'scale-out'),
+      `${newHost}: `,
+    )
     await bootAndFinish(NEW_HOST, 'scale-out')
     const leaving = ['scale-in', newHost]
     assertPrinted(await powerOffDuring(NEW_HOST, 'is draining', ...leaving), `${newHost}: `)

@@ -6,7 +6,12 @@ import assert from 'node:assert/strict'
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { VERSION } from '../../src/base/version.ts'
-import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK, EXIT_UNHEALTHY } from '../../src/cli/kvctl/common/exit.ts'
+import {
+  EXIT_CONFLICT,
+  EXIT_FAILED,
+  EXIT_OK,
+  EXIT_UNHEALTHY,
+} from '../../src/cli/kvctl/common/exit.ts'
 import { RingKv, type RingKvClient } from '../../src/client/index.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { Hosts, hostsAllowed } from '../e2e/harness/hosts.ts'
@@ -164,7 +169,14 @@ describe('a cluster on hosts', function () {
     bytes[bytes.length >> 1]! ^= 1
     writeFileSync(join(hosts.folder, 'damaged.tar.gz'), bytes)
     const limit = ['--limit', hosts.addressOf(1)]
-    await administrator.expectExit(EXIT_FAILED, 'upgrade', NEWER, '--package', 'damaged.tar.gz', ...limit)
+    await administrator.expectExit(
+      EXIT_FAILED,
+      'upgrade',
+      NEWER,
+      '--package',
+      'damaged.tar.gz',
+      ...limit,
+    )
     assert.equal(pidOn(1), before)
     assert.equal(hosts.run(1, 'ls /opt/ringkv'), `${VERSION}\ncurrent\n`)
   })

@@ -98,7 +98,10 @@ describe('an upgrade from the previous release', function () {
     second.program = older.kvd
     second.start()
     const { code } = await second.process!.exit()
-    const expectedCodes = [FATAL_EXIT_CODES['format-unsupported'], FATAL_EXIT_CODES['version-refused']]
+    const expectedCodes = [
+      FATAL_EXIT_CODES['format-unsupported'],
+      FATAL_EXIT_CODES['version-refused'],
+    ]
     assert(
       expectedCodes.some((known) => known === code),
       `exit code ${code}`,

@@ -9,7 +9,13 @@ import { decodeCommand, encodeCommand } from '../../src/placement/commands/comma
 import { DROPPED_KEYSPACES_MAX } from '../../src/placement/state/keyspaces.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
 import { ClusterView } from '../../src/placement/map/cluster-view.ts'
-import { anyCommand, anyLog, bootstrapCommand, keyspaceCommand, machineAfter } from './sample-commands.ts'
+import {
+  anyCommand,
+  anyLog,
+  bootstrapCommand,
+  keyspaceCommand,
+  machineAfter,
+} from './sample-commands.ts'
 import { dropKeyspace, send, started } from './sample-commands.ts'
 
 const overTheWire = (command: PlacementCommand) => decodeCommand(encodeCommand(command))

@@ -186,7 +186,10 @@ export class SimGroup implements SimObserver {
 
   read(_replica: SimReplica, { context, index }: ReadState): void {
     const minIndex = this.minReadIndexes.get(context)
-    assert.ok(minIndex !== undefined && index >= minIndex, `read ${context} at ${index} misses ${minIndex}`)
+    assert.ok(
+      minIndex !== undefined && index >= minIndex,
+      `read ${context} at ${index} misses ${minIndex}`,
+    )
     this.reads++
   }
 

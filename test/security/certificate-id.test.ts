@@ -71,7 +71,7 @@ describe('RevokeCertificates', () => {
     const settings = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
     const cluster = await RigCluster.started({ nodes: 1, settings, release })
     const { node } = cluster.node(1)
-    await cluster.time.until(() => node.access.isReady, 'the first user')
+    await cluster.time.until(() => node.requests.access.isReady, 'the first user')
     const revoke = (serial: string, fingerprint = '') => {
       const request = { certificates: [{ serial, fingerprint, ofUser: true }] }
       return cluster.waitFor(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
@@ -80,7 +80,7 @@ describe('RevokeCertificates', () => {
       [first, second].map((fingerprint) => {
         const shown = { certificate: 'admin', untilMs: Infinity, token: '' }
         const certificateId = { serial: '1001', fingerprint }
-        return node.access.identify({ ...shown, certificateId }).problem !== undefined
+        return node.requests.access.identify({ ...shown, certificateId }).problem !== undefined
       })
     return { node, revoke, rejected }
   }

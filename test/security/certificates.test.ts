@@ -125,7 +125,9 @@ describe('certificates', () => {
     await assert.rejects(sandbox.store().createAuthority('again', DAY_MS), exists)
     await assert.rejects(sandbox.store().create({ user: 'ada' }, DAY_MS), exists)
     assert.throws(() => sandbox.store('certs'), /use a separate directory/)
-    await assert.rejects(sandbox.store('none').create({ user: 'eve' }, DAY_MS), { code: 'NOT_FOUND' })
+    await assert.rejects(sandbox.store('none').create({ user: 'eve' }, DAY_MS), {
+      code: 'NOT_FOUND',
+    })
   })
 
   it('are reloaded in a running program only when all three files are consistent', async () => {

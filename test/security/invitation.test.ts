@@ -24,7 +24,9 @@ describe('a join token', () => {
       changed[at]! ^= 1
       assert.throws(() => decodePacket(changed, secret), { code: 'INVALID_ARGUMENT' })
     }
-    assert.throws(() => decodePacket(encrypted.subarray(0, 20), secret), { code: 'INVALID_ARGUMENT' })
+    assert.throws(() => decodePacket(encrypted.subarray(0, 20), secret), {
+      code: 'INVALID_ARGUMENT',
+    })
   })
 
   it('differs from the hash by which the cluster identifies it', () => {

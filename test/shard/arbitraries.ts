@@ -178,7 +178,7 @@ const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<K
     kind: fc.constant('abort'),
     id: anId,
     participants: few(aParticipant),
-    refusal: plain({
+    abortRecord: plain({
       code: fc.constantFrom(...ABORT_CODES),
       message: aText,
     }),

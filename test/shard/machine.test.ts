@@ -65,7 +65,9 @@ describe('shard machine', () => {
       })
       for (const flushed of [false, true]) {
         if (flushed) shard.replica.flush()
-        const seen = timestamps.map((writeTimestamp) => plain(shard.rowAt('a', writeTimestamp).value))
+        const seen = timestamps.map((writeTimestamp) =>
+          plain(shard.rowAt('a', writeTimestamp).value),
+        )
         assert.deepEqual(seen, ['one', 'two', 'three'])
         assert.equal(shard.rowAt('a', timestamps[0]! - 1).timestamp, 0)
       }
@@ -304,7 +306,9 @@ describe('shard machine', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'before')))
       const id = operationId(2)
-      const writeTimestamp = prepareTimestampOf(shard.one(prepare(id, [put('a', 'after'), increment('n', 3)])))
+      const writeTimestamp = prepareTimestampOf(
+        shard.one(prepare(id, [put('a', 'after'), increment('n', 3)])),
+      )
       shard.one(commit(id, writeTimestamp + 500))
       assert.equal(shard.row('a').timestamp, writeTimestamp + 500)
       assert.equal(shard.value('n'), '3')
@@ -456,7 +460,11 @@ describe('shard machine', () => {
       const reply = shard.one(transact(2, { then }))
       assert(reply.kind === 'refused')
       assert.equal(reply.rejection.code, 'TYPE_MISMATCH')
-      assert.match(reply.rejection.message, /^key "t": .*holds a string/, 'which of its keys it was')
+      assert.match(
+        reply.rejection.message,
+        /^key "t": .*holds a string/,
+        'which of its keys it was',
+      )
       assert.equal(shard.row('a').timestamp, 0)
     })
 

@@ -83,12 +83,15 @@ export class ReferenceModel {
         return this.commit(command.id, command.at)
       case 'abort': {
         const held = this.take(command.id)
-        if (held !== undefined) return this.reject(command.id, 'RETRY', 0, 'refused', writeTimestamp)
+        if (held !== undefined)
+          return this.reject(command.id, 'RETRY', 0, 'refused', writeTimestamp)
         return this.known(command.id, writeTimestamp) ?? this.fence(command.id, writeTimestamp)
       }
       case 'resolve':
         return (
-          this.vote(command.id) ?? this.known(command.id, writeTimestamp) ?? this.fence(command.id, writeTimestamp)
+          this.vote(command.id) ??
+          this.known(command.id, writeTimestamp) ??
+          this.fence(command.id, writeTimestamp)
         )
       case 'write':
       case 'transact':
@@ -126,10 +129,17 @@ export class ReferenceModel {
     const { kind, id } = command
     const known = this.known(id, writeTimestamp, kind !== 'prepare') ?? this.vote(id)
     if (known !== undefined) return known
-    if (this.isAcknowledged(id, writeTimestamp)) return kind === 'prepare' ? 'no-vote' : 'ALREADY_ANSWERED'
+    if (this.isAcknowledged(id, writeTimestamp))
+      return kind === 'prepare' ? 'no-vote' : 'ALREADY_ANSWERED'
     if (writeTimestamp > id.expiry) return kind === 'prepare' ? 'no-vote' : 'OUTCOME_EXPIRED'
     const rejected = (code: string): string => {
-      return this.reject(id, code, command.lowWater, kind === 'prepare' ? 'refused' : code, writeTimestamp)
+      return this.reject(
+        id,
+        code,
+        command.lowWater,
+        kind === 'prepare' ? 'refused' : code,
+        writeTimestamp,
+      )
     }
     if (command.reads.some(({ key }) => this.isWritten(key))) return 'locked'
     for (const { key, timestamp, readAt } of command.reads) {
@@ -188,7 +198,12 @@ export class ReferenceModel {
     }
   }
 
-  private isStillValid(key: string, timestamp: number, readAt: number, writeTimestamp: number): boolean {
+  private isStillValid(
+    key: string,
+    timestamp: number,
+    readAt: number,
+    writeTimestamp: number,
+  ): boolean {
     const head = this.head(key, writeTimestamp)
     if (head === undefined) return timestamp === 0 && this.gcPoint <= readAt
     if (head.timestamp !== timestamp) return false
@@ -249,7 +264,8 @@ export class ReferenceModel {
     const found = this.outcomes.findLast((outcome) => same(outcome.id, id))
     if (found === undefined) return undefined
     const done = found.kind !== 'committed' || found.forgotten
-    if (done && (found.id.expiry < writeTimestamp || this.isAcknowledged(id, writeTimestamp))) return undefined
+    if (done && (found.id.expiry < writeTimestamp || this.isAcknowledged(id, writeTimestamp)))
+      return undefined
     if (found.kind === 'refused') return whole ? found.code : 'refused'
     return `${whole ? 'recorded' : 'committed'} ${found.at}`
   }

@@ -61,7 +61,8 @@ export function listHistory(transactions: readonly ListTransaction[]): RecordedH
     // A completion must contain the result of every read, so omit reads without one.
     const reported = steps.filter((step) => step.f === 'append' || step.elements !== undefined)
     const invoke = { f, value: steps.map((step) => stepOf(step, false)) }
-    const ended = status === 'fail' ? { f } : { f, value: reported.map((step) => stepOf(step, true)) }
+    const ended =
+      status === 'fail' ? { f } : { f, value: reported.map((step) => stepOf(step, true)) }
     return { process, start, end, type: status, invoke, ended }
   })
   return { kind: 'list-append', lines: linesOf(requests) }

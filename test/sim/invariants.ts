@@ -259,7 +259,14 @@ export class Invariants {
     const hash = this.entry(group, PLACEMENT_SHARD, entry)
     if (this.appliedBefore(group, PLACEMENT_SHARD, entry, hash) !== undefined) return
     const { term, index } = entry
-    group.applied.set(index, { term, entry: hash, replies: 0, digest: '', timestamp: 0, readBound: 0 })
+    group.applied.set(index, {
+      term,
+      entry: hash,
+      replies: 0,
+      digest: '',
+      timestamp: 0,
+      readBound: 0,
+    })
   }
 
   private appliedBefore(
@@ -322,7 +329,8 @@ function wrapReplicas(): void {
 /** Everything that a replica's in-memory digest covers, one item per line. */
 export function stateText(machine: ShardMachine): string {
   const { internals, confState, descriptor } = machine
-  const { lastTimestamp, maxCommitTimestamp, readBound, gcPoints, outcomes, prepared, conflicts } = internals
+  const { lastTimestamp, maxCommitTimestamp, readBound, gcPoints, outcomes, prepared, conflicts } =
+    internals
   const { appliedIndex, appliedTerm } = internals
   const meta = {
     appliedIndex,

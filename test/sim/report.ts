@@ -15,7 +15,8 @@ export interface RunSummary {
 }
 
 export function summaryOf(result: SimulationResult): RunSummary {
-  const { seed, simulatedMs, processorMs, tasks, requestsCompleted, entriesApplied, struck } = result
+  const { seed, simulatedMs, processorMs, tasks, requestsCompleted, entriesApplied, struck } =
+    result
   const failed = result.violation !== undefined
   return {
     seed,

@@ -74,7 +74,12 @@ export class ClientFactory {
       clientId: Uint8Array.from({ length: 16 }, () => random.integer(0, 255)),
     })
     await new Promise<void>((resolve) => dispatcher.whenOpen(resolve))
-    const instance = new ClientProcess(id, time, new Client(dispatcher, defaults), dispatcher.started)
+    const instance = new ClientProcess(
+      id,
+      time,
+      new Client(dispatcher, defaults),
+      dispatcher.started,
+    )
     this.instances.add(instance)
     return instance
   }

@@ -412,7 +412,15 @@ describe('Raft log under power failures', function () {
       const compacted = new Map<string, number>()
       for (let processRun = 0; processRun < 8; processRun++) {
         armed.crashAt = armed.operations + random.integer(1, 250)
-        const plan = { disk, queue, seed: seed * 100 + processRun, steps: 80, world, compacted, counter }
+        const plan = {
+          disk,
+          queue,
+          seed: seed * 100 + processRun,
+          steps: 80,
+          world,
+          compacted,
+          counter,
+        }
         const outcome = await runProcess(plan, armed)
         world = outcome.world
         counter = outcome.counter

@@ -52,7 +52,10 @@ type Request =
 type Reply = ParticipantResponse | { readonly kind: 'done' | 'lost' | 'hint' }
 
 type Row =
-  | { readonly kind: 'prepared'; readonly answer: Extract<ParticipantResponse, { kind: 'prepared' }> }
+  | {
+      readonly kind: 'prepared'
+      readonly answer: Extract<ParticipantResponse, { kind: 'prepared' }>
+    }
   | { readonly kind: 'committed'; readonly at: Timestamp; readonly list: readonly Participant[] }
   | { readonly kind: 'refused'; readonly refusal: Rejection }
 
@@ -106,7 +109,9 @@ export class ModelShard {
     if (this.random.float() < 0.1) return this.reject(rejection('CONFLICT'))
     const prepareTimestamp = timestamp(this.clock)
     const leastExpiry =
-      this.random.float() < 0.8 ? timestamp(0) : timestamp(prepareTimestamp + this.random.integer(1, 60))
+      this.random.float() < 0.8
+        ? timestamp(0)
+        : timestamp(prepareTimestamp + this.random.integer(1, 60))
     const response = {
       kind: 'prepared',
       prepareTimestamp,

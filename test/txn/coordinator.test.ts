@@ -231,7 +231,9 @@ describe('coordinator', () => {
     script.take()
     const reported = script.respond(1, { kind: 'no-vote', code: 'ALREADY_ANSWERED' })
     assert.deepEqual(reported, ['abort 0 [0 1] RETRY'])
-    assert.deepEqual(script.respond(0, committed(33, PAIR)).slice(0, 1), ['decided committed at 33'])
+    assert.deepEqual(script.respond(0, committed(33, PAIR)).slice(0, 1), [
+      'decided committed at 33',
+    ])
   })
 
   it('reports expired when no participant has a record any more', () => {

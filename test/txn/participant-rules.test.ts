@@ -55,7 +55,9 @@ function transact(
   }
 }
 
-function responseOf(reply: CommandReply): Extract<CommandReply, { kind: 'participant' }>['response'] {
+function responseOf(
+  reply: CommandReply,
+): Extract<CommandReply, { kind: 'participant' }>['response'] {
   assert(reply.kind === 'participant', kindOf(reply))
   return reply.response
 }
@@ -102,7 +104,10 @@ describe('participant: rules that the model checker proved necessary', () => {
       const id = operationId(1)
       const absent = [readCheck('b', 0, shard.now)]
       const prepareTimestamp = prepareTimestampOf(shard.one(transfer(id, { reads: absent })))
-      assert.equal(prepareTimestampOf(shard.one(transfer(id, { reads: [readCheck('b', 5, 5)] }))), prepareTimestamp)
+      assert.equal(
+        prepareTimestampOf(shard.one(transfer(id, { reads: [readCheck('b', 5, 5)] }))),
+        prepareTimestamp,
+      )
     })
 
     it('a duplicate prepare after the commit gets the commit record', () => {
@@ -472,7 +477,9 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('also at a read-only participant, and at one without a record', () => {
       const shard = new TestShard()
       const id = operationId(1)
-      const prepareTimestamp = prepareTimestampOf(shard.one(prepare(id, [], { reads: [readCheck('a', 0, T0)] })))
+      const prepareTimestamp = prepareTimestampOf(
+        shard.one(prepare(id, [], { reads: [readCheck('a', 0, T0)] })),
+      )
       shard.one(commit(id, prepareTimestamp + 5 * SECOND))
       assert.equal(shard.machine.maxCommitTimestamp, prepareTimestamp + 5 * SECOND)
       shard.one(commit(operationId(77), prepareTimestamp + 9 * SECOND))

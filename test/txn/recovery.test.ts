@@ -170,7 +170,10 @@ describe('recovery', () => {
     it('sends no list, and recovers by the list of a record that it finds', () => {
       const script = new RecoveryScript(listOf(1), 'keys')
       assert.deepEqual(script.take(), ['resolve 1 []'])
-      assert.deepEqual(script.respond(1, prepared(20, PAIR)), ['resolve 0 [0 1]', 'resolve 1 [0 1]'])
+      assert.deepEqual(script.respond(1, prepared(20, PAIR)), [
+        'resolve 0 [0 1]',
+        'resolve 1 [0 1]',
+      ])
       script.respond(0, prepared(21, PAIR))
       assert.equal(script.respond(1, prepared(20, PAIR))[0], 'decided committed at 21')
     })
@@ -178,7 +181,10 @@ describe('recovery', () => {
     it("restarts with a record's list even if it has the same shards as the keys", () => {
       const script = new RecoveryScript(PAIR, 'keys')
       script.take()
-      assert.deepEqual(script.respond(0, prepared(20, PAIR)), ['resolve 0 [0 1]', 'resolve 1 [0 1]'])
+      assert.deepEqual(script.respond(0, prepared(20, PAIR)), [
+        'resolve 0 [0 1]',
+        'resolve 1 [0 1]',
+      ])
     })
 
     it('prefers a real record to a fence at a key given by mistake', () => {

@@ -169,7 +169,10 @@ describe('comparison and resolution', () => {
           // Each edit has a different actor, because a second edit of one chain is rejected rather
           // than merged.
           const minTimestamp = Math.max(...context.clock.counters)
-          const offline = { actor: `tablet-${step}`, ownDots: [minTimestamp + 1 + random.integer(0, 3)] }
+          const offline = {
+            actor: `tablet-${step}`,
+            ownDots: [minTimestamp + 1 + random.integer(0, 3)],
+          }
           const part = random.integer(0, 1) === 0 ? offline : {}
           const { version } = model.written({ value, context, ...part })
           expected += by

@@ -387,7 +387,10 @@ describe('a stale or concurrent write', () => {
   it('aborts when a type changed', () => {
     const { life: model, context } = readOnce(int(1))
     model.written({ value: text('one') })
-    assert.equal(explanationOf(model.write({ value: int(2), context })).reason, 'INCOMPATIBLE_TYPES')
+    assert.equal(
+      explanationOf(model.write({ value: int(2), context })).reason,
+      'INCOMPATIBLE_TYPES',
+    )
   })
 
   it('aborts when the sum does not fit', () => {
@@ -605,7 +608,10 @@ describe('the version of a transaction at commit', () => {
 
   it('never moves to an earlier timestamp', () => {
     const { life: model } = readOnce()
-    assert.throws(() => redateVersion(model.head!, timestamp(5), true, 'f00d'), /commit timestamp 5 /)
+    assert.throws(
+      () => redateVersion(model.head!, timestamp(5), true, 'f00d'),
+      /commit timestamp 5 /,
+    )
   })
 })
 

@@ -54,7 +54,12 @@ async function run(session: DeploySession, backWithinMs: number): Promise<void> 
       if (isRunning(state)) running.push(node.address)
       else
         idle.push(
-          configureStep(topology, host, node, startModeOf({ topology, isBootstrapped: true }, state)),
+          configureStep(
+            topology,
+            host,
+            node,
+            startModeOf({ topology, isBootstrapped: true }, state),
+          ),
         )
     }
   }

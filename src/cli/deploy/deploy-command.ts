@@ -1,6 +1,11 @@
 /** `ringkv-deploy deploy`: installs and bootstraps a cluster. The command is idempotent. */
 import type { Command } from 'commander'
-import { isBootstrapped, planDeploy, planJoinConfiguration, type Package } from '../../deploy/plan/deploy-plan.ts'
+import {
+  isBootstrapped,
+  planDeploy,
+  planJoinConfiguration,
+  type Package,
+} from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { awaitServing } from '../../deploy/plan/serving.ts'
 import { usageError } from '../kvctl/common/exit.ts'

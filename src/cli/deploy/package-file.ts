@@ -38,7 +38,9 @@ export async function packageIn(file: string): Promise<Package> {
   const sha256 = hash.digest('hex')
   const checksumFile = `${file}.sha256`
   if (existsSync(checksumFile) && !readFileSync(checksumFile, 'utf8').startsWith(sha256)) {
-    throw usageError(`${file} is corrupt: its checksum does not match ${checksumFile}; download it again`)
+    throw usageError(
+      `${file} is corrupt: its checksum does not match ${checksumFile}; download it again`,
+    )
   }
   return { file, sha256 }
 }

@@ -32,7 +32,11 @@ after a failure or an interruption.`,
         since: new Date().toISOString(),
         left: session.nodesNamed(names).map(({ address }) => address),
       }
-      await runRollingRestart(session, progress, parseDuration(command.opts<{ wait: string }>().wait))
+      await runRollingRestart(
+        session,
+        progress,
+        parseDuration(command.opts<{ wait: string }>().wait),
+      )
       printRestarted(session, progress)
     }),
   )

@@ -170,7 +170,9 @@ async function recordVersion(session: DeploySession, version: string): Promise<b
   const { topology, remote, parallel, file, notify } = session
   const states = await inspectHosts(remote, topology.hosts, parallel).catch(() => undefined)
   if (states === undefined || [...states.values()].some(({ current }) => current !== version)) {
-    notify(`${file} still specifies ${topology.cluster.version} because not all hosts run ${version}`)
+    notify(
+      `${file} still specifies ${topology.cluster.version} because not all hosts run ${version}`,
+    )
     return false
   }
   if (topology.cluster.version === version) return true

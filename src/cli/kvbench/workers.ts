@@ -47,7 +47,9 @@ export async function runWorkers(
     seed: plan.seed + index,
   }))
   return Promise.all(
-    parts.map((part, worker) => runInProcess(part, script, (progress) => onProgress(progress, worker))),
+    parts.map((part, worker) =>
+      runInProcess(part, script, (progress) => onProgress(progress, worker)),
+    ),
   )
 }
 

@@ -7,7 +7,12 @@ import { printableLines } from '../../base/printable.ts'
 import { COMMANDS } from './commands.ts'
 import { KEY_NAMES_HELP } from './syntax/key-names.ts'
 import { FORMATS } from './output/output.ts'
-import { CliSession, type Environment, type GlobalOptions, type RunCommand } from './common/session.ts'
+import {
+  CliSession,
+  type Environment,
+  type GlobalOptions,
+  type RunCommand,
+} from './common/session.ts'
 
 /** @param args loads only the commands that these arguments need; undefined loads all */
 export async function buildProgram(

@@ -63,7 +63,14 @@ Check the clock first: if this node cannot reach any other, its clock sets the c
 `
 }
 
-function remainsText({ clusterId, node, members, view, epoch, ...log }: SurvivingPlacement): string {
+function remainsText({
+  clusterId,
+  node,
+  members,
+  view,
+  epoch,
+  ...log
+}: SurvivingPlacement): string {
   const { lastTerm, lastIndex, committed } = log
   return `cluster      ${clusterId}
 placement    members are nodes ${members.join(', ')}; this is node ${node}

@@ -74,7 +74,9 @@ export function notifyServiceManager(
     wasReady ||= reason === undefined
     if (becameReady || silentMs >= pingIntervalMs) {
       // Repeat the full state every time, because a datagram may be lost.
-      const fields = wasReady ? 'READY=1 WATCHDOG=1' : `EXTEND_TIMEOUT_USEC=${START_EXTENSION_MS * 1000}`
+      const fields = wasReady
+        ? 'READY=1 WATCHDOG=1'
+        : `EXTEND_TIMEOUT_USEC=${START_EXTENSION_MS * 1000}`
       notify(fields, reason ?? 'ready')
       silentMs = 0
     }

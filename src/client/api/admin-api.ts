@@ -191,7 +191,12 @@ export class Admin implements AsyncDisposable {
   async takeHold(options: HoldOptions): Promise<Hold> {
     HOLD_KEYS.require(options)
     const { keyspace = '', at, purpose, lifeMs } = options
-    const request = { keyspace, purpose, readAt: readTime(at), lifeMs: checkUnsigned('lifeMs', lifeMs) }
+    const request = {
+      keyspace,
+      purpose,
+      readAt: readTime(at),
+      lifeMs: checkUnsigned('lifeMs', lifeMs),
+    }
     return holdOf(await this.client.takeHold(request))
   }
 
@@ -201,7 +206,9 @@ export class Admin implements AsyncDisposable {
    * @throws `NOT_FOUND` if it has expired; the history that it protected may be gone.
    */
   async renewHold(id: number, lifeMs: number): Promise<Hold> {
-    return holdOf(await this.client.renewHold(checkUnsigned('id', id), checkUnsigned('lifeMs', lifeMs)))
+    return holdOf(
+      await this.client.renewHold(checkUnsigned('id', id), checkUnsigned('lifeMs', lifeMs)),
+    )
   }
 
   /** Releases a protected timestamp. Succeeds if it no longer exists. */

@@ -322,7 +322,10 @@ export class AdminClient {
     this.caller.close()
   }
 
-  private call<Name extends AdminMethod>(name: Name, request: object): Promise<AdminResponse<Name>> {
+  private call<Name extends AdminMethod>(
+    name: Name,
+    request: object,
+  ): Promise<AdminResponse<Name>> {
     return this.caller.call(name, request)
   }
 }

@@ -99,16 +99,24 @@ export class AdminConnections {
    * Exchanges the password for a token.
    * @throws Unreachable, and RingKvError UNAUTHENTICATED
    */
-  async logIn(address: string, timeoutMs: number, connectTimeoutMs: number): Promise<AdminResponse<'Login'>> {
+  async logIn(
+    address: string,
+    timeoutMs: number,
+    connectTimeoutMs: number,
+  ): Promise<AdminResponse<'Login'>> {
     const { user, password } = this.login
     const request = { user, password }
-    const response = await this.callNode(address, 'Login', request, timeoutMs, connectTimeoutMs).catch(
-      (error: unknown) => {
-        if (error instanceof NoResponse) throw new Unreachable(error.message)
-        const isBusy = error instanceof RingKvError && error.code === 'OVERLOADED'
-        throw isBusy ? new Unreachable(error.message, { cause: error }) : error
-      },
-    )
+    const response = await this.callNode(
+      address,
+      'Login',
+      request,
+      timeoutMs,
+      connectTimeoutMs,
+    ).catch((error: unknown) => {
+      if (error instanceof NoResponse) throw new Unreachable(error.message)
+      const isBusy = error instanceof RingKvError && error.code === 'OVERLOADED'
+      throw isBusy ? new Unreachable(error.message, { cause: error }) : error
+    })
     this.token = response.token
     this.reloginAtMs = systemClock.monotonicMs() + response.lifeMs / 2
     return response

@@ -69,7 +69,10 @@ export async function getMany(
     )
   }
   const isOneSnapshot = anyReplica && options.at === undefined
-  const readInParts = async (group: readonly RequestedKey[], options: ReadOptions): Promise<number> => {
+  const readInParts = async (
+    group: readonly RequestedKey[],
+    options: ReadOptions,
+  ): Promise<number> => {
     let time = options
     let readAt = 0
     await inParts(group, async (part) => {

@@ -66,7 +66,9 @@ export async function readHistory(
   const versions = [...page.versions]
   // Responses are limited in size, so large values take several pages.
   while (!page.complete && page.versions.length > 0 && versions.length < limit) {
-    page = await fetchPage(versions.at(-1)!.timestamp - 1, limit - versions.length).catch(endOfHistory)
+    page = await fetchPage(versions.at(-1)!.timestamp - 1, limit - versions.length).catch(
+      endOfHistory,
+    )
     versions.push(...page.versions)
   }
   return { versions, complete: page.complete }

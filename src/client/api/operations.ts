@@ -198,7 +198,9 @@ export function encodeOperation(
 ): WireOperation {
   if (!Object.hasOwn(OPERATION_KEYS, operation.op)) {
     const known = Object.keys(OPERATION_KEYS).join(', ')
-    throw invalid(`the "op" of an operation must be one of ${known}, not ${describeValue(operation.op)}`)
+    throw invalid(
+      `the "op" of an operation must be one of ${known}, not ${describeValue(operation.op)}`,
+    )
   }
   OPERATION_KEYS[operation.op].require(operation)
   const key = toKey(operation.key)

@@ -124,7 +124,8 @@ export class SessionToken implements TokenSource {
       // A hung node must leave time for the others. A node that accepts the connection gets more
       // time, because password hashing is slow on a busy node.
       const shares = Math.min(addresses.length - index, SHARES_MAX)
-      const connectTimeoutMs = shares === 1 ? leftMs : Math.min(leftMs / shares, CONNECT_TIMEOUT_MS_MAX)
+      const connectTimeoutMs =
+        shares === 1 ? leftMs : Math.min(leftMs / shares, CONNECT_TIMEOUT_MS_MAX)
       const loginMs = leftMs / Math.min(shares, 2)
       try {
         const { token, lifeMs } = await this.connections.logIn(address, loginMs, connectTimeoutMs)

@@ -83,7 +83,8 @@ export class CallQueues {
       const { call, sinceMs } = queue.first
       const remainingMs = call.deadlineMs - nowMs
       const isLate = nowMs - sinceMs >= (call.deadlineMs - sinceMs) * QUEUE_TIME_SHARE
-      if (!call.finished && !isLate && !slot.window.hasCapacity(slot.outstanding, remainingMs)) return
+      if (!call.finished && !isLate && !slot.window.hasCapacity(slot.outstanding, remainingMs))
+        return
       this.dropFirst(slot, queue)
       if (call.finished) continue
       if (isLate) this.sink.reject(call, slot)

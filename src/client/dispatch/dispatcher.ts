@@ -15,7 +15,14 @@ import { keyBytes } from '../../base/ids.ts'
 import { OperationIds } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
-import { Call, HedgedAttempt, type CallInit, type CallOwner, type Header, type Attempt } from './call.ts'
+import {
+  Call,
+  HedgedAttempt,
+  type CallInit,
+  type CallOwner,
+  type Header,
+  type Attempt,
+} from './call.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import {
   closedError,
@@ -269,7 +276,8 @@ export class Dispatcher implements CallOwner {
   private onRejected(call: Call, error: RingKvError, by: string | undefined): void {
     const { header } = call
     if (error.retry === 'resolve' || error.code === 'INTERNAL') call.uncertain = true
-    const isInconclusive = call.uncertain && header !== undefined && NOT_FINAL_IF_UNCERTAIN.has(error.code)
+    const isInconclusive =
+      call.uncertain && header !== undefined && NOT_FINAL_IF_UNCERTAIN.has(error.code)
     if (error.retry === 'new-id' || (error.retry === 'no' && !isInconclusive)) {
       if (header !== undefined) this.ids.acknowledge(header.id)
       this.finish(call, error, undefined)
@@ -484,5 +492,9 @@ function deadlineError(call: Call, connectionFailures: readonly string[]): RingK
 }
 
 function tooBusy(node: string): RingKvError {
-  return rejectionError('OVERLOADED', `${node} has more requests than it can serve in time`, TOO_BUSY)
+  return rejectionError(
+    'OVERLOADED',
+    `${node} has more requests than it can serve in time`,
+    TOO_BUSY,
+  )
 }

@@ -52,7 +52,8 @@ export class RequestWindow {
   hasCapacity(outstanding: number, remainingMs: number): boolean {
     if (outstanding <= WINDOW_MIN) return true
     const mayWaitMs = Math.max(0, remainingMs - this.roundTripMs) * WAIT_SHARE
-    if (outstanding < this.outstandingMax && outstanding * this.msPerRequest <= mayWaitMs) return true
+    if (outstanding < this.outstandingMax && outstanding * this.msPerRequest <= mayWaitMs)
+      return true
     this.nextProbeMs = 0
     return false
   }

@@ -199,7 +199,9 @@ export class SessionPool {
         if (slot.state === 'idle' && slot.timer === undefined) this.dial(slot)
       }
       const others = this.deprioritized.filter(({ address }) => address !== avoid)
-      return others.find(({ address }) => address === preferred) ?? others[0] ?? this.deprioritized[0]
+      return (
+        others.find(({ address }) => address === preferred) ?? others[0] ?? this.deprioritized[0]
+      )
     }
     this.turn = (this.turn + 1) % open.length
     const slot = open[this.turn]!

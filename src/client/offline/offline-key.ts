@@ -202,7 +202,11 @@ export function rebased(
 ): OfflineKeyState {
   let state = freshKey(keyspace, key, read)
   for (const operation of operations) {
-    const again = { ...operation, date: date(greatestDot(state)), firstDate: firstDateOf(operation) }
+    const again = {
+      ...operation,
+      date: date(greatestDot(state)),
+      firstDate: firstDateOf(operation),
+    }
     state = edited(state, again, edit?.onConflict)
   }
   return state

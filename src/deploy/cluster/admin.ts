@@ -26,7 +26,8 @@ export async function withRetries<Result>(call: () => Promise<Result>): Promise<
     try {
       return await call()
     } catch (error) {
-      const isUnavailable = error instanceof RingKvError && ERROR_TABLE[error.code].exit === UNAVAILABLE
+      const isUnavailable =
+        error instanceof RingKvError && ERROR_TABLE[error.code].exit === UNAVAILABLE
       if (!isUnavailable || systemClock.monotonicMs() > giveUpAt) throw error
     }
     await pause(RETRY_INTERVAL_MS)

@@ -77,7 +77,11 @@ export function planDeploy(deployment: Deployment): Plan {
 }
 
 /** Plans the switch of all configurations to `join`. Run it once the cluster is available. */
-export function planJoinConfiguration(topology: Topology, hosts: readonly Host[], states: States): Plan {
+export function planJoinConfiguration(
+  topology: Topology,
+  hosts: readonly Host[],
+  states: States,
+): Plan {
   const steps = hosts.flatMap((host) =>
     host.nodes.flatMap((node) => {
       const state = stateOf(states, node)
@@ -107,7 +111,8 @@ function planConfiguration(deployment: Deployment): readonly Step[] {
       const state = stateOf(states, node)
       const startMode = startModeOf(deployment, state)
       const isSame =
-        state.config === configOf(topology, node, startMode) && state.unit === unitOf(topology, node)
+        state.config === configOf(topology, node, startMode) &&
+        state.unit === unitOf(topology, node)
       if (isSame) return []
       const needsRestart = isRunning(state) && differences(topology, node, state).length > 0
       return [configureStep(topology, host, node, startMode, needsRestart)]

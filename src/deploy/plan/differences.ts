@@ -30,7 +30,9 @@ export function differences(
   }
   const names = [...new Set([...Object.keys(now), ...Object.keys(wanted)])]
   return names
-    .filter((name) => !BOOTSTRAP_SETTINGS.includes(name) && !isDeepStrictEqual(now[name], wanted[name]))
+    .filter(
+      (name) => !BOOTSTRAP_SETTINGS.includes(name) && !isDeepStrictEqual(now[name], wanted[name]),
+    )
     .map((setting) => ({ setting, now: now[setting], wanted: wanted[setting] }))
 }
 

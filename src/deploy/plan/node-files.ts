@@ -25,7 +25,9 @@ export function configOf(topology: Topology, node: Node, startMode: StartMode): 
     clusterId: cluster.name,
     ...(startMode.how === 'bootstrap'
       ? {
-          nodeId: Number.parseInt(startMode.members.find((each) => each.endsWith(`=${node.address}`))!),
+          nodeId: Number.parseInt(
+            startMode.members.find((each) => each.endsWith(`=${node.address}`))!,
+          ),
           members: startMode.members,
           replicas: cluster.replicas,
           initialShards: cluster.shards,

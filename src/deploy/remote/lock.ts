@@ -157,7 +157,8 @@ export class HostLock {
       const { address } = hosts[index]!
       if (result.status === 'rejected') {
         failures.push(`${address}: ${(result.reason as Error).message}`)
-      } else if (result.value.startsWith('busy ')) busy ??= describeHolder(result.value.slice(5), address)
+      } else if (result.value.startsWith('busy '))
+        busy ??= describeHolder(result.value.slice(5), address)
     }
     return { busy, failures }
   }

@@ -24,7 +24,10 @@ export function expectCluster(metadata: Metadata, clusterId: string | undefined)
 }
 
 export function wrongCluster(actual: string, expected: string): RingKvError {
-  return rejectionError('WRONG_CLUSTER', `the node belongs to cluster ${actual}, not to ${expected}`)
+  return rejectionError(
+    'WRONG_CLUSTER',
+    `the node belongs to cluster ${actual}, not to ${expected}`,
+  )
 }
 
 /** The server-side check, for all services. */

@@ -62,7 +62,8 @@ export class Revocations {
 
   /** Revocation is permanent: adding an older list removes nothing. */
   add(certificates: readonly RevokedSerial[]): void {
-    if (this.revoked.add(certificates)) this.scheduler.after(CLOSE_DELAY_MS, () => this.closeRevoked())
+    if (this.revoked.add(certificates))
+      this.scheduler.after(CLOSE_DELAY_MS, () => this.closeRevoked())
   }
 
   private closeRevoked(): void {

@@ -177,9 +177,16 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       callback: sendUnaryData<wire.MeetResponse.$Properties>,
     ) => {
       const { clusterId, contacts } = call.request
-      const rejection = rejectMisdirected(options, { clusterId, to: 0 }, call.getPeer(), options.log)
+      const rejection = rejectMisdirected(
+        options,
+        { clusterId, to: 0 },
+        call.getPeer(),
+        options.log,
+      )
       if (rejection === undefined) {
-        callback(null, { contacts: encodeContacts(handlers.exchangeContacts(decodeContacts(contacts))) })
+        callback(null, {
+          contacts: encodeContacts(handlers.exchangeContacts(decodeContacts(contacts))),
+        })
       } else callback(rejection)
     },
     DigestRange: (

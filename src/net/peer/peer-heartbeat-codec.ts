@@ -6,7 +6,12 @@ import type { ReplicaId, ShardId } from '../../base/ids.ts'
 import { decodeHealthFlags } from './placement-codec.ts'
 import type { wire } from '../wire/protobuf.ts'
 import { MalformedMessage } from './raft-codec.ts'
-import type { ClockSample, HeartbeatColumns, LeaderAnnouncements, PeerHeartbeat } from './transport.ts'
+import type {
+  ClockSample,
+  HeartbeatColumns,
+  LeaderAnnouncements,
+  PeerHeartbeat,
+} from './transport.ts'
 
 const EMPTY: HeartbeatColumns = {
   shards: [],
@@ -21,7 +26,17 @@ const EMPTY: HeartbeatColumns = {
 }
 
 export function encodePeerHeartbeat(heartbeat: PeerHeartbeat): wire.RaftBeat.$Properties {
-  const { bootId, healthFlags, heartbeats, heartbeatResponses, announcements, clock, recoveryEpoch, pause, close } = heartbeat
+  const {
+    bootId,
+    healthFlags,
+    heartbeats,
+    heartbeatResponses,
+    announcements,
+    clock,
+    recoveryEpoch,
+    pause,
+    close,
+  } = heartbeat
   return {
     bootId,
     era: recoveryEpoch,
@@ -50,7 +65,9 @@ export function decodePeerHeartbeat(heartbeat: wire.RaftBeat.$Properties): PeerH
   }
 }
 
-function decodeClock(clock: wire.RaftClock.$Properties | null | undefined): ClockSample | undefined {
+function decodeClock(
+  clock: wire.RaftClock.$Properties | null | undefined,
+): ClockSample | undefined {
   if (clock === null || clock === undefined) return undefined
   return {
     wallMicros: clock.wallMicros ?? 0,
@@ -62,7 +79,11 @@ function decodeClock(clock: wire.RaftClock.$Properties | null | undefined): Cloc
   }
 }
 
-function encodeAnnouncements({ shards, terms, ...plain }: LeaderAnnouncements): wire.LeadershipNews.$Properties {
+function encodeAnnouncements({
+  shards,
+  terms,
+  ...plain
+}: LeaderAnnouncements): wire.LeadershipNews.$Properties {
   return { ...plain, shards: [...shards], terms: [...terms] }
 }
 

@@ -88,7 +88,9 @@ export function decodeStatusReportResponse(response: wire.HeartbeatResponse): St
   }
 }
 
-export function encodeStatusReportResponse(response: StatusReportResponse): wire.HeartbeatResponse.$Properties {
+export function encodeStatusReportResponse(
+  response: StatusReportResponse,
+): wire.HeartbeatResponse.$Properties {
   const { rejection, ...plain } = response
   return { ...plain, ...encodeRejection(rejection) }
 }
@@ -100,7 +102,10 @@ export function encodeRejection(rejection: NodeRejection | undefined): WireRejec
     : { refusal: rejection.message, refusalCode: ERROR_TABLE[rejection.error].wire }
 }
 
-export function decodeRejection({ refusal: rejection, refusalCode }: WireRejection): NodeRejection | undefined {
+export function decodeRejection({
+  refusal: rejection,
+  refusalCode,
+}: WireRejection): NodeRejection | undefined {
   if (refusalCode === 0) return undefined
   return { error: errorCodeOfWire(refusalCode), message: rejection }
 }
@@ -129,7 +134,9 @@ export function decodeMapUpdate(update: wire.MapUpdate): MapUpdate {
   }
 }
 
-export function encodePlacementResponse(response: PlacementResponse): wire.PlacementResponse.$Properties {
+export function encodePlacementResponse(
+  response: PlacementResponse,
+): wire.PlacementResponse.$Properties {
   return { reply: response.reply, notLeader: response.notLeader, leader: response.leader }
 }
 
@@ -195,7 +202,9 @@ export function decodeRange({ oldestVersion, newestVersion }: WireRange): Versio
   return rangeOf(oldestVersion ?? 0, newestVersion ?? 0)
 }
 
-export function decodeHealthFlags(flags: Pick<wire.RaftBeat.$Properties, keyof HealthFlags>): HealthFlags {
+export function decodeHealthFlags(
+  flags: Pick<wire.RaftBeat.$Properties, keyof HealthFlags>,
+): HealthFlags {
   return {
     stopping: flags.stopping ?? false,
     diskFull: flags.diskFull ?? false,

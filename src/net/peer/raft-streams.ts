@@ -179,7 +179,8 @@ export class RaftListener {
     this.recordBootId(frame.bootId)
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     if (frame.messages.length > 0) this.handlers.raft(this.peer, frame.messages.map(decodeRaft))
-    for (const heartbeat of frame.beats) this.handlers.peerHeartbeat(this.peer, decodePeerHeartbeat(heartbeat))
+    for (const heartbeat of frame.beats)
+      this.handlers.peerHeartbeat(this.peer, decodePeerHeartbeat(heartbeat))
   }
 
   private lost(): void {

@@ -396,7 +396,11 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.sendResponse(id, { error: encodeError(error) })
   }
 
-  private sendResponse(id: number, response: wire.Response.$Properties, request?: ClientRequest): void {
+  private sendResponse(
+    id: number,
+    response: wire.Response.$Properties,
+    request?: ClientRequest,
+  ): void {
     if (!this.connected) return
     response.id = id
     try {

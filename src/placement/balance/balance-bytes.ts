@@ -51,7 +51,12 @@ class ByteExchange {
   /** Each node's shards in ring order, as of the start of the pass. */
   private shardsOf: number[][] = []
 
-  constructor(layout: Layout, sizes: readonly number[], nodeBytes: Float64Array, shares: Float64Array) {
+  constructor(
+    layout: Layout,
+    sizes: readonly number[],
+    nodeBytes: Float64Array,
+    shares: Float64Array,
+  ) {
     this.layout = layout
     this.sizes = sizes
     this.nodeBytes = nodeBytes

@@ -108,7 +108,10 @@ export class FailureDomains {
     const limit = level === 0 ? Infinity : this.limits[level - 1]!
     if (level > this.domains.length) return shards
     const parts = this.groups(nodes, level)
-    const capacity = parts.reduce((sum, part) => sum + this.maxReplicasIn(part, level + 1, shards), 0)
+    const capacity = parts.reduce(
+      (sum, part) => sum + this.maxReplicasIn(part, level + 1, shards),
+      0,
+    )
     return Math.min(limit * shards, capacity)
   }
 
@@ -171,6 +174,9 @@ function waterFill(
     remaining -= full.reduce((sum, index) => sum + maxima[index]!, 0)
     open = open.filter((index) => !full.includes(index))
   }
-  assert(remaining < 1e-6 * Math.max(1, total), () => `no capacity for ${remaining} of ${total} replicas`)
+  assert(
+    remaining < 1e-6 * Math.max(1, total),
+    () => `no capacity for ${remaining} of ${total} replicas`,
+  )
   return shares
 }

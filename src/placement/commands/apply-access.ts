@@ -57,7 +57,11 @@ export function changeAccess(
 }
 
 /** Stores an encrypted packet for exactly as long as its invitation exists. */
-function updateEncryptedPackets(state: PlacementState, access: AccessRules, change: AccessChange): void {
+function updateEncryptedPackets(
+  state: PlacementState,
+  access: AccessRules,
+  change: AccessChange,
+): void {
   const hashes = new Set(access.invitations.map(({ secretHash }) => secretHash))
   const kept = state.sealed.filter(({ secretHash }) => hashes.has(secretHash))
   if (change.kind === 'invite') {
@@ -181,7 +185,9 @@ function addRole(rules: AccessRules, { name, grants }: Change<'add-role'>): Next
 function changeRole(rules: AccessRules, { name, grant, revoke }: Change<'change-role'>): Next {
   const known = rules.roles.find((role) => role.name === name)
   if (known === undefined) return unknownRole(name)
-  const missing = revoke.find((each) => !known.grants.some((has) => isSame(canonicalGrant(each), has)))
+  const missing = revoke.find(
+    (each) => !known.grants.some((has) => isSame(canonicalGrant(each), has)),
+  )
   if (missing !== undefined) {
     return reject('NOT_FOUND', `role "${name}" has no matching "${missing.right}" permission`)
   }

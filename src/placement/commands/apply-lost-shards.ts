@@ -21,7 +21,8 @@ export function abandonShard(state: PlacementState, command: Command<'give-up-sh
   const { at, shard, replica } = command
   const { view } = state
   const known = view.lostShard(shard)
-  if (known !== undefined && (known.isReplaced || known.replica === replica)) return lostShardOutcome(known)
+  if (known !== undefined && (known.isReplaced || known.replica === replica))
+    return lostShardOutcome(known)
   const descriptor = view.shards.byShard(shard)
   if (descriptor === undefined) return reject('NOT_FOUND', `there is no shard ${shard}`)
   const problem = majorityProblem(descriptor, (node) => view.node(node))

@@ -19,9 +19,7 @@ const WINDOWS_MAX = 64
 export function setMaintenance(state: PlacementState, command: SetMaintenance): Outcome {
   const { at, forMs } = command
   const labels = sorted(command.labels)
-  const others = activeMaintenance(state, at).filter(
-    (window) => !sameLabels(window.labels, labels),
-  )
+  const others = activeMaintenance(state, at).filter((window) => !sameLabels(window.labels, labels))
   if (forMs === 0) {
     state.maintenance = Object.keys(labels).length === 0 ? [] : others
     return DONE

@@ -4,7 +4,13 @@
  */
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from './command.ts'
-import { PROTECTION_MS_MAX, PROTECTED_TIMESTAMPS_MAX, ttlProblem, purposeProblem, type ProtectedTimestamp } from '../state/protected-timestamps.ts'
+import {
+  PROTECTION_MS_MAX,
+  PROTECTED_TIMESTAMPS_MAX,
+  ttlProblem,
+  purposeProblem,
+  type ProtectedTimestamp,
+} from '../state/protected-timestamps.ts'
 import type { Outcome, PlacementState } from '../state/placement-state.ts'
 import { DONE, reject } from '../state/placement-state.ts'
 
@@ -52,7 +58,10 @@ export function protectTimestamp(state: PlacementState, command: Command<'take-h
   return { reply: { kind: 'hold', hold: record }, changes: { holds: [...active, record] } }
 }
 
-export function renewProtectedTimestamp(state: PlacementState, command: Command<'renew-hold'>): Outcome {
+export function renewProtectedTimestamp(
+  state: PlacementState,
+  command: Command<'renew-hold'>,
+): Outcome {
   const { at, hold: id, lifeMs: ttlMs } = command
   const problem = ttlProblem(ttlMs)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
@@ -72,9 +81,14 @@ export function renewProtectedTimestamp(state: PlacementState, command: Command<
 }
 
 /** Idempotent: releasing a record that no longer exists succeeds. */
-export function releaseProtectedTimestamp(state: PlacementState, command: Command<'release-hold'>): Outcome {
+export function releaseProtectedTimestamp(
+  state: PlacementState,
+  command: Command<'release-hold'>,
+): Outcome {
   const remaining = unexpired(state, command.at).filter(({ id }) => id !== command.hold)
-  return remaining.length === state.view.protectedTimestamps.length ? DONE : { ...DONE, changes: { holds: remaining } }
+  return remaining.length === state.view.protectedTimestamps.length
+    ? DONE
+    : { ...DONE, changes: { holds: remaining } }
 }
 
 function unexpired({ view }: PlacementState, at: Timestamp): readonly ProtectedTimestamp[] {

@@ -9,8 +9,19 @@ import type { PlacementCommand } from './command.ts'
 import { groupSize } from '../state/group-size.ts'
 import { countsAsLive, votersWanted } from '../state/live-voters.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
-import type { Operator, OperatorAction, OperatorReason, OperatorRequest } from '../state/operator.ts'
-import { advanceOperator, cancelOperator, isPreemptedBy, mayCancel, requestProblem } from '../state/operator.ts'
+import type {
+  Operator,
+  OperatorAction,
+  OperatorReason,
+  OperatorRequest,
+} from '../state/operator.ts'
+import {
+  advanceOperator,
+  cancelOperator,
+  isPreemptedBy,
+  mayCancel,
+  requestProblem,
+} from '../state/operator.ts'
 import type { Outcome, PlacementState } from '../state/placement-state.ts'
 import { reject } from '../state/placement-state.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
@@ -89,7 +100,8 @@ export function addOperator(state: PlacementState, command: Command<'operator-ad
     }
   }
   const problem =
-    requestProblem(request, descriptor) ?? underReplicationProblem(state, descriptor, request, reason)
+    requestProblem(request, descriptor) ??
+    underReplicationProblem(state, descriptor, request, reason)
   if (problem !== undefined) return reject('CONFLICT', problem)
   if (running !== undefined) {
     const why = STORED_NOTES.preemptedBy(state.next.operator)
@@ -178,7 +190,8 @@ function reportProblem(state: PlacementState, descriptor: Descriptor): string | 
   if (shard < 1 || shard >= state.next.shard) return `shard id ${shard} was never allocated`
   const unregistered = replicas.find(({ node }) => state.view.node(node) === undefined)
   return (
-    unregistered && `shard ${shard} has a replica on node ${unregistered.node}, which is not registered`
+    unregistered &&
+    `shard ${shard} has a replica on node ${unregistered.node}, which is not registered`
   )
 }
 

@@ -54,7 +54,9 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
     const note = STORED_NOTES.alreadyRemoved(node)
     return storeTask(state, { ...task, state: 'done', note, endedAt: at })
   }
-  const conflicting = running.find((other) => 'node' in other.request && other.request.node === node)
+  const conflicting = running.find(
+    (other) => 'node' in other.request && other.request.node === node,
+  )
   if (conflicting !== undefined) {
     return reject(
       'ALREADY_EXISTS',

@@ -69,10 +69,14 @@ export function versionOutlook(
   const known = release.supported.newest
   const goal = Math.max(current, known, ...blockers.map((blocker) => newest(blocker.speaks)))
   const supported = Math.min(known, ...blockers.map((blocker) => newest(blocker.speaks)))
-  const isSupported = blockers.every((blocker) => blocker.speaks && supportsVersion(blocker.speaks, supported))
+  const isSupported = blockers.every(
+    (blocker) => blocker.speaks && supportsVersion(blocker.speaks, supported),
+  )
   return {
     reachable: isSupported && nodes.length > 0 ? Math.max(current, supported) : current,
-    blockers: blockers.filter((blocker) => blocker.speaks === undefined || blocker.speaks.newest < goal),
+    blockers: blockers.filter(
+      (blocker) => blocker.speaks === undefined || blocker.speaks.newest < goal,
+    ),
   }
 }
 

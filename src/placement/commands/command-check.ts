@@ -187,7 +187,9 @@ function bootstrapProblem(
 
 function livenessProblem({ from, to }: { from: unknown; to: unknown }): string | undefined {
   const isKnown = isNodeLiveness(from) && isNodeLiveness(to)
-  return isKnown ? undefined : `invalid liveness transition from ${describeValue(from)} to ${describeValue(to)}`
+  return isKnown
+    ? undefined
+    : `invalid liveness transition from ${describeValue(from)} to ${describeValue(to)}`
 }
 
 function intentProblem(to: unknown): string | undefined {

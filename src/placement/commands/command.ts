@@ -22,7 +22,12 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Keyspace, KeyspaceSpec } from '../state/keyspaces.ts'
 import type { LostShard } from '../state/lost-shards.ts'
 import type { NodeBoot, NodeIntent, NodeLiveness, NodeProfile, NodeRecord } from '../state/nodes.ts'
-import type { Operator, OperatorReason, OperatorReport, OperatorRequest } from '../state/operator.ts'
+import type {
+  Operator,
+  OperatorReason,
+  OperatorReport,
+  OperatorRequest,
+} from '../state/operator.ts'
 import type { Settings } from '../state/settings.ts'
 import type { Task, TaskRequest, TaskState } from '../state/task.ts'
 
@@ -280,7 +285,10 @@ export function encodeCommand(command: PlacementCommand): Buffer {
  * @throws FatalError `format-unsupported` if the format version or command kind is unknown
  * @throws MalformedBytes if the bytes were not written by `encodeCommand`
  */
-export function decodeCommand(bytes: Uint8Array, newest = RELEASE.supported.newest): PlacementCommand {
+export function decodeCommand(
+  bytes: Uint8Array,
+  newest = RELEASE.supported.newest,
+): PlacementCommand {
   const { version, command: stored } = parseRecord(bytes, 'placement command')
   if (version !== 1) requireVersion('placement command', version, COMMAND_VERSION)
   if (!isRecord(stored)) throw new MalformedBytes('placement command has no body')

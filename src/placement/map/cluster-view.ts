@@ -161,7 +161,8 @@ export class ClusterView {
     if (delta.version <= this.currentVersion) return true
     if (delta.full) this.clear()
     // Settings stored by an older release lack the newer fields.
-    if (delta.settings !== undefined) this.currentSettings = { ...DEFAULT_SETTINGS, ...delta.settings }
+    if (delta.settings !== undefined)
+      this.currentSettings = { ...DEFAULT_SETTINGS, ...delta.settings }
     if (delta.holds !== undefined) this.currentProtectedTimestamps = delta.holds
     if (delta.placement !== undefined) this.currentPlacement = delta.placement
     if (delta.lostShards !== undefined) this.loseShards(delta.lostShards)

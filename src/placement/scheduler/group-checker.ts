@@ -60,7 +60,11 @@ export function groupChange(
     const staying = present.filter((node) => node !== leaving?.node)
     const loads = new Int32Array(hosts.list.length)
     const policy = { strict: reason === 'domains', preferWaiting: false }
-    const target = new TargetSelector(hosts, loads, 1, size, () => true).choose(staying, present, policy)
+    const target = new TargetSelector(hosts, loads, 1, size, () => true).choose(
+      staying,
+      present,
+      policy,
+    )
     if (target.kind === 'node') {
       return { reason, request: { kind: 'replace', add: target.node, remove } }
     }

@@ -50,7 +50,9 @@ export interface LeadersInput {
 /** The nodes that are eligible to lead. */
 function ableToLead(hosts: ReplicaHosts, { nodes }: Observations): ReplicaHosts['list'] {
   return hosts.list.filter(({ id }) => {
-    return hosts.indexOf(id) !== undefined && hosts.isLive(id) && nodes.get(id)?.shouldNotLead !== true
+    return (
+      hosts.indexOf(id) !== undefined && hosts.isLive(id) && nodes.get(id)?.shouldNotLead !== true
+    )
   })
 }
 

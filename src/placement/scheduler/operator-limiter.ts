@@ -17,7 +17,10 @@ export interface OperatorLimits {
   readonly operators: number
 }
 
-export const DEFAULT_OPERATOR_LIMITS: OperatorLimits = Object.freeze({ snapshotsPerNode: 2, operators: 128 })
+export const DEFAULT_OPERATOR_LIMITS: OperatorLimits = Object.freeze({
+  snapshotsPerNode: 2,
+  operators: 128,
+})
 
 export class OperatorLimiter {
   private readonly limits: OperatorLimits
@@ -26,7 +29,11 @@ export class OperatorLimiter {
   private readonly outgoing = new Map<NodeId, number>()
   private running = 0
 
-  constructor(limits: OperatorLimits, operators: Iterable<Operator>, shards: Observations['shards']) {
+  constructor(
+    limits: OperatorLimits,
+    operators: Iterable<Operator>,
+    shards: Observations['shards'],
+  ) {
     this.limits = limits
     this.shards = shards
     for (const operator of operators) {

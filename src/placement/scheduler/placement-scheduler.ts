@@ -135,7 +135,10 @@ export class PlacementScheduler {
     if (view.settings.balance === 1) {
       const version = view.version
       const observed = observations.shards
-      this.balancer.replanIfDue({ shards, running, hosts, replicas, observed, version, now }, isIdle)
+      this.balancer.replanIfDue(
+        { shards, running, hosts, replicas, observed, version, now },
+        isIdle,
+      )
       this.balancer.retain(this.balancer.moves.filter((move) => scheduleMove(round, move, shards)))
     }
     this.splitChecker.propose(round, observations, this.options.splits)

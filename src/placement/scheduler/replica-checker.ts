@@ -48,7 +48,11 @@ export function neededFix(
   const voters = descriptor.replicas.filter(({ role }) => role === 'voter')
   const isLost = ({ node }: ReplicaPlace): boolean => hosts.hasLost(node)
   const isBroken = ({ replica }: ReplicaPlace): boolean => broken.includes(replica)
-  const fix = (reason: ReplicaFix['reason'], leaving: ReplicaPlace | undefined, adds: boolean): ReplicaFix => {
+  const fix = (
+    reason: ReplicaFix['reason'],
+    leaving: ReplicaPlace | undefined,
+    adds: boolean,
+  ): ReplicaFix => {
     const live = voters.filter(({ node }) => hosts.isLive(node))
     const staying = voters.filter((place) => place !== leaving)
     const available = staying.filter((place) => live.includes(place))

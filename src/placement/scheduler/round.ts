@@ -67,7 +67,10 @@ export class Round {
     if (this.claimed.has(shard)) return false
     this.claimed.add(shard)
     const running = this.context.running.get(shard)
-    if (running !== undefined && !isPreemptedBy(running, reason, this.context.shards.byShard(shard))) {
+    if (
+      running !== undefined &&
+      !isPreemptedBy(running, reason, this.context.shards.byShard(shard))
+    ) {
       const own = waitingFor(running)
       if (running.reason === reason) this.wait(reason, shard, own.code, own.detail)
       else this.wait(reason, shard, 'SHARD_BUSY', `${running.id}`)
@@ -109,7 +112,8 @@ export class Round {
     if (obstacle !== undefined && reason === 'balance') return false
     if (!this.claim(reason, shard)) return true
     if (obstacle !== undefined) this.wait(reason, shard, obstacle.code, obstacle.detail)
-    else if (!limiter.mayReceive(to) || !limiter.maySend(shard)) this.wait(reason, shard, 'THROTTLED')
+    else if (!limiter.mayReceive(to) || !limiter.maySend(shard))
+      this.wait(reason, shard, 'THROTTLED')
     else this.propose(reason, shard, { kind: 'replace', add: to, remove: leaving?.replica ?? 0 })
     return true
   }

@@ -36,7 +36,11 @@ export function scanShards(
       if (hostIndex < 0) isPlain = false
       else loads[hostIndex]!++
     }
-    if (!isPlain || isCrowded(hosts, hostIndexes) || hasBrokenReplica(broken, shards.shardAt(slot))) {
+    if (
+      !isPlain ||
+      isCrowded(hosts, hostIndexes) ||
+      hasBrokenReplica(broken, shards.shardAt(slot))
+    ) {
       candidates.push(shards.descriptorAt(slot))
     }
   }

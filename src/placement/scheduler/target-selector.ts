@@ -112,7 +112,8 @@ export class TargetSelector {
     const leaving = descriptor.replicas.find(({ replica }) => replica === action.remove)
     const index = leaving && this.hosts.indexOf(leaving.node)
     if (index !== undefined) this.loads[index]!--
-    if (action.add !== 0 && replicaOn(descriptor, action.add) === undefined) this.reserve(action.add)
+    if (action.add !== 0 && replicaOn(descriptor, action.add) === undefined)
+      this.reserve(action.add)
   }
 
   /** Counts a replica that is about to be added to the node. */

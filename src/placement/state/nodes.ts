@@ -94,7 +94,10 @@ export function mayHoldReplicas({
 }
 
 /** Whether a leader eviction is in effect on the node. */
-export function isEvictingLeaders({ restsUntil }: Pick<NodeRecord, 'restsUntil'>, now: number): boolean {
+export function isEvictingLeaders(
+  { restsUntil }: Pick<NodeRecord, 'restsUntil'>,
+  now: number,
+): boolean {
   return restsUntil !== undefined && restsUntil > now
 }
 

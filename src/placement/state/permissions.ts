@@ -55,7 +55,8 @@ export class UserPermissions {
 
   coversKey(permission: KeyPermission, keyspace: string, key: Uint8Array): boolean {
     if (this.isRoot) return true
-    for (const { start } of this.prefixes(permission, keyspace)) if (startsWith(key, start)) return true
+    for (const { start } of this.prefixes(permission, keyspace))
+      if (startsWith(key, start)) return true
     return false
   }
 
@@ -65,7 +66,12 @@ export class UserPermissions {
   }
 
   /** Whether the permission covers all of [`start`, `end`). An empty `end` is unbounded. */
-  coversRange(permission: KeyPermission, keyspace: string, start: Uint8Array, end: Uint8Array): boolean {
+  coversRange(
+    permission: KeyPermission,
+    keyspace: string,
+    start: Uint8Array,
+    end: Uint8Array,
+  ): boolean {
     if (this.isRoot) return true
     for (const prefix of this.prefixes(permission, keyspace)) {
       if (startsWith(start, prefix.start) && isWithin(end, prefix.end)) return true

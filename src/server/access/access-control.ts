@@ -88,7 +88,8 @@ export class AccessControl {
   readonly identify: Identify = (credentials: CallerCredentials): Identity => {
     const { certificate, untilMs, token, certificateId } = credentials
     if (token !== '') return this.bearer(token)
-    if (this.isRevoked(certificateId)) return unauthenticated(new RingKvError('UNAUTHENTICATED', REVOKED))
+    if (this.isRevoked(certificateId))
+      return unauthenticated(new RingKvError('UNAUTHENTICATED', REVOKED))
     if (certificate !== undefined && untilMs > this.options.nowMs()) {
       return { user: certificate, untilMs, certificateId, since: undefined, problem: undefined }
     }
@@ -106,7 +107,8 @@ export class AccessControl {
    */
   authorizerFor(identity: Identity | undefined): Authorizer {
     const authorizer = this.byUser.get(identity?.user ?? '')
-    if (authorizer === undefined || !this.isCurrent(identity!, authorizer)) throw this.authenticationError(identity)
+    if (authorizer === undefined || !this.isCurrent(identity!, authorizer))
+      throw this.authenticationError(identity)
     if (identity!.untilMs <= this.options.nowMs()) {
       throw new RingKvError('UNAUTHENTICATED', 'your credentials have expired: connect again')
     }
@@ -271,7 +273,8 @@ export class AccessControl {
     }
     const changed = new Set<string>()
     for (const [name, { permissions }] of before) {
-      if (this.byUser.get(name)?.permissions.fingerprint !== permissions.fingerprint) changed.add(name)
+      if (this.byUser.get(name)?.permissions.fingerprint !== permissions.fingerprint)
+        changed.add(name)
     }
     if (changed.size > 0) this.options.changed(changed)
   }

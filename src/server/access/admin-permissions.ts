@@ -20,9 +20,18 @@ interface Rule<Request> {
   readonly changes: boolean
 }
 
-const observeRule = { check: (authorizer: Authorizer) => authorizer.cluster('observe'), changes: false }
-const operateRule = { check: (authorizer: Authorizer) => authorizer.cluster('operate'), changes: true }
-const securityRule = { check: (authorizer: Authorizer) => authorizer.cluster('security'), changes: true }
+const observeRule = {
+  check: (authorizer: Authorizer) => authorizer.cluster('observe'),
+  changes: false,
+}
+const operateRule = {
+  check: (authorizer: Authorizer) => authorizer.cluster('operate'),
+  changes: true,
+}
+const securityRule = {
+  check: (authorizer: Authorizer) => authorizer.cluster('security'),
+  changes: true,
+}
 const keyspaceRule = {
   check: (authorizer: Authorizer, { name }: { readonly name: string }) => authorizer.keyspace(name),
   changes: true,
@@ -33,7 +42,9 @@ const protectedTimestampRule = {
     // A protected timestamp that no longer exists has no keyspace. The handler then changes
     // nothing.
     if (record === undefined && authorizer.permissions.coversSome('admin')) return
-    authorizer.keyspace(record === undefined ? '' : view.keyspace(keyspaceId(record.keyspace))?.name)
+    authorizer.keyspace(
+      record === undefined ? '' : view.keyspace(keyspaceId(record.keyspace))?.name,
+    )
   },
   changes: true,
 }
@@ -88,7 +99,8 @@ export const ADMIN_PERMISSIONS: { readonly [Name in keyof Service]: Rule<Request
   SetPassword: {
     // The handler verifies the old password.
     check: (authorizer, { name, oldPassword }) => {
-      if (oldPassword === '' || name !== authorizer.permissions.user.name) authorizer.cluster('security')
+      if (oldPassword === '' || name !== authorizer.permissions.user.name)
+        authorizer.cluster('security')
     },
     changes: true,
   },

@@ -8,7 +8,11 @@ import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { truncated } from '../../base/text.ts'
 import { bytesOf } from '../../net/wire/request-context.ts'
 import { endOfPrefix } from '../../net/wire/read-codec.ts'
-import { EVERY_KEYSPACE, type ClusterPermission, type KeyPermission } from '../../placement/state/access.ts'
+import {
+  EVERY_KEYSPACE,
+  type ClusterPermission,
+  type KeyPermission,
+} from '../../placement/state/access.ts'
 import type { UserPermissions } from '../../placement/state/permissions.ts'
 
 type Bytes = Uint8Array | null | undefined
@@ -41,7 +45,10 @@ export class Authorizer {
   key(permission: KeyPermission, keyspace: Name, key: Bytes): void {
     const name = keyspace || DEFAULT_KEYSPACE
     if (this.permissions.coversKey(permission, name, bytesOf(key))) return
-    throw this.permissionDenied(permission, `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`)
+    throw this.permissionDenied(
+      permission,
+      `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`,
+    )
   }
 
   /** Requires either the read or the write permission on the key. */
@@ -67,7 +74,10 @@ export class Authorizer {
     const isPlain = from.length === 0 && to.length === 0
     const end = isPlain ? Buffer.from(endOfPrefix(keyOfBytes(prefix)), 'latin1') : NO_BYTES
     if (this.permissions.coversRange(permission, name, isPlain ? prefix : NO_BYTES, end)) return
-    throw this.permissionDenied(permission, `the keys ${shownKey(prefix)}… of keyspace "${shown(name)}"`)
+    throw this.permissionDenied(
+      permission,
+      `the keys ${shownKey(prefix)}… of keyspace "${shown(name)}"`,
+    )
   }
 
   /** Whether the user has the `admin` permission on the keyspace; empty = on all of them. */
@@ -83,7 +93,10 @@ export class Authorizer {
     throw this.permissionDenied('admin', which)
   }
 
-  private permissionDenied(permission: KeyPermission | ClusterPermission, what: string): RingKvError {
+  private permissionDenied(
+    permission: KeyPermission | ClusterPermission,
+    what: string,
+  ): RingKvError {
     const { name } = this.permissions.user
     return rejectionError(
       'PERMISSION_DENIED',

@@ -85,5 +85,6 @@ function checkOperation(authorizer: Authorizer, operation: wire.Operation.$Prope
   if (put) overwrite(authorizer, put)
   if (operation.delete) overwrite(authorizer, operation.delete)
   if (get) readKey(authorizer, get)
-  for (const each of [increment, listAppend, listPrepend, listRemove]) if (each) edit(authorizer, each)
+  for (const each of [increment, listAppend, listPrepend, listRemove])
+    if (each) edit(authorizer, each)
 }

@@ -3,7 +3,11 @@
  * revocations.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { accessChangeProblem, type AccessChange, type AccessRules } from '../../placement/state/access.ts'
+import {
+  accessChangeProblem,
+  type AccessChange,
+  type AccessRules,
+} from '../../placement/state/access.ts'
 import type { PlacementReply } from '../../placement/commands/command.ts'
 import { isAdmissionChange } from '../../placement/state/invitations.ts'
 import type { Node } from '../node/node.ts'

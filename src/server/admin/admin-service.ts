@@ -18,7 +18,12 @@ import { adoptClock, aheadOf, clockOf, wrongClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
 import { clusterProblems } from './cluster-problems.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
-import { listProtectedTimestamps, releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './protected-timestamps.ts'
+import {
+  listProtectedTimestamps,
+  releaseProtectedTimestamp,
+  renewProtectedTimestamp,
+  protectTimestamp,
+} from './protected-timestamps.ts'
 import { Invitations } from './invitations.ts'
 import {
   alterKeyspace,
@@ -86,7 +91,8 @@ export function adminService(
       options,
       node,
       async (request: In) => {
-        if (!isBootstrapped()) await node.membership.placement.waitForMap(isBootstrapped, BOOTSTRAP_WAIT_MS)
+        if (!isBootstrapped())
+          await node.membership.placement.waitForMap(isBootstrapped, BOOTSTRAP_WAIT_MS)
         return await handle(request)
       },
       true,
@@ -124,7 +130,9 @@ export function adminService(
     DropKeyspace: changes((request: wire.DropKeyspaceRequest) => dropKeyspace(node, request)),
     TakeHold: changes((request: wire.TakeHoldRequest) => protectTimestamp(node, request)),
     RenewHold: changes((request: wire.RenewHoldRequest) => renewProtectedTimestamp(node, request)),
-    ReleaseHold: changes((request: wire.ReleaseHoldRequest) => releaseProtectedTimestamp(node, request)),
+    ReleaseHold: changes((request: wire.ReleaseHoldRequest) =>
+      releaseProtectedTimestamp(node, request),
+    ),
     ListHolds: reads(() => ({ holds: listProtectedTimestamps(node) })),
     ShowVersion: reads(() => showVersion(node)),
     FinalizeVersion: changes((request: wire.FinalizeVersionRequest) =>

@@ -35,7 +35,8 @@ export function aheadOf(node: Node): {
 } {
   const furthest = node.stats.logsAhead()
   const tolerated = 2 * node.cluster.limits.clockMaxAheadMicros + READ_BOUND_LEAD_MICROS
-  if (furthest === undefined || furthest.aheadMicros <= tolerated) return { shardAhead: 0, shardAheadMs: 0 }
+  if (furthest === undefined || furthest.aheadMicros <= tolerated)
+    return { shardAhead: 0, shardAheadMs: 0 }
   return { shardAhead: furthest.shard, shardAheadMs: inMs(furthest.aheadMicros) }
 }
 

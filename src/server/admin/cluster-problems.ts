@@ -35,7 +35,12 @@ export interface LocalStatus {
   readonly reports: ClusterReports
 }
 
-export function clusterProblems({ self, rejection, knowsMap, reports }: LocalStatus): ClusterProblem[] {
+export function clusterProblems({
+  self,
+  rejection,
+  knowsMap,
+  reports,
+}: LocalStatus): ClusterProblem[] {
   const problems: ClusterProblem[] = []
   const add = (kind: ProblemKind, node: NodeId | 0, text: string): void => {
     problems.push({ kind, node, text })

@@ -3,7 +3,11 @@ import { RingKvError } from '../../base/errors.ts'
 import { FIRST_VERSION } from '../../base/release.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
-import { versionCommand, versionOutlook, type BlockingNode } from '../../placement/commands/cluster-version.ts'
+import {
+  versionCommand,
+  versionOutlook,
+  type BlockingNode,
+} from '../../placement/commands/cluster-version.ts'
 import type { Node } from '../node/node.ts'
 import { proposeWithRetry } from './propose.ts'
 

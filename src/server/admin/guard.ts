@@ -66,7 +66,9 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
       const { name: kind, message } = problem
       callback({ ...statusOfError(encodeError(problem)), name: kind, message })
     }
-    const problem = access.isSecure ? authorizationError(node, name, identity, call.request) : undefined
+    const problem = access.isSecure
+      ? authorizationError(node, name, identity, call.request)
+      : undefined
     if (problem !== undefined) {
       const { code, message: reason } = problem
       access.denials.notify({ user, address: call.getPeer(), action: name, code, reason })

@@ -6,7 +6,11 @@ import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
 import { textPrefix } from '../../base/text.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { INVITATION_MS_MAX, redemptionProblem, type Invitation } from '../../placement/state/invitations.ts'
+import {
+  INVITATION_MS_MAX,
+  redemptionProblem,
+  type Invitation,
+} from '../../placement/state/invitations.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { callerOf } from './guard.ts'

@@ -39,7 +39,9 @@ export async function showKeyspace(
   if (keyspace === undefined) throw unknownKeyspace(node.cluster, name)
   const reports = await node.membership.placement.reports()
   const shards = reports.shards.flatMap(({ shard, usage }) =>
-    usage.filter((use) => use.keyspace === keyspace.id).map((use) => ({ shard, ...clampedUsage(use) })),
+    usage
+      .filter((use) => use.keyspace === keyspace.id)
+      .map((use) => ({ shard, ...clampedUsage(use) })),
   )
   shards.sort((a, b) => a.shard - b.shard)
   const written = reports.growth.find((each) => each.keyspace === keyspace.id)

@@ -52,7 +52,12 @@ export async function drainNode(
   const planned = planOf(moves, input)
   if (plan) return planned
   if (lost && liveness !== 'down') {
-    const markDown = { kind: 'set-node-liveness', node: target, from: liveness, to: 'down' } as const
+    const markDown = {
+      kind: 'set-node-liveness',
+      node: target,
+      from: liveness,
+      to: 'down',
+    } as const
     await proposeWithRetry(node, markDown)
   }
   const at = node.clock.now()
@@ -135,7 +140,11 @@ export async function checkRemoval(
 }
 
 /** Rejects a drain that could never finish. */
-function checkDrainable(target: NodeId, descriptors: readonly Descriptor[], input: RemovalInput): void {
+function checkDrainable(
+  target: NodeId,
+  descriptors: readonly Descriptor[],
+  input: RemovalInput,
+): void {
   const problems = [...withoutMajority(descriptors, input), ...drainProblems([target], input)]
   if (problems.length === 0) return
   const what = `node ${target} cannot be drained: ${problemsText(problems)}`
@@ -143,7 +152,10 @@ function checkDrainable(target: NodeId, descriptors: readonly Descriptor[], inpu
 }
 
 /** The shards that currently lack the quorum for a membership change. */
-function withoutMajority(descriptors: readonly Descriptor[], { view }: RemovalInput): RemovalProblem[] {
+function withoutMajority(
+  descriptors: readonly Descriptor[],
+  { view }: RemovalInput,
+): RemovalProblem[] {
   return descriptors
     .filter(({ replicas }) => {
       const voters = replicas.filter(({ role }) => isVoting(role))
@@ -158,5 +170,8 @@ function waitForIntent(
   target: NodeId,
   isWanted: (intent: NodeIntent) => boolean,
 ): Promise<void> {
-  return placement.waitForMap(() => isWanted(cluster.view.node(target)!.intent), PROPAGATION_TIMEOUT_MS)
+  return placement.waitForMap(
+    () => isWanted(cluster.view.node(target)!.intent),
+    PROPAGATION_TIMEOUT_MS,
+  )
 }

@@ -2,7 +2,11 @@
  * Proposes administrators' commands to the placement group, with retries across leader elections.
  */
 import { RingKvError } from '../../base/errors.ts'
-import type { PlacementCommand, PlacementRejection, PlacementReply } from '../../placement/commands/command.ts'
+import type {
+  PlacementCommand,
+  PlacementRejection,
+  PlacementReply,
+} from '../../placement/commands/command.ts'
 import type { Task } from '../../placement/state/task.ts'
 import type { Node } from '../node/node.ts'
 

@@ -44,7 +44,10 @@ export async function recoverShard(
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   if (reply.kind !== 'lost-shard')
     throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
-  await node.membership.placement.waitForMap(() => view.lostShard(shard) !== undefined, PROPAGATION_TIMEOUT_MS)
+  await node.membership.placement.waitForMap(
+    () => view.lostShard(shard) !== undefined,
+    PROPAGATION_TIMEOUT_MS,
+  )
   return { ...found, ...stateOf(reply.lost) }
 }
 

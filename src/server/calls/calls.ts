@@ -27,7 +27,8 @@ export interface CallRejection {
   readonly retryAfterMs: number
 }
 
-export type CommandOutcome = { readonly kind: 'reply'; readonly reply: CommandReply } | CallRejection
+export type CommandOutcome =
+  { readonly kind: 'reply'; readonly reply: CommandReply } | CallRejection
 export type ReadOutcome = { readonly kind: 'read'; readonly reply: ReadReply } | CallRejection
 
 /** A command submitted to the local leader. */
@@ -59,7 +60,11 @@ export interface ReadCall {
  * Creates a call for a command that the shard leader proposes on its own behalf.
  * @param onDone called when the command has been applied or rejected
  */
-export function internalCall(command: Command, rangeEpoch: number, onDone: () => void): CommandCall {
+export function internalCall(
+  command: Command,
+  rangeEpoch: number,
+  onDone: () => void,
+): CommandCall {
   return {
     command,
     bytes: encodeCommand(command),
@@ -70,7 +75,11 @@ export function internalCall(command: Command, rangeEpoch: number, onDone: () =>
   }
 }
 
-export function rejected(code: ErrorCode, message: string, extra: Partial<CallRejection> = {}): CallRejection {
+export function rejected(
+  code: ErrorCode,
+  message: string,
+  extra: Partial<CallRejection> = {},
+): CallRejection {
   return {
     kind: 'refused',
     code,

@@ -43,7 +43,10 @@ export class CommitBacklog {
   /** Records that `count` commands were applied or rejected. */
   remove(count: number): void {
     this.completed += count
-    assert(this.completed <= this.added, 'more commands were removed from the backlog than were added')
+    assert(
+      this.completed <= this.added,
+      'more commands were removed from the backlog than were added',
+    )
     if (this.waiters.size === 0) return
     for (const waiter of this.waiters) {
       if (waiter.resumeAt > this.completed) return

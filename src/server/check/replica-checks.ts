@@ -97,7 +97,9 @@ export class ReplicaChecks {
   /** The differences known to this node, for the placement group and administrators. */
   alarms(): ReplicaAlarm[] {
     return [...this.failedChecks.values()].flatMap((check) => {
-      return alarmsOf(check.report).filter(({ node }) => node === 0 || this.hasSameReplica(check, node))
+      return alarmsOf(check.report).filter(
+        ({ node }) => node === 0 || this.hasSameReplica(check, node),
+      )
     })
   }
 
@@ -213,7 +215,11 @@ function alarmsOf({ shard, differences }: CheckReport): ReplicaAlarm[] {
   const alarms: ReplicaAlarm[] = []
   for (const node of new Set(differences.flatMap(({ nodes }) => nodes))) {
     const [first, ...others] = differences.filter(({ nodes }) => nodes.includes(node))
-    alarms.push({ shard, node, text: describeDifference(shard, { ...first!, nodes: [node] }, others.length) })
+    alarms.push({
+      shard,
+      node,
+      text: describeDifference(shard, { ...first!, nodes: [node] }, others.length),
+    })
   }
   const [first, ...others] = differences.filter(({ nodes }) => nodes.length === 0)
   if (first !== undefined)
@@ -224,7 +230,10 @@ function alarmsOf({ shard, differences }: CheckReport): ReplicaAlarm[] {
 /** @param others the number of additional ranges that differ in the same way */
 function describeDifference(shard: ShardId, difference: ReplicaDifference, others: number): string {
   const { first, last, nodes, keyspace } = difference
-  const keys = first === last ? `at key ${quotedKey(first)}` : `from key ${quotedKey(first)} to ${quotedKey(last)}`
+  const keys =
+    first === last
+      ? `at key ${quotedKey(first)}`
+      : `from key ${quotedKey(first)} to ${quotedKey(last)}`
   const more = others === 0 ? '' : ` and in ${others} more ${others === 1 ? 'range' : 'ranges'}`
   const where = `${keys} of keyspace ${keyspace} (in token order)${more}`
   return nodes.length === 0

@@ -185,7 +185,8 @@ export class ShardCheck {
     const self = this.replica.environment.self
     const local = await this.fetchDigest(self, { ...range, end: undefined, cutBytes: RANGE_BYTES })
     if (local?.kind === 'collected' || local?.kind === 'gone') return local.kind
-    if (local?.kind !== 'digest') throw new CheckAborted("the leader's storage engine lags behind its log")
+    if (local?.kind !== 'digest')
+      throw new CheckAborted("the leader's storage engine lags behind its log")
     const others = this.nodes.filter((node) => node !== self && !this.unresponsive.has(node))
     const digests = new Map([[self, local]])
     const responses = await Promise.all(
@@ -196,7 +197,8 @@ export class ShardCheck {
       if (response?.kind === 'digest') digests.set(others[i]!, response)
       else this.unresponsive.add(others[i]!)
     }
-    if (digests.size === 1 && this.nodes.length > 1) throw new CheckAborted('no other replica responds')
+    if (digests.size === 1 && this.nodes.length > 1)
+      throw new CheckAborted('no other replica responds')
     this.ranges += 1
     this.versions += local.versions
     this.bytes += local.bytes
@@ -221,12 +223,16 @@ export class ShardCheck {
   }
 
   /** Polls `node` until it has a result. Returns undefined if the node is unresponsive. */
-  private async fetchDigest(node: NodeId, request: DigestRequest): Promise<DigestResponse | undefined> {
+  private async fetchDigest(
+    node: NodeId,
+    request: DigestRequest,
+  ): Promise<DigestResponse | undefined> {
     const { clock, scheduler, digest } = this.options
     let respondedMs = clock.monotonicMs()
     for (;;) {
       const response = await digest(node, request).catch(() => undefined)
-      if (!this.options.isLeader(this.replica)) throw new CheckAborted('the shard leader has changed')
+      if (!this.options.isLeader(this.replica))
+        throw new CheckAborted('the shard leader has changed')
       if (response !== undefined && response.kind !== 'working') return response
       const nowMs = clock.monotonicMs()
       if (response !== undefined) respondedMs = nowMs

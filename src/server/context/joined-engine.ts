@@ -43,13 +43,18 @@ export function joinedEngine(engine: Engine): Engine {
 }
 
 /** @param retryInSnapshot undefined if the reader already is a snapshot */
-function joinedReader(reader: EngineReader, retryInSnapshot: RetryInSnapshot | undefined): EngineReader {
+function joinedReader(
+  reader: EngineReader,
+  retryInSnapshot: RetryInSnapshot | undefined,
+): EngineReader {
   async function multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     const values = await reader.multiGet(keys)
     if (!values.some((value, i) => value && targetOf(keys[i]!, value))) return values
     const targets = values.map((value, i) => value && targetOf(keys[i]!, value))
     const isComplete = await join(reader, targets, values)
-    return isComplete || retryInSnapshot === undefined ? values : retryInSnapshot((frozen) => frozen.multiGet(keys))
+    return isComplete || retryInSnapshot === undefined
+      ? values
+      : retryInSnapshot((frozen) => frozen.multiGet(keys))
   }
 
   async function iterate(range: ScanRange): Promise<Row[]> {
@@ -59,7 +64,8 @@ function joinedReader(reader: EngineReader, retryInSnapshot: RetryInSnapshot | u
     const targets = rows.map((row) => neededTarget(row, range))
     const values = rows.map(({ value }) => value)
     const isComplete = await join(reader, targets, values)
-    if (!isComplete && retryInSnapshot !== undefined) return retryInSnapshot((frozen) => frozen.iterate(range))
+    if (!isComplete && retryInSnapshot !== undefined)
+      return retryInSnapshot((frozen) => frozen.iterate(range))
     const joinedRows = rows.map(({ key }, i) => ({ key, value: values[i]! }))
     return pageOf(joinedRows, range)
   }

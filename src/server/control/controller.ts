@@ -163,7 +163,15 @@ export class PlacementController {
     const rejectedNodes = this.rejectedNodes.list(nowMs)
     const replicasWanted = replica.machine.cluster?.replicas ?? 0
     const growth = this.growth.growth(nowMs)
-    return { notLeader: false, leader: nodeId(0), nodes, shards, refused: rejectedNodes, replicasWanted, growth }
+    return {
+      notLeader: false,
+      leader: nodeId(0),
+      nodes,
+      shards,
+      refused: rejectedNodes,
+      replicasWanted,
+      growth,
+    }
   }
 
   leaderHints(): readonly LeaderHint[] {
@@ -182,7 +190,10 @@ export class PlacementController {
     const noNode = nodeId(0)
     // Nodes treat the responder's map as the newest, so a leader that may have been deposed must
     // not respond.
-    if (!replica.serving || !replica.raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)) {
+    if (
+      !replica.serving ||
+      !replica.raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)
+    ) {
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, rejection: undefined }
     }

@@ -91,7 +91,11 @@ export class ReplaceOperators {
     void this.ask(descriptor, { kind: 'remove-learner', replica: learner.replica })
   }
 
-  private onResponse(replica: PlacementReplica, operator: Operator, response: MembersResponse): void {
+  private onResponse(
+    replica: PlacementReplica,
+    operator: Operator,
+    response: MembersResponse,
+  ): void {
     const { done, note, entries, entriesTotal } = response
     const progress = { done: entries, total: entriesTotal }
     if (done) this.report(replica, operator, { result: 'finished', note: '' })

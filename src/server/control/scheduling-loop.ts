@@ -7,7 +7,10 @@ import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { token, type NodeId, type ShardId, type Token } from '../../base/ids.ts'
 import type { StatusReport, ShardReport as WireShardReport } from '../../net/peer/transport.ts'
-import { PlacementScheduler, type ScheduleResult } from '../../placement/scheduler/placement-scheduler.ts'
+import {
+  PlacementScheduler,
+  type ScheduleResult,
+} from '../../placement/scheduler/placement-scheduler.ts'
 import {
   brokenReplicas,
   type NodeReport,
@@ -110,8 +113,13 @@ export class SchedulingLoop {
   }
 
   /** A string that changes whenever the scheduler's inputs may have changed. */
-  private fingerprintOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
-    const reported = [...nodes].map(([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`)
+  private fingerprintOf(
+    { appliedIndex }: PlacementReplica,
+    { nodes, broken }: Observations,
+  ): string {
+    const reported = [...nodes].map(
+      ([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`,
+    )
     return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
   }
 
@@ -119,7 +127,13 @@ export class SchedulingLoop {
     const { last, scheduler, leaderBalancer } = this
     const isDone = last?.commands.length === 0 && last.waiting.length === 0
     const isBalanced = scheduler.isBalanced && leaderBalancer.isBalanced
-    if (isDone && isBalanced && fingerprint === this.lastFingerprint && nowMs - this.lastMs < IDLE_INTERVAL_MS) return true
+    if (
+      isDone &&
+      isBalanced &&
+      fingerprint === this.lastFingerprint &&
+      nowMs - this.lastMs < IDLE_INTERVAL_MS
+    )
+      return true
     this.lastFingerprint = fingerprint
     this.lastMs = nowMs
     return false

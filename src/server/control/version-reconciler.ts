@@ -3,7 +3,11 @@
  * administrator has pinned it (`held`).
  */
 import type { Release } from '../../base/release.ts'
-import { versionCommand, versionOutlook, type VersionReport } from '../../placement/commands/cluster-version.ts'
+import {
+  versionCommand,
+  versionOutlook,
+  type VersionReport,
+} from '../../placement/commands/cluster-version.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 /**
@@ -41,7 +45,11 @@ export class VersionReconciler {
   /**
    * Whether the initial shards may be created. A new cluster must first reach the newest version.
    */
-  mayCreateShards(replica: PlacementReplica, reports: readonly VersionReport[], now: number): boolean {
+  mayCreateShards(
+    replica: PlacementReplica,
+    reports: readonly VersionReport[],
+    now: number,
+  ): boolean {
     const { cluster, view } = replica.machine
     const { blockers, reachable } = versionOutlook(view, reports, this.release)
     // `tick` postpones the raise while entries are unapplied. It must precede the shards.

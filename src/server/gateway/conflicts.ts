@@ -51,7 +51,12 @@ export class GatewayConflicts {
     from.respond(id, { conflicts: { conflicts, since } })
   }
 
-  private respondInFull(from: Requester, id: number, reply: ConflictsReply, deadlineMs: number): void {
+  private respondInFull(
+    from: Requester,
+    id: number,
+    reply: ConflictsReply,
+    deadlineMs: number,
+  ): void {
     const [record] = reply.records
     if (record === undefined) {
       this.respond(from, id, reply)

@@ -45,7 +45,8 @@ export function explainConflicts(
     done(error)
     return
   }
-  const entryOf = (write: WriteOperation) => [qualifiedKey(write.keyspace, write.key), write] as const
+  const entryOf = (write: WriteOperation) =>
+    [qualifiedKey(write.keyspace, write.key), write] as const
   const byKey = new Map(writes.filter(mayConflict).map(entryOf))
   const finish = (conflicts: readonly RejectedWrite[]): void => {
     done(conflicts.length > 0 ? errorOfRejection(conflictRejection(conflicts)) : error)
@@ -57,7 +58,11 @@ export function explainConflicts(
       const name = qualifiedKey(conflict.keyspace, conflict.key)
       if (!reportedByKey.has(name)) reportedByKey.set(name, conflict)
     }
-    finish([...byKey.keys()].map((name) => reportedByKey.get(name)).filter((conflict) => conflict !== undefined))
+    finish(
+      [...byKey.keys()]
+        .map((name) => reportedByKey.get(name))
+        .filter((conflict) => conflict !== undefined),
+    )
     return
   }
   const candidates = [...byKey.values()].slice(0, KEYS_MAX)
@@ -85,7 +90,14 @@ function lookUpConflict(
   }
   const token = context.tokenOf(keyspace, key)
   const sendRead = (read: Read, onResult: (result: RoutedResult) => void): void => {
-    const request = { token, command: undefined, read, deadlineMs, resent: false, isCommitStep: false }
+    const request = {
+      token,
+      command: undefined,
+      read,
+      deadlineMs,
+      resent: false,
+      isCommitStep: false,
+    }
     context.router.send({ ...request, done: onResult })
   }
   const newestAt = (at: Timestamp, then: (newest: Uint8Array | undefined) => void): void => {

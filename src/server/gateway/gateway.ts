@@ -107,7 +107,8 @@ export class Gateway implements SessionHandler {
   }
 
   private disconnectUnless(isValid: (identity: Identity | undefined) => boolean): void {
-    for (const session of [...this.sessions]) if (!isValid(session.identity)) session.forceReauthentication()
+    for (const session of [...this.sessions])
+      if (!isValid(session.identity)) session.forceReauthentication()
     this.watches.disconnectUnless(({ identity }) => isValid(identity))
   }
 

@@ -77,7 +77,10 @@ export class RangeDeletion {
     const { id, lowWater, author } = this.writeIdentity
     const limit = this.context.cluster.limits.transactionOperations
     if (this.rowCount > limit) {
-      const rejection = { code: 'TXN_TOO_LARGE', message: rangeTooLargeMessage(this.rowCount, limit) } as const
+      const rejection = {
+        code: 'TXN_TOO_LARGE',
+        message: rangeTooLargeMessage(this.rowCount, limit),
+      } as const
       this.submit({ kind: 'abort', id, participants: [], abortRecord: rejection })
     } else if (next !== undefined) this.countRows(next)
     else this.submit({ kind: 'delete-range', id, lowWater, author, ...this.range })
@@ -118,7 +121,8 @@ export class RangeDeletion {
         break
       case 'participant':
         if (reply.response.kind === 'committed') this.respond(reply.response.at, undefined)
-        else if (reply.response.kind === 'refused') this.fail(errorOfRejection(reply.response.rejection))
+        else if (reply.response.kind === 'refused')
+          this.fail(errorOfRejection(reply.response.rejection))
         else {
           const message =
             'the operation id has expired or its outcome was acknowledged; this request had no effect'

@@ -55,7 +55,9 @@ export class ReadOnlyValidation {
     if (reply instanceof RingKvError) this.finish(reply)
     else if (reply.changed !== undefined) {
       const name = describeValue(keyText(reply.changed))
-      this.finish(new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`))
+      this.finish(
+        new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`),
+      )
     } else if (--this.pending === 0) this.finish(undefined)
   }
 

@@ -55,7 +55,10 @@ export function readTime(
       'a stale read chooses its own timestamp; use snapshot consistency to read at a given timestamp',
     )
   const stalenessMs = requested.maxStalenessMs ?? 0
-  const remainingMicros = remainingStaleness(context, stalenessMs === 0 ? STALENESS_DEFAULT_MS : stalenessMs)
+  const remainingMicros = remainingStaleness(
+    context,
+    stalenessMs === 0 ? STALENESS_DEFAULT_MS : stalenessMs,
+  )
   const now = context.options.clock.peek()
   const oldest = now - remainingMicros
   return timestamp(Math.max(1, oldest, minTimestamp, Math.min(now, closedUpTo(context, tokens))))

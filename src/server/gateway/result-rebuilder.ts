@@ -93,7 +93,10 @@ export class ResultRebuilder {
     }
   }
 
-  private rebuildFromHistory(outcomes: Outcomes, done: (results: Results | Unavailable) => void): void {
+  private rebuildFromHistory(
+    outcomes: Outcomes,
+    done: (results: Results | Unavailable) => void,
+  ): void {
     const { operations, at, participants } = this.transaction
     this.readRows(timestamp(at - 1), neededBefore(operations, outcomes), (before) => {
       if (before === 'too-large') {
@@ -253,7 +256,11 @@ function valueAfter(operation: WriteOperation, intermediate: IntermediateValue):
     case 'prepend':
     case 'remove': {
       if (intermediate === 'lost') return 'lost'
-      const edited = editValue(intermediate === 'absent' ? undefined : intermediate, operation, Infinity)
+      const edited = editValue(
+        intermediate === 'absent' ? undefined : intermediate,
+        operation,
+        Infinity,
+      )
       return edited.kind === 'edited' ? edited.value : 'lost'
     }
   }

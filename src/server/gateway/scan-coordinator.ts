@@ -92,7 +92,8 @@ export class ScanCoordinator {
     this.deadlineMs = context.deadlineOf(request)
     this.until = page.until ?? RING_END
     // A scan that resumes inside a shard usually finds a full page there, and so does a segment.
-    const isResumed = page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
+    const isResumed =
+      page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
     this.window = isResumed ? 1 : WINDOW_INITIAL
     this.nextToken = page.after?.token ?? page.token ?? 0
     // A partition belongs to one shard, whose leader can choose the timestamp. A multi-shard scan
@@ -161,7 +162,11 @@ export class ScanCoordinator {
   private mergeInOrder(): void {
     if (this.finished || this.isMerging) return
     this.isMerging = true
-    for (let subScan = this.subScans[0]; subScan?.result !== undefined; subScan = this.subScans[0]) {
+    for (
+      let subScan = this.subScans[0];
+      subScan?.result !== undefined;
+      subScan = this.subScans[0]
+    ) {
       this.subScans.shift()
       this.merge(subScan, subScan.result)
       if (this.isFinished()) return
@@ -196,11 +201,17 @@ export class ScanCoordinator {
       return
     }
     if (isCut && covered < this.until) {
-      const remainder: SubScan = { token: covered, after: undefined, end: subScan.end, result: undefined }
+      const remainder: SubScan = {
+        token: covered,
+        after: undefined,
+        end: subScan.end,
+        result: undefined,
+      }
       this.subScans.unshift(remainder)
       if (!this.isFull) this.send(remainder)
     }
-    const remainder = covered < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
+    const remainder =
+      covered < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
     if (remainder >= this.until) this.respond(undefined)
     else if (this.isFull) this.respond({ token: remainder, key: '' as Key })
   }
@@ -272,7 +283,8 @@ export class ScanCoordinator {
    */
   private segmentsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
     const { keyspace, token, after } = this.page
-    const supportsSegments = this.context.cluster.view.clusterVersion.number >= SEGMENTS_SINCE_VERSION
+    const supportsSegments =
+      this.context.cluster.view.clusterVersion.number >= SEGMENTS_SINCE_VERSION
     const pageTokens = position.token - (after?.token ?? 0)
     const segmentTokens = Math.floor(pageTokens * SEGMENT_SHARE)
     const isDivisible = token === undefined && this.until === RING_END && segmentTokens > 0
@@ -283,7 +295,11 @@ export class ScanCoordinator {
       segments.push({ cursor, token: begin.token })
     }
     let begin = position
-    for (let end = position.token + segmentTokens; segments.length < SEGMENTS_MAX - 1; end += segmentTokens) {
+    for (
+      let end = position.token + segmentTokens;
+      segments.length < SEGMENTS_MAX - 1;
+      end += segmentTokens
+    ) {
       if (end >= RING_END) break
       add(begin, end)
       begin = { token: end, key: '' as Key }

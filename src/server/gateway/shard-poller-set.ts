@@ -179,7 +179,11 @@ export class ShardPollerSet implements WatchSource, PollerOwner {
   }
 
   split(poller: ShardPoller, end: number): void {
-    const rightHand = new ShardPoller(this, { start: end, end: poller.end, resolved: poller.takenUpTo })
+    const rightHand = new ShardPoller(this, {
+      start: end,
+      end: poller.end,
+      resolved: poller.takenUpTo,
+    })
     poller.end = end
     this.pollers.splice(this.pollers.indexOf(poller) + 1, 0, rightHand)
     rightHand.poll()

@@ -161,7 +161,9 @@ export class ShardPoller {
     // The failed request may still reach the leader.
     this.mayBeDuplicated = true
     if (isStarting) this.at = this.takenUpTo = fallbackStart
-    context.router.options.scheduler.after(Math.max(RETRY_DELAY_MS, retryAfterMs), () => this.poll())
+    context.router.options.scheduler.after(Math.max(RETRY_DELAY_MS, retryAfterMs), () =>
+      this.poll(),
+    )
     if (isStarting) this.owner.changed(this)
   }
 

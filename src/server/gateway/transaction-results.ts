@@ -48,7 +48,9 @@ export function resultsOf(
   rows: Rows,
   at: Timestamp,
 ): (WriteResult | ReadRow)[] {
-  const ownWrites = operations.some(({ op }) => op === 'get') ? new Map<string, ReadRow>() : undefined
+  const ownWrites = operations.some(({ op }) => op === 'get')
+    ? new Map<string, ReadRow>()
+    : undefined
   let writes = 0
   return operations.map((operation) => {
     if (operation.op === 'get') {
@@ -58,7 +60,10 @@ export function resultsOf(
     const result = written[writes++]!
     if (ownWrites !== undefined) {
       const name = qualifiedKey(operation.keyspace, operation.key)
-      ownWrites.set(name, rowAfter(operation, result.value, ownWrites.get(name) ?? rows.get(name), at))
+      ownWrites.set(
+        name,
+        rowAfter(operation, result.value, ownWrites.get(name) ?? rows.get(name), at),
+      )
     }
     return { outcome: result.outcome, timestamp: at, value: result.value }
   })

@@ -185,8 +185,12 @@ export class TransactionRunner {
    * it once every participant is known to have applied it.
    */
   redeliver({ id, outcome }: UnforgottenCommit): void {
-    this.startInBackground(this.redelivering, REDELIVERIES_MAX, id, outcome.participants, (recovery, now) =>
-      recovery.deliver(now, outcome),
+    this.startInBackground(
+      this.redelivering,
+      REDELIVERIES_MAX,
+      id,
+      outcome.participants,
+      (recovery, now) => recovery.deliver(now, outcome),
     )
   }
 
@@ -382,7 +386,12 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     list: readonly Participant[],
     rejection: AbortRecord,
   ): void {
-    this.send(ticket, participant, { kind: 'abort', id: this.id, participants: list, abortRecord: rejection })
+    this.send(ticket, participant, {
+      kind: 'abort',
+      id: this.id,
+      participants: list,
+      abortRecord: rejection,
+    })
   }
 
   decided(outcome: Outcome): void {

@@ -44,7 +44,9 @@ export class TwoPhaseCommit {
       anchor,
       prepares: fragments.map((fragment) => this.prepareOf(fragment, participants, age)),
     }
-    context.options.transactions.commit(planned, caller.deadlineMs, (result) => this.onResult(result))
+    context.options.transactions.commit(planned, caller.deadlineMs, (result) =>
+      this.onResult(result),
+    )
   }
 
   private prepareOf(

@@ -133,7 +133,8 @@ export class WatchSources {
       for (const watch of group.watches) {
         const { source } = watch
         // Only if the client is waiting, because it must consume the events that the pollers fetch.
-        if (source instanceof FeedCursor && source.isOverrun && watch.hasParkedRequest) this.enqueue(watch)
+        if (source instanceof FeedCursor && source.isOverrun && watch.hasParkedRequest)
+          this.enqueue(watch)
       }
     }
     for (const watch of this.dedicated) this.moveToFeed(watch)
@@ -141,7 +142,10 @@ export class WatchSources {
   }
 
   private hasCapacity(pollers: number): boolean {
-    return this.dedicated.size === 0 || (this.dedicated.size + 1) * this.pool.context.shards.size <= pollers
+    return (
+      this.dedicated.size === 0 ||
+      (this.dedicated.size + 1) * this.pool.context.shards.size <= pollers
+    )
   }
 
   private replace(watch: ClientWatch, source: WatchSource): void {
@@ -250,7 +254,11 @@ export class WatchSources {
     })
   }
 
-  private onProbed(group: Group, watches: readonly ClientWatch[], now: readonly ResolvedRange[]): void {
+  private onProbed(
+    group: Group,
+    watches: readonly ClientWatch[],
+    now: readonly ResolvedRange[],
+  ): void {
     if (group.feed === undefined && group.watches.size > 0) {
       const resumed = watches.filter(({ source }) => source.hasStarted)
       const startsInPast = !group.hasFailed && resumed.length > 0

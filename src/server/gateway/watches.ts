@@ -97,7 +97,8 @@ export class GatewayWatches implements WatchHost {
       return
     }
     const existing = this.clientWatches.get(from)?.get(number)?.clientWatch
-    const continues = existing?.hasReportedFailure === false && sameBytes(existing.token, body.token)
+    const continues =
+      existing?.hasReportedFailure === false && sameBytes(existing.token, body.token)
     const clientWatch = continues ? existing : this.create(from, number, body)
     const isBounded = request.timeoutMs > 0
     clientWatch.request(from, request.id, isBounded ? this.context.deadlineOf(request) : Infinity)
@@ -106,7 +107,8 @@ export class GatewayWatches implements WatchHost {
 
   /** Removes the watches of a client that has disconnected. */
   forget(from: Requester): void {
-    for (const number of [...(this.clientWatches.get(from)?.keys() ?? [])]) this.remove(from, number)
+    for (const number of [...(this.clientWatches.get(from)?.keys() ?? [])])
+      this.remove(from, number)
   }
 
   /** Ends the watches of callers whose credentials are no longer valid. */
@@ -126,7 +128,8 @@ export class GatewayWatches implements WatchHost {
   drain(): void {
     this.isDraining = true
     const error = shuttingDownError()
-    for (const clientWatches of this.clientWatches.values()) for (const { clientWatch } of clientWatches.values()) clientWatch.failed(error)
+    for (const clientWatches of this.clientWatches.values())
+      for (const { clientWatch } of clientWatches.values()) clientWatch.failed(error)
     this.close()
   }
 
@@ -134,7 +137,11 @@ export class GatewayWatches implements WatchHost {
     for (const from of [...this.clientWatches.keys()]) this.forget(from)
   }
 
-  private create(from: Requester, number: number, body: wire.WatchRequest.$Properties): ClientWatch {
+  private create(
+    from: Requester,
+    number: number,
+    body: wire.WatchRequest.$Properties,
+  ): ClientWatch {
     const { context, budget } = this
     const watch = decodeWatch(context.cluster, body, this.clusterFingerprint)
     this.checkFrom(body.from ?? 0)
@@ -150,7 +157,8 @@ export class GatewayWatches implements WatchHost {
     const clientWatch = new ClientWatch(this, watch, (body.token ?? NO_TOKEN).length > 0)
     this.size++
     let clientWatches = this.clientWatches.get(from)
-    if (clientWatches === undefined) this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
+    if (clientWatches === undefined)
+      this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
     clientWatches.set(number, { clientWatch, bytes })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
     this.sources.add(clientWatch)

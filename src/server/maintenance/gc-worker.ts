@@ -73,7 +73,8 @@ export class GcWorker {
   /** Call once a second. */
   tick(): void {
     for (const replica of this.replicas) {
-      if (!this.isCurrent(replica) || !replica.machine.hasExpiringState) this.replicas.delete(replica)
+      if (!this.isCurrent(replica) || !replica.machine.hasExpiringState)
+        this.replicas.delete(replica)
       else if (replica.serving) this.points.advance(replica)
     }
     if (!this.sweeping) void this.sweepAll()

@@ -155,7 +155,8 @@ export class ClusterMembership {
   private placementResponded(response: StatusReportResponse, ageMs: number): void {
     this.feed.observeLeaderVersion(response.mapVersion)
     const isCurrent = this.context.cluster.view.version >= response.mapVersion
-    if (isCurrent) this.dependencies.maintenance.gc.protectedTimestampsReceived(ageMs, response.wallMicros)
+    if (isCurrent)
+      this.dependencies.maintenance.gc.protectedTimestampsReceived(ageMs, response.wallMicros)
     if (response.rejection === undefined) this.mapFreshness.recordResponse(isCurrent, ageMs)
   }
 

@@ -85,13 +85,17 @@ export async function joinCluster(options: JoinOptions): Promise<NodeConfig> {
   return configOf(config, directory)
 }
 
-function checkMembers({ data, members }: Config, { nodeId: id, founding: initial }: NodeMembership): void {
+function checkMembers(
+  { data, members }: Config,
+  { nodeId: id, founding: initial }: NodeMembership,
+): void {
   if (members.length === 0) return
   const idsOf = (nodes: readonly { readonly node: number }[]): string =>
     nodes.map(({ node }) => node).join(', ')
   const storedIds = initial && idsOf(initial.members)
   if (storedIds === idsOf(members)) return
-  const history = storedIds === undefined ? 'joined later' : `was bootstrapped with nodes ${storedIds}`
+  const history =
+    storedIds === undefined ? 'joined later' : `was bootstrapped with nodes ${storedIds}`
   throw new FatalError(
     'data-directory-foreign',
     `${data} belongs to node ${id}, which ${history}: omit members, or correct it`,
@@ -126,7 +130,8 @@ async function resolveClusterId(options: JoinOptions): Promise<string> {
   const { config, newClusterId } = options
   const others = config.members.filter(({ node }) => node !== config.nodeId)
   const addresses = others.map(({ address }) => address)
-  if (config.members[0]!.node !== config.nodeId) return (await requestUntilAccepted(options, addresses)).clusterId
+  if (config.members[0]!.node !== config.nodeId)
+    return (await requestUntilAccepted(options, addresses)).clusterId
   const known = await Promise.all(addresses.map((address) => requestOnce(options, address)))
   return known.find((response) => typeof response === 'object')?.clusterId ?? newClusterId()
 }
@@ -135,7 +140,11 @@ async function joinExisting(options: JoinOptions): Promise<void> {
   const { config, directory } = options
   const stopListening = await options.listen?.()
   const deadline: AddressDeadline = { isExpired: false }
-  const { clusterId, node, contacts } = await requestUntilAccepted(options, config.join, deadline).finally(() => {
+  const { clusterId, node, contacts } = await requestUntilAccepted(
+    options,
+    config.join,
+    deadline,
+  ).finally(() => {
     deadline.timer?.cancel()
     stopListening?.()
   })
@@ -190,7 +199,10 @@ async function requestOnce(
   }
   if (response.kind === 'member') return response
   if (response.rejection.error === ADDRESS_UNREACHABLE && deadline !== undefined) {
-    deadline.timer ??= options.scheduler.after(UNREACHABLE_MS_MAX, () => (deadline.isExpired = true))
+    deadline.timer ??= options.scheduler.after(
+      UNREACHABLE_MS_MAX,
+      () => (deadline.isExpired = true),
+    )
   }
   const failure = fatalForJoiningNode(response.rejection, deadline?.isExpired ?? false)
   if (failure !== undefined) throw failure

@@ -106,7 +106,8 @@ export class MapFreshness {
     const nowMs = clock.monotonicMs()
     this.missedMs += stepMs
     this.currentMs -= stepMs
-    if (this.isFresh && stepMs >= downAfterMs / 2 && this.mayBeDeclaredDown(nowMs)) this.doubtSinceMs ??= nowMs
+    if (this.isFresh && stepMs >= downAfterMs / 2 && this.mayBeDeclaredDown(nowMs))
+      this.doubtSinceMs ??= nowMs
   }
 
   private mayBeDeclaredDown(nowMs: number): boolean {

@@ -85,7 +85,9 @@ export class PlacementClient {
   }
 
   /** Retries until `attempt` returns a result, for as long as an election may take. */
-  private async retryUntilLeader<Result>(attempt: () => Promise<Result | undefined>): Promise<Result> {
+  private async retryUntilLeader<Result>(
+    attempt: () => Promise<Result | undefined>,
+  ): Promise<Result> {
     const { clock, scheduler } = this.options
     const untilMs = clock.monotonicMs() + LEADER_WAIT_MS
     for (;;) {

@@ -169,7 +169,10 @@ export class PlacementService {
     return isNewest ? machine.deltaSince(version) : cluster.view.toDelta()
   }
 
-  private decodeAndPropose(placement: PlacementReplica, bytes: Uint8Array): Promise<ProposalOutcome> {
+  private decodeAndPropose(
+    placement: PlacementReplica,
+    bytes: Uint8Array,
+  ): Promise<ProposalOutcome> {
     try {
       return placement.propose(decodeCommand(bytes, this.options.release.supported.newest))
     } catch (error) {
@@ -183,7 +186,8 @@ export class PlacementService {
   async propose(command: Uint8Array): Promise<PlacementResponse> {
     const { store, self } = this.options
     const { placement } = store
-    const reply = placement?.serving === true ? await this.decodeAndPropose(placement, command) : undefined
+    const reply =
+      placement?.serving === true ? await this.decodeAndPropose(placement, command) : undefined
     if (reply !== undefined) return { reply: encodeReply(reply), notLeader: false, leader: self }
     return notLeader(placement)
   }

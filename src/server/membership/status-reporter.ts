@@ -53,7 +53,10 @@ export interface StatusReporterOptions {
    * Whether the cluster has its first shards. Until then, placement is waiting for status reports.
    */
   readonly isBootstrapped: () => boolean
-  readonly sizes: Pick<ShardSizes, 'enqueue' | 'measureNext' | 'takeChanged' | 'bytesOf' | 'middleOf'>
+  readonly sizes: Pick<
+    ShardSizes,
+    'enqueue' | 'measureNext' | 'takeChanged' | 'bytesOf' | 'middleOf'
+  >
   readonly loads: Pick<ShardLoads, 'busy' | 'measure'>
   /** The node-level part of a status report. */
   readonly describe: () => Omit<StatusReport, 'shards' | 'full'>
@@ -139,7 +142,8 @@ export class StatusReporter {
     if (this.isUrgent || this.closed) return
     this.isUrgent = true
     const isDueLater = this.dueMs > this.options.clock.monotonicMs() + SHORT_INTERVAL_MS
-    if (this.timer !== undefined && isDueLater && this.completed === this.sent) this.schedule(SHORT_INTERVAL_MS)
+    if (this.timer !== undefined && isDueLater && this.completed === this.sent)
+      this.schedule(SHORT_INTERVAL_MS)
   }
 
   private schedule(delayMs: number): void {
@@ -197,7 +201,8 @@ export class StatusReporter {
       options.onVerdict(response.rejection)
       options.onResponse(response, this.elapsedMs() - sentAtMs)
     }
-    const needsShortInterval = this.confirmed === 0 || this.needsFullReport || this.isUrgent || !options.isBootstrapped()
+    const needsShortInterval =
+      this.confirmed === 0 || this.needsFullReport || this.isUrgent || !options.isBootstrapped()
     if (sequence === this.sent) this.schedule(needsShortInterval ? SHORT_INTERVAL_MS : INTERVAL_MS)
   }
 

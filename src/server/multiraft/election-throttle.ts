@@ -19,7 +19,7 @@ import type { RawNode } from '../../raft/index.ts'
 export const CAMPAIGNS_MAX = 512
 
 interface Campaigner {
-  readonly replica: { readonly node: Pick<RawNode, 'isCampaigning' | 'isTimedOut'> }
+  readonly replica: { readonly raft: Pick<RawNode, 'isCampaigning' | 'isTimedOut'> }
 }
 
 export class ElectionThrottle<Group extends Campaigner> {
@@ -53,7 +53,7 @@ export class ElectionThrottle<Group extends Campaigner> {
   /** Returns the groups that get a slot. The caller must start their campaigns now. */
   admit(): Group[] {
     const { running } = this
-    for (const group of running) if (!group.replica.node.isCampaigning) running.delete(group)
+    for (const group of running) if (!group.replica.raft.isCampaigning) running.delete(group)
     return [
       ...this.take(this.withQuorum, CAMPAIGNS_MAX),
       ...this.take(this.withoutQuorum, CAMPAIGNS_MAX / 2),
@@ -65,7 +65,7 @@ export class ElectionThrottle<Group extends Campaigner> {
       if (this.running.size >= slots) return
       queue.delete(group)
       // While it was queued, it may have voted or learned of a leader.
-      if (!group.replica.node.isTimedOut) continue
+      if (!group.replica.raft.isTimedOut) continue
       this.running.add(group)
       yield group
     }

@@ -196,7 +196,9 @@ export class EngineBatches {
   private writtenUpToNow(isExpedited: boolean): Promise<void> {
     if (this.dirtyLanes.length === 0 && !this.writing) return Promise.resolve()
     const dirtyOrder = this.lastDirtyOrder
-    const written = new Promise<void>((done) => this.waiters.push({ dirtyOrder, isExpedited, done }))
+    const written = new Promise<void>((done) =>
+      this.waiters.push({ dirtyOrder, isExpedited, done }),
+    )
     if (this.isUrgent) this.write()
     return written
   }

@@ -130,7 +130,8 @@ export class Hibernation<Group extends HibernatingGroup> {
    */
   tryHibernateLeader(group: Group): boolean {
     const { replica, hibernation } = group
-    const absent = replica.canHibernate() && group.isDrained ? this.failures.absentMembers(replica) : undefined
+    const absent =
+      replica.canHibernate() && group.isDrained ? this.failures.absentMembers(replica) : undefined
     if (absent === undefined || !replica.raft.canLeaderHibernate(absent)) {
       hibernation.reset()
       return false

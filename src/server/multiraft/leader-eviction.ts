@@ -70,7 +70,10 @@ export class LeaderEviction {
     this.options.driver.touch(replica.shard)
   }
 
-  private chooseTransferee(replica: Replica, assigned: ReadonlyMap<NodeId, number>): ProgressView | undefined {
+  private chooseTransferee(
+    replica: Replica,
+    assigned: ReadonlyMap<NodeId, number>,
+  ): ProgressView | undefined {
     const { raft } = replica
     let best: ProgressView | undefined
     let bestAssigned = 0
@@ -91,6 +94,10 @@ export class LeaderEviction {
 
   private isEligible(replica: Replica, id: Replica['id']): boolean {
     const targetNode = replica.nodeOf(id)
-    return targetNode !== undefined && targetNode !== this.options.self && this.options.mayLead(targetNode)
+    return (
+      targetNode !== undefined &&
+      targetNode !== this.options.self &&
+      this.options.mayLead(targetNode)
+    )
   }
 }

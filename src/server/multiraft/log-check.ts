@@ -31,7 +31,9 @@ export async function checkLogEnd(engine: Engine, raftLog: RaftLog): Promise<voi
   const recorded = readFrames(row)
   const { durableFrames } = raftLog
   if (durableFrames >= recorded) return
-  throw raftLog.corruptionError(`it ends at frame ${durableFrames}, but frame ${recorded} had been durable`)
+  throw raftLog.corruptionError(
+    `it ends at frame ${durableFrames}, but frame ${recorded} had been durable`,
+  )
 }
 
 /**
@@ -72,7 +74,9 @@ export function checkShardLog(raftLog: RaftLog, shard: ShardId, applied: LogPosi
 
 /** The error for a shard that has applied entries in the engine, but no log. */
 export function logOfShardMissing(raftLog: RaftLog, shard: ShardId, index: number): FatalError {
-  return raftLog.corruptionError(`the log of shard ${shard} is missing, but its entry ${index} was applied`)
+  return raftLog.corruptionError(
+    `the log of shard ${shard} is missing, but its entry ${index} was applied`,
+  )
 }
 
 /** The error for a shard that has a log, but not the state that the log starts from. */

@@ -87,7 +87,10 @@ export class PeerFailureHandler<Group extends WakeableGroup> {
   hibernatesWithout(leader: Replica, absent: readonly ReplicaId[]): void {
     for (const id of absent) {
       const node = leader.nodeOf(id)!
-      this.hibernatedWithout.set(node, (this.hibernatedWithout.get(node) ?? new Set<ShardId>()).add(leader.shard))
+      this.hibernatedWithout.set(
+        node,
+        (this.hibernatedWithout.get(node) ?? new Set<ShardId>()).add(leader.shard),
+      )
     }
   }
 
@@ -128,7 +131,9 @@ export class PeerFailureHandler<Group extends WakeableGroup> {
     const { suspects, hasManyReplicas } = this
     const { failureDetector } = this.options
     for (const peer of suspects) if (failureDetector.isLive(peer)) suspects.delete(peer)
-    const failed = [...suspects].filter((peer) => !hasManyReplicas || failureDetector.isUnresponsive(peer))
+    const failed = [...suspects].filter(
+      (peer) => !hasManyReplicas || failureDetector.isUnresponsive(peer),
+    )
     for (const peer of failed) suspects.delete(peer)
     if (failed.length > 0) this.reportLostQuorums(failed)
   }

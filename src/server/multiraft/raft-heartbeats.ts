@@ -96,7 +96,11 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     }
   }
 
-  receive(from: NodeId, { heartbeats, heartbeatResponses }: PeerHeartbeat, hasRestarted: boolean): void {
+  receive(
+    from: NodeId,
+    { heartbeats, heartbeatResponses }: PeerHeartbeat,
+    hasRestarted: boolean,
+  ): void {
     this.hibernation.failures.heartbeatReceived(from, hasRestarted)
     const nowMs = this.options.clock.monotonicMs()
     for (let at = 0; at < heartbeats.shards.length; at++) {
@@ -111,7 +115,9 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   addResponse({ replica }: Group, { to, term, context }: Message): void {
     const peer = replica.nodeOf(to)
     if (peer === undefined) return
-    this.outbox.to(peer).heartbeatResponses.add(replica.shard, replica.id, to, term, 0, context, false)
+    this.outbox
+      .to(peer)
+      .heartbeatResponses.add(replica.shard, replica.id, to, term, 0, context, false)
   }
 
   /** Queues the heartbeats of a ReadIndex round that reads of this group have started, if any. */
@@ -165,14 +171,18 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     }
     const isAccepted = raft.receiveHeartbeat(leader, columns.terms[at]!, commit, nowMs)
     const closed = columns.closed[at] ?? 0
-    if (isAccepted && closed !== 0) group.replica.receiveClosedTimestamp(closed, columns.closedIndexes[at]!)
-    const hibernates = isAccepted && columns.asleep[at]! && raft.canFollowerHibernate(leader, commit)
+    if (isAccepted && closed !== 0)
+      group.replica.receiveClosedTimestamp(closed, columns.closedIndexes[at]!)
+    const hibernates =
+      isAccepted && columns.asleep[at]! && raft.canFollowerHibernate(leader, commit)
     if (hibernates) this.hibernation.hibernate(group)
     else this.hibernation.wake(group, leader)
     if (isAccepted) {
       const { shard, id } = group.replica
       const round = columns.rounds[at]!
-      this.outbox.to(from).heartbeatResponses.add(shard, id, leader, raft.term, 0, round, hibernates)
+      this.outbox
+        .to(from)
+        .heartbeatResponses.add(shard, id, leader, raft.term, 0, round, hibernates)
     } else raft.step(messageOf('MsgHeartbeat', columns, at), nowMs)
     if (raft.hasReady()) this.options.ready(group)
   }

@@ -91,7 +91,8 @@ export class NodeStats {
     const now = time.wallMicros()
     let furthest: { shard: ShardId; aheadMicros: number } | undefined
     for (const { shard, machine } of store.replicas()) {
-      const aheadMicros = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound) - now
+      const aheadMicros =
+        Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound) - now
       if (aheadMicros > (furthest?.aheadMicros ?? 0)) furthest = { shard, aheadMicros }
     }
     return furthest

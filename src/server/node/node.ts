@@ -63,7 +63,8 @@ export class Node extends ComposedNode {
         evictLeaders: () => fitness.evictLeaders(),
         inFlight: () => requests() + transactions.committing,
         sessions: () => gateway.sessionCount,
-        clusterStaysUp: () => nodes.size === 0 || [...nodes].some((peer) => this.keepsRunning(peer)),
+        clusterStaysUp: () =>
+          nodes.size === 0 || [...nodes].some((peer) => this.keepsRunning(peer)),
         onEvicted,
         rejectRequests: () => gateway.rejectAll(),
       },

@@ -167,7 +167,10 @@ export class ClusterClock implements Clock {
     if (node === this.options.self) return this.isSkewed
     const measurement = this.freshMeasurement(node)
     if (measurement === undefined || this.base === undefined) return false
-    return Math.abs(measurement.base - this.base) - measurement.errorMicros > this.options.maxOffsetMicros()
+    return (
+      Math.abs(measurement.base - this.base) - measurement.errorMicros >
+      this.options.maxOffsetMicros()
+    )
   }
 
   /** The nodes with a skewed wall clock, which may include this one. */
@@ -202,14 +205,19 @@ export class ClusterClock implements Clock {
     const peer = this.peer(node)
     peer.sentMicros = sample.sentMicros
     peer.receivedMs = nowMs
-    peer.correction = sample.agreedMicros === 0 ? undefined : sample.agreedMicros - sample.wallMicros
+    peer.correction =
+      sample.agreedMicros === 0 ? undefined : sample.agreedMicros - sample.wallMicros
     peer.confirmed = sample.confirmed
     // An echo of an old sample, or of one from an earlier process run, gives no round trip.
     if (!peer.recentSentMicros.includes(sample.echoMicros)) return
     const roundTrip = Math.max(0, nowMicros - sample.echoMicros - sample.heldMicros)
     const errorMicros = roundTrip / 2
     if (errorMicros > ERROR_MICROS_MAX) return
-    peer.measurement = { base: sample.wallMicros + errorMicros - nowMicros, errorMicros, atMs: nowMs }
+    peer.measurement = {
+      base: sample.wallMicros + errorMicros - nowMicros,
+      errorMicros,
+      atMs: nowMs,
+    }
     if (this.uncheckedMicros > 0) this.update()
   }
 
@@ -298,7 +306,8 @@ export class ClusterClock implements Clock {
 
   private freshMeasurement(node: NodeId): Measurement | undefined {
     const measurement = this.peers.get(node)?.measurement
-    if (measurement === undefined || this.monotonicMs() - measurement.atMs > FRESH_MS) return undefined
+    if (measurement === undefined || this.monotonicMs() - measurement.atMs > FRESH_MS)
+      return undefined
     return measurement
   }
 
@@ -306,7 +315,10 @@ export class ClusterClock implements Clock {
     let peer = this.peers.get(node)
     if (peer === undefined) {
       const initial = { measurement: undefined, correction: undefined, confirmed: false }
-      this.peers.set(node, (peer = { ...initial, sentMicros: 0, receivedMs: 0, recentSentMicros: [] }))
+      this.peers.set(
+        node,
+        (peer = { ...initial, sentMicros: 0, receivedMs: 0, recentSentMicros: [] }),
+      )
     }
     return peer
   }

@@ -69,7 +69,11 @@ export class HeartbeatOutbox {
   private readonly pending = new Map<NodeId, PendingHeartbeat>()
 
   /** @param recoveryEpoch returns the recovery epoch of the placement group */
-  constructor(transport: Pick<Transport, 'sendPeerHeartbeat'>, bootId: string, recoveryEpoch: () => number) {
+  constructor(
+    transport: Pick<Transport, 'sendPeerHeartbeat'>,
+    bootId: string,
+    recoveryEpoch: () => number,
+  ) {
     this.transport = transport
     this.bootId = bootId
     this.recoveryEpoch = recoveryEpoch

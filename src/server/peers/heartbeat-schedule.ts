@@ -100,7 +100,8 @@ export class HeartbeatSchedule {
     const isExpected = this.promisedNext.delete(peer)
     if (period === 1) this.promisedNext.add(peer)
     // With many peers, the heartbeats are staggered by node id.
-    const isTurn = period === IDLE_PERIOD_MIN ? this.isIdleInterval : (peer + this.interval) % period === 0
+    const isTurn =
+      period === IDLE_PERIOD_MIN ? this.isIdleInterval : (peer + this.interval) % period === 0
     return isExpected || isTurn
   }
 }

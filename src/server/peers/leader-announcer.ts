@@ -34,7 +34,11 @@ interface LeaderAnnouncerOptions {
   /**
    * Called when `node` announces that it serves `shards` as leader, in the corresponding `terms`.
    */
-  readonly onAnnouncement: (node: NodeId, shards: readonly ShardId[], terms: readonly number[]) => void
+  readonly onAnnouncement: (
+    node: NodeId,
+    shards: readonly ShardId[],
+    terms: readonly number[],
+  ) => void
 }
 
 export class LeaderAnnouncer {
@@ -84,7 +88,10 @@ export class LeaderAnnouncer {
   }
 
   /** Handles a peer heartbeat. Returns whether it needs an acknowledgment. */
-  receive(from: NodeId, { bootId, announcements }: Pick<PeerHeartbeat, 'bootId' | 'announcements'>): boolean {
+  receive(
+    from: NodeId,
+    { bootId, announcements }: Pick<PeerHeartbeat, 'bootId' | 'announcements'>,
+  ): boolean {
     let peer = this.peers.get(from)
     if (peer?.bootId !== bootId) {
       peer = { bootId, acknowledged: 0, pendingAck: 0 }

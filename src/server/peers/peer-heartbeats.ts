@@ -141,7 +141,8 @@ export class PeerHeartbeats {
       if (close) ticker.expedite()
     }
     raft.receive(from, heartbeat, hasRestarted)
-    if (announcements.receive(from, heartbeat)) this.outbox.to(from).announcements = announcements.pendingFor(from)
+    if (announcements.receive(from, heartbeat))
+      this.outbox.to(from).announcements = announcements.pendingFor(from)
     const hasRaftHeartbeats = heartbeat.heartbeats.shards.length > 0
     if (hasRaftHeartbeats && this.isIdle && !raft.leadsPlacement) this.alignWithPlacement()
     this.outbox.flush()

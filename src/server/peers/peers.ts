@@ -154,7 +154,8 @@ export class Peers {
   /** Learns new addresses from the cluster map, and forgets removed nodes. */
   mapChanged(delta: MapDelta): void {
     const { addressBook } = this
-    if (delta.placement !== undefined) addressBook.setPlacementNodes(placementNodesOf(delta.placement))
+    if (delta.placement !== undefined)
+      addressBook.setPlacementNodes(placementNodesOf(delta.placement))
     const nodes = delta.nodes.map(({ id, addresses, boot }) => {
       return { node: id, address: addresses.rpc, bootCounter: boot.counter }
     })

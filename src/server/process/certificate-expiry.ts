@@ -13,7 +13,10 @@ export interface CertificateValidity {
   readonly secondsLeft: number
 }
 
-export function validitiesOf({ expiries }: Credentials, nowMs: number): readonly CertificateValidity[] {
+export function validitiesOf(
+  { expiries }: Credentials,
+  nowMs: number,
+): readonly CertificateValidity[] {
   return expiries.map(({ of, expiresMs }) => ({ of, secondsLeft: (expiresMs - nowMs) / 1000 }))
 }
 

@@ -77,7 +77,9 @@ async function fetchPacket(options: InvitationOptions): Promise<Packet> {
   for (let round = 1; ; round++) {
     let reason = 'no node responds over TLS; an insecure cluster is joined without a token'
     for (const address of config.join) {
-      const response = await options.requestInvitation(address, claim).catch((error: unknown) => error)
+      const response = await options
+        .requestInvitation(address, claim)
+        .catch((error: unknown) => error)
       if (cancelled.aborted) throw new StartCancelled()
       if (response instanceof Uint8Array) {
         try {

@@ -96,7 +96,9 @@ export async function startNode(
   const fileSystem = descriptors.shortage.retrying(nodeFileSystem, systemScheduler)
   const auditLog = openAuditLog(initialConfig, log)
   // Invalid certificate files are detected before anything is written.
-  let security = needsInvitation(initialConfig) ? undefined : openTransportSecurity(initialConfig, log, auditLog?.audit)
+  let security = needsInvitation(initialConfig)
+    ? undefined
+    : openTransportSecurity(initialConfig, log, auditLog?.audit)
   const directory = await openDirectory(initialConfig, fatal, descriptors.plan, fileSystem).catch(
     (error: unknown) => {
       security?.close()
@@ -106,7 +108,9 @@ export async function startNode(
   const bootId = randomHex(8)
   try {
     const configWithTls =
-      security === undefined ? await fetchCertificate(initialConfig, directory, log, cancelled) : initialConfig
+      security === undefined
+        ? await fetchCertificate(initialConfig, directory, log, cancelled)
+        : initialConfig
     const opened = (security ??= openTransportSecurity(configWithTls, log, auditLog?.audit))
     const now = systemClock.wallMicros()
     opened.certificates?.revoke(await readRevoked(nodeFileSystem, initialConfig.data, now))
@@ -436,7 +440,12 @@ function systemSeed(): SeededRandom {
   return new SeededRandom(randomBytes(6).readUIntBE(0, 6))
 }
 
-function logMemory(log: NodeLog, isUnderPressure: boolean, limitBytes: number, bytes: number): void {
+function logMemory(
+  log: NodeLog,
+  isUnderPressure: boolean,
+  limitBytes: number,
+  bytes: number,
+): void {
   const message = isUnderPressure
     ? 'memory usage exceeds the limit: shrinking the caches; raise the limit with --memory'
     : 'memory usage is within the limit again: the caches have their full size'

@@ -16,7 +16,10 @@ import { openDirectory } from './node-process.ts'
  * member of the placement group at its next start.
  * @throws FatalError if the directory is unusable, or holds no placement state
  */
-export async function recoverPlacement(config: Config, apply: boolean): Promise<SurvivingPlacement> {
+export async function recoverPlacement(
+  config: Config,
+  apply: boolean,
+): Promise<SurvivingPlacement> {
   const { data } = config
   if (!(await isDataDirectory(nodeFileSystem, data))) {
     throw new FatalError('data-directory-unusable', `${data} is not the data directory of a node`)

@@ -33,7 +33,8 @@ export class ResourceMonitor {
     this.latest = { ...this.latest, memoryBytes }
     const wasUnderPressure = this.memory?.isUnderPressure
     this.memory?.update(memoryBytes)
-    if (this.memory?.isUnderPressure !== wasUnderPressure) this.pressureChanged(wasUnderPressure === false)
+    if (this.memory?.isUnderPressure !== wasUnderPressure)
+      this.pressureChanged(wasUnderPressure === false)
     try {
       const { bavail, blocks, bsize } = await statfs(this.path)
       const disk = { diskFreeBytes: bavail * bsize, diskTotalBytes: blocks * bsize }

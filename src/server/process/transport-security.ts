@@ -52,7 +52,14 @@ export function openTransportSecurity(
     const dialCredentials = credentials.createInsecure()
     const serverCredentials = ServerCredentials.createInsecure()
     const noCertificates = { validities: () => [], alarms: () => [], close: () => undefined }
-    return { secure: false, revocations, certificates: undefined, serverCredentials, dialCredentials, ...noCertificates }
+    return {
+      secure: false,
+      revocations,
+      certificates: undefined,
+      serverCredentials,
+      dialCredentials,
+      ...noCertificates,
+    }
   }
   const record = (outcome: string, detail: object): void => {
     const target = { tlsCa, tlsCert, tlsKey, ...detail }

@@ -78,7 +78,11 @@ export class GcPoints {
     const { outcomesUntil, lastTimestamp } = machine
     const removableAt = outcomesUntil + OUTCOME_GRACE_MICROS
     const clockNow = this.options.clock.peek()
-    if (outcomesUntil > 0 && lastTimestamp <= removableAt && clockNow > removableAt + OUTCOME_GRACE_MICROS) {
+    if (
+      outcomesUntil > 0 &&
+      lastTimestamp <= removableAt &&
+      clockNow > removableAt + OUTCOME_GRACE_MICROS
+    ) {
       this.propose(replica, `${replica.shard}`, { kind: 'raise-ceiling' })
     }
   }
@@ -107,7 +111,8 @@ export class GcPoints {
     let point = Math.min(now, this.knownUpTo) - rules.retentionMicros
     for (const protection of this.options.protectedTimestamps()) {
       const applies = protection.keyspace === 0 || protection.keyspace === keyspace
-      if (applies && protection.expiresAt + SAFETY_MARGIN_MICROS > now) point = Math.min(point, protection.readAt)
+      if (applies && protection.expiresAt + SAFETY_MARGIN_MICROS > now)
+        point = Math.min(point, protection.readAt)
     }
     return timestamp(Math.max(point, 0))
   }

@@ -160,7 +160,8 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   }
 
   private memberNode(replica: ReplicaId): NodeId | undefined {
-    for (const member of this.descriptor.replicas) if (member.replica === replica) return member.node
+    for (const member of this.descriptor.replicas)
+      if (member.replica === replica) return member.node
     return undefined
   }
 

@@ -129,7 +129,8 @@ export class LeaderReads implements ReadHost {
       const later = index.findIndex((read) => read.index > appliedIndex)
       for (const read of index.splice(0, later < 0 ? index.length : later)) read.step()
     }
-    if (split.length > 0 && !this.isSplitInFlight) for (const read of this.take('split')) read.step()
+    if (split.length > 0 && !this.isSplitInFlight)
+      for (const read of this.take('split')) read.step()
     if (readBound.length > 0) for (const read of this.take('readBound')) read.step()
     if (locksReleased && lock.length > 0) for (const read of this.take('lock')) read.unlocked()
   }

@@ -63,7 +63,8 @@ export class MemberChanges {
    * The replica polled last, the last log index at that time, and its count of consecutive
    * caught-up polls.
    */
-  private lastPoll: { readonly id: ReplicaId; readonly end: number; readonly caughtUpPolls: number } | undefined
+  private lastPoll:
+    { readonly id: ReplicaId; readonly end: number; readonly caughtUpPolls: number } | undefined
 
   constructor(group: ReconfigurableGroup) {
     this.group = group
@@ -138,7 +139,8 @@ export class MemberChanges {
     const caughtUpPolls = isCaughtUp ? lastPoll.caughtUpPolls + 1 : 0
     this.lastPoll = { id, end, caughtUpPolls }
     const counts = { entries: progress.match, entriesTotal: end }
-    if (caughtUpPolls >= CAUGHT_UP_POLLS) return { notLeader: false, done: true, note: '', ...counts }
+    if (caughtUpPolls >= CAUGHT_UP_POLLS)
+      return { notLeader: false, done: true, note: '', ...counts }
     const note =
       progress.state === 'snapshot'
         ? 'the replica is receiving a snapshot'

@@ -37,9 +37,13 @@ const BATCH_COMMANDS_MAX = 1024
  */
 const ENTRIES_IN_FLIGHT_MAX = 1
 
-const COMMITS_TOO_SLOWLY = rejected('OVERLOADED', 'the shard cannot commit fast enough; try again', {
-  retryAfterMs: 100,
-})
+const COMMITS_TOO_SLOWLY = rejected(
+  'OVERLOADED',
+  'the shard cannot commit fast enough; try again',
+  {
+    retryAfterMs: 100,
+  },
+)
 
 const NEEDS_NEWER_VERSION = rejected(
   'UNIMPLEMENTED',
@@ -196,7 +200,11 @@ export class Proposals {
   syncClockWithLog(): void {
     if (this.isClockSynced) return
     const { machine, environment } = this.replica
-    const minTimestamp = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound)
+    const minTimestamp = Math.max(
+      machine.lastTimestamp,
+      machine.maxCommitTimestamp,
+      machine.readBound,
+    )
     environment.clock.merge(timestamp(minTimestamp))
     this.isClockSynced = true
   }
@@ -257,7 +265,8 @@ export class Proposals {
     const { machine, environment } = this.replica
     const { conditions, clock } = environment
     // Some replicas may not support the command yet.
-    if (evaluationNeededBy(command) > conditions.settings.evaluationVersion) return NEEDS_NEWER_VERSION
+    if (evaluationNeededBy(command) > conditions.settings.evaluationVersion)
+      return NEEDS_NEWER_VERSION
     if (!isRecorded(command)) return undefined
     // Low-water marks arrive only with commands. Rejecting those too would keep the table full
     // until its entries expire.
@@ -334,7 +343,10 @@ export class Proposals {
     // Needed here too, because a leader also proposes commands without any request.
     this.syncClockWithLog()
     const writeTimestamp = clock.reserve(calls.length)
-    const readBound = Math.max(writeTimestamp + calls.length + READ_BOUND_AHEAD_MICROS, this.requestedReadBound)
+    const readBound = Math.max(
+      writeTimestamp + calls.length + READ_BOUND_AHEAD_MICROS,
+      this.requestedReadBound,
+    )
     const batch: Batch = {
       writeTimestamp,
       readBound: timestamp(readBound),
@@ -357,7 +369,8 @@ export class Proposals {
       if (endsWithSplit(calls)) this.splitProposed = true
       return
     }
-    const outcome = result === 'uncommitted-limit' ? COMMITS_TOO_SLOWLY : leadershipLost(this.replica)
+    const outcome =
+      result === 'uncommitted-limit' ? COMMITS_TOO_SLOWLY : leadershipLost(this.replica)
     for (const call of calls) this.dropQueued(call, outcome)
   }
 
@@ -365,7 +378,10 @@ export class Proposals {
    * Rejects the calls for a keyspace that this node has not learned of yet, since apply would
    * reject them permanently. Returns the other calls.
    */
-  private rejectUnknownKeyspace(calls: readonly CommandCall[], keyspace: KeyspaceId): readonly CommandCall[] {
+  private rejectUnknownKeyspace(
+    calls: readonly CommandCall[],
+    keyspace: KeyspaceId,
+  ): readonly CommandCall[] {
     const outcome = withoutRules(this.replica.environment.conditions.settings, keyspace)
     return calls.filter((call) => {
       const keyspaceIds = new Set<KeyspaceId>()

@@ -28,7 +28,11 @@ export type ReplicaEvent =
       readonly isLeader: boolean
     }
   /** A shard's membership has changed or was finalized. `isLeader`: the local replica leads it. */
-  | { readonly kind: 'members-changed'; readonly descriptor: Descriptor; readonly isLeader: boolean }
+  | {
+      readonly kind: 'members-changed'
+      readonly descriptor: Descriptor
+      readonly isLeader: boolean
+    }
   /**
    * A replica's changes were staged in an engine write batch, or the replica is new on this node.
    */

@@ -84,7 +84,8 @@ export class ShardLeader {
     }
     // A command never bypasses a wait queue, even if the key is unlocked right now. Otherwise
     // readers could starve a writer.
-    if (!this.lockWaiters.isEmpty && !this.isDuplicate(call) && this.lockWaiters.joinQueue(call)) return
+    if (!this.lockWaiters.isEmpty && !this.isDuplicate(call) && this.lockWaiters.joinQueue(call))
+      return
     this.propose(call)
   }
 

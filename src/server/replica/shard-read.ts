@@ -313,7 +313,8 @@ export class ShardRead {
       (rows) =>
         this.isolated(() => {
           if (!this.host.canServe) this.redirect()
-          else this.respondIfLeader({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
+          else
+            this.respondIfLeader({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
         }),
       (error: unknown) => readFailed(environment, error),
     )

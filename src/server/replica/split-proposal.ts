@@ -60,7 +60,9 @@ export class SplitProposal {
 
   request(call: CommandCall, command: SplitCommand): void {
     if (this.pending !== undefined) {
-      call.onOutcome(rejected('OVERLOADED', 'the shard is about to be split', { retryAfterMs: 100 }))
+      call.onOutcome(
+        rejected('OVERLOADED', 'the shard is about to be split', { retryAfterMs: 100 }),
+      )
       return
     }
     const untilMs = this.replica.environment.monotonic.monotonicMs() + DRAIN_TIMEOUT_MS

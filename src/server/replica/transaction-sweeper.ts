@@ -67,7 +67,8 @@ export class TransactionSweeper {
       const firstSeenMs = this.firstSeenMs.get(record)
       if (firstSeenMs === undefined) this.firstSeenMs.set(record, nowMs)
       const isSeenTooLong = firstSeenMs !== undefined && nowMs - firstSeenMs >= OVERDUE_MS
-      if (isSeenTooLong || record.prepareTimestamp < before) environment.emit({ kind: 'overdue', record })
+      if (isSeenTooLong || record.prepareTimestamp < before)
+        environment.emit({ kind: 'overdue', record })
     }
   }
 

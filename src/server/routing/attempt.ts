@@ -25,7 +25,13 @@ import type { Command } from '../../shard/messages/command.ts'
 import { decodeCommandReply, decodeReadReply } from '../../shard/messages/reply-codec.ts'
 import { encodeRead } from '../../shard/messages/request-codec.ts'
 import { allowsFollowerRead, type CommandReply, type Read } from '../../shard/messages/request.ts'
-import type { CommandCall, CommandOutcome, ReadCall, ReadOutcome, CallRejection } from '../calls/calls.ts'
+import type {
+  CommandCall,
+  CommandOutcome,
+  ReadCall,
+  ReadOutcome,
+  CallRejection,
+} from '../calls/calls.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { LocalShards } from './local-shards.ts'
@@ -150,7 +156,10 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     const shard = shards.shardAt(slot)
     this.shard = shard
     this.rangeEpoch = shards.rangeEpochAt(slot)
-    if ((this.hasLocalLeader(shard) || this.canReadLocally(shard)) && !this.triedNodes.includes(self)) {
+    if (
+      (this.hasLocalLeader(shard) || this.canReadLocally(shard)) &&
+      !this.triedNodes.includes(self)
+    ) {
       this.target = self
       if (this.isCommand) local.submit(shard, this)
       else local.read(shard, this)
@@ -227,7 +236,9 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
         relay: relayedTo !== undefined,
       },
       (response) =>
-        runInScope(this.scope, () => this.onForwardResponse(node, response, relayedTo !== undefined)),
+        runInScope(this.scope, () =>
+          this.onForwardResponse(node, response, relayedTo !== undefined),
+        ),
     )
   }
 
@@ -325,7 +336,8 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
       case 'error': {
         const code = errorCodeOfWire(response.code)
         // A relay of an earlier release reports DEADLINE for a command that it may still send.
-        const maybeLogged = response.maybeLogged || (relayed && code === 'DEADLINE' && this.isCommand)
+        const maybeLogged =
+          response.maybeLogged || (relayed && code === 'DEADLINE' && this.isCommand)
         const term = response.leaderTerm
         this.onRejection(node, { ...response, kind: 'refused', code, term, maybeLogged })
         break

@@ -25,7 +25,8 @@ export function leadershipOf(options: LeadershipOptions, descriptor: Descriptor)
   const { shard, replicas } = descriptor
   const by = router.leaderOf(shard)?.node
   // A leader whose node is no longer live may have been deposed.
-  if (by !== undefined && (by === self ? local.leads(shard) : isLive(by))) return { kind: 'led', by }
+  if (by !== undefined && (by === self ? local.leads(shard) : isLive(by)))
+    return { kind: 'led', by }
   const voters = replicas.filter(({ role }) => role === 'voter')
   const liveVoters = voters.filter(({ node }) => node === self || isLive(node))
   const isConclusive = hasReplica(shard) && liveVoters.length > voters.length / 2

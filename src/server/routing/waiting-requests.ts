@@ -84,7 +84,8 @@ export class WaitingRequests {
    */
   served(shard: ShardId, requestClass: RequestClass): void {
     const { read, write, step } = this.searching
-    const isAwaited = read.has(shard) || (requestClass !== 'read' && (write.has(shard) || step.has(shard)))
+    const isAwaited =
+      read.has(shard) || (requestClass !== 'read' && (write.has(shard) || step.has(shard)))
     if (isAwaited) this.pending.forEach((request) => request.served(shard, requestClass))
   }
 

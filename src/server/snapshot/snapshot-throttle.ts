@@ -23,7 +23,9 @@ export class SnapshotThrottle {
    */
   update(lagMs: number, slowness: number): void {
     const isBusy = lagMs > LAG_MAX_MS || slowness > SLOWNESS_MAX
-    this.share = isBusy ? Math.max(SHARE_MIN, this.share / 2) : Math.min(1, this.share * RECOVERY_FACTOR)
+    this.share = isBusy
+      ? Math.max(SHARE_MIN, this.share / 2)
+      : Math.min(1, this.share * RECOVERY_FACTOR)
   }
 
   /** The fraction of the full rate that a transfer may use now; always above 0. */

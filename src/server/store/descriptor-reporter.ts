@@ -63,7 +63,8 @@ export class DescriptorReporter {
     for (const { shard, isReplaced } of lostShards ?? []) if (isReplaced) this.pending.delete(shard)
     for (const { shard, epoch } of descriptors) {
       const unreported = this.pending.get(shard)
-      if (unreported !== undefined && !epochSupersedes(unreported.epoch, epoch)) this.pending.delete(shard)
+      if (unreported !== undefined && !epochSupersedes(unreported.epoch, epoch))
+        this.pending.delete(shard)
     }
   }
 
@@ -77,7 +78,9 @@ export class DescriptorReporter {
     }
     if (this.pending.size === 0) return
     // A full map overwrites the splits that were applied locally, so apply them again.
-    this.localSplits = this.localSplits.filter((halves) => halves.some(({ shard }) => this.pending.has(shard)))
+    this.localSplits = this.localSplits.filter((halves) =>
+      halves.some(({ shard }) => this.pending.has(shard)),
+    )
     for (const halves of this.localSplits) cluster.learn(halves)
     this.report()
   }

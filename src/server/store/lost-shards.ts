@@ -32,7 +32,11 @@ export interface LostShardsOptions {
    * Creates the replacement shard from the replica's state. Returns false if the caller must retry
    * later.
    */
-  readonly createReplacement: (replica: KvReplica, replacement: Descriptor, at: Timestamp) => boolean
+  readonly createReplacement: (
+    replica: KvReplica,
+    replacement: Descriptor,
+    at: Timestamp,
+  ) => boolean
   /** Destroys the replica. Returns false if the caller must retry later. */
   readonly remove: (replica: KvReplica) => boolean
 }
@@ -70,8 +74,10 @@ export class LostShards {
     const replacement = cluster.view.shards.byShard(lost.heir)
     if (lost.node === self && lost.replica === replica.id) {
       if (!lost.isReplaced) this.finish(replica)
-      else if (replacement !== undefined && createReplacement(replica, replacement, lost.at)) this.replacing.add(replica)
-    } else if (lost.isReplaced && (replacement === undefined || replacement.epoch.config > 1)) remove(replica)
+      else if (replacement !== undefined && createReplacement(replica, replacement, lost.at))
+        this.replacing.add(replica)
+    } else if (lost.isReplaced && (replacement === undefined || replacement.epoch.config > 1))
+      remove(replica)
   }
 
   /** Makes the replica apply its whole log, and then reports that to placement. */
@@ -119,7 +125,8 @@ function undecidedIn(machine: ShardMachine): UndecidedTransaction[] {
     .filter(({ inherited }) => inherited === true)
     .map(({ id, prepareTimestamp, participants, intents }) => ({
       ...{ shard, id, preparedAt: prepareTimestamp },
-      token: participants.find((participant) => rangeContains(descriptor.range, participant.token))!.token,
+      token: participants.find((participant) => rangeContains(descriptor.range, participant.token))!
+        .token,
       keys: intents.slice(0, KEYS_SHOWN).map(({ key }) => key),
       keyCount: intents.length,
     }))

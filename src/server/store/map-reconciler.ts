@@ -50,7 +50,8 @@ export class MapReconciler {
       ...{ self, clock, cluster, propose },
       replica: (shard: ShardId) => store.replica(shard),
       touch: (shard) => driver.touch(shard),
-      createReplacement: (replica, replacement, at) => store.createReplacement(replica, replacement, at),
+      createReplacement: (replica, replacement, at) =>
+        store.createReplacement(replica, replacement, at),
       remove: (replica) => store.remove(replica),
     })
   }

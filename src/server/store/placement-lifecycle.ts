@@ -116,7 +116,10 @@ export class PlacementLifecycle {
    * Completes an offline `kvd placement-recover`: the state is of a new recovery epoch, but the log
    * is still of the old one.
    */
-  private async completeRecovery({ snapshot, ...applied }: PlacementRow, log: ShardLog): Promise<void> {
+  private async completeRecovery(
+    { snapshot, ...applied }: PlacementRow,
+    log: ShardLog,
+  ): Promise<void> {
     const { self, raftLog, log: logInfo } = this.options
     const replica = recoveredReplicaId(PlacementMachine.fromSnapshot(snapshot), self, log)
     if (replica === undefined) return
@@ -171,7 +174,8 @@ export class PlacementLifecycle {
     const { cluster, self, identity, raftLog, log, fatal } = this.options
     const group = cluster.view.placement
     const replica = group && replicaOn(group, self)?.replica
-    if (!CREATING_MESSAGE_TYPES.has(message.type) || replica !== message.to || this.hasReplica) return
+    if (!CREATING_MESSAGE_TYPES.has(message.type) || replica !== message.to || this.hasReplica)
+      return
     // An initial member's first replica is created only by `bootstrap`.
     if (replica === replicaOn(this.initialDescriptor(), self)?.replica) return
     if (cluster.view.node(self)?.identity !== identity) return
@@ -217,7 +221,9 @@ export class PlacementLifecycle {
   private get hasReplica(): boolean {
     const { replicas } = this
     return (
-      this.isCreating || replicas.placement !== undefined || replicas.isBeingRemoved(PLACEMENT_SHARD)
+      this.isCreating ||
+      replicas.placement !== undefined ||
+      replicas.isBeingRemoved(PLACEMENT_SHARD)
     )
   }
 
@@ -235,7 +241,8 @@ export class PlacementLifecycle {
       row === undefined ? new PlacementMachine() : PlacementMachine.fromSnapshot(row.snapshot)
     const isEmpty = row === undefined && log.firstIndex() === EMPTY_POSITION.index + 1
     const initialPosition = isEmpty ? EMPTY_POSITION : INITIAL_POSITION
-    const applied = row === undefined ? initialPosition : { index: row.appliedIndex, term: row.appliedTerm }
+    const applied =
+      row === undefined ? initialPosition : { index: row.appliedIndex, term: row.appliedTerm }
     const group = machine.view.placement ?? this.initialDescriptor()
     log.setConfState(isEmpty ? NO_MEMBERS : confStateOf(group))
     checkShardLog(raftLog, PLACEMENT_SHARD, applied)

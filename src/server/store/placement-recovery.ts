@@ -62,7 +62,9 @@ export async function recoverPlacementIn(
   apply: boolean,
 ): Promise<SurvivingPlacement> {
   const { membership, engine, contacts } = directory
-  const initialMembers = initialVotersOf(membership?.founding?.members ?? []).map(({ node }) => nodeId(node))
+  const initialMembers = initialVotersOf(membership?.founding?.members ?? []).map(({ node }) =>
+    nodeId(node),
+  )
   const initial = initialGroup(membership?.clusterId ?? '', initialMembers)
   const replayed = membership && (await replayPlacement(directory, initial))
   if (membership === undefined || replayed === undefined) {

@@ -41,7 +41,8 @@ export async function convertToReplacement(
   }
   const meta = encodeMeta(replacementMeta(before, replacement, at))
   const last = new WriteBatch().delete(metaKey(lost)).delete(stagedMetaKey(lost))
-  for (const { gte, lt } of [...owned, ...versionsOutside(before, replacement)]) last.deleteRange(gte, lt)
+  for (const { gte, lt } of [...owned, ...versionsOutside(before, replacement)])
+    last.deleteRange(gte, lt)
   await engine.write(last.put(metaKey(replacement.shard), meta))
   await engine.flush()
   return meta

@@ -47,7 +47,8 @@ export class ReplicaGc {
     for (const shard of this.due) {
       const local = replica(shard)
       const onMap = cluster.view.descriptorOf(shard)
-      if (local === undefined || onMap === undefined || !this.isRemoved(shard)) this.due.delete(shard)
+      if (local === undefined || onMap === undefined || !this.isRemoved(shard))
+        this.due.delete(shard)
       else if (mayDestroy(local, onMap) && remove(local)) this.due.delete(shard)
     }
   }

@@ -270,7 +270,11 @@ export class ReplicaLifecycle {
    * Makes the rows durable before it creates the log. A log without its state could not be
    * repaired: after a crash, the parent may receive a snapshot instead of applying the split again.
    */
-  private async startRightHand(machine: ShardMachine, id: ReplicaId, isLeader: boolean): Promise<void> {
+  private async startRightHand(
+    machine: ShardMachine,
+    id: ReplicaId,
+    isLeader: boolean,
+  ): Promise<void> {
     const { engine, driver, scheduler } = this.options
     const { shard } = machine
     // Let the parent finish applying the split entry.
@@ -293,7 +297,11 @@ export class ReplicaLifecycle {
    * Creates the replacement shard from the state of `survivor`, which has applied its whole log,
    * and destroys `survivor`.
    */
-  async createReplacement(survivor: KvReplica, replacement: Descriptor, at: Timestamp): Promise<void> {
+  async createReplacement(
+    survivor: KvReplica,
+    replacement: Descriptor,
+    at: Timestamp,
+  ): Promise<void> {
     const { shard, id: replica, raft, appliedIndex } = survivor
     const { driver, engine, raftLog, log } = this.options
     assert(
@@ -397,7 +405,8 @@ export class ReplicaLifecycle {
     for (const { descriptor } of this.replicas.replicas()) {
       if (rangesOverlap(descriptor.range, range)) return true
     }
-    for (const ownedRange of this.creating.values()) if (rangesOverlap(ownedRange, range)) return true
+    for (const ownedRange of this.creating.values())
+      if (rangesOverlap(ownedRange, range)) return true
     return false
   }
 
@@ -456,7 +465,9 @@ export class ReplicaLifecycle {
   private hasReplica(shard: ShardId): boolean {
     const { replicas } = this
     return (
-      replicas.replica(shard) !== undefined || this.creating.has(shard) || replicas.isBeingRemoved(shard)
+      replicas.replica(shard) !== undefined ||
+      this.creating.has(shard) ||
+      replicas.isBeingRemoved(shard)
     )
   }
 

@@ -100,7 +100,8 @@ export class Store extends Replicas implements ReplicaOwner {
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: featuresAt(release, release.supported.newest).evaluation,
       wake: (shard: ShardId) => driver.touch(shard),
-      splitOff: (...split: Parameters<ReplicaLifecycle['splitOff']>) => this.lifecycle.splitOff(...split),
+      splitOff: (...split: Parameters<ReplicaLifecycle['splitOff']>) =>
+        this.lifecycle.splitOff(...split),
     }
     this.removal = new ReplicaRemoval(options, this)
     this.lifecycle = new ReplicaLifecycle(options, this, environment, this.caches, this.removal)
@@ -224,7 +225,8 @@ export class Store extends Replicas implements ReplicaOwner {
    */
   createReplacement(replica: KvReplica, replacement: Descriptor, at: Timestamp): boolean {
     const { machine, shard } = replica
-    const isBusy = replica.hasChildRows || machine.garbage.isRetainedForSplit || machine.inherits.length > 0
+    const isBusy =
+      replica.hasChildRows || machine.garbage.isRetainedForSplit || machine.inherits.length > 0
     if (isBusy || this.receiver.isBusy(shard) || this.closed) return false
     this.lifecycle.createReplacement(replica, replacement, at).catch((error: unknown) => {
       if (!this.closed) this.options.fatal(error)

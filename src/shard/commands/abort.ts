@@ -4,7 +4,12 @@
  */
 import { ABORT_CODES } from '../../txn/abort-codes.ts'
 import { voteOf } from '../../txn/participant.ts'
-import { fence, outcomeResponse, participantReply, writeAbortRecord } from '../evaluation/replies.ts'
+import {
+  fence,
+  outcomeResponse,
+  participantReply,
+  writeAbortRecord,
+} from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'

@@ -26,7 +26,8 @@ export const collect: CommandDefinition<CommandOf<'collect'>> = {
     // Keep the GC point below every version that has yet to be written. That includes the intents
     // of prepared transactions, which commit at or above their prepare timestamp.
     let least = writeTimestamp
-    for (const prepared of state.prepared.all()) if (prepared.prepareTimestamp < least) least = prepared.prepareTimestamp
+    for (const prepared of state.prepared.all())
+      if (prepared.prepareTimestamp < least) least = prepared.prepareTimestamp
     const point = timestamp(Math.min(command.point, least - 1))
     if (!state.dropped.has(command.keyspace)) state.collect(command.keyspace, point)
     return DONE

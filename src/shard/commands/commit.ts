@@ -58,7 +58,8 @@ function applyCommit(context: EntryContext, command: Commit): CommandReply {
     assert(before < at, () => `commit timestamp ${at} is not above the head's timestamp ${before}`)
     state.writeHead(entry, redateVersion(intent.version, at, intent.storeDot, state.incarnation))
   }
-  for (const conflict of prepared.conflicts) context.recordConflict(withCommitTimestamp(conflict, at))
+  for (const conflict of prepared.conflicts)
+    context.recordConflict(withCommitTimestamp(conflict, at))
   const { participants, succeeded, results } = prepared
   const outcomes = outcomesOf(results)
   context.release(prepared)

@@ -73,7 +73,11 @@ function applyDeleteRange(context: EntryContext, command: DeleteRange): CommandR
   }
   const limit = batch.limits.transactionOperations
   if (toDelete.length > limit) {
-    return reject(context, command, makeRejection('TXN_TOO_LARGE', rangeTooLargeMessage(toDelete.length, limit)))
+    return reject(
+      context,
+      command,
+      makeRejection('TXN_TOO_LARGE', rangeTooLargeMessage(toDelete.length, limit)),
+    )
   }
   for (const key of toDelete) {
     const entry = state.heads.ensure({ keyspace, key, token: command.token }, heads.get(key)!)

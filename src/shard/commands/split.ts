@@ -142,7 +142,11 @@ function isMembershipStable(confState: ConfState, { replicas }: Descriptor): boo
 }
 
 function notSplit(reason: string): CommandReply {
-  return { kind: 'refused', rejection: makeRejection('CONFLICT', `not split: ${reason}`), recorded: false }
+  return {
+    kind: 'refused',
+    rejection: makeRejection('CONFLICT', `not split: ${reason}`),
+    recorded: false,
+  }
 }
 
 /**

@@ -185,5 +185,8 @@ export function droppedMessage(keyspace: KeyspaceId): string {
 /** The rejection for an invalid key, or undefined if the key is valid. */
 function keyProblem(key: Key, keyBytesMax: number): Rejection | undefined {
   if (key.length >= 1 && key.length <= keyBytesMax) return undefined
-  return makeRejection('KEY_INVALID', `a key has 1 to ${keyBytesMax} bytes, this one has ${key.length}`)
+  return makeRejection(
+    'KEY_INVALID',
+    `a key has 1 to ${keyBytesMax} bytes, this one has ${key.length}`,
+  )
 }

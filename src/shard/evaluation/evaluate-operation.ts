@@ -195,5 +195,8 @@ function liveExpiry(version: Version | undefined): Timestamp {
 
 /** Prefixes the message with the key, because a transaction can have many. */
 function rejected({ key }: WriteOperation, code: Rejection['code'], message: string): Evaluated {
-  return { kind: 'refused', rejection: makeRejection(code, `key "${describeValue(keyText(key))}": ${message}`) }
+  return {
+    kind: 'refused',
+    rejection: makeRejection(code, `key "${describeValue(keyText(key))}": ${message}`),
+  }
 }

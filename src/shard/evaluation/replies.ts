@@ -144,7 +144,11 @@ export function record(
 }
 
 /** Rejects a command and writes its abort record in the same entry. */
-export function reject(context: EntryContext, command: Identified, rejected: Rejection): CommandReply {
+export function reject(
+  context: EntryContext,
+  command: Identified,
+  rejected: Rejection,
+): CommandReply {
   const { code, message } = rejected
   record(context, command, { kind: 'refused', code, message: recordable(message) })
   return { kind: 'refused', rejection: rejected, recorded: true }

@@ -118,7 +118,8 @@ export class TransactionWork {
     for (let i = 0; i < reads.length; i++) {
       const check = reads[i]!
       const validity = validateRead(state, check, entries[i]!, writeTimestamp)
-      if (validity.kind === 'changed') return validationFailed(`key "${describeValue(keyText(check.key))}"`)
+      if (validity.kind === 'changed')
+        return validationFailed(`key "${describeValue(keyText(check.key))}"`)
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     for (const check of ranges) {
@@ -189,7 +190,13 @@ export class TransactionWork {
       entry.token,
     )
     if (block !== undefined) return { kind: 'locked', block }
-    const evaluated = evaluateOperation(context, operation, this.author, entry, this.tentativeVersion(entry))
+    const evaluated = evaluateOperation(
+      context,
+      operation,
+      this.author,
+      entry,
+      this.tentativeVersion(entry),
+    )
     switch (evaluated.kind) {
       case 'write': {
         const { version, outcome, storeDot } = evaluated

@@ -296,7 +296,15 @@ function readResponse(reader: ByteReader): ParticipantResponse {
       const { succeeded, plan } = readBranch(reader)
       const participants = readList(reader, readParticipant)
       const results = readList(reader, readWriteResult)
-      const vote = { kind, prepareTimestamp, leastExpiry, participants, succeeded, plan, results } as const
+      const vote = {
+        kind,
+        prepareTimestamp,
+        leastExpiry,
+        participants,
+        succeeded,
+        plan,
+        results,
+      } as const
       return reader.bool() ? { ...vote, inherited: true } : vote
     }
     case 'committed': {

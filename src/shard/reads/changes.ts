@@ -93,7 +93,8 @@ export interface ChangedKey {
  */
 export function resolvedOf(state: ShardState): Timestamp {
   let resolved = Math.max(state.lastTimestamp, FIRST)
-  for (const { prepareTimestamp } of state.prepared.all()) resolved = Math.min(resolved, prepareTimestamp - 1)
+  for (const { prepareTimestamp } of state.prepared.all())
+    resolved = Math.min(resolved, prepareTimestamp - 1)
   return timestamp(resolved)
 }
 
@@ -214,7 +215,8 @@ export class ChangesPlan {
         if (version.timestamp > since) versions.set(version.timestamp, version)
       }
     }
-    if (!isExhausted(above, HISTORY_READ_LIMITS)) return { versions: [...versions.values()], complete: false }
+    if (!isExhausted(above, HISTORY_READ_LIMITS))
+      return { versions: [...versions.values()], complete: false }
     for (const packed of [...history, head]) {
       const at = timestampOf(packed)
       if (at > since) versions.set(at, unpackVersion(packed, this.incarnation))

@@ -130,7 +130,10 @@ export function readRejectedWrite(reader: ByteReader): RejectedWrite {
 
 type ConflictBody = Pick<DetectedConflict, 'policy' | 'outcome' | 'explanation' | 'merged'>
 
-function writeBody(writer: ByteWriter, { policy, outcome, explanation, merged }: ConflictBody): void {
+function writeBody(
+  writer: ByteWriter,
+  { policy, outcome, explanation, merged }: ConflictBody,
+): void {
   writer.u8(outcome === undefined ? 0 : OUTCOMES.indexOf(outcome) + 1)
   writer.u8(POLICIES.indexOf(policy))
   writeExplanation(writer, explanation)

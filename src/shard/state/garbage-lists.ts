@@ -165,7 +165,13 @@ export class ListWriter {
   /**
    * Schedules a check of the key's head with timestamp `at` for when the GC point reaches `due`.
    */
-  scheduleCheck(keyspace: KeyspaceId, rowToken: Token, key: Key, at: Timestamp, due: Timestamp): void {
+  scheduleCheck(
+    keyspace: KeyspaceId,
+    rowToken: Token,
+    key: Key,
+    at: Timestamp,
+    due: Timestamp,
+  ): void {
     const name = due <= at ? `${keyspace}` : `${keyspace}/${due}`
     let list = this.later.get(name)
     if (list === undefined) this.later.set(name, (list = new OpenList(keyspace, due)))

@@ -101,7 +101,8 @@ export class HeadEntry implements HeadPlace, BufferedKey {
 
   /** The head's timestamp; undefined = the key has no head. */
   get timestamp(): Timestamp | undefined {
-    if (this.versionBuffer !== undefined) return this.versionBuffer.timestampOf(this.lastBufferEntry)
+    if (this.versionBuffer !== undefined)
+      return this.versionBuffer.timestampOf(this.lastBufferEntry)
     return this.head === undefined ? undefined : timestampOf(this.head)
   }
 

@@ -289,7 +289,8 @@ export class OutcomeTable {
       this.scheduleRowCleanup(row)
       if (row.live === 0) this.markChanged(row)
     }
-    for (const client of this.clients.values()) if (!client.isScheduled) this.scheduleClientCleanup(client)
+    for (const client of this.clients.values())
+      if (!client.isScheduled) this.scheduleClientCleanup(client)
   }
 
   /**
@@ -345,7 +346,8 @@ export class OutcomeTable {
     const views: OutcomeView[] = []
     for (const client of this.sortedClients()) {
       const records = [...client.records.values()].sort((a, b) => a.sequence - b.sequence)
-      for (const record of records) if (!this.isObsolete(record, shardTime)) views.push(view(record))
+      for (const record of records)
+        if (!this.isObsolete(record, shardTime)) views.push(view(record))
     }
     return views
   }

@@ -116,7 +116,8 @@ export class ShardState {
 
   meta(): MetaRow {
     const { segment, descriptor, confState, appliedIndex, appliedTerm } = this
-    const { lastTimestamp, maxCommitTimestamp, readBound, replacedAt, gcPoints, garbageLists } = this
+    const { lastTimestamp, maxCommitTimestamp, readBound, replacedAt, gcPoints, garbageLists } =
+      this
     const { replaces, usage, dropped, inherits, large } = this
     const closed = this.closed.at(appliedIndex)
     return {

@@ -103,7 +103,8 @@ export const LIST: Type<ListValue> = {
           ? `${text}… ${elements.length - at} more of ${elements.length}]`
           : `${text}…]`
       }
-      text += describeElement(elements[at]!, remainingBytes) + (at < elements.length - 1 ? ', ' : '')
+      text +=
+        describeElement(elements[at]!, remainingBytes) + (at < elements.length - 1 ? ', ' : '')
     }
     return isWhole ? `${text}]` : `${text}, …]`
   },

@@ -59,7 +59,10 @@ describe('a login', () => {
       assert.deepEqual(error.details, { retryAfterMs: 1000 })
       return error.code === 'OVERLOADED'
     }
-    await assert.rejects(SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS), isExpectedError)
+    await assert.rejects(
+      SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS),
+      isExpectedError,
+    )
     const admin = new AdminClient(addresses, { ...LOGIN, timeoutMs: WITHIN_MS })
     await assert.rejects(admin.whoAmI(), isExpectedError)
     admin.close()

@@ -366,7 +366,11 @@ class RigTransport implements Transport {
     this.frameTo(to).heartbeats.push(beat)
   }
 
-  forward(to: NodeId, request: ForwardRequest, done: (sendResponse: ForwardResponse) => void): void {
+  forward(
+    to: NodeId,
+    request: ForwardRequest,
+    done: (sendResponse: ForwardResponse) => void,
+  ): void {
     const process = this.network.processOf(to)
     // A cut link does not fail the call: the connection looks healthy from this side.
     if (process === undefined || !this.network.finds(this.self, to)) {
@@ -399,7 +403,9 @@ class RigTransport implements Transport {
     if (node === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
     // The node at that address identifies itself.
     this.setPeer(node, address)
-    return this.call(node, 'call', (handlers) => Promise.resolve(handlers.exchangeContacts(contacts)))
+    return this.call(node, 'call', (handlers) =>
+      Promise.resolve(handlers.exchangeContacts(contacts)),
+    )
   }
 
   async probe(node: NodeId, address: string): Promise<void> {

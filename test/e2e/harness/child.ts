@@ -93,7 +93,8 @@ export class Child {
   async waitForOutput(text: string, timeoutMs = 60_000): Promise<void> {
     const hasPrinted = (): boolean => (this.stdout + this.stderr).includes(text)
     await eventually(`the process prints "${text}"`, () => hasPrinted() || !this.running, timeoutMs)
-    if (!hasPrinted()) throw new Error(`exited without printing "${text}": ${this.stdout}${this.stderr}`)
+    if (!hasPrinted())
+      throw new Error(`exited without printing "${text}": ${this.stdout}${this.stderr}`)
   }
 
   /** Waits for it to exit. After the timeout, kills it and fails. */

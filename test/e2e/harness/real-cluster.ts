@@ -253,7 +253,9 @@ export class Cluster {
     return eventually(`shard ${shard} has a running leader`, async () => {
       const liveNodes = this.nodes.filter(({ running }) => running)
       const responses = await Promise.all(liveNodes.map(({ admin }) => admin.listShards()))
-      const leaders = responses.map((shards) => shards.find((it) => it.shard === shard)?.leader ?? 0)
+      const leaders = responses.map(
+        (shards) => shards.find((it) => it.shard === shard)?.leader ?? 0,
+      )
       const [leader] = leaders
       if (leader === undefined || leader === 0 || leaders.some((it) => it !== leader)) return
       return this.node(leader).running && this.node(leader)

@@ -27,10 +27,12 @@ import type { Target } from '../target.ts'
 import { message } from './message.ts'
 
 export const PEER_TARGETS: readonly Target[] = [
-  message('RaftFrame', wire.RaftFrame, [decodeRaft, decodePeerHeartbeat, decodeHealthFlags], (frame) => [
-    frame.messages.map(decodeRaft),
-    frame.beats.map(decodePeerHeartbeat),
-  ]),
+  message(
+    'RaftFrame',
+    wire.RaftFrame,
+    [decodeRaft, decodePeerHeartbeat, decodeHealthFlags],
+    (frame) => [frame.messages.map(decodeRaft), frame.beats.map(decodePeerHeartbeat)],
+  ),
   message('RaftConfState', wire.RaftConfState, [decodeConfState], decodeConfState),
   message('ForwardFrame', wire.ForwardFrame, [decodeForwardRequest], ({ requests }) =>
     requests.map(decodeForwardRequest),

@@ -15,7 +15,11 @@ import {
 import { decodeDelta, encodeDelta } from '../../../src/placement/map/delta-codec.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { ClusterView } from '../../../src/placement/map/cluster-view.ts'
-import { decodeWork, encodeWork, placementWork } from '../../../src/placement/scheduler/placement-work.ts'
+import {
+  decodeWork,
+  encodeWork,
+  placementWork,
+} from '../../../src/placement/scheduler/placement-work.ts'
 import { timestamp } from '../../../src/base/ids.ts'
 import {
   anyCommand,

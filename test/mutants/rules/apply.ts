@@ -11,7 +11,7 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'no-outcome-table',
       rule: 'the outcome of a write is recorded, so that a duplicate has no effect',
       where: 'src/shard/commands/write.ts',
-      find: "      record(context, command, { kind: 'applied', at: stamp, succeeded: true, outcomes })\n",
+      find: "      record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })\n",
       put: '',
       caughtBy: { sim: { workloads: ['counters'] } },
     },
@@ -19,7 +19,7 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'outcomes-lost-at-restart',
       rule: 'the outcome table is persisted with the data',
       where: 'src/shard/state/stage-rows.ts',
-      find: '  state.outcomes.seal(batch)\n',
+      find: '  state.outcomes.stage(batch)\n',
       put: '',
       caughtBy: { tests: [OUTCOMES, PARTICIPANT] },
     },
@@ -59,7 +59,7 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'expiry-not-checked',
       rule: 'a command whose id has expired is not evaluated',
       where: 'src/shard/evaluation/replies.ts',
-      find: "return stamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined",
+      find: "return writeTimestamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined",
       put: 'return undefined',
       caughtBy: { tests: [PARTICIPANT] },
     },
@@ -67,18 +67,18 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'mark-and-expiry-checked-before-outcome',
       rule: 'the recorded outcome is checked before the low-water mark and the expiry',
       where: 'src/shard/evaluation/replies.ts',
-      find: `  const found = state.outcomes.find(id, stamp)
-  if (found !== undefined) return participantReply(outcomeAnswer(found))
-  const held = state.prepared.find(id)
-  if (held !== undefined) return participantReply(voteOf(held, participants))
-  const code = lostCode(context, id)
+      find: `  const found = state.outcomes.find(id, writeTimestamp)
+  if (found !== undefined) return participantReply(outcomeResponse(found))
+  const prepared = state.prepared.find(id)
+  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
+  const code = unavailableOutcomeCode(context, id)
   return code === undefined ? undefined : participantReply({ kind: 'no-vote', code })`,
-      put: `  const code = lostCode(context, id)
+      put: `  const code = unavailableOutcomeCode(context, id)
   if (code !== undefined) return participantReply({ kind: 'no-vote', code })
-  const found = state.outcomes.find(id, stamp)
-  if (found !== undefined) return participantReply(outcomeAnswer(found))
-  const held = state.prepared.find(id)
-  return held === undefined ? undefined : participantReply(voteOf(held, participants))`,
+  const found = state.outcomes.find(id, writeTimestamp)
+  if (found !== undefined) return participantReply(outcomeResponse(found))
+  const prepared = state.prepared.find(id)
+  return prepared === undefined ? undefined : participantReply(voteOf(prepared, participants))`,
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
@@ -93,43 +93,43 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'vote-evaluated-again',
       rule: 'a repeated prepare returns the recorded vote without being evaluated again',
       where: 'src/shard/evaluation/replies.ts',
-      find: `  if (held !== undefined) return participantReply(voteOf(held, participants))
-  const code = lostCode(context, id)`,
-      put: `  if (held !== undefined) context.release(held)
-  const code = lostCode(context, id)`,
+      find: `  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
+  const code = unavailableOutcomeCode(context, id)`,
+      put: `  if (prepared !== undefined) context.release(prepared)
+  const code = unavailableOutcomeCode(context, id)`,
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'rejected-vote-evaluated-again',
       rule: 'a repeated prepare returns a recorded rejection without being evaluated again',
       where: 'src/shard/evaluation/replies.ts',
-      find: `  if (found !== undefined) return participantReply(outcomeAnswer(found))
-  const held = state.prepared.find(id)`,
-      put: `  if (found !== undefined && found.kind !== 'refused') return participantReply(outcomeAnswer(found))
-  const held = state.prepared.find(id)`,
+      find: `  if (found !== undefined) return participantReply(outcomeResponse(found))
+  const prepared = state.prepared.find(id)`,
+      put: `  if (found !== undefined && found.kind !== 'refused') return participantReply(outcomeResponse(found))
+  const prepared = state.prepared.find(id)`,
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'unlogged-rejection-after-resend',
       rule: 'a rejection that is not logged is final only if the id was never sent before',
       where: 'src/server/routing/attempt.ts',
-      find: 'const mayTellClient = !this.log || this.request.step || this.request.command === undefined',
-      put: 'const mayTellClient = true as boolean',
+      find: 'const isFinal = !this.mustLog || this.request.isCommitStep || this.request.command === undefined',
+      put: 'const isFinal = true as boolean',
       caughtBy: { tests: ['test/server/routing/shard-router.test.ts'] },
     },
     {
       name: 'full-disk-rejects-applied-retry',
       rule: 'a full disk never reports the retry of an applied write as not applied',
       where: 'src/server/replica/proposals.ts',
-      find: 'const maybeLogged = log || this.isKnown(command)',
-      put: 'const maybeLogged = log',
+      find: 'const maybeLogged = mustLog || this.hasCopyOf(command)',
+      put: 'const maybeLogged = mustLog',
       caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
     },
     {
       name: 'retry-waits-for-a-lock',
       rule: "a retry with a recorded outcome gets that outcome without waiting for the key's lock",
       where: 'src/server/replica/shard-leader.ts',
-      find: 'if (block !== undefined && !this.isOnRecord(call)) {',
+      find: 'if (block !== undefined && !this.isDuplicate(call)) {',
       put: 'if (block !== undefined) {',
       caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
     },
@@ -137,7 +137,7 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'timed-out-retry-reported-as-not-applied',
       rule: 'a lock wait that times out is reported as not applied only if no copy is in the log',
       where: 'src/server/replica/lock-waiters.ts',
-      find: 'const maybeLogged = this.isKnown(call.command)',
+      find: 'const maybeLogged = this.hasCopyOf(call.command)',
       put: 'const maybeLogged = false',
       caughtBy: { tests: ['test/server/replica/lock-waiters.test.ts'] },
     },
@@ -145,7 +145,7 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'one-series-of-ids',
       rule: 'an unknown outcome does not force the shards to keep the outcomes of all later writes of its client',
       where: 'src/base/operation-ids.ts',
-      find: 'all.find((series) => !series.isHeldUp(nowMs))',
+      find: 'all.find((series) => !series.isStalled(nowMs))',
       put: 'all.find(() => nowMs >= 0)',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
     },
@@ -169,8 +169,8 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'minted-unknown-outcome-acknowledged',
       rule: 'an unknown outcome of a gateway-generated id remains resolvable',
       where: 'src/server/gateway/unary-writer.ts',
-      find: 'if (isInDoubt) this.ids.giveUp(id)',
-      put: 'if (isInDoubt) this.ids.settle(id)',
+      find: 'if (isInDoubt) this.ids.markUnknown(id)',
+      put: 'if (isInDoubt) this.ids.acknowledge(id)',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
     },
     {
@@ -185,8 +185,8 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'deposed-commands-stay-in-backlog',
       rule: 'the commands of a deposed leader are removed from the backlog that probes measure',
       where: 'src/server/replica/proposals.ts',
-      find: 'this.replica.environment.commits.leave(count)',
-      put: 'this.replica.environment.commits.leave(count - open.length)',
+      find: 'this.replica.environment.commitBacklog.remove(count)',
+      put: 'this.replica.environment.commitBacklog.remove(count - open.length)',
       caughtBy: { tests: ['test/cluster/commit-backlog.test.ts'] },
     },
     {
@@ -335,8 +335,10 @@ export const LOCKS: MutantGroup = {
       name: 'wait-die-checked-once',
       rule: 'wait-die is checked again when the lock holder changes',
       where: 'src/txn/wait-queues.ts',
-      find: '      this.changeHolder(line, holder)\n      this.lookAgain(line)\n',
-      put: '      this.changeHolder(line, holder)\n',
+      find: `      this.changeHolder(queue, holder)
+      this.recheckWaitDie(queue)
+`,
+      put: '      this.changeHolder(queue, holder)\n',
       caughtBy: { tests: ['test/txn/wait-queues.test.ts'] },
     },
   ],
@@ -349,7 +351,7 @@ export const TIMESTAMPS: MutantGroup = {
       name: 'clock-below-commit-timestamp',
       rule: 'after a commit, the clock is at or above the commit timestamp, also on read-only participants',
       where: 'src/shard/commands/commit.ts',
-      find: '  if (at > state.clockFloor) state.clockFloor = at\n',
+      find: '  if (at > state.maxCommitTimestamp) state.maxCommitTimestamp = at\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
     },
@@ -365,23 +367,28 @@ export const TIMESTAMPS: MutantGroup = {
       name: 'new-leader-below-read-bound',
       rule: 'a new leader assigns timestamps above the read-timestamp bound',
       where: 'src/server/replica/proposals.ts',
-      find: 'const floor = Math.max(machine.lastStamp, machine.clockFloor, machine.ceiling)',
-      put: 'const floor = Math.max(machine.lastStamp, machine.clockFloor)',
+      find: `const minTimestamp = Math.max(
+      machine.lastTimestamp,
+      machine.maxCommitTimestamp,
+      machine.readBound,
+    )`,
+      put: 'const minTimestamp = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp)',
       caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
     },
     {
       name: 'own-commands-below-the-log',
       rule: 'commands that a leader proposes by itself also get timestamps above its log',
       where: 'src/server/replica/proposals.ts',
-      find: '    this.followLog()\n    const stamp',
-      put: '    const stamp',
+      find: `    this.syncClockWithLog()
+    const writeTimestamp`,
+      put: '    const writeTimestamp',
       caughtBy: { tests: ['test/server/replica/proposals.test.ts'] },
     },
     {
       name: 'new-leader-below-its-log',
       rule: 'a new leader assigns timestamps above every write and commit timestamp in its log',
       where: 'src/server/replica/proposals.ts',
-      find: '    environment.clock.merge(timestamp(floor))\n',
+      find: '    environment.clock.merge(timestamp(minTimestamp))\n',
       put: '',
       caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
     },
@@ -389,8 +396,8 @@ export const TIMESTAMPS: MutantGroup = {
       name: 'read-bound-decreases',
       rule: 'the read-timestamp bound never decreases',
       where: 'src/shard/machine.ts',
-      find: '    if (batch.ceiling > state.ceiling) state.ceiling = batch.ceiling\n',
-      put: '    state.ceiling = batch.ceiling\n',
+      find: '    if (batch.readBound > state.readBound) state.readBound = batch.readBound\n',
+      put: '    state.readBound = batch.readBound\n',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
@@ -405,24 +412,24 @@ export const TIMESTAMPS: MutantGroup = {
       name: 'shard-time-includes-read-bound',
       rule: 'shard time advances with write timestamps, never with the read-timestamp bound',
       where: 'src/shard/evaluation/replies.ts',
-      find: 'if (stamp > id.expiry || state.outcomes.isAnswered(id, stamp)) {',
-      put: 'if (Math.max(stamp, state.ceiling) > id.expiry || state.outcomes.isAnswered(id, stamp)) {',
+      find: 'if (writeTimestamp > id.expiry || state.outcomes.isAcknowledged(id, writeTimestamp)) {',
+      put: 'if (Math.max(writeTimestamp, state.readBound) > id.expiry || state.outcomes.isAcknowledged(id, writeTimestamp)) {',
       caughtBy: { tests: ['test/txn/abort-records.test.ts'] },
     },
     {
       name: 'outcomes-expire-by-read-bound',
       rule: 'outcomes expire by shard time, not by the read-timestamp bound',
       where: 'src/shard/machine.ts',
-      find: '    state.outcomes.sweep(state.lastStamp)\n',
-      put: '    state.outcomes.sweep(timestamp(Math.max(state.lastStamp, state.ceiling)))\n',
+      find: '    state.outcomes.sweep(state.lastTimestamp)\n',
+      put: '    state.outcomes.sweep(timestamp(Math.max(state.lastTimestamp, state.readBound)))\n',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'closed-above-read-bound',
       rule: 'a closed timestamp is valid only up to the read-timestamp bound',
       where: 'src/shard/machine.ts',
-      find: 'return timestamp(Math.min(closed.at(appliedIndex).timestamp, ceiling))',
-      put: 'return timestamp(Math.max(closed.at(appliedIndex).timestamp, 0 * ceiling))',
+      find: 'return timestamp(Math.min(closed.at(appliedIndex).timestamp, readBound))',
+      put: 'return timestamp(Math.max(closed.at(appliedIndex).timestamp, 0 * readBound))',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {

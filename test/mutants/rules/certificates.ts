@@ -30,7 +30,8 @@ export const CERTIFICATES_GROUP: MutantGroup = {
       name: 'connections-outlive-revocation',
       rule: 'open connections are closed when their certificate is revoked',
       where: 'src/net/grpc/revocations.ts',
-      find: 'if (this.revoked.add(certificates)) this.scheduler',
+      find: `if (this.revoked.add(certificates))
+      this.scheduler`,
       put: 'if (this.revoked.add(certificates) && certificates.length > 1) this.scheduler',
       caughtBy: { tests: [SERVICES] },
     },
@@ -46,7 +47,7 @@ export const CERTIFICATES_GROUP: MutantGroup = {
       name: 'second-ca-too-early',
       rule: 'no host presents a certificate from a new CA before all nodes trust that CA',
       where: 'src/deploy/plan/rotate-authority.ts',
-      find: 'if (rotation.begun() === 1) await distribute(current)',
+      find: 'if (rotation.startedStep() === 1) await distribute(current)',
       put: '',
       caughtBy: { tests: [DEPLOYED] },
     },

@@ -15,18 +15,18 @@ export const COMMIT: MutantGroup = {
       name: 'fence-writes-nothing',
       rule: 'a fence writes an abort record',
       where: 'src/shard/evaluation/replies.ts',
-      find: '  return refuseForGood(context, id, code, message)\n',
-      put: "  return participantReply({ kind: 'refused', refusal: refusal(code, message) })\n",
+      find: '  return writeAbortRecord(context, id, code, message)\n',
+      put: "  return participantReply({ kind: 'refused', rejection: rejection(code, message) })\n",
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'abort-writes-nothing',
       rule: 'an Abort that finds a prepare record leaves an abort record',
       where: 'src/shard/commands/abort.ts',
-      find: `    return refuseForGood(context, id, command.refusal.code, command.refusal.message)`,
+      find: '    return writeAbortRecord(context, id, command.abortRecord.code, command.abortRecord.message)',
       put: `    return participantReply({
       kind: 'refused',
-      refusal: command.refusal,
+      rejection: command.abortRecord,
     })`,
       caughtBy: { tests: ['test/txn/abort-records.test.ts'] },
     },
@@ -42,16 +42,17 @@ export const COMMIT: MutantGroup = {
       name: 'commit-timestamp-from-last-vote',
       rule: 'the commit timestamp is at or above every prepare timestamp, including those of read-only participants',
       where: 'src/txn/votes.ts',
-      find: 'if (fact.stamp > this.stamp) this.stamp = fact.stamp',
-      put: 'this.stamp = fact.stamp',
+      find: `if (response.prepareTimestamp > this.highestTimestamp)
+          this.highestTimestamp = response.prepareTimestamp`,
+      put: 'this.highestTimestamp = response.prepareTimestamp',
       caughtBy: { sim: { workloads: ['bank', 'lists'] } },
     },
     {
       name: 'commit-at-earliest-expiry',
       rule: 'a transaction aborts if its commit timestamp reaches the earliest expiry of the values that it read',
       where: 'src/txn/votes.ts',
-      find: 'if (this.stamp >= this.leastExpiry) {',
-      put: 'if (this.stamp > this.leastExpiry) {',
+      find: 'if (this.highestTimestamp >= this.leastExpiry) {',
+      put: 'if (this.highestTimestamp > this.leastExpiry) {',
       caughtBy: { tests: [COORDINATOR] },
     },
     {
@@ -68,7 +69,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/txn/votes.ts',
       find: "return this.prepared > 0 ? 'abort-unproven' : 'expired'",
       put: `if (this.prepared === 0) return 'expired'
-    this.firstRefusal ??= EXPIRED_REFUSAL
+    this.firstRejection ??= EXPIRED_REJECTION
     return 'abort'`,
       caughtBy: { tests: [RECOVERY] },
     },
@@ -77,9 +78,9 @@ export const COMMIT: MutantGroup = {
       rule: 'finding no record after the id has expired yields OUTCOME_EXPIRED, never an abort',
       where: 'src/txn/recovery.ts',
       find: `    } else if (!this.proven) {
-      this.tell({ kind: 'expired' })`,
+      this.report({ kind: 'expired' })`,
       put: `    } else if (!this.proven) {
-      this.tell({ kind: 'aborted', refusal: this.refusal })`,
+      this.report({ kind: 'aborted', rejection: this.rejection })`,
       caughtBy: { tests: [RECOVERY] },
     },
     {
@@ -87,19 +88,19 @@ export const COMMIT: MutantGroup = {
       rule: 'a response without a vote is not a rejection',
       where: 'src/txn/votes.ts',
       find: `      case 'no-vote':
-        this.standing[index] = 'gone'`,
+        this.states[index] = 'gone'`,
       put: `      case 'no-vote':
-        this.firstRefusal ??= EXPIRED_REFUSAL
-        this.standing[index] = 'gone'`,
+        this.firstRejection ??= EXPIRED_REJECTION
+        this.states[index] = 'gone'`,
       caughtBy: { tests: [RECOVERY, COORDINATOR] },
     },
     {
       name: 'unlogged-rejection-counts-as-vote',
       rule: 'a rejection that is not logged is not a vote, so the participant is fenced first',
       where: 'src/txn/coordinator.ts',
-      find: `      const recovery = this.handOver(nowMs, finalRefusal(refusal))
+      find: `      const recovery = this.handOver(nowMs, finalRejection(rejection))
       recovery.startWith(nowMs, ticket, this.votesByMs)`,
-      put: `      this.recoverWith(nowMs, ticket, { kind: 'refused', refusal: finalRefusal(refusal) })`,
+      put: "      this.recoverWith(nowMs, ticket, { kind: 'refused', rejection: finalRejection(rejection) })",
       caughtBy: { tests: [COORDINATOR] },
     },
     {
@@ -108,9 +109,9 @@ export const COMMIT: MutantGroup = {
       where: 'src/txn/coordinator.ts',
       find: '    else if (nowMs >= this.votesByMs) this.recover(nowMs)\n',
       put: `    else if (nowMs >= this.votesByMs) {
-      const refusal = { code: 'RETRY', message: 'late', conflicts: [] } as const
+      const rejection = { code: 'RETRY', message: 'late', conflicts: [] } as const
       const late = this.options.participants.findIndex((_, index) => !this.votes.isKnown(index))
-      this.recoverWith(nowMs, late, { kind: 'refused', refusal })
+      this.recoverWith(nowMs, late, { kind: 'refused', rejection })
     }
 `,
       caughtBy: { tests: [COORDINATOR] },
@@ -122,7 +123,7 @@ export const COMMIT: MutantGroup = {
       find: '    state.heads.unpin()\n',
       put: `    state.heads.unpin()
     for (const record of [...state.prepared.all()]) {
-      if (record.id.expiry < state.lastStamp) state.prepared.release(record)
+      if (record.id.expiry < state.lastTimestamp) state.prepared.release(record)
     }
 `,
       caughtBy: { tests: [PARTICIPANT] },
@@ -147,25 +148,25 @@ export const COMMIT: MutantGroup = {
       name: 'vote-under-another-list',
       rule: 'a prepare record with a different participant list is not a vote, and is recovered with that list',
       where: 'src/txn/participant.ts',
-      find: 'if (asked.length > 0 && !sameParticipants(asked, participants)) {',
-      put: 'if (asked.length > 0 && participants.length === 0) {',
+      find: 'if (callerList.length > 0 && !sameParticipants(callerList, participants)) {',
+      put: 'if (callerList.length > 0 && participants.length === 0) {',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'coordinator-accepts-any-list',
       rule: 'a coordinator does not count a vote for a different participant list',
       where: 'src/txn/coordinator.ts',
-      find: `        if (sameParticipants(answer.participants, this.options.participants)) {
-          this.learn(nowMs, ticket, answer)`,
-      put: `        if (answer.participants.length > 0) {
-          this.learn(nowMs, ticket, answer)`,
+      find: `        if (sameParticipants(response.participants, this.options.participants)) {
+          this.recordVote(nowMs, ticket, response)`,
+      put: `        if (response.participants.length > 0) {
+          this.recordVote(nowMs, ticket, response)`,
       caughtBy: { tests: [COORDINATOR] },
     },
     {
       name: 'outcome-only-under-its-list',
       rule: 'a recorded outcome applies regardless of the participant list',
       where: 'src/txn/recovery.ts',
-      find: "      if (answer.kind === 'committed') this.foundCommit(nowMs, answer)\n",
+      find: "      if (response.kind === 'committed') this.foundCommit(nowMs, response)\n",
       put: '',
       caughtBy: { tests: [RECOVERY] },
     },
@@ -173,12 +174,12 @@ export const COMMIT: MutantGroup = {
       name: 'commit-record-ignored',
       rule: 'a commit record on any participant decides the outcome',
       where: 'src/txn/recovery.ts',
-      find: `    if (answer.kind === 'committed') {
+      find: `    if (response.kind === 'committed') {
       this.round.close(index)
-      this.foundCommit(nowMs, answer)
+      this.foundCommit(nowMs, response)
       return
     }`,
-      put: `    if (answer.kind === 'committed') {
+      put: `    if (response.kind === 'committed') {
       this.round.close(index)
       return
     }`,
@@ -196,7 +197,7 @@ export const COMMIT: MutantGroup = {
       name: 'replaced-keyspace-denies-a-commit',
       rule: 'a commit to a dropped and recreated keyspace is rejected only if no earlier attempt has committed',
       where: 'src/server/gateway/transactions.ts',
-      find: "    else this.run(call, { kind: 'resolve', otherwise: outdated })",
+      find: "    else this.run(call, { kind: 'resolve', fallbackError: outdated })",
       put: '    else throw outdated',
       caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
     },
@@ -204,7 +205,7 @@ export const COMMIT: MutantGroup = {
       name: 'abort-loses-error-code',
       rule: 'every participant of a rejected transaction records the error that the client received',
       where: 'src/txn/recovery.ts',
-      find: "ABORT_CODES.find((code) => code === refusal.code) ?? 'RETRY'",
+      find: "ABORT_CODES.find((code) => code === rejection.code) ?? 'RETRY'",
       put: "ABORT_CODES.find((code) => code === 'RETRY')!",
       caughtBy: { tests: [RESENDS] },
     },
@@ -212,8 +213,8 @@ export const COMMIT: MutantGroup = {
       name: 'duplicate-gets-fresh-results',
       rule: 'a duplicate of a committed transaction is answered from the record, not from its own reads',
       where: 'src/server/gateway/two-phase-commit.ts',
-      find: 'if (written === undefined) call.repeat(outcome)',
-      put: 'if (written === undefined) call.happened({ succeeded, results: [], timestamp: at })',
+      find: 'if (written === undefined) call.respondFromRecord(outcome)',
+      put: 'if (written === undefined) call.respondCommitted({ succeeded, results: [], timestamp: at })',
       caughtBy: { tests: [RESENDS] },
     },
     {
@@ -228,7 +229,7 @@ export const COMMIT: MutantGroup = {
       name: 'stray-prepares-not-aborted',
       rule: 'prepares under a participant list that can never commit are aborted',
       where: 'src/txn/recovery.ts',
-      find: '    if (!isOwn) this.leave(this.present())\n',
+      find: '    if (!isOwn) this.deferCleanup(this.currentTarget())\n',
       put: '',
       caughtBy: { tests: [RECOVERY] },
     },
@@ -244,15 +245,17 @@ export const COMMIT: MutantGroup = {
       name: 'rejection-proves-abort-without-anchor',
       rule: 'a rejection proves that the id is aborted only together with a record at the anchor participant',
       where: 'src/txn/recovery.ts',
-      find: '        if (this.hasWitness) this.proveAborted(this.refusal)\n',
-      put: '        this.proveAborted(this.refusal)\n',
+      find: '        if (this.hasAnchorRecord) this.proveAborted(this.rejection)\n',
+      put: '        this.proveAborted(this.rejection)\n',
       caughtBy: { tests: [COORDINATOR] },
     },
     {
       name: 'votes-of-two-plans',
       rule: 'votes for two different plans do not add up to a commit',
       where: 'src/txn/votes.ts',
-      find: '        if (this.prepared > 0 && fact.plan !== this.plan) this.firstRefusal ??= CROSSED_REFUSAL\n',
+      find: `        if (this.prepared > 0 && response.plan !== this.plan)
+          this.firstRejection ??= PLAN_MISMATCH_REJECTION
+`,
       put: '',
       caughtBy: { tests: [COORDINATOR] },
     },
@@ -268,9 +271,8 @@ export const COMMIT: MutantGroup = {
       name: 'forgotten-before-all-applied',
       rule: 'an outcome is forgotten only when every participant has applied it',
       where: 'src/txn/recovery.ts',
-      find: `    this.tell({ kind: 'committed', at, succeeded, participants: own })
-`,
-      put: `    this.tell({ kind: 'committed', at, succeeded, participants: own })
+      find: "    this.report({ kind: 'committed', at, succeeded, participants: own })\n",
+      put: `    this.report({ kind: 'committed', at, succeeded, participants: own })
     this.actions.applied(own)
 `,
       caughtBy: { tests: [COORDINATOR] },
@@ -279,7 +281,9 @@ export const COMMIT: MutantGroup = {
       name: 'reads-not-validated',
       rule: 'every version that was read must still be the newest at commit',
       where: 'src/shard/evaluation/transaction-work.ts',
-      find: '      if (validity.kind === \'changed\') return lostRace(`key "${shown(keyText(check.key))}"`)\n',
+      find: `      if (validity.kind === 'changed')
+        return validationFailed(\`key "\${describeValue(keyText(check.key))}"\`)
+`,
       put: "      if (validity.kind === 'changed') continue\n",
       caughtBy: { sim: { workloads: ['bank', 'lists'] } },
     },
@@ -287,7 +291,7 @@ export const COMMIT: MutantGroup = {
       name: 'ranges-not-validated',
       rule: 'every range that was read must be unchanged at commit',
       where: 'src/shard/evaluation/transaction-work.ts',
-      find: "      if (validity.kind === 'changed') return lostRace('a range')\n",
+      find: "      if (validity.kind === 'changed') return validationFailed('a range')\n",
       put: "      if (validity.kind === 'changed') continue\n",
       caughtBy: {
         sim: { workloads: ['rooms'] },
@@ -343,23 +347,23 @@ export const COMMIT: MutantGroup = {
       name: 'sent-forward-reported-as-not-applied',
       rule: 'a forwarded command that was sent and got no response has an unknown outcome',
       where: 'src/net/peer/forward-queue.ts',
-      find: 'localRefusal(code, message, request.command !== undefined)',
-      put: 'localRefusal(code, message, request.command === null)',
+      find: 'localRejection(code, message, request.command !== undefined)',
+      put: 'localRejection(code, message, request.command === null)',
       caughtBy: { sim: { workloads: ['unary'], faults: ['pause', 'isolate', 'one-way'] } },
     },
     {
       name: 'batch-get-at-latest-shard',
       rule: 'the rows of a batch read are a snapshot at its read timestamp',
       where: 'src/server/gateway/read-snapshot.ts',
-      find: "if ('error' in found || read.at !== 0) {",
-      put: "if ('error' in found || read.at >= 0) {",
+      find: "if ('error' in result || read.at !== 0) {",
+      put: "if ('error' in result || read.at >= 0) {",
       caughtBy: { tests: [READ_TIMESTAMPS] },
     },
     {
       name: 'read-timestamp-above-unapplied-write',
       rule: 'the timestamp of a strict read is below every write that is in flight',
       where: 'src/server/replica/leader-reads.ts',
-      find: '      if (batch !== undefined) return batch.stamp\n',
+      find: '      if (batch !== undefined) return batch.writeTimestamp\n',
       put: '      if (batch !== undefined) break\n',
       caughtBy: { tests: [READ_TIMESTAMPS] },
     },

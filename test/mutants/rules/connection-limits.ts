@@ -24,8 +24,8 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'silent-calls-stay-open',
       rule: 'a call whose first message never arrives is closed',
       where: 'src/net/grpc/connection-guard.ts',
-      find: 'for (const receiving of this.silent) cutOff(receiving)',
-      put: 'for (const receiving of this.silent) this.begun.add(receiving)',
+      find: 'for (const receiving of this.stalled) cutOff(receiving)',
+      put: 'for (const receiving of this.stalled) this.progressing.add(receiving)',
       caughtBy: { tests: ['test/net/grpc/misbehaving-clients.test.ts'] },
     },
     {

@@ -20,7 +20,9 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'gc-past-a-prepared-write',
       rule: 'the GC point stays below the timestamp of every prepared transaction',
       where: 'src/shard/commands/collect.ts',
-      find: '  for (const held of state.prepared.all()) if (held.stamp < least) least = held.stamp\n',
+      find: `  for (const prepared of state.prepared.all())
+      if (prepared.prepareTimestamp < least) least = prepared.prepareTimestamp
+`,
       put: '',
       caughtBy: { tests: [GARBAGE] },
     },
@@ -60,7 +62,7 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'collected-head-kept-as-history',
       rule: 'a collected head leaves no history row',
       where: 'src/shard/state/shard-state.ts',
-      find: 'entry.hasHead && !(unusual && isCollected(unusual, gcPoint))',
+      find: 'entry.hasHead && !(nonSimple && isCollected(nonSimple, gcPoint))',
       put: 'entry.hasHead',
       caughtBy: { tests: [MACHINE, GARBAGE] },
     },
@@ -84,8 +86,8 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'head-removed-without-recheck',
       rule: 'a head that may have changed since it was read is checked again before removal',
       where: 'src/shard/state/garbage.ts',
-      find: 'if (entry === undefined && (!asked || state.heads.mayHaveChanged(askedAt))) {',
-      put: 'if (entry === undefined && !asked) {',
+      find: 'if (entry === undefined && (!requested || state.heads.mayHaveChanged(requestedAt))) {',
+      put: 'if (entry === undefined && !requested) {',
       caughtBy: { tests: [GARBAGE] },
     },
     {
@@ -124,7 +126,9 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'protected-timestamps-ignored',
       rule: 'the GC point never passes a protected timestamp',
       where: 'src/server/replica/gc-points.ts',
-      find: '      if (concerns && hold.expiresAt + DOUBT_MICROS > now) point = Math.min(point, hold.readAt)\n',
+      find: `      if (applies && protection.expiresAt + SAFETY_MARGIN_MICROS > now)
+        point = Math.min(point, protection.readAt)
+`,
       put: '',
       caughtBy: { tests: [CLUSTER] },
     },

@@ -14,9 +14,9 @@ export const READS_GROUP: MutantGroup = {
       name: 'lease-checked-before-the-read',
       rule: 'the lease is checked after the value has been read',
       where: 'src/server/replica/shard-read.ts',
-      find: '    this.isSettled = !place.isLeader\n',
-      put: `    this.isSettled = !place.isLeader
-    this.isConfirmed = place.replica.node.hasLease(call.deadlineMs)
+      find: '    this.isStable = !host.isLeader\n',
+      put: `    this.isStable = !host.isLeader
+    this.isConfirmed = host.replica.raft.hasLease(call.deadlineMs)
 `,
       caughtBy: { tests: [READS] },
     },
@@ -24,15 +24,15 @@ export const READS_GROUP: MutantGroup = {
       name: 'lease-not-checked',
       rule: 'a strict read needs a lease or a confirmed round',
       where: 'src/server/replica/shard-read.ts',
-      find: "return readMode === 'lease' && node.hasLease(",
-      put: "return readMode === 'lease' || node.hasLease(",
+      find: "return readMode === 'lease' && raft.hasLease(",
+      put: "return readMode === 'lease' || raft.hasLease(",
       caughtBy: { sim: { faults: ['depose'], workloads: ['fresh'], seconds: 20 }, tests: [READS] },
     },
     {
       name: 'lease-survives-a-suspend',
       rule: 'a heartbeat round from before a step of the wall clock grants no lease',
       where: 'src/raft/read-index.ts',
-      find: 'return beganMs > clockStepMs && nowMs',
+      find: 'return startedMs > clockStepMs && nowMs',
       put: 'return nowMs',
       caughtBy: {
         sim: { faults: ['suspend'], workloads: ['fresh'], seconds: 20 },
@@ -107,8 +107,10 @@ export const READS_GROUP: MutantGroup = {
       name: 'lock-at-read-timestamp-ignored',
       rule: 'a snapshot read also waits for a lock that was prepared exactly at its timestamp',
       where: 'src/txn/locks.ts',
-      find: 'holder.stamp <= upTo ? { holder, keyspace, key } : undefined',
-      put: 'holder.stamp < upTo ? { holder, keyspace, key } : undefined',
+      find: `holder.prepareTimestamp <= upTo
+      ? { holder, keyspace, key }
+      : undefined`,
+      put: 'holder.prepareTimestamp < upTo ? { holder, keyspace, key } : undefined',
       caughtBy: { tests: ['test/txn/locks.test.ts'] },
     },
     {
@@ -123,24 +125,26 @@ export const READS_GROUP: MutantGroup = {
       name: 'snapshot-read-above-read-bound',
       rule: 'a snapshot read needs a read-timestamp bound at or above its timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: 'if (machine.ceiling < this.at) {',
-      put: 'if (machine.ceiling < 0) {',
+      find: 'if (machine.readBound < this.at) {',
+      put: 'if (machine.readBound < 0) {',
       caughtBy: { tests: [READS] },
     },
     {
       name: 'read-bound-not-awaited',
       rule: 'the read-timestamp bound is applied before a read is served under it',
       where: 'src/server/replica/shard-read.ts',
-      find: "      this.place.wait(this, 'ceiling')\n      return\n",
-      put: "      this.place.wait(this, 'ceiling')\n",
+      find: `      this.host.wait(this, 'readBound')
+      return
+`,
+      put: "      this.host.wait(this, 'ceiling')\n",
       caughtBy: { tests: [READS] },
     },
     {
       name: 'open-proposals-not-awaited',
       rule: 'a snapshot read waits for proposals at or below its timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: 'this.stepWhenApplied(node.lastIndex)',
-      put: 'this.stepWhenApplied(0 * node.lastIndex)',
+      find: 'this.stepWhenApplied(raft.lastIndex)',
+      put: 'this.stepWhenApplied(0 * raft.lastIndex)',
       caughtBy: { tests: [READS] },
     },
     {
@@ -156,15 +160,16 @@ export const READS_GROUP: MutantGroup = {
       rule: 'the read-timestamp bound is raised before a version is treated as expired beyond it',
       where: 'src/server/replica/shard-read.ts',
       find: 'else if (expiredBeyond(',
-      put: 'else if (machine.ceiling < 0 && expiredBeyond(',
+      put: 'else if (machine.readBound < 0 && expiredBeyond(',
       caughtBy: { tests: [READS] },
     },
     {
       name: 'scan-keeps-timestamp-after-lock-wait',
       rule: 'after a lock wait, everything is read again, and a scan of the newest data picks a new timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: '    this.chooseTime()\n    this.isSettled',
-      put: '    this.isSettled',
+      find: `    this.chooseTime()
+    this.isStable`,
+      put: '    this.isStable',
       caughtBy: { tests: ['test/server/replica/newest-scans.test.ts'] },
     },
     {
@@ -195,8 +200,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'confirmation-does-not-wait',
       rule: 'a confirmation waits for the read-timestamp bound and for in-flight proposals, and later writes are above it',
       where: 'src/server/replica/shard-read.ts',
-      find: 'else if (!this.isSettled) this.settle()',
-      put: "else if (!this.isSettled && read.kind !== 'confirm') this.settle()",
+      find: 'else if (!this.isStable) this.awaitStable()',
+      put: "else if (!this.isStable && read.kind !== 'confirm') this.awaitStable()",
       caughtBy: { tests: [READS] },
     },
     {
@@ -211,8 +216,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'confirmation-without-lease',
       rule: 'a confirmation checks the lease or a heartbeat round as its last step',
       where: 'src/server/replica/shard-read.ts',
-      find: "this.vouch({ kind: 'confirmed', changed, readAt: read.at })",
-      put: `this.answer({
+      find: "this.respondIfLeader({ kind: 'confirmed', changed, readAt: read.at })",
+      put: `this.respond({
       kind: 'read',
       reply: { kind: 'confirmed', changed, readAt: read.at },
     })`,
@@ -262,7 +267,7 @@ export const READS_GROUP: MutantGroup = {
       name: 'closed-complete-too-early',
       rule: 'a closed timestamp takes effect at the last proposed index, not at the commit index',
       where: 'src/server/multiraft/raft-heartbeats.ts',
-      find: 'closed === 0 ? 0 : node.lastIndex',
+      find: 'closed === 0 ? 0 : raft.lastIndex',
       put: 'closed === 0 ? 0 : commit',
       caughtBy: { tests: ['test/server/multiraft/raft-heartbeats.test.ts'] },
     },
@@ -279,14 +284,14 @@ export const READS_GROUP: MutantGroup = {
       rule: 'a follower also repeats its read after a lock wait',
       where: 'src/server/replica/closed-reads.ts',
       find: 'read.unlocked()',
-      put: 'read.sendElsewhere()',
+      put: 'read.redirect()',
       caughtBy: { tests: [FOLLOWERS] },
     },
     {
       name: 'min-timestamp-ignored',
       rule: 'a read with a minimum timestamp is not served at an older one',
       where: 'src/server/gateway/read-time.ts',
-      find: 'Math.max(1, oldest, floor, Math.min',
+      find: 'Math.max(1, oldest, minTimestamp, Math.min',
       put: 'Math.max(1, oldest, Math.min',
       caughtBy: { tests: [FOLLOWERS] },
     },

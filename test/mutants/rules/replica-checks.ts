@@ -11,7 +11,9 @@ export const REPLICA_CHECKS: MutantGroup = {
       name: 'digest-includes-prepared-writes',
       rule: 'a digest excludes timestamps at which a prepared transaction may still write',
       where: 'src/shard/range-digest.ts',
-      find: '  for (const held of machine.preparedRecords()) settledAt = Math.min(settledAt, held.stamp - 1)\n',
+      find: `  for (const prepared of machine.preparedRecords())
+    settledAt = Math.min(settledAt, prepared.prepareTimestamp - 1)
+`,
       put: '',
       caughtBy: { tests: [DIGESTS] },
     },
@@ -51,7 +53,7 @@ export const REPLICA_CHECKS: MutantGroup = {
       name: 'digest-distinguishes-heads-from-history',
       rule: 'a version that was superseded after the checked timestamp is hashed as a head',
       where: 'src/shard/range-digest.ts',
-      find: 'if (supersededAt > settledAt) this.addUnlessEnded(place, version)',
+      find: 'if (supersededAt > settledAt) this.addAsHead(place, version)',
       put: 'if (supersededAt > settledAt) this.add(place, version, supersededAt)',
       caughtBy: { tests: [MODEL] },
     },

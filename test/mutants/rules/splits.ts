@@ -39,7 +39,7 @@ export const SPLITS: MutantGroup = {
       rule: "the right-hand shard inherits the parent's clock, so it never writes below a commit timestamp",
       where: 'src/shard/commands/split.ts',
       find: '    ...state.meta(),\n    descriptor,',
-      put: '    ...state.meta(),\n    clockFloor: (state.lastStamp - state.lastStamp) as typeof state.lastStamp,\n    descriptor,',
+      put: '    ...state.meta(),\n    maxCommitTimestamp: (state.lastTimestamp - state.lastTimestamp) as typeof state.lastTimestamp,\n    descriptor,',
       caughtBy: { tests: [SPLIT] },
     },
     {
@@ -47,7 +47,7 @@ export const SPLITS: MutantGroup = {
       rule: "the right-hand shard inherits the parent's read-timestamp bound, and its leaders write above it",
       where: 'src/shard/commands/split.ts',
       find: '    ...state.meta(),\n    descriptor,',
-      put: '    ...state.meta(),\n    ceiling: state.lastStamp,\n    descriptor,',
+      put: '    ...state.meta(),\n    readBound: state.lastTimestamp,\n    descriptor,',
       caughtBy: { tests: [SPLIT] },
     },
     {
@@ -86,8 +86,8 @@ export const SPLITS: MutantGroup = {
       name: 'parents-replica-ids',
       rule: 'the replicas of the right-hand shard get new ids',
       where: 'src/shard/commands/split.ts',
-      find: 'heirs.set(replica, replicaId(nextReplica + i))',
-      put: 'heirs.set(replica, replicaId(i < 0 ? 0 : replica))',
+      find: 'childIds.set(replica, replicaId(nextReplica + i))',
+      put: 'childIds.set(replica, replicaId(i < 0 ? 0 : replica))',
       caughtBy: { tests: [SPLIT] },
     },
     {
@@ -102,8 +102,8 @@ export const SPLITS: MutantGroup = {
       name: 'nonparticipant-commit-never-forgotten',
       rule: 'the half that is not a participant drops an inherited commit record when it expires',
       where: 'src/shard/commands/split.ts',
-      find: 'half.outcomes.forgetStrangers(half.descriptor.range, half.lastStamp)',
-      put: 'half.outcomes.sweep(half.lastStamp)',
+      find: 'half.outcomes.forgetForeignCommits(half.descriptor.range, half.lastTimestamp)',
+      put: 'half.outcomes.sweep(half.lastTimestamp)',
       caughtBy: { tests: [SPLIT] },
     },
     {
@@ -134,7 +134,7 @@ export const SPLITS: MutantGroup = {
       name: 'parent-serves-during-split',
       rule: "the parent's leader serves no reads between proposing and applying the split",
       where: 'src/server/replica/shard-read.ts',
-      find: "    else if (place.isSilent) place.wait(this, 'split')\n",
+      find: "    else if (host.isSplitInFlight) host.wait(this, 'split')\n",
       put: '',
       caughtBy: { tests: [READS] },
     },
@@ -142,8 +142,8 @@ export const SPLITS: MutantGroup = {
       name: 'halves-in-two-batches',
       rule: "the parent's narrowed state and the right-hand shard's initial state are written in one engine batch",
       where: 'src/server/replica/kv-replica.ts',
-      find: 'for (const child of this.unborn.splice(0)) child.seal(sequence, batch)',
-      put: 'this.unborn.splice(0)',
+      find: 'for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch)',
+      put: 'this.unstagedChildren.splice(0)',
       caughtBy: { tests: [HOST] },
     },
     {
@@ -151,7 +151,7 @@ export const SPLITS: MutantGroup = {
       rule: "the right-hand shard's log starts at the index of the split",
       where: 'src/server/store/replica-lifecycle.ts',
       find: 'const { shard, appliedIndex: index, appliedTerm: term } = machine',
-      put: 'const { shard } = machine\n  const { index, term } = FOUNDING_POSITION',
+      put: 'const { shard } = machine\n  const { index, term } = INITIAL_POSITION',
       caughtBy: { tests: [CLUSTER] },
     },
     {
@@ -174,8 +174,10 @@ export const SPLITS: MutantGroup = {
       name: 'removed-child-recreated',
       rule: 'a replayed split does not recreate a removed replica',
       where: 'src/server/store/replica-lifecycle.ts',
-      find: '      raftLog.smallestAcceptable(shard) > place.replica\n    ) {',
-      put: '      raftLog.smallestAcceptable(shard) < 0\n    ) {',
+      find: `      raftLog.minReplicaId(shard) > member.replica
+    ) {`,
+      put: `      raftLog.minReplicaId(shard) < 0
+    ) {`,
       caughtBy: { tests: [HOST] },
     },
     {
@@ -190,7 +192,9 @@ export const SPLITS: MutantGroup = {
       name: 'child-of-a-child-being-created',
       rule: 'a replica that is being created already owns its range, so messages for its right-hand shards wait',
       where: 'src/server/store/replica-lifecycle.ts',
-      find: '    for (const own of this.creating.values()) if (rangesOverlap(own, range)) return true\n',
+      find: `    for (const ownedRange of this.creating.values())
+      if (rangesOverlap(ownedRange, range)) return true
+`,
       put: '',
       caughtBy: { tests: [HOST] },
     },

@@ -94,7 +94,10 @@ describe('the connection limiter with TLS', () => {
     )
     clients.push(first!, second!)
     assert.equal(await statusOf(first!, KV_SERVICE.Get), status.OK)
-    const admin = new AdminClient([address], { tls: directory.files('client-ada'), timeoutMs: 15_000 })
+    const admin = new AdminClient([address], {
+      tls: directory.files('client-ada'),
+      timeoutMs: 15_000,
+    })
     await admin.status().finally(() => admin.close())
     assert.equal(admin.clusterId, 'test')
     assert.equal(await statusOf(second!, KV_SERVICE.Session), status.RESOURCE_EXHAUSTED)

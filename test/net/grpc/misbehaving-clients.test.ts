@@ -176,8 +176,15 @@ describe('a server with misbehaving clients', () => {
 
   it('closes connections that send nothing, half a preface, garbage or HTTP/1', async () => {
     const greeting = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
-    const silent = [connectAndSend(), connectAndSend(greeting.slice(0, 9)), connectAndSend(greeting)]
-    await Promise.all([connectAndSend(Buffer.alloc(99, 0xee)).end, connectAndSend('GET / HTTP/1.1\r\n\r\n').end])
+    const silent = [
+      connectAndSend(),
+      connectAndSend(greeting.slice(0, 9)),
+      connectAndSend(greeting),
+    ]
+    await Promise.all([
+      connectAndSend(Buffer.alloc(99, 0xee)).end,
+      connectAndSend('GET / HTTP/1.1\r\n\r\n').end,
+    ])
     timeouts.pass(GREETING_MS)
     await Promise.all(silent.map(({ end }) => end))
     await get()

@@ -8,9 +8,16 @@ import {
   encodeForwardRequest,
 } from '../../../src/net/peer/forward-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { decodePeerHeartbeat, encodePeerHeartbeat } from '../../../src/net/peer/peer-heartbeat-codec.ts'
+import {
+  decodePeerHeartbeat,
+  encodePeerHeartbeat,
+} from '../../../src/net/peer/peer-heartbeat-codec.ts'
 import { decodeRaft, encodeRaft, MalformedMessage } from '../../../src/net/peer/raft-codec.ts'
-import type { ForwardResponse, PeerHeartbeat, RaftEnvelope } from '../../../src/net/peer/transport.ts'
+import type {
+  ForwardResponse,
+  PeerHeartbeat,
+  RaftEnvelope,
+} from '../../../src/net/peer/transport.ts'
 import { message, type Entry, type MessageType } from '../../../src/raft/messages.ts'
 
 const SENT_TYPES: readonly MessageType[] = [

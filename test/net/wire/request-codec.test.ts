@@ -215,7 +215,9 @@ describe('operation ids on the wire', () => {
     assertRejected('INVALID_ARGUMENT', /a sequence from 1 to 9007199254740991/, () =>
       decodeOperationId({ expiry: 99 }, CLIENT),
     )
-    assertRejected('INVALID_ARGUMENT', /name its client/, () => decodeOperationId({ expiry: 1 }, ''))
+    assertRejected('INVALID_ARGUMENT', /name its client/, () =>
+      decodeOperationId({ expiry: 1 }, ''),
+    )
   })
 
   it('are sent with the low-water mark and the resent flag', () => {

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { nodeId } from '../../../src/base/ids.ts'
-import { FailureDomains, type PlacementNode } from '../../../src/placement/balance/failure-domains.ts'
+import {
+  FailureDomains,
+  type PlacementNode,
+} from '../../../src/placement/balance/failure-domains.ts'
 import type { PlanShard } from '../../../src/placement/balance/plan.ts'
 import {
   afterMoves,

@@ -21,8 +21,12 @@ function nodeOf(reply: PlacementReply): NodeRecord {
 const errorOf = (reply: PlacementReply): ErrorCode | undefined =>
   reply.kind === 'error' ? reply.error : undefined
 
-const setLiveness = (machine: PlacementMachine, node: number, from: NodeLiveness, to: NodeLiveness) =>
-  send(machine, { kind: 'set-node-liveness', node: nodeId(node), from, to })
+const setLiveness = (
+  machine: PlacementMachine,
+  node: number,
+  from: NodeLiveness,
+  to: NodeLiveness,
+) => send(machine, { kind: 'set-node-liveness', node: nodeId(node), from, to })
 
 const want = (machine: PlacementMachine, node: number, to: NodeIntent) =>
   send(machine, { kind: 'set-node-intent', node: nodeId(node), to })

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, timestamp } from '../../../src/base/ids.ts'
 import type { PlacementReply } from '../../../src/placement/commands/command.ts'
-import { PROTECTION_MS_MAX, PROTECTED_TIMESTAMPS_MAX, type ProtectedTimestamp } from '../../../src/placement/state/protected-timestamps.ts'
+import {
+  PROTECTION_MS_MAX,
+  PROTECTED_TIMESTAMPS_MAX,
+  type ProtectedTimestamp,
+} from '../../../src/placement/state/protected-timestamps.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import type { CommandOf } from '../sample-commands.ts'
 import { keyspaceCommand, send, started } from '../sample-commands.ts'
@@ -114,6 +118,8 @@ describe('protected timestamps', () => {
     const record = held(send(machine, take()))
     assert.deepEqual(machine.deltaSince(version).holds, [record])
     assert.equal(machine.deltaSince(machine.version).holds, undefined)
-    assert.deepEqual(PlacementMachine.fromSnapshot(machine.toSnapshot()).view.protectedTimestamps, [record])
+    assert.deepEqual(PlacementMachine.fromSnapshot(machine.toSnapshot()).view.protectedTimestamps, [
+      record,
+    ])
   })
 })

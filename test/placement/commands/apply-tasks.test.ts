@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { nodeId, shardId, timestamp, type NodeId } from '../../../src/base/ids.ts'
 import type { PlacementReply } from '../../../src/placement/commands/command.ts'
-import { emptiedNodes, endedTasks, progressOf } from '../../../src/placement/scheduler/task-progress.ts'
+import {
+  emptiedNodes,
+  endedTasks,
+  progressOf,
+} from '../../../src/placement/scheduler/task-progress.ts'
 import { initialGroup } from '../../../src/placement/state/initial-group.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import type { Task, TaskRequest, TaskState } from '../../../src/placement/state/task.ts'

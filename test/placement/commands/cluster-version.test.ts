@@ -102,7 +102,10 @@ describe('the reachable cluster version', () => {
 
   it('is unknown until every node has reported in its current process run', () => {
     assert.deepEqual(outlook([reported(1, 5), reported(2, 5)]), [1, [[3, undefined]]])
-    assert.deepEqual(outlook([reported(1, 5), reported(2, 5), reported(3, 5, 7)]), [1, [[3, undefined]]])
+    assert.deepEqual(outlook([reported(1, 5), reported(2, 5), reported(3, 5, 7)]), [
+      1,
+      [[3, undefined]],
+    ])
   })
 
   it("is limited by the proposing node's own software", () => {

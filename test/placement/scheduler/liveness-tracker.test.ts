@@ -116,6 +116,9 @@ describe('liveness', () => {
   })
 
   it('rejects inconsistent timeouts', () => {
-    assert.throws(() => new LivenessTracker({ suspectAfterMs: 10, downAfterMs: 10 }), AssertionError)
+    assert.throws(
+      () => new LivenessTracker({ suspectAfterMs: 10, downAfterMs: 10 }),
+      AssertionError,
+    )
   })
 })

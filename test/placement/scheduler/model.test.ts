@@ -32,7 +32,8 @@ const anyFaults = fc.array(
 function strike(model: Model, fault: Fault, node: ReturnType<typeof nodeId>): void {
   if (fault === 'dies') model.setLiveness(node, 'down')
   else if (fault === 'drains') model.send({ kind: 'set-node-intent', node, to: 'draining' })
-  else model.disks.set(node, { disk: fault === 'full disk' ? 'full' : 'dead', shouldNotLead: false })
+  else
+    model.disks.set(node, { disk: fault === 'full disk' ? 'full' : 'dead', shouldNotLead: false })
 }
 
 function heal(model: Model, node: ReturnType<typeof nodeId>): void {

@@ -9,7 +9,10 @@ import { nodeId, replicaId, timestamp } from '../../../src/base/ids.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import type { ScheduleResult } from '../../../src/placement/scheduler/placement-scheduler.ts'
-import { DEFAULT_SCHEDULER_OPTIONS, PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
+import {
+  DEFAULT_SCHEDULER_OPTIONS,
+  PlacementScheduler,
+} from '../../../src/placement/scheduler/placement-scheduler.ts'
 import type { NodeReport, ShardReport } from '../../../src/placement/scheduler/observations.ts'
 import { votersWanted } from '../../../src/placement/state/live-voters.ts'
 import type { Operator, OperatorReason } from '../../../src/placement/state/operator.ts'

@@ -9,7 +9,13 @@ import { planDifference, planId } from '../../../src/placement/scheduler/plan-id
 import { drainProblems, removalProblems } from '../../../src/placement/scheduler/removal.ts'
 import type { Waiting } from '../../../src/placement/scheduler/waiting.ts'
 import type { PlacementMachine } from '../../../src/placement/machine.ts'
-import { bootstrapCommand, machineAfter, profile, registerCommand, send } from '../sample-commands.ts'
+import {
+  bootstrapCommand,
+  machineAfter,
+  profile,
+  registerCommand,
+  send,
+} from '../sample-commands.ts'
 
 const HEALTHY = { disk: 'good', shouldNotLead: false } as const
 

@@ -4,7 +4,11 @@
  */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId } from '../../../src/base/ids.ts'
-import { recoveryEpochOf, nextEpoch, COUNTER_GAP } from '../../../src/placement/state/recovery-epoch.ts'
+import {
+  recoveryEpochOf,
+  nextEpoch,
+  COUNTER_GAP,
+} from '../../../src/placement/state/recovery-epoch.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { ClusterView } from '../../../src/placement/map/cluster-view.ts'
 import { bootstrapCommand, machineAfter, registerCommand, send } from '../sample-commands.ts'

@@ -168,7 +168,13 @@ describe('permissions of client requests', () => {
           const has = needs.every((permission) => permissions.includes(permission))
           const on = (prefix: string) =>
             isAllowed(
-              userWith(permissions.map((permission) => ({ right: permission, keyspace: KEYSPACE, prefix }))),
+              userWith(
+                permissions.map((permission) => ({
+                  right: permission,
+                  keyspace: KEYSPACE,
+                  prefix,
+                })),
+              ),
               body,
             )
           const notified = `${JSON.stringify(body)} with ${permissions.join()}`
@@ -212,7 +218,10 @@ describe('permissions of client requests', () => {
   it('to resolve an operation are read or write on its keys', () => {
     const resolve = { resolve: { keys: [at('a:1')] } }
     for (const permission of ['read', 'write'] as const) {
-      assert.equal(isAllowed(userWith([{ right: permission, keyspace: KEYSPACE, prefix: 'a' }]), resolve), true)
+      assert.equal(
+        isAllowed(userWith([{ right: permission, keyspace: KEYSPACE, prefix: 'a' }]), resolve),
+        true,
+      )
     }
     assert.equal(isAllowed(userWith(ON_FREE), resolve), false)
     assert.equal(isAllowed(userWith([]), { begin: {} }), true)
@@ -225,7 +234,9 @@ describe('permissions of client requests', () => {
   })
 
   it('that are missing are named in the error, which reveals nothing else', () => {
-    const error = denial(() => REQUEST_PERMISSIONS.get(userWith([]), new wire.GetRequest(at('a:1'))))
+    const error = denial(() =>
+      REQUEST_PERMISSIONS.get(userWith([]), new wire.GetRequest(at('a:1'))),
+    )
     assert.equal(
       error?.message,
       'user "ada" lacks the permission "read" on key "a:1" of keyspace "users"',
@@ -234,24 +245,30 @@ describe('permissions of client requests', () => {
 })
 
 /** The permission that each Admin RPC needs: a cluster permission, or `admin` on the keyspace. */
-const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterPermission | 'admin' | 'nothing'>> = {
-  ...{ Status: 'observe', ListNodes: 'observe', ListShards: 'observe', CheckRemoval: 'observe' },
-  ...{ ListTasks: 'observe', ListEvents: 'observe', ListMaintenance: 'observe' },
-  ...{ ListKeyspaces: 'observe', ShowKeyspace: 'observe', ListHolds: 'observe' },
-  ...{ ListSettings: 'observe', SplitShard: 'operate', DrainNode: 'operate', RestNode: 'operate' },
-  ...{ UndrainNode: 'operate', MoveReplica: 'operate', Rebalance: 'operate' },
-  ...{ TransferLeader: 'operate', CancelTask: 'operate', SetMaintenance: 'operate' },
-  ...{ CheckShard: 'operate', RecoverShard: 'operate', ListUndecided: 'operate' },
-  ...{ DecideTransaction: 'operate', AdoptClock: 'operate', ChangeSettings: 'operate' },
-  ...{ ShowVersion: 'observe', FinalizeVersion: 'operate' },
-  ...{ CreateKeyspace: 'admin', AlterKeyspace: 'admin', DropKeyspace: 'admin' },
-  ...{ TakeHold: 'admin', RenewHold: 'admin', ReleaseHold: 'admin' },
-  ...{ Login: 'nothing', WhoAmI: 'nothing', ListUsers: 'security', AddUser: 'security' },
-  ...{ InviteNode: 'security', ListInvitations: 'security', WithdrawInvitation: 'security' },
-  ...{ TakeInvitation: 'nothing', RevokeCertificates: 'security', ListRevoked: 'security' },
-  ...{ DropUser: 'security', SetPassword: 'security', ChangeUser: 'security' },
-  ...{ ListRoles: 'security', AddRole: 'security', DropRole: 'security', ChangeRole: 'security' },
-}
+const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterPermission | 'admin' | 'nothing'>> =
+  {
+    ...{ Status: 'observe', ListNodes: 'observe', ListShards: 'observe', CheckRemoval: 'observe' },
+    ...{ ListTasks: 'observe', ListEvents: 'observe', ListMaintenance: 'observe' },
+    ...{ ListKeyspaces: 'observe', ShowKeyspace: 'observe', ListHolds: 'observe' },
+    ...{
+      ListSettings: 'observe',
+      SplitShard: 'operate',
+      DrainNode: 'operate',
+      RestNode: 'operate',
+    },
+    ...{ UndrainNode: 'operate', MoveReplica: 'operate', Rebalance: 'operate' },
+    ...{ TransferLeader: 'operate', CancelTask: 'operate', SetMaintenance: 'operate' },
+    ...{ CheckShard: 'operate', RecoverShard: 'operate', ListUndecided: 'operate' },
+    ...{ DecideTransaction: 'operate', AdoptClock: 'operate', ChangeSettings: 'operate' },
+    ...{ ShowVersion: 'observe', FinalizeVersion: 'operate' },
+    ...{ CreateKeyspace: 'admin', AlterKeyspace: 'admin', DropKeyspace: 'admin' },
+    ...{ TakeHold: 'admin', RenewHold: 'admin', ReleaseHold: 'admin' },
+    ...{ Login: 'nothing', WhoAmI: 'nothing', ListUsers: 'security', AddUser: 'security' },
+    ...{ InviteNode: 'security', ListInvitations: 'security', WithdrawInvitation: 'security' },
+    ...{ TakeInvitation: 'nothing', RevokeCertificates: 'security', ListRevoked: 'security' },
+    ...{ DropUser: 'security', SetPassword: 'security', ChangeUser: 'security' },
+    ...{ ListRoles: 'security', AddRole: 'security', DropRole: 'security', ChangeRole: 'security' },
+  }
 
 describe('permissions of Admin RPCs', () => {
   type Check = (authorizer: Authorizer, request: unknown, view: ClusterView) => void
@@ -262,7 +279,10 @@ describe('permissions of Admin RPCs', () => {
   } as unknown as ClusterView
   const allows = (authorizer: Authorizer, name: keyof typeof ADMIN, request: object): boolean => {
     const check = ADMIN_PERMISSIONS[name].check as Check | undefined
-    return check === undefined || denial(() => check(authorizer, request, withProtectedTimestamp)) === undefined
+    return (
+      check === undefined ||
+      denial(() => check(authorizer, request, withProtectedTimestamp)) === undefined
+    )
   }
   const on = (keyspace: string, prefix: string): Grant => ({ right: 'admin', keyspace, prefix })
 
@@ -289,7 +309,12 @@ describe('permissions of Admin RPCs', () => {
 
   it('are exactly the one that the RPC needs', () => {
     for (const [name, needed] of Object.entries(ADMIN) as [keyof typeof ADMIN, string][]) {
-      const request = { name: KEYSPACE, keyspace: KEYSPACE, id: PROTECTED_TIMESTAMP, oldPassword: '' }
+      const request = {
+        name: KEYSPACE,
+        keyspace: KEYSPACE,
+        id: PROTECTED_TIMESTAMP,
+        oldPassword: '',
+      }
       for (const permission of CLUSTER_PERMISSIONS) {
         const expected = needed === permission || needed === 'nothing'
         assert.equal(

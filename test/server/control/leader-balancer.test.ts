@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { NOTHING_OBSERVED, type ShardReport } from '../../../src/placement/scheduler/observations.ts'
+import {
+  NOTHING_OBSERVED,
+  type ShardReport,
+} from '../../../src/placement/scheduler/observations.ts'
 import { LeaderBalancer } from '../../../src/server/control/leader-balancer.ts'
 import { started } from '../../placement/sample-commands.ts'
 
@@ -17,7 +20,9 @@ async function leadersAfter(
   const spread = new LeaderBalancer((from, { shard, step }) => {
     assert.equal(leaders.get(shard), from)
     const { replicas } = machine.view.shards.byShard(shard)!
-    const transferee = replicas.find(({ replica }) => step.kind === 'lead' && replica === step.replica)!
+    const transferee = replicas.find(
+      ({ replica }) => step.kind === 'lead' && replica === step.replica,
+    )!
     if (!rejects(shard)) leaders.set(shard, transferee.node)
     moves++
     return Promise.resolve({ notLeader: false, done: false, note: '', entries: 0, entriesTotal: 0 })

@@ -229,7 +229,11 @@ describe('a scan over many shards', () => {
           const { cursor: next, parts: segments = [] } = response.scan!
           const usesSegments = segments!.length > 0 && random.float() < 0.7
           if (usesSegments) divided++
-          const remainder = usesSegments ? segments!.map(({ cursor: segment }) => segment!) : next ? [next] : []
+          const remainder = usesSegments
+            ? segments!.map(({ cursor: segment }) => segment!)
+            : next
+              ? [next]
+              : []
           return [...namesOf(response), ...remainder.flatMap(namesFrom)]
         }
         assert.deepEqual(namesFrom(undefined), ring.names)

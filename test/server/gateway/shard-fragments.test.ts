@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
 import { timestamp, token, type Key } from '../../../src/base/ids.ts'
-import { isSingleShard, participantsOf, groupByShard } from '../../../src/server/gateway/shard-fragments.ts'
+import {
+  isSingleShard,
+  participantsOf,
+  groupByShard,
+} from '../../../src/server/gateway/shard-fragments.ts'
 import { KEYSPACE, put, readCheck } from '../../shard/replica.ts'
 import { NumericKeyLocator } from './numeric-key-locator.ts'
 

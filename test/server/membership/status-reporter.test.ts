@@ -144,7 +144,10 @@ describe('the status reporter', () => {
 
   it('passes on a rejection by placement, or by a node of another cluster', async () => {
     response = () =>
-      Promise.resolve({ ...KNOWN, rejection: { error: 'NOT_FOUND', message: 'there is no node 9' } })
+      Promise.resolve({
+        ...KNOWN,
+        rejection: { error: 'NOT_FOUND', message: 'there is no node 9' },
+      })
     heartbeats.start()
     await time.settle()
     response = () => Promise.reject(new RejectedByPeer('this node belongs to cluster b, not to a'))

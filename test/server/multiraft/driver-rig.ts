@@ -182,7 +182,11 @@ export class DriverRig {
   }
 
   driverOver(raftLog: RaftLog): RaftDriver {
-    const ticker = { catchUp: () => undefined, expedite: () => undefined, extendWait: () => undefined }
+    const ticker = {
+      catchUp: () => undefined,
+      expedite: () => undefined,
+      extendWait: () => undefined,
+    }
     return new RaftDriver({
       clock: this.time,
       scheduler: this.time,
@@ -200,7 +204,10 @@ export class DriverRig {
         peers: new Set(),
         heartbeatTicks: 2,
         electionTicks: 10,
-        clockSync: { sampleFor: () => assert.fail('there is no peer'), receiveSample: () => undefined },
+        clockSync: {
+          sampleFor: () => assert.fail('there is no peer'),
+          receiveSample: () => undefined,
+        },
         announcements: new LeaderAnnouncer({ bootId: 'boot', onAnnouncement: () => undefined }),
         recoveryEpoch: () => 0,
       }),

@@ -8,13 +8,15 @@ import { messagesInFlight, HeartbeatCluster } from './heartbeat-rig.ts'
 /** Replicas that have all timed out: two more than there are slots. */
 function queue(hasLiveQuorum: (index: number) => boolean = () => true, admitted = CAMPAIGNS_MAX) {
   const groups = Array.from({ length: CAMPAIGNS_MAX + 2 }, (_, index) => {
-    return { place: index, replica: { node: { isTimedOut: true, isCampaigning: false } } }
+    return { place: index, replica: { raft: { isTimedOut: true, isCampaigning: false } } }
   })
-  const campaigns = new ElectionThrottle<(typeof groups)[number]>(({ place: index }) => hasLiveQuorum(index))
+  const campaigns = new ElectionThrottle<(typeof groups)[number]>(({ place: index }) =>
+    hasLiveQuorum(index),
+  )
   for (const group of groups) campaigns.timedOut(group)
   const admit = (): number[] =>
     campaigns.admit().map(({ place: index, replica }) => {
-      replica.node.isCampaigning = true
+      replica.raft.isCampaigning = true
       return index
     })
   assert.equal(admit().length, admitted)
@@ -25,7 +27,7 @@ describe('a campaign', () => {
   it('starts when another one has ended, or its replica was removed', () => {
     const { groups, campaigns, admit } = queue()
     assert.deepEqual(admit(), [])
-    groups[0]!.replica.node.isCampaigning = false
+    groups[0]!.replica.raft.isCampaigning = false
     assert.deepEqual(admit(), [CAMPAIGNS_MAX])
     campaigns.remove(groups[1]!)
     assert.deepEqual(admit(), [CAMPAIGNS_MAX + 1])
@@ -47,7 +49,7 @@ describe('a campaign', () => {
 
   it('does not start if the replica has learned of a leader meanwhile', () => {
     const { groups, campaigns, admit } = queue()
-    groups[CAMPAIGNS_MAX]!.replica.node.isTimedOut = false
+    groups[CAMPAIGNS_MAX]!.replica.raft.isTimedOut = false
     campaigns.remove(groups[0]!)
     assert.deepEqual(admit(), [CAMPAIGNS_MAX + 1])
   })

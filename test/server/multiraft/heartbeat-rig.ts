@@ -87,10 +87,17 @@ export class HeartbeatNode {
     }
     this.news = new LeaderAnnouncer({ bootId, onAnnouncement: announced })
     const { groups, id: self } = this
-    const ticker = { catchUp: () => undefined, expedite: () => undefined, extendWait: () => undefined }
+    const ticker = {
+      catchUp: () => undefined,
+      expedite: () => undefined,
+      extendWait: () => undefined,
+    }
     const ready = (group: HeartbeatGroup): void => this.drain(group)
     const peerHeartbeats = new PeerHeartbeats({
-      transport: { sendPeerHeartbeat: (to, heartbeat) => cluster.sentHeartbeats.push({ from: self, to, heartbeat }) },
+      transport: {
+        sendPeerHeartbeat: (to, heartbeat) =>
+          cluster.sentHeartbeats.push({ from: self, to, heartbeat }),
+      },
       ticker,
       bootId,
       peers: new Set(cluster.ids.filter((other) => other !== self)),
@@ -288,7 +295,11 @@ export class HeartbeatCluster {
   /** Ticks until every replica on a connected node hibernates. */
   untilHibernating(): void {
     for (let ticks = 0; ticks < 100; ticks++) {
-      if (this.ids.every((id) => this.partitioned.has(id) || this.node(id).hibernation.awake.size === 0)) {
+      if (
+        this.ids.every(
+          (id) => this.partitioned.has(id) || this.node(id).hibernation.awake.size === 0,
+        )
+      ) {
         return
       }
       this.run()

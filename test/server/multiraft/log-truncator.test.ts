@@ -59,9 +59,7 @@ describe('the log truncator', () => {
       liveBytes: 1_000 - shard,
       pinsOldest,
     })
-    raftLog.largestLogs.returns(
-      Array.from({ length: 21 }, (_, i) => retainer(i + 1, i + 1 >= 17)),
-    )
+    raftLog.largestLogs.returns(Array.from({ length: 21 }, (_, i) => retainer(i + 1, i + 1 >= 17)))
     truncator.enforceBudget()
     assert.deepEqual(compacted(), [], 'it is within its budget')
     overBudget = 1

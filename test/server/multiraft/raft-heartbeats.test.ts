@@ -6,7 +6,12 @@ import { message } from '../../../src/raft/index.ts'
 import { IDLE_PERIOD_MIN } from '../../../src/server/peers/heartbeat-schedule.ts'
 import { HEALTHY } from '../../../src/server/peers/peer-health.ts'
 import { ELECTION_TICKS } from '../../raft/test-replica.ts'
-import { HEARTBEAT_TICKS, messagesInFlight, HIBERNATE_AFTER_INTERVALS, HeartbeatCluster } from './heartbeat-rig.ts'
+import {
+  HEARTBEAT_TICKS,
+  messagesInFlight,
+  HIBERNATE_AFTER_INTERVALS,
+  HeartbeatCluster,
+} from './heartbeat-rig.ts'
 import type { SentHeartbeat } from './heartbeat-rig.ts'
 
 const NOTHING: HeartbeatColumns = {
@@ -115,7 +120,10 @@ describe('coalesced Raft heartbeats', () => {
         1,
         'the same heartbeat carries the response',
       )
-      assert.deepEqual([toLeader!.heartbeat.pause, toOther!.heartbeat.pause], [IDLE_PERIOD_MIN, IDLE_PERIOD_MIN])
+      assert.deepEqual(
+        [toLeader!.heartbeat.pause, toOther!.heartbeat.pause],
+        [IDLE_PERIOD_MIN, IDLE_PERIOD_MIN],
+      )
       assert.deepEqual(more, [])
       assert.equal(
         peerHeartbeats.ticksPerWakeup,
@@ -133,7 +141,10 @@ describe('coalesced Raft heartbeats', () => {
     const before = peerHeartbeats.ticksPerWakeup
     cluster.deliver({
       ...{ from: nodeId(2), to: nodeId(1) },
-      heartbeat: peerHeartbeat('2.1', { heartbeats: one(2, 1, 0, 1_000, true), pause: IDLE_PERIOD_MIN }),
+      heartbeat: peerHeartbeat('2.1', {
+        heartbeats: one(2, 1, 0, 1_000, true),
+        pause: IDLE_PERIOD_MIN,
+      }),
     })
     assert.ok(peerHeartbeats.ticksPerWakeup <= before)
   })
@@ -207,7 +218,8 @@ describe('coalesced Raft heartbeats', () => {
     const group = cluster.node(1).group(2)
     assert.equal(group.raft.node.readIndex(77, cluster.nowMs), true)
     cluster.node(1).touch(2)
-    for (const { heartbeat: sent } of cluster.sentHeartbeats) assert.deepEqual(sent.heartbeats.shards, [2])
+    for (const { heartbeat: sent } of cluster.sentHeartbeats)
+      assert.deepEqual(sent.heartbeats.shards, [2])
     assert.equal(cluster.sentHeartbeats.length, 2)
     cluster.exchange()
     assert.deepEqual(group.raft.reads, [{ context: 77, index: 1 }])
@@ -233,7 +245,9 @@ describe('coalesced Raft heartbeats', () => {
   it('for missing replicas go to the owner as ordinary Raft messages', () => {
     const cluster = led()
     const stranger = { ...one(9, 7, 3, 4, false, 5), shards: [shardId(1)] }
-    cluster.node(2).peerHeartbeats.receive(nodeId(1), peerHeartbeat('1.1', { heartbeats: stranger }))
+    cluster
+      .node(2)
+      .peerHeartbeats.receive(nodeId(1), peerHeartbeat('1.1', { heartbeats: stranger }))
     cluster
       .node(2)
       .peerHeartbeats.receive(
@@ -365,7 +379,8 @@ describe('hibernation requests and confirmations', () => {
     for (let ticks = 0; ticks < 40; ticks++) {
       cluster.tick()
       cluster.exchange(
-        (sent) => 'heartbeat' in sent && sent.to === 3 && sent.heartbeat.heartbeats.asleep.includes(true),
+        (sent) =>
+          'heartbeat' in sent && sent.to === 3 && sent.heartbeat.heartbeats.asleep.includes(true),
       )
     }
     assert.equal(cluster.node(2).group().hibernation.isHibernating, true)
@@ -377,7 +392,9 @@ describe('hibernation requests and confirmations', () => {
     const cluster = led()
     for (let ticks = 0; ticks < 12; ticks++) {
       cluster.tick()
-      cluster.exchange((sent) => 'heartbeat' in sent && sent.heartbeat.heartbeatResponses.asleep.includes(true))
+      cluster.exchange(
+        (sent) => 'heartbeat' in sent && sent.heartbeat.heartbeatResponses.asleep.includes(true),
+      )
     }
     assert.equal(cluster.node(2).group().hibernation.isHibernating, true)
     assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
@@ -390,7 +407,8 @@ describe('hibernation requests and confirmations', () => {
     for (let ticks = 0; ticks < 40; ticks++) {
       cluster.tick()
       cluster.exchange((sent) => {
-        if ('heartbeat' in sent && sent.heartbeat.heartbeatResponses.asleep.includes(true)) copies.push(sent)
+        if ('heartbeat' in sent && sent.heartbeat.heartbeatResponses.asleep.includes(true))
+          copies.push(sent)
         return false
       })
     }
@@ -406,7 +424,11 @@ describe('hibernation requests and confirmations', () => {
     for (let ticks = 0; old.length === 0; ticks++) {
       cluster.tick()
       cluster.exchange((sent) => {
-        if (!('heartbeat' in sent) || sent.from !== 3 || !sent.heartbeat.heartbeatResponses.asleep.includes(true)) {
+        if (
+          !('heartbeat' in sent) ||
+          sent.from !== 3 ||
+          !sent.heartbeat.heartbeatResponses.asleep.includes(true)
+        ) {
           return false
         }
         old.push(sent)
@@ -421,7 +443,8 @@ describe('hibernation requests and confirmations', () => {
     for (let ticks = 0; ticks < 40; ticks++) {
       cluster.tick()
       cluster.exchange(
-        (sent) => 'heartbeat' in sent && sent.to === 3 && sent.heartbeat.heartbeats.asleep.includes(true),
+        (sent) =>
+          'heartbeat' in sent && sent.to === 3 && sent.heartbeat.heartbeats.asleep.includes(true),
       )
       cluster.deliver(old[0]!)
     }

@@ -73,7 +73,9 @@ describe('a machine with a join token', () => {
       requestInvitation: (address, claim) => {
         claims.push({ ...claim, address })
         const responded = response(address, claims.length)
-        return responded instanceof Uint8Array ? Promise.resolve(responded) : Promise.reject(responded)
+        return responded instanceof Uint8Array
+          ? Promise.resolve(responded)
+          : Promise.reject(responded)
       },
     })
   }

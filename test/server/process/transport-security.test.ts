@@ -32,7 +32,9 @@ describe('the certificate of a node', () => {
       security.alarms().map(({ kind }) => kind),
       ['certificate'],
     )
-    const validities = security.validities().map(({ of, secondsLeft }) => [of, Math.round(secondsLeft / 86_400)])
+    const validities = security
+      .validities()
+      .map(({ of, secondsLeft }) => [of, Math.round(secondsLeft / 86_400)])
     assert.deepEqual(validities[0], ['certificate', 20])
     assert.match(String(validities[1]![0]), /^ca: /)
     security.close()

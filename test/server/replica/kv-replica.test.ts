@@ -119,14 +119,14 @@ describe('a replica of a shard', () => {
 
   /** Waits until the other replicas have a serving leader. */
   async function otherLeader(): Promise<KvReplica> {
-    const replicas = () => others().map((other) => other.node.host.replica(leader.shard)!)
+    const replicas = () => others().map((other) => other.node.store.replica(leader.shard)!)
     await cluster.time.until(() => replicas().some(({ serving }) => serving), 'another leader')
     return replicas().find(({ serving }) => serving)!
   }
 
   it('returns a leader hint if it is not the leader', () => {
     for (const other of others()) {
-      const call = submit(putOf(1, 'k'), Infinity, other.node.host.replica(leader.shard))
+      const call = submit(putOf(1, 'k'), Infinity, other.node.store.replica(leader.shard))
       assert.equal(summary(call), 'NOT_LEADER')
       const [outcome] = call.onOutcome.firstCall.args
       assert(outcome.kind === 'refused' && outcome.leader === node.id)
@@ -235,7 +235,9 @@ describe('a replica of a shard', () => {
     await startCluster({ reads: 'read-index' })
     await done(submit(putOf(1, 'k', 'value')))
     cluster.network.tap = ({ heartbeats = [] }) =>
-      heartbeats.some(({ heartbeatResponses }) => heartbeatResponses.shards.length > 0) ? 'hold' : 'pass'
+      heartbeats.some(({ heartbeatResponses }) => heartbeatResponses.shards.length > 0)
+        ? 'hold'
+        : 'pass'
     const call = read()
     await cluster.time.pass(50)
     sinon.assert.notCalled(call.onReadOutcome)

@@ -55,7 +55,10 @@ describe('a leader’s proposals', () => {
     const [first, second] = led.raft.batches
     assert.equal(first?.commands.length, 2)
     assert.equal(first.rangeEpoch, 1)
-    assert(second!.writeTimestamp > first.writeTimestamp + 1, 'timestamps increase across all commands')
+    assert(
+      second!.writeTimestamp > first.writeTimestamp + 1,
+      'timestamps increase across all commands',
+    )
   })
 
   it('get timestamps above the log even if the clock has not seen its entries', () => {

@@ -90,7 +90,9 @@ describe('scan', () => {
 
   it('waits for exclusive locks in its range that were prepared at or below its timestamp', () => {
     const shard = new TestShard()
-    const writeTimestamp = prepareTimestampOf(shard.one(prepare(operationId(1), [put('c', 'x', inOrder)])))
+    const writeTimestamp = prepareTimestampOf(
+      shard.one(prepare(operationId(1), [put('c', 'x', inOrder)])),
+    )
     const kind = (read: ScanRead, at: number): string =>
       shard.machine.planScan(read, timestamp(at)).kind
     assert.equal(kind(scanOf(), writeTimestamp), 'locked')

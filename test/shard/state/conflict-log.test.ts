@@ -115,7 +115,9 @@ describe('the conflict log', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
-    const writeTimestamp = prepareTimestampOf(shard.one(prepare(id, [put('n', int(12), { context })])))
+    const writeTimestamp = prepareTimestampOf(
+      shard.one(prepare(id, [put('n', int(12), { context })])),
+    )
     shard.replica.flush()
     const restarted = shard.replica.restarted()
     const entry = shard.entry(commit(id, writeTimestamp + 500))

@@ -46,7 +46,10 @@ class Key {
 describe('the version buffer of a shard', () => {
   it('keeps its entries while another buffer shares their pages, and releases the pages', () => {
     const pages = new VersionBufferPages(Infinity)
-    const [slow, busy] = [new VersionBuffer(pages, INCARNATION), new VersionBuffer(pages, INCARNATION)]
+    const [slow, busy] = [
+      new VersionBuffer(pages, INCARNATION),
+      new VersionBuffer(pages, INCARNATION),
+    ]
     const key = new Key()
     const kept: Version[] = []
     for (let at = 1; at <= 500; at++) {
@@ -152,7 +155,9 @@ class ModeledKey {
 describe('a head cache with a version buffer', () => {
   it('retains few pages even if a slow shard leaves an entry in each page of a busy one', () => {
     const budget = new HeadCacheBudget(2 ** 20)
-    const [slow, busy] = [0, 1].map((index) => new ModeledKey(new HeadCache(budget, INCARNATION), index))
+    const [slow, busy] = [0, 1].map(
+      (index) => new ModeledKey(new HeadCache(budget, INCARNATION), index),
+    )
     const used = pagesTaken(budget.pages)
     const flush = (twin: ModeledKey, sequence: number): void => {
       twin.cache.stage(sequence, (_, superseded) => twin.checkStaged(superseded))
@@ -182,12 +187,17 @@ describe('a head cache with a version buffer', () => {
       fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), aBudget, (steps, bytes) => {
         const budget = new HeadCacheBudget(bytes)
         const caches = [new HeadCache(budget, INCARNATION)]
-        const modeledKeys = Array.from({ length: KEYS }, (_, index) => new ModeledKey(caches[0]!, index))
+        const modeledKeys = Array.from(
+          { length: KEYS },
+          (_, index) => new ModeledKey(caches[0]!, index),
+        )
         let sequence = 0
         const stage = (): void => {
           sequence++
           for (const cache of caches) {
-            cache.stage(sequence, (entry, superseded) => modeledKeys[entry.token]!.checkStaged(superseded))
+            cache.stage(sequence, (entry, superseded) =>
+              modeledKeys[entry.token]!.checkStaged(superseded),
+            )
           }
         }
         const clean = (): void => {

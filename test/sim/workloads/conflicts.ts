@@ -158,7 +158,8 @@ class Device {
     try {
       while (this.world.active) {
         await this.world.pause(exponential(this.random, PAUSE_MS * this.world.pace))
-        if (this.random.float() < 0.25) await this.attempt('fetch', (clientProcess) => this.fetch(clientProcess))
+        if (this.random.float() < 0.25)
+          await this.attempt('fetch', (clientProcess) => this.fetch(clientProcess))
         for (let i = this.random.integer(0, 3); i > 0; i--) this.edit()
         if (this.random.float() < 0.4) await this.commit()
       }
@@ -272,7 +273,9 @@ class Device {
         )
         return key
       })
-      await this.attempt('settle conflicts', (clientProcess) => this.resolveConflicts(clientProcess, keys))
+      await this.attempt('settle conflicts', (clientProcess) =>
+        this.resolveConflicts(clientProcess, keys),
+      )
     }
   }
 
@@ -280,7 +283,10 @@ class Device {
    * Resolves conflicts as a user would: redoes changes to numbers and lists, and inserts its lines
    * into the current text.
    */
-  private async resolveConflicts(clientProcess: ClientProcess, keys: readonly string[]): Promise<string> {
+  private async resolveConflicts(
+    clientProcess: ClientProcess,
+    keys: readonly string[],
+  ): Promise<string> {
     const options = { timeoutMs: 2_000 }
     const again = keys.filter((key) => key !== TEXT)
     if (again.length > 0) await this.session.redo(clientProcess.client, again, options)

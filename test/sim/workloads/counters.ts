@@ -38,7 +38,9 @@ export class Counters implements Workload {
     const client = await this.world.newClient()
     for (let counter = 0; counter < COUNTERS; counter++) {
       const value =
-        (await retryUntilOk(this.world, () => client.getInt(keyOf(counter), { timeoutMs: 5_000 }))) ?? 0n
+        (await retryUntilOk(this.world, () =>
+          client.getInt(keyOf(counter), { timeoutMs: 5_000 }),
+        )) ?? 0n
       const known = this.known[counter]!
       const most = known + this.unknown[counter]!
       assert(
@@ -85,7 +87,9 @@ export class Counters implements Workload {
   ): void {
     const value = ended.type === 'ok' ? ended.response.value : undefined
     const outcome =
-      type === 'ok' ? ({ type, response: { type: 'written', value } } as const) : ({ type } as const)
+      type === 'ok'
+        ? ({ type, response: { type: 'written', value } } as const)
+        : ({ type } as const)
     const id = this.operations.length
     const end = ++this.clock
     this.operations.push({ id, process, key, call: { f: 'increment', by }, outcome, start, end })

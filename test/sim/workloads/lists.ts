@@ -70,7 +70,9 @@ export class Lists implements Workload {
     const plannedSteps = this.draw(worker, way === 'plainly' ? 1 : STEPS_MAX)
     const happened = (await this.ask(worker, way, plannedSteps)) === 'ok'
     if (!happened || random.float() > READ_BACK_RATE) return
-    await this.ask(worker, 'plainly', [{ key: choose(random, plannedSteps).key, element: undefined }])
+    await this.ask(worker, 'plainly', [
+      { key: choose(random, plannedSteps).key, element: undefined },
+    ])
   }
 
   private async ask(
@@ -119,8 +121,12 @@ export class Lists implements Workload {
       async (transaction) => {
         const steps: ListStep[] = []
         for (const plannedStep of plannedSteps) {
-          if (plannedStep.element !== undefined) transaction.listAppend(plannedStep.key, [plannedStep.element])
-          const list = plannedStep.element === undefined ? await transaction.getList(plannedStep.key) : undefined
+          if (plannedStep.element !== undefined)
+            transaction.listAppend(plannedStep.key, [plannedStep.element])
+          const list =
+            plannedStep.element === undefined
+              ? await transaction.getList(plannedStep.key)
+              : undefined
           steps.push(stepOf(plannedStep, elementsOf(list)))
         }
         saw(steps)
@@ -130,7 +136,11 @@ export class Lists implements Workload {
   }
 
   /** Runs one step outside a transaction, concurrently with the transactions. */
-  private async plainly(worker: Worker, plannedStep: PlannedStep, timeoutMs: number): Promise<ListStep[]> {
+  private async plainly(
+    worker: Worker,
+    plannedStep: PlannedStep,
+    timeoutMs: number,
+  ): Promise<ListStep[]> {
     const { client } = worker
     const { key, element } = plannedStep
     if (element === undefined) {

@@ -34,9 +34,11 @@ export class Merges implements Workload {
     const client = await this.world.newClient()
     const options = { timeoutMs: 5_000 }
     for (let i = 0; i < KEYS; i++) {
-      const sum = (await retryUntilOk(this.world, () => client.getInt(`merged-${i}`, options))) ?? 0n
+      const sum =
+        (await retryUntilOk(this.world, () => client.getInt(`merged-${i}`, options))) ?? 0n
       checkWithin(`merged-${i}`, sum, this.sums[i]!)
-      const swaps = (await retryUntilOk(this.world, () => client.getInt(`swapped-${i}`, options))) ?? 0n
+      const swaps =
+        (await retryUntilOk(this.world, () => client.getInt(`swapped-${i}`, options))) ?? 0n
       checkWithin(`swapped-${i}`, swaps, this.swaps[i]!)
       await retryUntilOk(this.world, async () => {
         const list = (await client.getList(`joined-${i}`, options)) ?? []

@@ -41,7 +41,10 @@ export class Pairs implements Workload {
   async verify(): Promise<void> {
     const client = await this.world.newClient()
     for (const pair of this.initialized) {
-      this.check(pair, await retryUntilOk(this.world, () => readPair(client, pair, 'interactively', 5_000)))
+      this.check(
+        pair,
+        await retryUntilOk(this.world, () => readPair(client, pair, 'interactively', 5_000)),
+      )
     }
   }
 

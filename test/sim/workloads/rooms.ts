@@ -42,7 +42,10 @@ export class Rooms implements Workload {
         guests: await guestsOf(transaction, room),
         count: await countOf(transaction, room),
       })
-      this.check(room, await retryUntilOk(this.world, () => client.transact(inspect, { timeoutMs: 5_000 })))
+      this.check(
+        room,
+        await retryUntilOk(this.world, () => client.transact(inspect, { timeoutMs: 5_000 })),
+      )
     }
   }
 

@@ -79,7 +79,10 @@ export class Stale implements Workload {
       () => this.scan(worker, pair, options),
     )
     if (ended.type !== 'ok') return
-    const bound = Math.max(minTimestamp, Math.min(earliest, this.earliestClock()) - staleness * 1000)
+    const bound = Math.max(
+      minTimestamp,
+      Math.min(earliest, this.earliestClock()) - staleness * 1000,
+    )
     this.check(
       pair,
       ended.response,

@@ -97,6 +97,12 @@ export class Unary implements Workload {
       written.outcome = outcomeOfError(failure)
       written.error = `${failure.code} (${failure.message})`
     } else written.outcome = 'ok'
-    this.world.trace.record(error ? 'not' : 'ok', 0, 0, 0, `${written.keys.join()} ${written.error}`)
+    this.world.trace.record(
+      error ? 'not' : 'ok',
+      0,
+      0,
+      0,
+      `${written.keys.join()} ${written.error}`,
+    )
   }
 }

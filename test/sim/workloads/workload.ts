@@ -155,7 +155,10 @@ export class Worker {
 }
 
 /** Retries until the request succeeds. For the final verification, after all faults are healed. */
-export async function retryUntilOk<Response>(world: World, ask: () => Promise<Response>): Promise<Response> {
+export async function retryUntilOk<Response>(
+  world: World,
+  ask: () => Promise<Response>,
+): Promise<Response> {
   for (;;) {
     try {
       return await ask()
@@ -173,8 +176,12 @@ export async function startWorkers(
   count: number,
   firstProcess: number,
 ): Promise<Worker[]> {
-  const clientProcesses = await Promise.all(Array.from({ length: count }, () => world.newClientProcess()))
-  return clientProcesses.map((clientProcess, i) => new Worker(world, clientProcess, firstProcess + i))
+  const clientProcesses = await Promise.all(
+    Array.from({ length: count }, () => world.newClientProcess()),
+  )
+  return clientProcesses.map(
+    (clientProcess, i) => new Worker(world, clientProcess, firstProcess + i),
+  )
 }
 
 export function shown(value: unknown): string {

@@ -23,7 +23,10 @@ export function userFiles(data: string): CredentialFiles {
 }
 
 /** Paths of the certificate directory and the CA key within a data directory. */
-export function devCertificatePaths(data: string): { readonly certs: string; readonly caKey: string } {
+export function devCertificatePaths(data: string): {
+  readonly certs: string
+  readonly caKey: string
+} {
   return { certs: join(data, 'certs'), caKey: join(data, 'ca', 'ca.key') }
 }
 

@@ -210,7 +210,8 @@ class DevCluster {
       progress(
         `${nodesUp} of ${nodes} nodes up, ${shardsWithLeader} of ${shards} shards have a leader`,
       )
-      if (!views.every((view) => view.nodesUp >= this.nodes.length && isAvailable(view))) return false
+      if (!views.every((view) => view.nodesUp >= this.nodes.length && isAvailable(view)))
+        return false
       // After a restart on different ports, every node must advertise the new addresses.
       const lists = await Promise.all(admins.map((admin) => admin.listNodes()))
       return lists.every((list) => {
@@ -357,6 +358,7 @@ class DevCluster {
 /** Whether all shards and the placement group have leaders, according to the responding node. */
 function isAvailable(status: wire.StatusResponse): boolean {
   const { shards, shardsWithLeader, placementLeader, problems, timeAgreed } = status
-  const hasPlacementLeader = placementLeader > 0 && !problems.some(({ kind }) => kind === 'no-reports')
+  const hasPlacementLeader =
+    placementLeader > 0 && !problems.some(({ kind }) => kind === 'no-reports')
   return shards > 0 && shardsWithLeader >= shards && hasPlacementLeader && timeAgreed
 }

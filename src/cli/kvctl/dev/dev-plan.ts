@@ -104,7 +104,9 @@ export function planCluster(settings: DevSettings): DevPlan {
   const joining = joiningFlags(clusterId, initialMembers.map(listen))
   const secure = settings.secure || isSecure(data)
   const nodes = ids.map((id) => {
-    const membership = initialMembers.includes(id) ? ['--node-id', String(id), ...bootstrapFlags] : joining
+    const membership = initialMembers.includes(id)
+      ? ['--node-id', String(id), ...bootstrapFlags]
+      : joining
     return nodeIn(data, id, basePort + id, { membership, secure })
   })
   return {

@@ -46,7 +46,10 @@ export function votersOf({ replicas }: Shard): number[] {
 }
 
 /** Returns one finding that covers all these shards, or none if the list is empty. */
-export function findingForShards(shards: readonly Shard[], describe: (ids: number[]) => Finding): Finding[] {
+export function findingForShards(
+  shards: readonly Shard[],
+  describe: (ids: number[]) => Finding,
+): Finding[] {
   if (shards.length === 0) return []
   return [describe(shards.map(({ shard }) => shard ?? 0).sort((left, right) => left - right))]
 }

@@ -1,7 +1,14 @@
 /** `kvctl doctor` rules for the placement of replicas and leaders. */
 import { DOMAINS, type Node } from '../layouts/node.ts'
 import type { Shard } from '../layouts/shard.ts'
-import { finding, listed, findingForShards, votersOf, type Cluster, type Finding } from './finding.ts'
+import {
+  finding,
+  listed,
+  findingForShards,
+  votersOf,
+  type Cluster,
+  type Finding,
+} from './finding.ts'
 import { hasMajority, liveNodeIds } from './recovery-findings.ts'
 
 export function placementFindings(cluster: Cluster): Finding[] {

@@ -1,6 +1,13 @@
 /** `kvctl doctor` rules for quorum loss: which procedure of docs/operations/recovery.md applies. */
 import type { Shard } from '../layouts/shard.ts'
-import { finding, listed, findingForShards, votersOf, type Cluster, type Finding } from './finding.ts'
+import {
+  finding,
+  listed,
+  findingForShards,
+  votersOf,
+  type Cluster,
+  type Finding,
+} from './finding.ts'
 
 export function recoveryFindings(cluster: Cluster): Finding[] {
   return [...placementWithoutLeader(cluster), ...shardsWithoutMajority(cluster)]

@@ -5,7 +5,13 @@ import { expectList } from '../../../client/wire/entries.ts'
 import { entryData, notFound } from './entry-data.ts'
 import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
 import type { RunCommand } from '../common/session.ts'
-import { displayValue, jsonOfValue, parseElement, plainValue, type ValueFlags } from '../syntax/values.ts'
+import {
+  displayValue,
+  jsonOfValue,
+  parseElement,
+  plainValue,
+  type ValueFlags,
+} from '../syntax/values.ts'
 import { addValueFlags } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
 

@@ -138,7 +138,10 @@ function partsOf(all: readonly Word[], line: string): Parts {
     if (literal || quoted || !text.startsWith('--')) words.push(text)
     else if (text === '--') literal = true
     else if (FLAGS[text] === undefined) {
-      throw syntaxError(line, `unknown flag ${text}; if it is a value, quote it or put -- before it`)
+      throw syntaxError(
+        line,
+        `unknown flag ${text}; if it is a value, quote it or put -- before it`,
+      )
     } else if (!FLAGS[text]) flags.set(text, true)
     else {
       const next = all[++i]

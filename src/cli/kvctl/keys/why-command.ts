@@ -2,7 +2,12 @@
  * `kvctl why`: explains a key's recent conflicts and their outcomes, from the shard's conflict log.
  */
 import type { Command } from 'commander'
-import type { ConflictHistory, ConflictSide, KeyInput, LoggedConflict } from '../../../client/index.ts'
+import type {
+  ConflictHistory,
+  ConflictSide,
+  KeyInput,
+  LoggedConflict,
+} from '../../../client/index.ts'
 import {
   describeChange,
   describeClock,

@@ -14,7 +14,10 @@ export const USERS: Layout<User> = {
   columns: [
     { title: 'user', text: ({ name }) => name ?? '' },
     { title: 'roles', text: ({ roles }) => (roles ?? []).join(', ') || 'none' },
-    { title: 'authentication', text: ({ hasPassword }) => authenticationText(hasPassword === true) },
+    {
+      title: 'authentication',
+      text: ({ hasPassword }) => authenticationText(hasPassword === true),
+    },
   ],
   data: (user) => ({
     name: user.name,
@@ -76,7 +79,10 @@ export function printCaller(output: Output, caller: wire.WhoAmIResponse): void {
     output.fields([
       ['user', user],
       ['roles', roles.join(', ') || 'none'],
-      ['permissions', roles.includes(ROOT) ? 'all' : rights.map(permissionText).join(', ') || 'none'],
+      [
+        'permissions',
+        roles.includes(ROOT) ? 'all' : rights.map(permissionText).join(', ') || 'none',
+      ],
       ['authentication', `${shown}, valid until ${formatTimestamp(expiresAt)}`],
     ])
   }

@@ -88,7 +88,9 @@ export function rowOf(key: KeyInput, value: Value, fields: Fields, options: RowO
   if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
   const keyspace = textOf(fields, 'keyspace') || undefined
   if (keyspace !== undefined && keyspace !== (options.keyspace ?? keyspace)) {
-    throw usageError(`"keyspace" is ${quoted(describeValue(keyspace))}, but --keyspace names another one`)
+    throw usageError(
+      `"keyspace" is ${quoted(describeValue(keyspace))}, but --keyspace names another one`,
+    )
   }
   return { key, value, expiry, ttlMs, keyspace }
 }

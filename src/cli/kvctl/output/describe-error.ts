@@ -40,7 +40,9 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
     // Earlier releases call a permission a "right".
     const lacksPermission =
       error.code === 'PERMISSION_DENIED' && /lacks the (permission|right)/.test(error.message)
-    return hints.within(lacksPermission ? `${errorLine(error)}\n${PERMISSION_ADVICE}` : errorLine(error))
+    return hints.within(
+      lacksPermission ? `${errorLine(error)}\n${PERMISSION_ADVICE}` : errorLine(error),
+    )
   }
   const message = error instanceof Error ? error.message : String(error)
   return message === '' ? '' : `error: ${hints.within(message)}`

@@ -87,7 +87,12 @@ Examples:
       run(command, async (session) => {
         const places = certificatePathsOf(flags)
         const created = await (await openStore(places)).create({ hosts }, validityOf(flags))
-        printCreated(session, places, [created], 'copy the certificate, its key and ca.crt to the node')
+        printCreated(
+          session,
+          places,
+          [created],
+          'copy the certificate, its key and ca.crt to the node',
+        )
       }),
     )
 }
@@ -103,7 +108,12 @@ function addCreateClient(cert: Command, run: RunCommand): void {
       run(command, async (session) => {
         const places = certificatePathsOf(flags)
         const created = await (await openStore(places)).create({ user }, validityOf(flags))
-        printCreated(session, places, [created], `give the certificate, its key and ca.crt to ${user}`)
+        printCreated(
+          session,
+          places,
+          [created],
+          `give the certificate, its key and ca.crt to ${user}`,
+        )
       }),
     )
 }
@@ -162,7 +172,11 @@ Examples:
 }
 
 function withStore(command: Command, validity: string): Command {
-  return withCertificatePaths(command).option('--for <duration>', 'validity period of the certificate', validity)
+  return withCertificatePaths(command).option(
+    '--for <duration>',
+    'validity period of the certificate',
+    validity,
+  )
 }
 
 function validityOf(flags: ValidityFlags): number {

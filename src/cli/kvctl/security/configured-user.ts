@@ -1,6 +1,11 @@
 /** Determines kvctl's user from the local credentials, without contacting the cluster. */
 import { readFileSync } from 'node:fs'
-import { findCertificate, findLogin, type CertificateFlags, type Environment } from '../common/session.ts'
+import {
+  findCertificate,
+  findLogin,
+  type CertificateFlags,
+  type Environment,
+} from '../common/session.ts'
 
 /** Returns undefined for a token, and if the credentials are missing or unreadable. */
 export async function configuredUser(
