@@ -114,7 +114,7 @@ export class LockWaiters {
 
   private die(call: CommandCall): void {
     call.onOutcome(
-      rejected('RETRY', 'an older transaction holds or is waiting for a lock on a key; try again'),
+      rejected('RETRY', 'an older transaction holds or awaits a key; try again'),
     )
   }
 
