@@ -16,7 +16,7 @@ export const COMMIT: MutantGroup = {
       rule: 'a fence writes an abort record',
       where: 'src/shard/evaluation/replies.ts',
       find: '  return writeAbortRecord(context, id, code, message)\n',
-      put: "  return participantReply({ kind: 'refused', rejection: rejection(code, message) })\n",
+      put: "  return participantReply({ kind: 'refused', rejection: { code, message, conflicts: [] } })\n",
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
