@@ -1,6 +1,7 @@
 /**
  * The dependencies that all subsystems of a node share. A subsystem receives this context and the
- * subsystems below it, and reports upward through one listener interface.
+ * subsystems below it. It reaches those above it only through callbacks, which node/compose.ts
+ * wires.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { NodeConfig } from '../../config/config.ts'

@@ -2,9 +2,10 @@
  * The MVCC garbage collection worker of a node.
  *
  * Once a second it visits the replicas that may have garbage. A leader advances its shard's GC
- * point (replica/gc-points.ts). Leaders and followers alike then delete the rows that the GC point
- * has passed, one replica at a time, in sweeps of bounded size and at a limited rate. Garbage lists
- * in the engine name those rows, so no table is scanned.
+ * point, the counterpart of TiKV's GC safe point (replica/gc-points.ts). Leaders and followers
+ * alike then delete the rows that the GC point has passed, one replica at a time, in sweeps of
+ * bounded size and at a limited rate. No table is scanned: _garbage lists_, an index in the engine
+ * that is written as rows become obsolete, name the rows to delete.
  *
  * At any await, a replica may close or have its state machine replaced by a snapshot. The sweep of
  * the old state machine then has no effect, and the garbage lists still record what is left to

@@ -63,7 +63,10 @@ export class Maintenance {
     })
   }
 
-  /** The shard's changes are in an engine batch, so it may have new garbage and a new size. */
+  /**
+   * Call when the shard's changes are staged in an engine batch: it may have new garbage and a new
+   * size.
+   */
   shardWritten(shard: ShardId): void {
     const replica = this.store.replica(shard)
     if (replica === undefined) return

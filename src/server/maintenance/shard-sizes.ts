@@ -1,8 +1,8 @@
 /**
- * Estimates the size on disk of each shard that this node leads, and a token that would split it in
- * half. Shard listings, balancing and size-based splits use the results. An estimate costs engine
- * time, so only shards with recent activity are measured, a few per status report, and small
- * changes are not reported.
+ * Estimates the size on disk of each shard that this node leads, and the token (position on the
+ * hash ring) that would split it in half. Shard listings, balancing and size-based splits use the
+ * results. An estimate costs engine time, so only shards with recent activity are measured, a few
+ * per status report, and small changes are not reported.
  *
  * RocksDB's estimate excludes the values in blob files, so the size is at least the bytes that the
  * state machine has counted for the latest versions. The history of large values is not counted: it

@@ -97,7 +97,10 @@ export class ClusterMembership {
     return [mapped, stored, this.initialMembers].find((nodes) => nodes.length > 0) ?? []
   }
 
-  /** Bootstraps the cluster if that is still to do, and starts following the map and reporting. */
+  /**
+   * Bootstraps the cluster if needed, and starts following the cluster map and sending status
+   * reports.
+   */
   async start(): Promise<void> {
     const { peers, store } = this.dependencies
     if (!this.mustBootstrap) this.feed.tick()
@@ -115,9 +118,9 @@ export class ClusterMembership {
   }
 
   /**
-   * Checks the changed map against this node. Exits the process if it does not support the cluster
-   * version, or if another data directory is registered under its node id.
-   * @returns false in the second case
+   * Checks the changed map against this node. Reports a fatal error if this software does not
+   * support the cluster version, or if another data directory is registered under this node's id.
+   * @returns false if another data directory is registered; the caller must then ignore the change
    */
   mapChanged(): boolean {
     const { self, cluster, environment } = this.context

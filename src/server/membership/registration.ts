@@ -13,6 +13,7 @@ import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
 import type { NodeLog, Resources } from '../context/environment.ts'
 import { fatalForMember } from './rejections.ts'
 
+/** Interval at which an unchanged rejection is logged again. */
 const REPEAT_LOG_MS = 600_000
 
 export interface RegistrationOptions {

@@ -25,8 +25,8 @@ const INTERVAL_MS = 1000
 /** The shorter interval, used while no placement leader is known or an urgent update is pending. */
 const SHORT_INTERVAL_MS = 200
 /**
- * A node with more replicas than this reports no shards until it has found the placement leader.
- * Building a full report for every guess would take CPU time that elections need just then.
+ * A node that last reported more shards than this reports none until it has found the placement
+ * leader. Building a full report for every guess would take CPU time that elections need just then.
  */
 const GUESSING_REPORTS_MAX = 256
 

@@ -29,7 +29,7 @@ export interface BatchTarget {
   durablyApplied(index: number): void
 }
 
-/** The engine write state of one shard. */
+/** The engine write state of one shard, called its _lane_. */
 export class BatchLane<Target extends BatchTarget = BatchTarget> {
   readonly target: Target
   removed = false

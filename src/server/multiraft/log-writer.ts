@@ -5,8 +5,11 @@
  * It also enforces Raft's rule that a message is sent only after the state that it depends on is
  * durable. The core attaches such messages (votes, vote requests, append acknowledgments) as
  * `responses` to a storage message. They wait here until their write is durable, and are delivered
- * in write order. A write that contains a snapshot mark is followed by the snapshot's installation
- * (snapshot-installer.ts).
+ * in write order.
+ *
+ * The log does not hold a snapshot's rows, only a _snapshot mark_: the snapshot's index and term,
+ * and the engine segment with its rows. A write with such a mark is followed by the snapshot's
+ * installation (snapshot-installer.ts).
  */
 import type { Clock } from '../../base/clock.ts'
 import type { Segment, ShardId } from '../../base/ids.ts'

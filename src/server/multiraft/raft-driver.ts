@@ -1,11 +1,12 @@
 /**
- * The multi-Raft driver: runs the Ready loop for all Raft groups of a node.
+ * The multi-Raft driver: runs the Ready loop for all Raft groups of a node. A group's _Raft core_
+ * is its `RawNode`, which as in etcd/raft performs no I/O.
  *
- * The work of one event loop turn is batched at its end. Open command batches are proposed, the
- * Raft cores of all touched groups are drained, their log writes become **one** durable write, and
- * all messages to a peer become one frame. A leader sends appends in parallel with its own disk
- * write. Votes and acknowledgments are sent only once the write that they depend on is durable
- * (log-writer.ts).
+ * The work of one event loop iteration, a _turn_, is batched at its end. Open command batches are
+ * proposed, the Raft cores of all touched groups are drained, their log writes become **one**
+ * durable write, and all messages to a peer become one frame. A leader sends appends in parallel
+ * with its own disk write. Votes and acknowledgments are sent only once the write that they depend
+ * on is durable (log-writer.ts).
  *
  * Heartbeats are coalesced (raft-heartbeats.ts), idle groups hibernate (hibernation.ts), and
  * committed entries go to the apply loop (apply-pump.ts).

@@ -1,9 +1,10 @@
 /**
  * Coalesced Raft heartbeats. The heartbeats and heartbeat responses of all groups that two nodes
- * share travel as columns of one peer heartbeat, so their cost does not grow by a message per
- * group. A ReadIndex round uses the same columns, and is sent at the end of its event loop turn.
+ * share travel in one peer heartbeat, as parallel arrays (_columns_) with one row per group. A
+ * ReadIndex round uses the same columns, and is sent at the end of its event loop turn.
  *
- * Heartbeats also carry the closed timestamp and the request to hibernate (hibernation.ts).
+ * Heartbeats also carry the closed timestamp for follower reads, and the request to hibernate
+ * (hibernation.ts).
  */
 import type { Clock } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'

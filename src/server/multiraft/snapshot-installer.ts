@@ -1,6 +1,7 @@
 /**
- * Installs a snapshot as its replica's state once the snapshot mark is durable in the Raft log, and
- * defers the acknowledgments of later log writes until then.
+ * Installs a snapshot as its replica's state once its record in the Raft log, the snapshot mark, is
+ * durable. The acknowledgments of later log writes are deferred until the installation has
+ * finished.
  *
  * Acknowledgments must be delivered in write order. Installing a snapshot takes longer than writing
  * the entries after it. If those were acknowledged first, the Raft core would drop them from its

@@ -2,9 +2,9 @@
  * Builds the subsystems of a node, and routes the events that cross between them.
  *
  * Subsystems are built bottom-up: peers, multi-Raft, store, request path, maintenance, membership.
- * Each calls those before it directly, and reaches later ones only through a listener that is wired
- * here. The order also decides which subsystem draws random numbers first, so simulator runs depend
- * on it.
+ * Each calls those before it directly, and reaches later ones only through callbacks that are wired
+ * here. No constructor may invoke such a callback, because its target does not exist yet. The order
+ * also decides which subsystem draws random numbers first, so simulator runs depend on it.
  */
 import { unreachable } from '../../base/assert.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'

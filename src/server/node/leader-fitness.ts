@@ -52,7 +52,7 @@ export class LeaderFitness {
     if (!isHealthy(heartbeats.localHealth) || time.isSkewed) this.evictLeaders()
   }
 
-  /** This node is about to shut down. */
+  /** Sets the `stopping` health flag, which starts the eviction of this node's leaders. */
   stop(): void {
     this.stopping = true
     this.update()

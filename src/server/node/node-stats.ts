@@ -81,7 +81,7 @@ export class NodeStats {
   }
 
   /**
-   * The local replica whose log timestamps are furthest ahead of cluster time, and by how much.
+   * The local replica whose timestamps are furthest ahead of cluster time, and by how much.
    * Undefined if none is ahead, or cluster time is unknown.
    */
   logsAhead(): { readonly shard: ShardId; readonly aheadMicros: number } | undefined {

@@ -37,11 +37,11 @@ export class Node extends ComposedNode {
   }
 
   /**
-   * Prepares a graceful shutdown: transfers leaderships and finishes the requests in flight. Call
-   * `stop` afterwards. A second call makes the first one return at once.
+   * Drains the node for a graceful shutdown: transfers leaderships and finishes the requests in
+   * flight. Call `stop` afterwards. A second call makes the first one return at once.
    * @param withinMs the longest time that this may take
-   * @param requests the number of client requests that have no response yet
-   * @param moved called once this node leads no shard that another node could lead
+   * @param openRequests returns the number of client requests that have no response yet
+   * @param onEvicted called once this node leads no shard that another node could lead
    */
   async leave(
     withinMs: number,

@@ -1,5 +1,5 @@
 /**
- * Implements `SubsystemConditions`, the node-wide state that replicas consult, on top of the subsystems.
+ * Implements `NodeConditions`, the node-wide state that replicas consult, on top of the subsystems.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
@@ -9,8 +9,8 @@ import type { NodeConditions } from '../replica/node-conditions.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 
 /**
- * Longest wait for other nodes to confirm the time after a possible suspend. A shard must stay
- * available when its own majority is up and that of all nodes is not.
+ * Longest wait for other nodes to confirm the time after a possible suspend. It is bounded because
+ * a shard that has its quorum must stay available even if most nodes of the cluster are down.
  */
 const TIME_WAIT_MS = 2_000
 
@@ -49,6 +49,10 @@ export class SubsystemConditions implements NodeConditions {
     return this.context.config.outcomesMax / this.sources.replicaCount()
   }
 
+  /**
+   * A cheap pre-check for `isDiskShort`: it is also true while a peer has any other health flag
+   * set.
+   */
   get isAnyDiskShort(): boolean {
     const { fitness, peers } = this.sources
     return fitness.diskSpace.isShort || !peers.heartbeats.health.areAllHealthy

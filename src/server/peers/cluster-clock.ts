@@ -118,7 +118,7 @@ export class ClusterClock implements Clock {
     return this.base !== undefined
   }
 
-  /** Whether a majority has agreed, now or earlier. */
+  /** Whether a majority has agreed on the time at some point since the process started. */
   get confirmed(): boolean {
     return this.syncState === 'agreed'
   }
@@ -134,7 +134,7 @@ export class ClusterClock implements Clock {
   }
 
   /**
-   * How far cluster time may be ahead of `wallMicros` because the machine was suspended,
+   * How far cluster time may be ahead of `wallMicros` because the machine was suspended, in
    * microseconds; 0 once the clocks of a majority have been measured again.
    */
   possibleLagMicros(): number {
@@ -146,7 +146,7 @@ export class ClusterClock implements Clock {
     return this.options.clock.monotonicMs()
   }
 
-  /** Cluster time, microseconds; 0 while it is unknown. */
+  /** Cluster time in Unix microseconds; 0 while it is unknown. */
   wallMicros(): number {
     return this.base === undefined
       ? 0

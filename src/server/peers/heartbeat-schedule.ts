@@ -7,7 +7,9 @@
  * - a local request is waiting for it, so that its failure must be detected quickly; or
  * - it monitors this node, for one of these two reasons.
  *
- * Each heartbeat states when the next one is due, and whether the sender monitors the receiver.
+ * In the first two cases this node _monitors_ the peer: it asks for a heartbeat every interval.
+ * Each heartbeat states when the next one is due (`pause`), and whether the sender monitors the
+ * receiver (`close`).
  */
 import type { NodeId } from '../../base/ids.ts'
 
@@ -66,12 +68,12 @@ export class HeartbeatSchedule {
     return this.interval % IDLE_PERIOD_MIN === 0
   }
 
-  /** Number of intervals until the next idle interval; at least 1. */
+  /** Number of intervals until `isIdleInterval` is next true; at least 1. */
   get intervalsToIdle(): number {
     return IDLE_PERIOD_MIN - (this.interval % IDLE_PERIOD_MIN)
   }
 
-  /** Makes the next interval an idle interval. */
+  /** Skips ahead, so that `isIdleInterval` is true in the next interval. */
   skipToIdleInterval(): void {
     this.interval += this.intervalsToIdle - 1
   }

@@ -106,12 +106,15 @@ export class Peers {
     return this.clockMonitor.reading
   }
 
-  /** Whether, at the last check, this node and the peers it reaches were no majority. */
+  /**
+   * Whether, at the last check, this node and its reachable peers did not form a majority of all
+   * nodes.
+   */
   get isInMinority(): boolean {
     return (this.reachable.size + 1) * 2 <= this.known.size + 1
   }
 
-  /** Whether messages from the peer have arrived within the election timeout. */
+  /** Whether the peer's messages are arriving. The opposite direction may still be broken. */
   isLive(peer: NodeId): boolean {
     return this.heartbeats.failureDetector.isLive(peer)
   }

@@ -18,11 +18,14 @@ export type WriteResult = number | Error
 export interface LogOutput {
   /** Size in bytes up to which lines are joined into one write. */
   readonly batchBytes: number
-  /** One write at a time. `done` may run before this returns. */
+  /** Only one write may be in flight. `done` may run before this returns. */
   write(bytes: Buffer, done: (result: WriteResult) => void): void
-  /** For a process that exits, and whose event loop will not run again. */
+  /** Writes synchronously, for an exiting process whose event loop will not run again. */
   writeSync(bytes: Buffer): WriteResult
-  /** Opens the file's name again; after a failure the old file stays in use. Not during a write. */
+  /**
+   * Reopens the file by its path; after a failure the old file stays in use. Must not be called
+   * during a write.
+   */
   reopen?(done: NoParamCallback): void
 }
 
@@ -30,7 +33,7 @@ const STDERR = 2
 /** PIPE_BUF: a pipe does not mix a write up to this size with those of other processes. */
 const STREAM_BATCH_BYTES = 4096
 const FILE_BATCH_BYTES = 256 * 1024
-/** O_NONBLOCK, as the name may be that of a FIFO or a terminal. */
+/** O_NONBLOCK, because the path may name a FIFO or a terminal. */
 const OPEN_FLAGS =
   constants.O_WRONLY |
   constants.O_APPEND |

@@ -26,7 +26,7 @@ export const STALL_MS = 2_000
 interface Batch {
   /** What remains to be written. */
   bytes: Buffer
-  /** Dropped lines that its first line reports; 0 = it is a batch of ordinary lines. */
+  /** The number of dropped lines that this batch reports; 0 = it is a batch of ordinary lines. */
   readonly reports: number
   /** Whether the output ends in the middle of this batch's first remaining line. */
   isMidLine: boolean
@@ -40,7 +40,7 @@ export class LogSink {
   /** Whether a thread is stuck in a write: the process would wait for it at exit. */
   isHung = false
   private readonly options: LogSinkOptions
-  /** Why the output does not accept lines; undefined = it does. */
+  /** Why the output does not accept lines; undefined while it does. */
   private failure: string | undefined
   private queue: Buffer[] = []
   private queuedBytes = 0
@@ -58,7 +58,7 @@ export class LogSink {
     this.options = options
   }
 
-  /** Why lines do not get out; undefined = they do. */
+  /** Why lines are not being written; undefined while they are. */
   get problem(): string | undefined {
     return this.failure ?? (this.unreported > 0 ? 'its output is too slow' : undefined)
   }
@@ -139,7 +139,7 @@ export class LogSink {
   private nextBatch(): Batch {
     const { output, droppedLine } = this.options
     const reports = this.unreported
-    // Lines that waited are older than those that found the queue full, so the report comes last.
+    // The queued lines are older than the dropped ones, so the report of the drops comes last.
     if (this.queue.length === 0) {
       this.unreported = 0
       return { bytes: Buffer.from(droppedLine(reports)), reports, isMidLine: false }
@@ -172,7 +172,8 @@ export class LogSink {
 
   private failed(batch: Batch, error: Error): void {
     this.stopStallTimer()
-    // A line that was begun is finished later, or the next one would be joined to its first half.
+    // A partly written line is finished later; otherwise the next line would be appended to its
+    // first half.
     this.dropBatch(batch, batch.isMidLine ? batch.bytes.indexOf(NEWLINE) + 1 : 0)
     this.drop(this.queue.length)
     this.queue = []
@@ -202,7 +203,10 @@ export class LogSink {
     })
   }
 
-  /** After a pause of the process, timers run before the completions of writes: those go first. */
+  /**
+   * After a pause of the process, timers run before write completions, so the check waits for
+   * those.
+   */
   private checkStall(): void {
     const { stall } = this
     this.options.scheduler.endOfTurn(() => {

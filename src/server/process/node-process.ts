@@ -80,8 +80,8 @@ interface OpenResources {
 }
 
 /**
- * Starts a node, and resolves when it is serving. A new node first waits until a cluster accepts
- * it.
+ * Starts a node, and resolves when it has started; it may not be ready yet. A new node first waits
+ * until a cluster accepts it.
  * @param cancelled aborts that wait; the promise then rejects with `StartCancelled`
  * @throws FatalError if the environment or the cluster prevents the start
  */
@@ -171,7 +171,10 @@ function fetchCertificate(
   })
 }
 
-/** @throws FatalError */
+/**
+ * Locks and opens the data directory, with its engine and Raft log.
+ * @throws FatalError if the directory is unusable or in use
+ */
 export function openDirectory(
   config: Config,
   fatal: (error: unknown) => void,

@@ -18,6 +18,7 @@ const MIB = 2 ** 20
 const BUSY_SHARE = 0.1
 /** Heap growth that triggers shrinking. It exceeds the young generation, whose size fluctuates. */
 const GROWTH_BYTES = 48 * MIB
+/** Bytes that a collection must free for another one to follow. */
 const GAIN_BYTES = 8 * MIB
 const COLLECTIONS_MIN = 2
 
@@ -33,7 +34,7 @@ export class QuietHeap {
     this.minBytes = heap.bytes()
   }
 
-  /** @param busyShare the event loop utilization since the last call */
+  /** @param utilization the event loop utilization since the last call */
   async check(busyShare: number): Promise<void> {
     const bytes = this.heap.bytes()
     this.minBytes = Math.min(this.minBytes, bytes)

@@ -116,6 +116,10 @@ export class ReplicaLifecycle {
     this.earlyMessages = new EarlyMessages(options.monotonic)
   }
 
+  /**
+   * Allocates a segment: the engine key prefix for a replica's rows, which the halves of a split
+   * share.
+   */
   newSegment(): Segment {
     return segment(this.nextSegment++)
   }

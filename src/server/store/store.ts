@@ -47,7 +47,7 @@ export interface StoreDependencies {
   readonly peers: Pick<Peers, 'clock' | 'isLive' | 'isUnresponsive'>
   readonly driver: RaftDriver
   readonly conditions: NodeConditions
-  /** Receives the events of all replicas. */
+  /** Called with the events of all local replicas. */
   readonly notify: (event: ReplicaEvent) => void
   /** Proposes a command to the placement group; rejects if the group is unreachable. */
   readonly propose: (command: PlacementCommand) => Promise<unknown>
@@ -247,12 +247,15 @@ export class Store extends Replicas implements ReplicaOwner {
     return !this.watched.isEmpty
   }
 
-  /** Advances the watches of the shards that this node leads. Call a few times a second. */
+  /** Advances the watches of the shards that this node leads. Call at every tick of the node. */
   tickWatches(): void {
     this.watched.tick(this.options.monotonic.monotonicMs())
   }
 
-  /** Limits the head caches to `share` of their budget. The next `trimCaches` evicts the excess. */
+  /**
+   * Limits the caches of the keys' latest versions to `share` of their budget. The next
+   * `trimCaches` evicts the excess.
+   */
   limitCachesTo(share: number): void {
     this.caches.limitTo(share)
   }
