@@ -1,7 +1,7 @@
 /**
- * Gives each user a separate namespace of operation ids. Shards key outcomes, low-water marks and
- * prepare records by the client id, so the gateway appends the authenticated user to it.
- * `encodeOperationId` removes the suffix from responses.
+ * Gives each user a separate namespace of operation ids. A shard looks up outcomes, low-water marks
+ * and prepare records by client id, so the gateway binds that id to the authenticated user by
+ * appending the user name. `encodeOperationId` removes the suffix from responses.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'

@@ -54,7 +54,7 @@ export class Passwords {
   }
 
   /**
-   * @param known undefined = there is no such user, or it has no password
+   * @param stored undefined = there is no such user, or it has no password
    * @throws RingKvError OVERLOADED if the queue is full, or after too many failures
    */
   async isCorrect(

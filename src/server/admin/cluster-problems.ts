@@ -7,6 +7,10 @@ import type { NodeId } from '../../base/ids.ts'
 import type { AlarmKind } from '../../net/peer/check-codec.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 
+/**
+ * The values appear in responses. `refused`: the cluster rejects this node; `stranger`: it rejects
+ * another one.
+ */
 type ProblemKind =
   | 'refused'
   | 'no-map'

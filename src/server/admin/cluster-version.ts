@@ -67,6 +67,7 @@ async function waitForReports(node: Node): Promise<ClusterReports> {
     const { blockers } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)
     const isComplete = !reports.notLeader && blockers.every(({ speaks }) => speaks !== undefined)
     if (isComplete || waitedMs >= REPORTED_WITHIN_MS) return reports
+    // The condition never holds, so this only sleeps.
     await node.membership.placement.waitForMap(() => false, POLL_INTERVAL_MS)
   }
 }

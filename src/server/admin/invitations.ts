@@ -39,6 +39,7 @@ export class Invitations {
   async invite(request: wire.InviteNodeRequest): Promise<InvitationInfo> {
     const { node } = this
     const { hosts, lifeMs, sealed } = request
+    // Throws in an insecure cluster.
     rulesOf(node)
     if (lifeMs <= 0 || lifeMs > INVITATION_MS_MAX) {
       throw new RingKvError(

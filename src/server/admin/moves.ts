@@ -21,7 +21,9 @@ const TRANSFER_WITHIN_MS = 5_000
 const POLL_INTERVAL_MS = 100
 
 /**
- * Starts a move task, or returns the identical one that is running. `plan` makes it a dry run.
+ * Starts a move task, or returns the identical one that is running. `plan` makes it a dry run, and
+ * `by` names the requesting user. If the replica has already moved, the response has only an
+ * explanation, in `nothing`.
  * @throws RingKvError NOT_FOUND, CONFLICT if the move is impossible, NO_QUORUM
  */
 export async function moveReplica(
@@ -46,6 +48,7 @@ export async function moveReplica(
     return planned
   }
   const at = node.clock.now()
+  // This `plan` is the id of a rebalance plan, which a single move does not have.
   const request = { kind: 'move', plan: '', moves: [move] } as const
   const task = await proposeTask(node, { kind: 'task-add', at, by, request })
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
@@ -100,13 +103,14 @@ export async function transferLeader(
       }
       throw new RingKvError('NO_QUORUM', `node ${to} does not lead shard ${shard}: ${why}`)
     }
+    // The condition never holds, so this only sleeps.
     await node.membership.placement.waitForMap(() => false, POLL_INTERVAL_MS)
   }
 }
 
 /**
- * Undefined if no leader was found; `lost` if the request may have reached one but no response
- * arrived.
+ * Asks the shard's leader once to transfer leadership. Returns undefined if no leader was found,
+ * and `lost` if the request may have reached one but no response arrived.
  */
 async function requestTransfer(
   node: Node,

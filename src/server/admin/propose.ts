@@ -36,6 +36,7 @@ async function retryUntilReply(node: Node, command: PlacementCommand): Promise<P
     } catch (error) {
       if (error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN') unknownOutcome = error
       if (tries === TRIES_MAX) throw unknownOutcome ?? error
+      // The condition never holds, so this only sleeps.
       await node.membership.placement.waitForMap(() => false, RETRY_MS)
     }
   }

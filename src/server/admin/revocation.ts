@@ -20,9 +20,11 @@ export async function revokeCertificates(
   node: Node,
   request: wire.RevokeCertificatesRequest,
 ): Promise<object> {
+  // Throws in an insecure cluster.
   rulesOf(node)
   const now = node.clock.peek()
-  // Older placement members would drop the field, and their state would differ from the others'.
+  // Older placement members would drop `fingerprint`, and their state would differ from the
+  // others'.
   const keepsFingerprints = node.cluster.view.clusterVersion.number >= FINGERPRINTS_SINCE
   const certificates = request.certificates.map(({ serial, fingerprint, name, endsAt }) => ({
     serial: checkedSerial(serial ?? ''),

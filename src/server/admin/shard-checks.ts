@@ -8,7 +8,10 @@ import { encodeReport } from '../../net/peer/check-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Node } from '../node/node.ts'
 
-/** @throws RingKvError NOT_FOUND, NO_QUORUM */
+/**
+ * Starts a check if `check` is 0, and otherwise reports the progress of the check with that id.
+ * @throws RingKvError NOT_FOUND, NO_QUORUM
+ */
 export async function checkShard(
   node: Node,
   { shard: id, check }: wire.CheckShardRequest,

@@ -98,6 +98,7 @@ function survivorOn(node: Node, id: NodeId, shard: ShardId): Promise<Survivor | 
     : node.transport.survivor(id, shard)
 }
 
+/** The response fields about the replacement shard: `heir` is its id, or 0 if there is none. */
 function stateOf(lost: LostShard | undefined): {
   readonly heir: number
   readonly replaced: boolean

@@ -1,6 +1,6 @@
 /**
- * The Admin RPC for manual splits. It determines the split token and proposes a split operator to
- * placement.
+ * The Admin RPC for manual splits. It determines the split token (the ring position at which to
+ * split) and proposes a split operator to placement.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, shardId } from '../../base/ids.ts'

@@ -46,7 +46,10 @@ export async function decideTransaction(
   return { shards: parts.map(({ shard }) => shard) }
 }
 
-/** Only replacement shards, and shards split off from them, can have in-doubt transactions. */
+/**
+ * Only the shards created by an unsafe recovery, and those split off from them, can have in-doubt
+ * transactions. All others still have the cluster id as their incarnation.
+ */
 async function findUndecided(
   node: Node,
 ): Promise<{ readonly found: UndecidedTransaction[]; readonly silent: ShardId[] }> {

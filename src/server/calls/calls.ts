@@ -1,7 +1,7 @@
 /**
  * The interface between the request path and a shard leader: command calls, read calls and their
- * outcomes. The same types serve a local leader and a remote one; only the router knows the
- * difference.
+ * outcomes. A command is replicated through the Raft log, and a read is not. The same types serve a
+ * local leader and a remote one; only the router knows the difference.
  */
 import type { ErrorCode } from '../../base/errors.ts'
 import type { NodeId, Timestamp } from '../../base/ids.ts'

@@ -143,7 +143,10 @@ export class ShardCheck {
     })
   }
 
-  /** Returns the state used for the last range, which is newer than `from` after a retry. */
+  /**
+   * Compares a keyspace range by range. Returns the state used for the last range, which is newer
+   * than `from` after a retry.
+   */
   private async compareKeyspace(keyspace: KeyspaceId, from: ResolvedState): Promise<ResolvedState> {
     const { machine } = this.replica
     let state = from

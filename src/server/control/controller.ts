@@ -184,6 +184,7 @@ export class PlacementController {
     return [...(waiting === undefined ? [] : [waiting]), ...this.scheduling.waiting]
   }
 
+  /** Handles a node's status report, which arrives in the `Heartbeat` RPC. */
   heartbeat(heartbeat: StatusReport): PlacementVerdict {
     const { monotonic, suspends } = this.options
     const replica = this.options.replica()

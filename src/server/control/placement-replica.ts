@@ -106,7 +106,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     return raft.isLeader && appliedTerm === raft.term && options.timeKnown()
   }
 
-  /** Whether it has applied every entry of its log. */
+  /** Whether this replica has applied every entry of its log. */
   get isCurrent(): boolean {
     return this.appliedIndex === this.raft.lastIndex
   }
@@ -128,7 +128,9 @@ export class PlacementReplica implements Replica, ReplicatedState {
     return this.descriptor.replicas.find((place) => place.replica === replica)?.node
   }
 
-  /** Executes one step of a membership change of the placement group. Only the leader does. */
+  /**
+   * Executes one step of a membership change of the placement group. Only the leader accepts it.
+   */
   changeMembers(request: MembersRequest): MembersResponse {
     return this.serving ? this.members.executeStep(request) : NOT_LEADER_RESPONSE
   }

@@ -14,7 +14,10 @@ import type { StatusReport } from '../../net/peer/transport.ts'
 const PROBE_INTERVAL_MS = 2_000
 /** Consecutive failed probes that raise an alarm. */
 const ALARM_FAILURES = 2
-/** A node that has sent no report for this long may have stopped, which is another problem. */
+/**
+ * No alarm is raised for a node that has sent no report for this long, in milliseconds. It has
+ * probably stopped, which the failure detector reports.
+ */
 const RUNNING_MS = 5_000
 
 export interface ReachabilityOptions {

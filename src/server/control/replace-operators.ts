@@ -1,8 +1,13 @@
 /**
- * Executes replica replacement operators on the placement leader. When the shard map shows that a
- * step is complete, the transition to the next step is first committed to the placement log. Only
- * then is that step requested from the shard's leader, once a second until it completes. A new
- * placement leader therefore knows how far an operator may have progressed.
+ * Executes replica replacement operators on the placement leader. An operator, as in PD, is a
+ * multi-step change to one shard. A replacement adds a learner, waits until it has caught up, swaps
+ * it for the old voter by joint consensus, and waits until the new membership is finalized
+ * (`settle`).
+ *
+ * When the shard map shows that a step is complete, the transition to the next step is first
+ * committed to the placement log. Only then is that step requested from the shard's leader, once a
+ * second until it completes. A new placement leader therefore knows how far an operator may have
+ * progressed.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
@@ -20,11 +25,11 @@ import type { PlacementReplica } from './placement-replica.ts'
 
 type Replace = Extract<Operator['action'], { kind: 'replace' }>
 
-/** The next action for an operator. */
+/** What to do for an operator's current step in this tick. `done` refers to that step only. */
 type Next =
   | { readonly kind: 'done' }
   | { readonly kind: 'failed'; readonly note: string }
-  | { readonly kind: 'ask'; readonly step: MembersRequest['step'] }
+  | { readonly kind: 'send'; readonly step: MembersRequest['step'] }
   | { readonly kind: 'wait' }
 
 export interface ReplaceOperatorsOptions {
@@ -43,7 +48,10 @@ export class ReplaceOperators {
     this.options = options
   }
 
-  /** Call once a second on the placement leader. */
+  /**
+   * Call once a second on the placement leader. Advances the running operators and removes orphaned
+   * learners.
+   */
   tick(replica: PlacementReplica): void {
     const { view } = replica.machine
     const operators = replica.machine.operators()
@@ -77,7 +85,7 @@ export class ReplaceOperators {
       this.report(replica, operator, { result: 'finished', note: '' })
     else if (next.kind === 'failed') {
       this.report(replica, operator, { result: 'failed', note: next.note })
-    } else if (next.kind === 'ask') {
+    } else if (next.kind === 'send') {
       void this.ask(descriptor, next.step).then((response) => {
         if (response !== undefined) this.onResponse(replica, operator, response)
       })
@@ -140,6 +148,7 @@ function isRunning({ state }: Operator): boolean {
   return state === 'running'
 }
 
+/** `add` is the node that gets the new replica, and `remove` the id of the old one; 0 = none. */
 function nextOf(
   operator: Operator,
   { add, remove }: Replace,
@@ -156,11 +165,11 @@ function nextOf(
       if (place !== undefined) return { kind: 'done' }
       return add === 0
         ? { kind: 'done' }
-        : { kind: 'ask', step: { kind: 'add-learner', node: add } }
+        : { kind: 'send', step: { kind: 'add-learner', node: add } }
     case 'catch-up':
       return place === undefined
         ? replicaGone(add)
-        : { kind: 'ask', step: { kind: 'catch-up', replica: place.replica } }
+        : { kind: 'send', step: { kind: 'catch-up', replica: place.replica } }
     case 'swap': {
       if (isJointMembership(descriptor)) return { kind: 'wait' }
       if (add !== 0 && place === undefined) return replicaGone(add)
@@ -168,7 +177,7 @@ function nextOf(
       const joining = place?.role === 'learner' ? place.replica : 0
       const leaving = remove !== 0 && isThere(remove) ? remove : 0
       if (joining === 0 && leaving === 0) return { kind: 'done' }
-      return { kind: 'ask', step: { kind: 'swap', add: joining, remove: leaving } }
+      return { kind: 'send', step: { kind: 'swap', add: joining, remove: leaving } }
     }
     case 'settle':
       return { kind: descriptor.settled ? 'done' : 'wait' }

@@ -44,7 +44,10 @@ export interface Reports {
   readonly loads: ReadonlyMap<ShardId, ShardLoadReport>
 }
 
-/** A shard leader's report of its load and its candidate split points. */
+/**
+ * A shard leader's report of its load and its candidate split points: the tokens that halve its
+ * bytes (`byteMiddle`) and its load (`loadMiddle`).
+ */
 export type ShardLoadReport = Pick<WireShardReport, 'byteMiddle' | 'load' | 'loadMiddle'>
 
 export interface SchedulingLoopOptions {

@@ -40,7 +40,7 @@ export interface WatchHost {
   readonly window: SendWindow
   /** Minimum interval between responses without events, in milliseconds. */
   readonly progressMs: number
-  /** Returns a token mark with a new nonce. */
+  /** Returns the cluster fingerprint and a new nonce, for a resume token. */
   newMark(): TokenMark
 }
 
@@ -65,8 +65,9 @@ export class ClientWatch implements SourceListener {
   readonly keys: Omit<Watch, 'from'>
   private readonly host: WatchHost
   /**
-   * Renewed with each response that has events. Such a response need not advance any timestamp, and
-   * its token must still differ from the previous one: the token acknowledges the response.
+   * The fingerprint and nonce in the resume token, renewed with each response that has events. Such
+   * a response need not advance any timestamp, and its token must still differ from the previous
+   * one: the token acknowledges the response.
    */
   private mark: TokenMark
   private parked: ParkedRequest | undefined

@@ -1,7 +1,9 @@
 /**
- * Reads a key's entries from its shard's conflict log. The log truncates large values. When the
- * client requests a single conflict, the gateway restores them: base, theirs and the merge result
- * are all versions of the key, so it reads them from MVCC history at their timestamps.
+ * Reads a key's entries from its shard's conflict log. Each entry describes a three-way merge: the
+ * version that the writer had read (`base`), the stored version (`theirs`) and the writer's value
+ * (`mine`). The log truncates large values. When the client requests a single conflict, the gateway
+ * restores them: base, theirs and the merge result are all versions of the key, so it reads them
+ * from MVCC history at their timestamps.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { decodeConflictsRead, encodeLoggedConflict } from '../../net/wire/conflict-codec.ts'

@@ -50,7 +50,10 @@ export interface GatewayOptions {
   readonly timeGuessed: () => boolean
   /** Upper bound on how far `clock` may lag after a machine suspend, in microseconds. */
   readonly possibleLagMicros: () => number
-  /** Its wall clock reports cluster time, not the local machine's time. */
+  /**
+   * The node's time source: monotonic time, and a wall clock that reports cluster time instead of
+   * the local machine's time.
+   */
   readonly monotonic: Clock
   readonly requestTimeoutMs: number
   /**
@@ -68,7 +71,10 @@ export interface GatewayOptions {
   readonly onBug: (error: unknown) => void
 }
 
-/** Identifies one write request for deduplication. */
+/**
+ * Identifies one write request for deduplication. `lowWater` is the sequence number below which the
+ * client has seen every outcome, so that shards can discard those outcomes.
+ */
 export interface WriteIdentity {
   readonly id: OperationId
   readonly lowWater: number
@@ -121,7 +127,8 @@ export class GatewayContext {
   }
 
   /**
-   * Wraps the sender of a write for use with `identify`. Every response must go through the result.
+   * Wraps the sender of a write for use with `identify`. Every response must be sent through the
+   * returned object.
    */
   writerOf(from: Requester): Requester {
     return from.client === '' ? new UnaryWriter(from, this.ids) : from

@@ -1,6 +1,7 @@
 /**
  * One-phase commit: a transaction whose keys all belong to one shard runs as a single command in
- * one Raft entry.
+ * one Raft entry, without a prepare phase. This object is itself the request that the router
+ * delivers to the shard's leader.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { Token } from '../../base/ids.ts'
@@ -21,6 +22,7 @@ export class OnePhaseCommit implements RoutedRequest {
   readonly resent: boolean
   private readonly executor: TransactionExecutor
   private readonly call: TransactionCall
+  /** The ring positions of the transaction's keys. */
   private readonly tokens: readonly Token[]
 
   constructor(executor: TransactionExecutor, call: TransactionCall, plan: OneShardPlan) {
@@ -42,6 +44,7 @@ export class OnePhaseCommit implements RoutedRequest {
     return isSingleShard(this.call.context.shards, this.tokens)
   }
 
+  /** Called by the router with the shard's reply, or with the reason why there is none. */
   done(result: RoutedResult): void {
     if (result.kind === 'spans-shards') {
       this.onSplit(result.maybeLogged)
@@ -57,7 +60,10 @@ export class OnePhaseCommit implements RoutedRequest {
     } else this.onDuplicate(reply)
   }
 
-  /** Handles a split that has spread the keys over several shards. */
+  /**
+   * Handles a split that has spread the keys over several shards. If a write may already be in the
+   * Raft log, its recorded outcome decides. Otherwise the transaction is planned again.
+   */
   private onSplit(maybeLogged: boolean): void {
     if (maybeLogged && !isReadOnly(this.call.request.transaction)) {
       this.call.resolve()
@@ -71,8 +77,10 @@ export class OnePhaseCommit implements RoutedRequest {
   }
 
   /**
-   * The shard already knows the operation id. Another attempt may have taken the other branch,
-   * which may involve more shards than this one.
+   * Handles a retry that the shard has deduplicated: it has an outcome (`recorded`) or two-phase
+   * commit state (`participant`) for the operation id. The local record is enough only if this
+   * shard owns the keys of both branches, because an earlier attempt may have taken the other
+   * branch. Otherwise transaction recovery determines the outcome.
    */
   private onDuplicate(reply: Extract<CommandReply, { kind: 'recorded' | 'participant' }>): void {
     const { context, request } = this.call
@@ -83,7 +91,10 @@ export class OnePhaseCommit implements RoutedRequest {
   }
 }
 
-/** Whether a remote leader omitted the results because they were too large to send. */
+/**
+ * Whether a remote leader omitted the results because they were too large to send. It then returns
+ * an empty list although the branch that ran has operations.
+ */
 function lacksResults(
   { succeeded, results }: Extract<CommandReply, { kind: 'transacted' }>,
   { then, otherwise }: Pick<Transaction, 'then' | 'otherwise'>,

@@ -117,7 +117,10 @@ export class ShardPollerSet implements WatchSource, PollerOwner {
     return this.pollers.map(rangeOf)
   }
 
-  /** The position from which another source can take over without repeating an event, if any. */
+  /**
+   * The position from which another source can take over without repeating an event; undefined if
+   * there is no such position at the moment.
+   */
   get handover(): readonly ResolvedRange[] | undefined {
     const isExact = this.pollers.every(
       ({ at, newest, bytes }) => at > 0 && newest <= at && bytes === 0,
@@ -135,7 +138,7 @@ export class ShardPollerSet implements WatchSource, PollerOwner {
     return this.pollers.filter((poller) => poller.isUncovered(nowMs)).map(rangeOf)
   }
 
-  /** Takes each poller's events as a whole. */
+  /** Takes either all or none of each poller's buffered events. */
   take(maxBytes: number): ReadRow[] {
     const { pollers, nextIndex } = this
     const rows: ReadRow[] = []

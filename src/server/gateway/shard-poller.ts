@@ -103,7 +103,8 @@ export class ShardPoller {
       deadlineMs: this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS),
       resent: false,
       isCommitStep: false,
-      // Stops the search for a leader when the watch has ended.
+      // The router gives up when this returns false, which ends the leader search of a closed
+      // watch.
       isSingleShard: () => !this.isClosed,
       onForward: () => {
         if (++copies > 1) this.mayBeDuplicated = true

@@ -24,7 +24,7 @@ import type { ResolvePlan, Transaction, TransactionPlan } from './transaction-pl
 /** A decoded transaction request. */
 export interface TransactionRequest {
   readonly transaction: Transaction
-  /** The tokens of every key that any branch compares, reads or writes. */
+  /** The tokens (ring positions) of every key that any branch compares, reads or writes. */
   readonly tokens: readonly Token[]
   /** Start time of the first attempt, which is the transaction's wait-die priority; 0 = now. */
   readonly age: Timestamp
@@ -86,9 +86,9 @@ export class TransactionCall {
   }
 
   /**
-   * Resolves a transaction that was sent before or may be in a Raft log, by running recovery for
-   * its operation id. The recorded outcome, which includes the branch that ran, becomes the
-   * response. The client may start over only if no attempt has committed.
+   * Determines the outcome of a transaction that was sent before or may be in a Raft log, by
+   * running recovery for its operation id. The recorded outcome, which includes the branch that
+   * ran, becomes the response. The client may start over only if no attempt has committed.
    */
   resolve({ fallbackError }: Omit<ResolvePlan, 'kind'> = {}): void {
     const { id } = this.writeIdentity

@@ -37,8 +37,9 @@ const TICK_MS = 20
 /** Delay between a stale route and the next lookup in the shard map, in milliseconds. */
 const REROUTE_PAUSE_MS = 50
 /**
- * How long ids are batched for one `forget` command, in milliseconds. Every replica keeps their
- * outcomes until then.
+ * How long ids are batched for one `forget` command, in milliseconds. That command lets a
+ * participant delete its record of a transaction that has committed everywhere; until then every
+ * replica keeps the record.
  */
 const FORGET_AFTER_MS = 100
 const RECOVERY_TIMEOUT_MS = 10_000
@@ -151,6 +152,8 @@ export class TransactionRunner {
 
   /**
    * Determines the outcome of an operation id, and completes the transaction if it is unfinished.
+   * @param lookupBy `list` if `participants` is the list that a prepare record carries; `keys` if
+   *   it was derived from the transaction's keys
    */
   recover(
     id: OperationId,
@@ -239,12 +242,12 @@ export class TransactionRunner {
     this.deadlines.drop()
   }
 
-  /** Called only by `ProtocolExecution`. */
+  /** Stops tracking a finished execution. Called only by `ProtocolExecution`. */
   remove(execution: ProtocolExecution): void {
     this.running.delete(execution)
   }
 
-  /** Called only by `ProtocolExecution`. */
+  /** Queues a `forget` command for each participant. Called only by `ProtocolExecution`. */
   forget(id: OperationId, participants: readonly Participant[]): void {
     if (this.isClosed) return
     for (const { token } of participants) this.forgets.push({ id, token })
@@ -354,7 +357,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     this.event(() => this.machine.tick(nowMs))
   }
 
-  // ---- actions of the state machine
+  // ---- actions of the state machine; `ticket` matches a response to its request
 
   prepare(ticket: number, index: number): void {
     const { participant, prepare } = this.prepares[index]!

@@ -177,7 +177,10 @@ export class FeedCursor implements WatchSource {
     this.listener = listener
   }
 
-  /** Whether the log has evicted an event that was not taken. The cursor is useless then. */
+  /**
+   * Whether the log has evicted an event that was not taken. The watch must then catch up with its
+   * own pollers.
+   */
   get isOverrun(): boolean {
     return this.pending !== undefined && this.pending < this.feed.first
   }

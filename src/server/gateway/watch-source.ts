@@ -15,7 +15,7 @@ export interface WatchSource {
   readonly hasProgress: boolean
   /** For each range, the timestamp up to which all events have been taken. */
   readonly position: readonly ResolvedRange[]
-  /** The ranges from which no events can arrive at the moment. */
+  /** The ranges from which no events can arrive at the moment, because no leader responds. */
   uncovered(nowMs: number): readonly ResolvedRange[]
   /** Returns events of about `maxBytes` at most, and advances the position. */
   take(maxBytes: number): ReadRow[]

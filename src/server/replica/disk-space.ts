@@ -30,7 +30,10 @@ export class DiskSpace {
     return this.short
   }
 
-  /** Whether less than half of the reserve is left. */
+  /**
+   * Whether less than half of the reserve is left. Even retries of writes that may be logged are
+   * rejected then.
+   */
   get isNearlyOut(): boolean {
     return this.freeBytes < this.reserveBytes / 2
   }

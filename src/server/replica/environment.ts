@@ -19,7 +19,7 @@ export interface ReplicaEnvironment {
   readonly monotonic: Pick<Clock, 'monotonicMs'>
   readonly readMode: 'lease' | 'read-index'
   readonly batchBytesMax: number
-  /** The newest evaluation version that this release supports. */
+  /** The newest version of the command evaluation rules that this release supports. */
   readonly newestEvaluation: number
   readonly conditions: NodeConditions
   readonly logTruncator: Pick<LogTruncator, 'durablyApplied'>

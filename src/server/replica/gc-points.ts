@@ -1,17 +1,18 @@
 /**
- * Decides when a leader advances a keyspace's MVCC GC point. The point advances as far as the
- * keyspace's retention allows, in steps of a fraction of the retention, and only if that frees
- * something. A shard under writes thus logs a few collections per retention period. A shard that is
- * no longer written to is woken once, for the garbage of its last writes, and a shard without
- * garbage stays hibernated.
+ * Decides when a leader advances a keyspace's MVCC GC point (the GC safe point in TiKV). The point
+ * advances as far as the keyspace's retention allows, in steps of a fraction of the retention, and
+ * only if that frees something. A shard under writes thus logs a few collections per retention
+ * period. A shard that is no longer written to is woken once, for the garbage of its last writes,
+ * and a shard without garbage stays hibernated.
  *
  * Protected timestamps are leases stored in the placement group, and none can be created outside
  * retention. The set that this node last received is therefore complete for everything that was
  * outside retention at that time. While the placement group is unreachable, GC points do not
  * advance.
  *
- * The outcome (deduplication) table expires entries by shard time, which only advances with writes.
- * Once all entries have expired, the leader proposes one no-op to advance it.
+ * The outcome (deduplication) table expires entries by shard time, the greatest applied write
+ * timestamp, which only advances with writes. Once all entries have expired, the leader proposes
+ * one no-op (`raise-ceiling`) to advance it.
  */
 import { LazySet } from '../../base/lazy-map.ts'
 import type { Clock } from '../../base/clock.ts'

@@ -1,7 +1,7 @@
 /**
  * The wait lists for reads on a shard leader. Each read waits for one reason at a time; the rules
- * are in shard-read.ts. All reads of one turn that need a ReadIndex heartbeat round share a single
- * round.
+ * are in shard-read.ts. All reads of one event loop turn that need a ReadIndex heartbeat round
+ * share a single round.
  */
 import { HighChurnMap } from '../../base/high-churn-map.ts'
 import type { ReadState } from '../../raft/index.ts'

@@ -57,7 +57,10 @@ export interface ReconfigurableGroup {
 export class MemberChanges {
   private readonly group: ReconfigurableGroup
   private isFinalizing = false
-  /** An administrator has requested leadership here, so leader balancing must not move it. */
+  /**
+   * An administrator has transferred leadership to this replica, so leader balancing must not move
+   * it.
+   */
   private isPinned = false
   /**
    * The replica polled last, the last log index at that time, and its count of consecutive

@@ -259,7 +259,7 @@ export class Proposals {
 
   /**
    * Admission control. Commands that finish transactions or free memory are always admitted, and
-   * others only while there is capacity.
+   * others only while the deduplication table and the disks have capacity.
    */
   private rejectionOf({ command, mustLog }: CommandCall): CallRejection | undefined {
     const { machine, environment } = this.replica

@@ -1,6 +1,7 @@
 /**
- * The view of a key-value replica that its request-serving components depend on, and the rejections
- * that redirect a request.
+ * The interface through which the request-serving components of a key-value replica (proposals,
+ * reads, watches, splits) access it. This module also builds the rejections that make the router
+ * retry a request elsewhere.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type { RawNode } from '../../raft/index.ts'
@@ -28,14 +29,19 @@ export type LeaderCore = Pick<
 export interface ReplicaContext {
   readonly shard: ShardId
   readonly raft: LeaderCore
+  /** The shard's replicated state machine. */
   readonly machine: ShardMachine
+  /** The node-wide services that all replicas share. */
   readonly environment: ReplicaEnvironment
   /** The leader's node, as far as this replica knows. */
   readonly leaderNode: NodeId | undefined
   nodeOf(replica: ReplicaId): NodeId | undefined
 }
 
-/** The rejection for a request that arrives while the replica is not a serving leader. */
+/**
+ * The rejection for a request that arrives while the replica is not a serving leader. It names the
+ * leader, or 0 if that is unknown or is this replica, which is not ready to serve yet.
+ */
 export function notLeader({ shard, raft, leaderNode, environment }: ReplicaContext): CallRejection {
   // Wake a hibernating follower, so that it checks whether the shard still has a leader.
   environment.wake(shard)
@@ -48,7 +54,10 @@ export function leadershipLost({ leaderNode }: Pick<ReplicaContext, 'leaderNode'
   return rejected('NOT_LEADER', 'the shard leader has changed', { leader: leaderNode ?? 0 })
 }
 
-/** The rejection for a request that was routed with a stale range epoch. */
+/**
+ * The rejection for a request that was routed with a stale range epoch, such as one from before a
+ * split.
+ */
 export function rangeChanged({ shard }: Pick<ReplicaContext, 'shard'>): CallRejection {
   return rejected('STALE_EPOCH', `the token range of shard ${shard} has changed`)
 }

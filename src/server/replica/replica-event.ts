@@ -16,8 +16,8 @@ export type ReplicaEvent =
   /** A prepared transaction is overdue and must be recovered. */
   | { readonly kind: 'overdue'; readonly record: PrepareRecord }
   /**
-   * A multi-shard commit was never forgotten. It must be redelivered to all participants and then
-   * forgotten.
+   * The `forget` command of a multi-shard commit never arrived. The commit must be redelivered to
+   * all participants before they may delete its record.
    */
   | { readonly kind: 'unforgotten'; readonly commit: UnforgottenCommit }
   /** A shard has split. `isLeader`: the local replica leads the parent. */

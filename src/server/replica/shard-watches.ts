@@ -55,7 +55,10 @@ const RETRY_AFTER_MS = 1_000
  * milliseconds.
  */
 const SEARCH_MS = 2_000
-/** Maximum time for which the shard time of a watched shard may stand still, in milliseconds. */
+/**
+ * Maximum time for which a watched shard may apply no new write timestamp (its shard time), in
+ * milliseconds.
+ */
 const STALL_MAX_MS = 30_000
 /** Estimated bytes of a watcher and its waiting request, besides its buffer and its key bounds. */
 const WATCHER_BYTES = 1024
@@ -370,7 +373,10 @@ function maxBytesOf({ read }: ReadCall): number {
   return (read as ChangesRead).maxBytes
 }
 
-/** The watcher may have seen changes that are now lost, and would otherwise never find out. */
+/**
+ * The rejection for a watch from before an unsafe shard recovery. The watcher may have seen changes
+ * that are now lost, and would otherwise never find out.
+ */
 function shardReplaced(since: Timestamp, at: Timestamp): CallRejection {
   return rejected(
     'SNAPSHOT_TOO_OLD',

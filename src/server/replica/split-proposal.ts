@@ -5,6 +5,10 @@
  * prepare is in flight. On timeout the deferred prepares proceed, and the split must be requested
  * again.
  *
+ * Meanwhile the leader estimates which fraction ("share") of each keyspace moves to the right-hand
+ * shard. The split command carries these estimates, so that every replica divides its key and byte
+ * counts identically without scanning.
+ *
  * Between proposing and applying the split, nothing else is proposed and no read is served
  * (proposals.ts, leader-reads.ts).
  */
@@ -27,6 +31,7 @@ type SplitCommand = Extract<Command, { kind: 'split' }>
 interface PendingSplit {
   readonly call: CommandCall
   readonly command: SplitCommand
+  /** Monotonic time at which the split is abandoned, in milliseconds. */
   readonly untilMs: number
   shares: readonly KeyspaceShare[] | undefined
 }
@@ -58,6 +63,7 @@ export class SplitProposal {
     return this.pending !== undefined
   }
 
+  /** Starts draining the shard for a split. Only one split can be pending. */
   request(call: CommandCall, command: SplitCommand): void {
     if (this.pending !== undefined) {
       call.onOutcome(

@@ -28,7 +28,7 @@ export function hasLargeValues({ keys, bytes }: KeyspaceUse): boolean {
 }
 
 /**
- * The smallest token range that contains all heads of the keyspace; the shard's range if there are
+ * The smallest token range that contains all keys of the keyspace; the shard's range if there are
  * none.
  */
 export async function spanOf(

@@ -1,6 +1,7 @@
 /**
  * The leader's periodic sweep for abandoned transactions: prepares whose outcome is overdue, and
- * commits that were never forgotten. It reports them to the node, which runs recovery.
+ * "unforgotten" commits, whose final `forget` command never arrived. It reports them to the node,
+ * which runs recovery.
  */
 import { timestamp } from '../../base/ids.ts'
 import { rangeContains } from '../../shard/descriptor.ts'
@@ -15,8 +16,9 @@ import type { ReplicaContext } from './replica-context.ts'
 const OVERDUE_MS = 2_500
 const OVERDUE_INTERVAL_MS = 500
 /**
- * Interval between retries for inherited records, in milliseconds. They normally need an
- * administrator's decision, but another participant may have come back.
+ * Interval between retries for prepare records inherited from a shard that lost its quorum, in
+ * milliseconds. They normally need an administrator's decision, but another participant may have
+ * come back.
  */
 const INHERITED_INTERVAL_MS = 30_000
 /**

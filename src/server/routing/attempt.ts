@@ -68,7 +68,7 @@ export interface RoutingOptions {
   readonly isReachable: (node: NodeId) => boolean
 }
 
-/** The routing state that an attempt consults and updates. */
+/** The routing state that a retry loop consults and updates. */
 export interface Routing {
   readonly options: RoutingOptions
   readonly waiting: WaitingRequests
@@ -86,7 +86,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   rangeEpoch = 0
   private readonly routing: Routing
   private readonly request: RoutedRequest
-  /** The client request that this attempt belongs to, if any. */
+  /** The client request that this retry loop belongs to, if any. */
   private readonly scope = currentScope()
   private encoded: Uint8Array | undefined
   private registered = false

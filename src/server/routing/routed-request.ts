@@ -1,10 +1,13 @@
-/** A request for a shard's leader, local or remote, and its result. */
+/**
+ * A request for a shard's leader, local or remote, and its result. Exactly one of `command` and
+ * `read` is set.
+ */
 import type { ErrorCode } from '../../base/errors.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { CommandReply, Read, ReadReply } from '../../shard/messages/request.ts'
 
 export interface RoutedRequest {
-  /** The request is sent to the shard that currently owns this token. */
+  /** A position on the hash ring. The request is sent to the shard that currently owns it. */
   readonly token: number
   readonly command: Command | undefined
   readonly read: Read | undefined
@@ -12,8 +15,8 @@ export interface RoutedRequest {
   /** The operation id has been sent before, by another gateway or attempt. */
   readonly resent: boolean
   /**
-   * True for a message of the commit protocol. Its sender treats unlogged rejections as hints, and
-   * needs them and range changes reported immediately instead of retried.
+   * True for a message of the two-phase commit protocol. The coordinator has its own retry logic,
+   * so the router reports rejections and range changes to it immediately instead of retrying.
    */
   readonly isCommitStep: boolean
   /**

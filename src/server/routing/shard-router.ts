@@ -7,7 +7,7 @@
  * stuck at an old leader whose process is paused or partitioned; it is resent when this node learns
  * of the successor.
  *
- * The retry loop of one request is in attempt.ts, and the set of in-flight requests is in
+ * The retry loop of one request is in retry-loop.ts, and the set of in-flight requests is in
  * waiting-requests.ts.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'

@@ -1,5 +1,6 @@
 /**
  * Tracks one incoming Raft snapshot: whether it can still succeed, and which offer to handle next.
+ * An offer is the leader's `MsgSnap`, after which the follower pulls the data.
  *
  * The Raft core ignores a snapshot from an earlier term, and a dead sender may never close its
  * stream. Every wait for the sender therefore ends as soon as the term advances or the sender is

@@ -144,8 +144,8 @@ export class SnapshotReceiver {
 
   /**
    * Call once the mark is durable. Makes the staged `meta` row the replica's, and returns it.
-   * @param keepLists keep the old garbage lists, because another replica in the old segment may
-   *   still have to copy its entries
+   * @param keepGarbageLists keep the old MVCC garbage lists, because a shard split off from this
+   *   one may still have to copy its entries
    */
   async activate(shard: ShardId, keepLists: boolean): Promise<Buffer> {
     const { engine } = this.options
