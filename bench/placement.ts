@@ -224,10 +224,10 @@ function statusReportShare(): number {
       version: '0.1.0',
       release: RELEASE,
       log: () => undefined,
-      hinted: () => undefined,
+      onLeaderHints: () => undefined,
     },
-    askSplit: () => Promise.resolve(''),
-    askLeader: () => Promise.reject(new Error('no leader in this benchmark')),
+    sendSplit: () => Promise.resolve(''),
+    sendMembershipStep: () => Promise.reject(new Error('no leader in this benchmark')),
   })
   const frames = Array.from({ length: NODES - 1 }, (_, at) => statusReportOf(at + 1))
   const costs = Array.from({ length: RUNS }, () => {

@@ -64,6 +64,6 @@ describe('a probe behind commits', () => {
   it('returns when the leader steps down, which empties the backlog', async () => {
     await putWithoutFollowers()
     await cluster.time.until(probe(true), 'the response', 5_000)
-    assert.equal(leader.node.store.commits.length, 0)
+    assert.equal(leader.node.store.commitBacklog.length, 0)
   })
 })

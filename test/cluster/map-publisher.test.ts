@@ -7,7 +7,7 @@ describe('the map publisher', () => {
     const publisher = new MapPublisher(new ClusterState(), () => [])
     const push = sinon.fake()
     publisher.watch(0, sinon.fake.throws('the subscriber canceled'), push, AbortSignal.abort())
-    publisher.hinted([])
+    publisher.publishLeaderHints([])
     sinon.assert.notCalled(push)
   })
 })

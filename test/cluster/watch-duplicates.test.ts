@@ -27,7 +27,7 @@ function useReusableNumbers(): () => void {
   const { respond, isSuperseded } = prototype
   prototype.isSuperseded = () => false
   prototype.respond = function (this: WatchesInternals, watcher, ...rest) {
-    this.sent = watcher.sent
+    this.sent = watcher.lastResponseNumber
     respond.call(this, watcher, ...rest)
   }
   return () => void Object.assign(prototype, { respond, isSuperseded })

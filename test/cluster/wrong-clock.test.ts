@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { adminService } from '../../src/server/admin/admin-service.ts'
-import { adoptClock, aheadOf } from '../../src/server/admin/clocks.ts'
+import { adoptClock, furthestLogAhead } from '../../src/server/admin/clocks.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
@@ -278,7 +278,7 @@ describe('one wrong clock', () => {
     await cluster.time.pass(2 * MINUTE_MS)
     assert.equal(await alive('held'), keys.length, 'time stands still')
     const { node } = cluster.node(1)
-    const found = aheadOf(node)
+    const found = furthestLogAhead(node)
     assert.ok(found.shardAhead > 0)
     assert.ok(Math.abs(found.shardAheadMs * 1000 - 30 * DAY) < 10 * MINUTE_MS * 1000)
 
@@ -309,7 +309,7 @@ describe('one wrong clock', () => {
       await cluster.time.pass(passMs)
       assert.equal(await alive('new'), left)
     }
-    assert.equal(aheadOf(node).shardAhead, 0)
+    assert.equal(furthestLogAhead(node).shardAhead, 0)
     assert.equal((await adopt(true)).applied, false, 'there is nothing more to do')
     // It survives restarts.
     for (const id of [1, 2, 3]) cluster.crash(id)

@@ -168,15 +168,15 @@ export class AccessControl {
     const before = this.userNamed(user)
     const isCorrect = await this.passwords.isCorrect(password, before?.password, { user, from })
     // The user may have been dropped, or its password changed, while the hash was computed.
-    const now = this.userNamed(user)
-    if (!isCorrect || now === undefined || now.since !== before?.since) {
+    const current = this.userNamed(user)
+    if (!isCorrect || current === undefined || current.since !== before?.since) {
       throw new RingKvError('UNAUTHENTICATED', 'invalid user name or password')
     }
     const key = this.signingKey()
     if (key === undefined) throw noSigningKeyError()
     const untilMs = this.options.nowMs() + TOKEN_TTL_MS
     const cluster = this.options.clusterId
-    const token = signToken({ cluster, user, since: now.since, untilMs }, key)
+    const token = signToken({ cluster, user, since: current.since, untilMs }, key)
     return { token, lifeMs: TOKEN_TTL_MS }
   }
 
@@ -212,8 +212,8 @@ export class AccessControl {
   /** The newest key that has had time to reach all nodes, or else the oldest key. */
   private signingKey(): TokenKey | undefined {
     const keys = this.rules?.tokenKeys ?? []
-    const knownMs = this.options.nowMs() - KEY_PROPAGATION_MS
-    return keys.find(({ madeAt }) => madeAt / 1000 <= knownMs) ?? keys.at(-1)
+    const propagatedBeforeMs = this.options.nowMs() - KEY_PROPAGATION_MS
+    return keys.find(({ madeAt }) => madeAt / 1000 <= propagatedBeforeMs) ?? keys.at(-1)
   }
 
   private bearer(token: string): Identity {
@@ -286,8 +286,8 @@ function rulesOf({ view }: ClusterState): AccessRules | undefined {
   // A new cluster raises its version before it creates shards, so the version is meaningful only
   // from then on.
   if (access !== undefined || shards.size === 0) return access
-  const canKeepUsers = gateProblem('change-access', clusterVersion.number) === undefined
-  return canKeepUsers ? undefined : RULES_BEFORE_USERS
+  const supportsUsers = gateProblem('change-access', clusterVersion.number) === undefined
+  return supportsUsers ? undefined : RULES_BEFORE_USERS
 }
 
 /**

@@ -28,7 +28,7 @@ export interface KeyRange {
 
 const DEFAULT_KEYSPACE = 'default'
 const NO_BYTES = new Uint8Array(0)
-const SHOWN_CHARS = 100
+const MESSAGE_CHARS_MAX = 100
 
 export class Authorizer {
   readonly permissions: UserPermissions
@@ -47,7 +47,7 @@ export class Authorizer {
     if (this.permissions.coversKey(permission, name, bytesOf(key))) return
     throw this.permissionDenied(
       permission,
-      `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`,
+      `key ${quotedKey(bytesOf(key))} of keyspace "${truncatedForMessage(name)}"`,
     )
   }
 
@@ -66,17 +66,17 @@ export class Authorizer {
     if (prefix.length === 0) {
       if (this.permissions.coversRange(permission, name, from, to)) return
       const all = from.length === 0 && to.length === 0
-      const keys = all ? 'all keys' : `the keys from ${shownKey(from)} to ${shownKey(to)}`
-      throw this.permissionDenied(permission, `${keys} of keyspace "${shown(name)}"`)
+      const keys = all ? 'all keys' : `the keys from ${quotedKey(from)} to ${quotedKey(to)}`
+      throw this.permissionDenied(permission, `${keys} of keyspace "${truncatedForMessage(name)}"`)
     }
     // A prefix should come without other bounds. A request with both needs the permission on all
     // keys.
-    const isPlain = from.length === 0 && to.length === 0
-    const end = isPlain ? Buffer.from(endOfPrefix(keyOfBytes(prefix)), 'latin1') : NO_BYTES
-    if (this.permissions.coversRange(permission, name, isPlain ? prefix : NO_BYTES, end)) return
+    const isPrefixOnly = from.length === 0 && to.length === 0
+    const end = isPrefixOnly ? Buffer.from(endOfPrefix(keyOfBytes(prefix)), 'latin1') : NO_BYTES
+    if (this.permissions.coversRange(permission, name, isPrefixOnly ? prefix : NO_BYTES, end)) return
     throw this.permissionDenied(
       permission,
-      `the keys ${shownKey(prefix)}… of keyspace "${shown(name)}"`,
+      `the keys ${quotedKey(prefix)}… of keyspace "${truncatedForMessage(name)}"`,
     )
   }
 
@@ -89,7 +89,7 @@ export class Authorizer {
   keyspace(name: Name): void {
     if (this.administers(name)) return
     const keyspace = name || EVERY_KEYSPACE
-    const which = keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${shown(keyspace)}"`
+    const which = keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${truncatedForMessage(keyspace)}"`
     throw this.permissionDenied('admin', which)
   }
 
@@ -105,10 +105,10 @@ export class Authorizer {
   }
 }
 
-function shownKey(key: Uint8Array): string {
-  return `"${shown(keyText(keyOfBytes(key.subarray(0, SHOWN_CHARS))))}"`
+function quotedKey(key: Uint8Array): string {
+  return `"${truncatedForMessage(keyText(keyOfBytes(key.subarray(0, MESSAGE_CHARS_MAX))))}"`
 }
 
-function shown(text: string): string {
-  return truncated(text, SHOWN_CHARS)
+function truncatedForMessage(text: string): string {
+  return truncated(text, MESSAGE_CHARS_MAX)
 }

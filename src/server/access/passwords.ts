@@ -59,18 +59,18 @@ export class Passwords {
    */
   async isCorrect(
     password: string,
-    known: PasswordHash | undefined,
+    stored: PasswordHash | undefined,
     attempt: LoginAttempt,
   ): Promise<boolean> {
-    const { salt, hash } = known ?? DUMMY_HASH
+    const { salt, hash } = stored ?? DUMMY_HASH
     this.limiter.check(attempt)
     await this.enqueue(attempt.from)
     try {
       // Attempts that were ahead in the queue may have used up the limit.
       this.limiter.check(attempt)
-      const tried = await this.secrets.hash(password.slice(0, PASSWORD_CHARS_MAX), salt)
-      const isSame = timingSafeEqual(Buffer.from(tried, 'hex'), Buffer.from(hash, 'hex'))
-      const isCorrect = isSame && known !== undefined
+      const computed = await this.secrets.hash(password.slice(0, PASSWORD_CHARS_MAX), salt)
+      const isSame = timingSafeEqual(Buffer.from(computed, 'hex'), Buffer.from(hash, 'hex'))
+      const isCorrect = isSame && stored !== undefined
       if (isCorrect) this.limiter.succeeded(attempt)
       else this.limiter.failed(attempt)
       return isCorrect

@@ -17,7 +17,7 @@ type Edit = Pick<wire.IncrementRequest.$Properties, 'keyspace' | 'key'>
 export const REQUEST_PERMISSIONS: {
   readonly [Body in RequestBody]: Check<NonNullable<wire.Request[Body]>>
 } = {
-  get: readKey,
+  get: checkRead,
   batchGet: (authorizer, { keyspace, keys }) => {
     for (const key of keys ?? []) authorizer.key('read', keyspace, key)
   },
@@ -26,31 +26,31 @@ export const REQUEST_PERMISSIONS: {
     if ((watch.key?.length ?? 0) > 0) authorizer.key('read', watch.keyspace, watch.key)
     else authorizer.range('read', watch)
   },
-  conflicts: readKey,
-  history: readKey,
-  put: overwrite,
-  delete: overwrite,
-  increment: edit,
-  listAppend: edit,
-  listPrepend: edit,
-  listRemove: edit,
+  conflicts: checkRead,
+  history: checkRead,
+  put: checkOverwrite,
+  delete: checkOverwrite,
+  increment: checkEdit,
+  listAppend: checkEdit,
+  listPrepend: checkEdit,
+  listRemove: checkEdit,
   // The response reveals the number of keys.
   deleteRange: (authorizer, range) => {
     authorizer.range('write', range)
     authorizer.range('read', range)
   },
   batchPut: (authorizer, { puts }) => {
-    for (const put of puts ?? []) overwrite(authorizer, put)
+    for (const put of puts ?? []) checkOverwrite(authorizer, put)
   },
   transact: (authorizer, { compare, then, otherwise }) => {
-    for (const each of compare ?? []) readKey(authorizer, each)
+    for (const each of compare ?? []) checkRead(authorizer, each)
     for (const operation of then ?? []) checkOperation(authorizer, operation)
     for (const operation of otherwise ?? []) checkOperation(authorizer, operation)
   },
   // Returns only a timestamp, so no permission is required.
   begin: () => undefined,
   commit: (authorizer, { reads, ranges, writes }) => {
-    for (const read of reads ?? []) readKey(authorizer, read)
+    for (const read of reads ?? []) checkRead(authorizer, read)
     for (const range of ranges ?? []) {
       authorizer.range('read', range)
       for (const row of range.rows ?? []) authorizer.key('read', range.keyspace, row.key)
@@ -63,28 +63,28 @@ export const REQUEST_PERMISSIONS: {
   },
 }
 
-function readKey(authorizer: Authorizer, { keyspace, key }: Edit): void {
+function checkRead(authorizer: Authorizer, { keyspace, key }: Edit): void {
   authorizer.key('read', keyspace, key)
 }
 
-function edit(authorizer: Authorizer, { keyspace, key }: Edit): void {
+function checkEdit(authorizer: Authorizer, { keyspace, key }: Edit): void {
   authorizer.key('write', keyspace, key)
   authorizer.key('read', keyspace, key)
 }
 
-function overwrite(authorizer: Authorizer, write: Overwrite): void {
+function checkOverwrite(authorizer: Authorizer, write: Overwrite): void {
   const { keyspace, key, context, ownDots, ifAbsent } = write
   authorizer.key('write', keyspace, key)
-  const isPlain = !context?.length && !ownDots?.length && ifAbsent !== true
-  if (!isPlain) authorizer.key('read', keyspace, key)
+  const isBlindWrite = !context?.length && !ownDots?.length && ifAbsent !== true
+  if (!isBlindWrite) authorizer.key('read', keyspace, key)
 }
 
 /** A malformed operation may set several kinds at once, so each is checked. */
 function checkOperation(authorizer: Authorizer, operation: wire.Operation.$Properties): void {
   const { put, get, increment, listAppend, listPrepend, listRemove } = operation
-  if (put) overwrite(authorizer, put)
-  if (operation.delete) overwrite(authorizer, operation.delete)
-  if (get) readKey(authorizer, get)
+  if (put) checkOverwrite(authorizer, put)
+  if (operation.delete) checkOverwrite(authorizer, operation.delete)
+  if (get) checkRead(authorizer, get)
   for (const each of [increment, listAppend, listPrepend, listRemove])
-    if (each) edit(authorizer, each)
+    if (each) checkEdit(authorizer, each)
 }

@@ -14,7 +14,7 @@ import { UndecodableRequest } from '../../net/wire/request-check.ts'
 import { ADMIN_SERVICE, type Handlers } from '../../net/grpc/services.ts'
 import { isEvictingLeaders, type NodeRecord } from '../../placement/state/nodes.ts'
 import { isVoting } from '../../shard/descriptor.ts'
-import { adoptClock, aheadOf, clockOf, wrongClocks } from './clocks.ts'
+import { adoptClock, furthestLogAhead, clockOf, skewedClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
 import { clusterProblems } from './cluster-problems.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
@@ -190,13 +190,13 @@ function unary<In, Out>(
       const isBug = !(error instanceof RingKvError)
       if (isBug)
         node.environment.log('error', 'a request failed with an unexpected error', { error })
-      const known = encodeError(isBug && changes ? failedChange() : asRingKvError(error))
-      const status = { ...statusOfError(known), name: 'RingKvError', message: known.message ?? '' }
+      const encoded = encodeError(isBug && changes ? unknownChangeOutcome() : asRingKvError(error))
+      const status = { ...statusOfError(encoded), name: 'RingKvError', message: encoded.message ?? '' }
       respondOnce(() => callback(status))
     }
-    const leftMs = Number(call.getDeadline()) - clock.wallMicros() / 1000
-    const timeMs = Math.min(leftMs - responseMarginMs(leftMs), TIMEOUT_MS_MAX)
-    const timer = scheduler.after(Math.max(0, timeMs), () => fail(timeoutError(changes)))
+    const remainingMs = Number(call.getDeadline()) - clock.wallMicros() / 1000
+    const timeoutMs = Math.min(remainingMs - responseMarginMs(remainingMs), TIMEOUT_MS_MAX)
+    const timer = scheduler.after(Math.max(0, timeoutMs), () => fail(timeoutError(changes)))
     Promise.resolve()
       .then(() => {
         const { request } = call
@@ -208,7 +208,7 @@ function unary<In, Out>(
   }
 }
 
-function failedChange(): RingKvError {
+function unknownChangeOutcome(): RingKvError {
   const message =
     "the server failed on this change, which may have been applied; see the node's log"
   return new RingKvError('OUTCOME_UNKNOWN', message)
@@ -232,7 +232,7 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
   let unknown = 0
   let underReplicated = 0
   const members = nodes.filter(({ intent }) => intent === 'member')
-  const wanted = Math.min(reports.replicasWanted, members.length)
+  const votersWanted = Math.min(reports.replicasWanted, members.length)
   const up = nodes.filter((each) => livenessOf(node, each, reports) === 'up')
   const isUp = new Set(up.map(({ id }) => id))
   for (const slot of view.shards.overlapping({ start: 0, end: 2 ** 32 })) {
@@ -241,7 +241,7 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     if (kind === 'led') led++
     else if (kind === 'unknown') unknown++
     const { replicas } = descriptor
-    const lacksVoters = replicas.filter(({ role }) => isVoting(role)).length < wanted
+    const lacksVoters = replicas.filter(({ role }) => isVoting(role)).length < votersWanted
     if (lacksVoters || replicas.some((replica) => !isUp.has(replica.node))) underReplicated++
   }
   return {
@@ -265,9 +265,9 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     placementNodes: [...view.placementNodes],
     clock: node.clock.peek(),
     closedLagMs: node.stats.closedLagMs(),
-    wrongClocks: wrongClocks(node.peers.time),
+    wrongClocks: skewedClocks(node.peers.time),
     timeAgreed: node.peers.time.confirmed,
-    ...aheadOf(node),
+    ...furthestLogAhead(node),
     clockShiftMs: node.cluster.view.settings.clockShiftMs,
   }
 }

@@ -53,7 +53,7 @@ const REQUEST_ID_MAX = 64
  * The audit entry for an Admin call. Its action is the last part of the method path, such as
  * `DrainNode`.
  */
-export function actionOf(
+export function auditEntryOf(
   call: AdminCall,
   subject: string,
   audit: Audit,
@@ -69,7 +69,7 @@ export function actionOf(
 }
 
 /** At most one denial per subject and address is logged in this interval. The rest are counted. */
-const DENIED_EVERY_MS = 10_000
+const DENIAL_INTERVAL_MS = 10_000
 /**
  * Maximum number of subjects tracked separately. Unauthenticated callers can claim any name, so
  * further ones share a counter.
@@ -102,7 +102,7 @@ export class Audit {
   }
 
   /** Whether the last write failed. The cause is in the node's log. */
-  get fails(): boolean {
+  get hasWriteFailure(): boolean {
     return this.isFailing
   }
 
@@ -131,24 +131,24 @@ export class Audit {
     const nowMs = this.options.clock.monotonicMs()
     const entry = { ...denial, subject: textPrefix(denial.subject, SUBJECT_CHARS_MAX) }
     const name = `${entry.subject} ${entry.address.replace(/:\d+$/, '')}`
-    const isKnown = this.denials.has(name) || this.denials.size < DENIED_SUBJECTS_MAX
-    const key = isKnown ? name : ''
+    const hasOwnCounter = this.denials.has(name) || this.denials.size < DENIED_SUBJECTS_MAX
+    const key = hasOwnCounter ? name : ''
     const before = this.denials.get(key)
-    if (before !== undefined && nowMs - before.sinceMs < DENIED_EVERY_MS) {
+    if (before !== undefined && nowMs - before.sinceMs < DENIAL_INTERVAL_MS) {
       before.leftOut++
       return
     }
     this.denials.delete(key)
-    this.forgetDenials(nowMs)
+    this.expireDenials(nowMs)
     this.denials.set(key, { sinceMs: nowMs, first: { ...entry, target: undefined }, leftOut: 0 })
     const leftOut = before?.leftOut ?? 0
     this.write({ ...entry, outcome: 'denied', ...(leftOut === 0 ? {} : { leftOut }) })
   }
 
   /** Drops expired rate-limit entries, and logs how many denials each had suppressed. */
-  private forgetDenials(nowMs: number): void {
+  private expireDenials(nowMs: number): void {
     for (const [name, { sinceMs, first, leftOut }] of this.denials) {
-      if (nowMs - sinceMs < DENIED_EVERY_MS) continue
+      if (nowMs - sinceMs < DENIAL_INTERVAL_MS) continue
       this.denials.delete(name)
       if (leftOut > 0) this.write({ ...first, outcome: 'denied', leftOut })
     }

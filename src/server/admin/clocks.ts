@@ -9,8 +9,8 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterClock } from '../peers/cluster-clock.ts'
 import type { Node } from '../node/node.ts'
 
-export function wrongClocks(time: ClusterClock): wire.ClockFinding.$Properties[] {
-  return [...time.skewedNodes()].map((node) => ({ node, aheadMs: inMs(time.aheadOf(node) ?? 0) }))
+export function skewedClocks(time: ClusterClock): wire.ClockFinding.$Properties[] {
+  return [...time.skewedNodes()].map((node) => ({ node, aheadMs: microsToMs(time.aheadOf(node) ?? 0) }))
 }
 
 export function clockOf(
@@ -20,7 +20,7 @@ export function clockOf(
   const ahead = time.aheadOf(node)
   return {
     clockKnown: ahead !== undefined,
-    clockAheadMs: inMs(ahead ?? 0),
+    clockAheadMs: microsToMs(ahead ?? 0),
     clockWrong: time.isNodeSkewed(node),
   }
 }
@@ -29,15 +29,15 @@ export function clockOf(
  * The local shard whose log is furthest ahead of cluster time, if tolerated clock skew cannot
  * explain it.
  */
-export function aheadOf(node: Node): {
+export function furthestLogAhead(node: Node): {
   readonly shardAhead: number
   readonly shardAheadMs: number
 } {
-  const furthest = node.stats.logsAhead()
+  const furthest = node.stats.replicaFurthestAhead()
   const tolerated = 2 * node.cluster.limits.clockMaxAheadMicros + READ_BOUND_LEAD_MICROS
   if (furthest === undefined || furthest.aheadMicros <= tolerated)
     return { shardAhead: 0, shardAheadMs: 0 }
-  return { shardAhead: furthest.shard, shardAheadMs: inMs(furthest.aheadMicros) }
+  return { shardAhead: furthest.shard, shardAheadMs: microsToMs(furthest.aheadMicros) }
 }
 
 /**
@@ -54,7 +54,7 @@ export async function adoptClock(
     throw new RingKvError('NO_QUORUM', message)
   }
   const shiftMs = node.cluster.view.settings.clockShiftMs
-  const { shardAhead: shard, shardAheadMs: aheadMs } = aheadOf(node)
+  const { shardAhead: shard, shardAheadMs: aheadMs } = furthestLogAhead(node)
   if (shard === 0) return { shard, aheadMs: 0, shiftMs, newShiftMs: shiftMs, applied: false }
   const newShiftMs = shiftMs + aheadMs
   if (apply) {
@@ -70,6 +70,6 @@ export async function adoptClock(
  */
 const READ_BOUND_LEAD_MICROS = 100_000
 
-function inMs(micros: number): number {
+function microsToMs(micros: number): number {
   return Math.round(micros / 1000)
 }

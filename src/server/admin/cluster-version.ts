@@ -16,7 +16,7 @@ import { proposeWithRetry } from './propose.ts'
  */
 const PROPAGATION_TIMEOUT_MS = 1000
 /** Time within which a new placement leader receives a status report from every live node. */
-const REPORTED_WITHIN_MS = 3000
+const REPORTS_TIMEOUT_MS = 3000
 const POLL_INTERVAL_MS = 200
 
 export async function showVersion(node: Node): Promise<wire.VersionInfo.$Properties> {
@@ -48,11 +48,11 @@ export async function finalizeVersion(
   if (to === FIRST_VERSION.number) return infoOf(node, reports)
   if (!plan && (to !== number || held !== hold)) {
     await proposeWithRetry(node, versionCommand(view, release, { to, held: hold }, reports.nodes))
-    const isKnown = (): boolean => {
+    const isApplied = (): boolean => {
       const current = view.clusterVersion
       return current.number >= to && current.held === hold
     }
-    await node.membership.placement.waitForMap(isKnown, PROPAGATION_TIMEOUT_MS)
+    await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
   }
   return { ...infoOf(node, reports), version: to, held: hold }
 }
@@ -66,7 +66,7 @@ async function waitForReports(node: Node): Promise<ClusterReports> {
     const reports = await node.membership.placement.reports()
     const { blockers } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)
     const isComplete = !reports.notLeader && blockers.every(({ speaks }) => speaks !== undefined)
-    if (isComplete || waitedMs >= REPORTED_WITHIN_MS) return reports
+    if (isComplete || waitedMs >= REPORTS_TIMEOUT_MS) return reports
     // The condition never holds, so this only sleeps.
     await node.membership.placement.waitForMap(() => false, POLL_INTERVAL_MS)
   }

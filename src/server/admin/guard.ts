@@ -17,7 +17,7 @@ import { UndecodableRequest } from '../../net/wire/request-check.ts'
 import { ADMIN_PERMISSIONS } from '../access/admin-permissions.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { Node } from '../node/node.ts'
-import { actionOf, type Audit } from './audit.ts'
+import { auditEntryOf, type Audit } from './audit.ts'
 import { idOfInvitation } from './invitation-id.ts'
 
 type Name = keyof typeof ADMIN_SERVICE
@@ -76,17 +76,17 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
       return
     }
     if (identity !== undefined) attachCaller(call, identity)
-    let ended: ReturnType<Audit['begin']> | undefined
+    let logOutcome: ReturnType<Audit['begin']> | undefined
     if (changes && !(call.request instanceof UndecodableRequest)) {
       try {
-        ended = audit?.begin(actionOf(call, user, audit))
+        logOutcome = audit?.begin(auditEntryOf(call, user, audit))
       } catch (error) {
         reject(asRingKvError(error))
         return
       }
     }
     handler(call, (failure, ...response) => {
-      ended?.(codeOf(failure))
+      logOutcome?.(codeOf(failure))
       if (!(call.request instanceof UndecodableRequest)) auditOpenCall(call, codeOf(failure))
       callback(failure, ...response)
     })

@@ -50,8 +50,8 @@ export class Invitations {
     const at = node.clock.peek()
     const secretHash = hex(request.secretHash)
     const invitation = { secretHash, hosts, until: timestamp(at + Math.floor(lifeMs) * 1000) }
-    const packet = Buffer.from(sealed).toString('base64')
-    const change = { kind: 'invite', at, invitation, sealed: packet } as const
+    const encrypted = Buffer.from(sealed).toString('base64')
+    const change = { kind: 'invite', at, invitation, sealed: encrypted } as const
     await changeRules(node, change, callerOf(request)?.user)
     return infoOf({ ...invitation, takenBy: undefined })
   }

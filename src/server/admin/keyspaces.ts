@@ -115,8 +115,8 @@ export async function alterKeyspace(node: Node, request: wire.AlterKeyspaceReque
     quotaBytes: request.quotaBytes ?? undefined,
   })
   const text = JSON.stringify(keyspace)
-  const isKnown = () => JSON.stringify(node.cluster.view.keyspace(keyspace.id)) === text
-  await node.membership.placement.waitForMap(isKnown, PROPAGATION_TIMEOUT_MS)
+  const isApplied = () => JSON.stringify(node.cluster.view.keyspace(keyspace.id)) === text
+  await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
   return keyspaceInfo(keyspace)
 }
 

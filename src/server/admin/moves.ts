@@ -10,14 +10,14 @@ import { TargetSelector } from '../../placement/scheduler/target-selector.ts'
 import { moveProblem, moveState, type TaskMove } from '../../placement/state/task.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
-import { nodeNamed, planOf, removalInput, shardNamed } from './preflight.ts'
+import { requireNode, estimateMoves, loadPlanningInput, requireShard } from './preflight.ts'
 import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
 /**
  * Timeout of a leadership transfer. It is long enough for an election to fail once and be retried.
  */
-const TRANSFER_WITHIN_MS = 5_000
+const TRANSFER_TIMEOUT_MS = 5_000
 const POLL_INTERVAL_MS = 100
 
 /**
@@ -31,40 +31,40 @@ export async function moveReplica(
   { shard, from, to, plan, by }: wire.MoveReplicaRequest,
 ): Promise<wire.PlannedTask.$Properties> {
   const move: TaskMove = { shard: shardId(shard), from: nodeId(from), to: nodeId(to) }
-  const descriptor = shardNamed(node.cluster, move.shard)
-  for (const id of [nodeId(from), move.to]) nodeNamed(node.cluster, id)
+  const descriptor = requireShard(node.cluster, move.shard)
+  for (const id of [nodeId(from), move.to]) requireNode(node.cluster, id)
   if (from === to)
     throw new RingKvError('INVALID_ARGUMENT', 'the source and destination nodes must differ')
   if (moveState(move, node.cluster.view.shards) === 'done') {
     return { nothing: `shard ${shard} is on node ${to} already, and not on node ${from}` }
   }
-  const input = await removalInput(node)
-  const planned = planOf([move], input)
-  const obstacle = obstacleOf(move, descriptor, input)
+  const input = await loadPlanningInput(node)
+  const estimate = estimateMoves([move], input)
+  const obstacle = destinationProblem(move, descriptor, input)
   if (obstacle !== undefined) throw new RingKvError('CONFLICT', obstacle)
   if (plan) {
     const problem = moveProblem(move, descriptor)
     if (problem !== undefined) throw new RingKvError('CONFLICT', problem)
-    return planned
+    return estimate
   }
   const at = node.clock.now()
   // This `plan` is the id of a rebalance plan, which a single move does not have.
   const request = { kind: 'move', plan: '', moves: [move] } as const
   const task = await proposeTask(node, { kind: 'task-add', at, by, request })
-  return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
+  return { ...estimate, task: taskInfo(task), existed: task.createdAt !== at }
 }
 
 /** Why the destination cannot accept the replica, so that the task would never finish. */
-function obstacleOf(
+function destinationProblem(
   { shard, from, to }: TaskMove,
-  { replicas: places }: Descriptor,
-  { view, replicas, observations }: RemovalInput,
+  { replicas: members }: Descriptor,
+  { view, replicas: replicationFactor, observations }: RemovalInput,
 ): string | undefined {
-  const hosts = new ReplicaHosts(view.nodes(), observations, replicas)
-  const { loads } = scanShards(view.shards, hosts, replicas, observations.broken)
-  const targets = new TargetSelector(hosts, loads, view.shards.size, replicas, () => true)
-  const staying = places.map(({ node }) => node).filter((node) => node !== from && node !== to)
-  const obstacle = targets.obstacle(staying, to)
+  const hosts = new ReplicaHosts(view.nodes(), observations, replicationFactor)
+  const { loads } = scanShards(view.shards, hosts, replicationFactor, observations.broken)
+  const targets = new TargetSelector(hosts, loads, view.shards.size, replicationFactor, () => true)
+  const remainingNodes = members.map(({ node }) => node).filter((node) => node !== from && node !== to)
+  const obstacle = targets.obstacle(remainingNodes, to)
   if (obstacle === undefined) return undefined
   return obstacle.code === 'NO_TARGET'
     ? `shard ${shard} has another replica in the same failure domain: choose a node in ${obstacle.detail}`
@@ -81,12 +81,12 @@ export async function transferLeader(
   { shard: id, to, plan }: wire.TransferLeaderRequest,
 ): Promise<wire.TransferLeaderResponse.$Properties> {
   const [shard, transferee] = [shardId(id), nodeId(to)]
-  nodeNamed(node.cluster, transferee)
+  requireNode(node.cluster, transferee)
   const from = node.requests.router.leaderOf(shard)?.node ?? 0
-  const untilMs = node.peers.time.monotonicMs() + TRANSFER_WITHIN_MS
-  let mayHaveBegun = false
+  const deadlineMs = node.peers.time.monotonicMs() + TRANSFER_TIMEOUT_MS
+  let mayHaveStarted = false
   for (;;) {
-    const descriptor = shardNamed(node.cluster, shard)
+    const descriptor = requireShard(node.cluster, shard)
     if (replicaOn(descriptor, transferee)?.role !== 'voter') {
       throw new RingKvError('CONFLICT', `node ${to} has no voter of shard ${shard}`)
     }
@@ -94,14 +94,14 @@ export async function transferLeader(
     const result = await requestTransfer(node, shard, descriptor, transferee)
     const response = result === 'lost' ? undefined : result
     if (response?.done === true) return { from }
-    mayHaveBegun ||= result === 'lost' || response?.note === TRANSFER_BEGUN
-    if (node.peers.time.monotonicMs() >= untilMs) {
-      const why = response?.note ?? 'the shard has no reachable leader'
-      if (mayHaveBegun) {
-        const message = `the transfer of shard ${shard} to node ${to} is not confirmed, and may still finish: ${why}`
+    mayHaveStarted ||= result === 'lost' || response?.note === TRANSFER_BEGUN
+    if (node.peers.time.monotonicMs() >= deadlineMs) {
+      const reason = response?.note ?? 'the shard has no reachable leader'
+      if (mayHaveStarted) {
+        const message = `the transfer of shard ${shard} to node ${to} is not confirmed, and may still finish: ${reason}`
         throw new RingKvError('OUTCOME_UNKNOWN', message)
       }
-      throw new RingKvError('NO_QUORUM', `node ${to} does not lead shard ${shard}: ${why}`)
+      throw new RingKvError('NO_QUORUM', `node ${to} does not lead shard ${shard}: ${reason}`)
     }
     // The condition never holds, so this only sleeps.
     await node.membership.placement.waitForMap(() => false, POLL_INTERVAL_MS)

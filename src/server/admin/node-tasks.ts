@@ -14,7 +14,7 @@ import {
 import { isEvictingLeaders, type NodeIntent } from '../../placement/state/nodes.ts'
 import { isVoting, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
-import { nodeNamed, planOf, problemsText, removalInput } from './preflight.ts'
+import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './preflight.ts'
 import { proposeWithRetry, proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
@@ -33,9 +33,9 @@ export async function drainNode(
   { node: id, remove, lost, plan, by }: wire.DrainNodeRequest,
 ): Promise<wire.PlannedTask.$Properties> {
   const target = nodeId(id)
-  const { intent, liveness } = nodeNamed(node.cluster, target)
+  const { intent, liveness } = requireNode(node.cluster, target)
   if (intent === 'removed') return { nothing: `node ${id} has already been removed` }
-  const input = await removalInput(node)
+  const input = await loadPlanningInput(node)
   const descriptors = [...input.view.shards.descriptors()].filter((descriptor) => {
     return replicaOn(descriptor, target) !== undefined
   })
@@ -49,7 +49,7 @@ export async function drainNode(
   }
   checkDrainable(target, descriptors, input)
   const moves = descriptors.map(({ shard }) => ({ shard, from: target, to: 0 as const }))
-  const planned = planOf(moves, input)
+  const planned = estimateMoves(moves, input)
   if (plan) return planned
   if (lost && liveness !== 'down') {
     const markDown = {
@@ -63,7 +63,7 @@ export async function drainNode(
   const at = node.clock.now()
   const request = { kind: remove ? 'remove' : 'drain', node: target } as const
   const task = await proposeTask(node, { kind: 'task-add', at, by, request })
-  await waitForIntent(node, target, (now) => now !== 'member')
+  await waitForIntent(node, target, (current) => current !== 'member')
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
 }
 
@@ -77,7 +77,7 @@ export async function undrainNode(
   { node: id, plan }: wire.UndrainNodeRequest,
 ): Promise<wire.UndrainNodeResponse.$Properties> {
   const target = nodeId(id)
-  const record = nodeNamed(node.cluster, target)
+  const record = requireNode(node.cluster, target)
   const { intent } = record
   const wasEvicting = isEvictingLeaders(record, node.clock.peek())
   const { tasks } = await node.membership.placement.work()
@@ -104,7 +104,7 @@ export async function undrainNode(
   if (ended === false || ended.state === 'done') {
     await proposeWithRetry(node, { kind: 'set-node-intent', node: target, to: 'member' })
   }
-  await waitForIntent(node, target, (now) => now === 'member')
+  await waitForIntent(node, target, (current) => current === 'member')
   return { task }
 }
 
@@ -117,7 +117,7 @@ export async function evictLeaders(
   { node: id, forMs, plan }: wire.RestNodeRequest,
 ): Promise<wire.RestNodeResponse.$Properties> {
   const target = nodeId(id)
-  nodeNamed(node.cluster, target)
+  requireNode(node.cluster, target)
   if (!plan) {
     const at = node.clock.now()
     await proposeWithRetry(node, { kind: 'rest-node', at, node: target, forMs })
@@ -135,8 +135,8 @@ export async function checkRemoval(
   { nodes }: wire.CheckRemovalRequest,
 ): Promise<wire.CheckRemovalResponse.$Properties> {
   if (nodes.length === 0) throw new RingKvError('INVALID_ARGUMENT', 'specify at least one node')
-  const targets = nodes.map((id) => nodeNamed(node.cluster, nodeId(id)).id)
-  return { problems: [...removalProblems(targets, await removalInput(node))] }
+  const targets = nodes.map((id) => requireNode(node.cluster, nodeId(id)).id)
+  return { problems: [...removalProblems(targets, await loadPlanningInput(node))] }
 }
 
 /** Rejects a drain that could never finish. */

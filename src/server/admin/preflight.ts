@@ -27,10 +27,10 @@ export interface PlanningInput extends RemovalInput {
 }
 
 /** Maximum number of problems listed in a message. */
-const NAMED_MAX = 5
+const LISTED_PROBLEMS_MAX = 5
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
-export async function removalInput(node: Node): Promise<PlanningInput> {
+export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
   const reports = await node.membership.placement.reports()
   if (reports.notLeader) {
     throw new RingKvError(
@@ -45,14 +45,14 @@ export async function removalInput(node: Node): Promise<PlanningInput> {
 }
 
 /** @throws RingKvError NOT_FOUND */
-export function nodeNamed({ view }: Node['cluster'], id: NodeId): NodeRecord {
+export function requireNode({ view }: Node['cluster'], id: NodeId): NodeRecord {
   const record = view.node(id)
   if (record === undefined) throw new RingKvError('NOT_FOUND', `there is no node ${id}`)
   return record
 }
 
 /** @throws RingKvError NOT_FOUND */
-export function shardNamed({ view }: Node['cluster'], id: ShardId): Descriptor {
+export function requireShard({ view }: Node['cluster'], id: ShardId): Descriptor {
   const descriptor = view.shards.byShard(id)
   if (descriptor === undefined) throw new RingKvError('NOT_FOUND', `there is no shard ${id}`)
   return descriptor
@@ -61,7 +61,7 @@ export function shardNamed({ view }: Node['cluster'], id: ShardId): Descriptor {
 /**
  * The estimated size and duration of these moves, and the shards' fault tolerance while they run.
  */
-export function planOf(
+export function estimateMoves(
   moves: readonly (Omit<TaskMove, 'to'> & { readonly to: NodeId | 0 })[],
   { view, observations, snapshotRate }: Omit<PlanningInput, 'replicas'>,
 ): wire.PlannedTask.$Properties {
@@ -86,8 +86,8 @@ export function planOf(
 
 /** A one-line summary of the first problems, with their shards and failure domains. */
 export function problemsText(problems: readonly RemovalProblem[]): string {
-  const named = problems.slice(0, NAMED_MAX).map(problemText).join('; ')
-  const more = problems.length - NAMED_MAX
+  const named = problems.slice(0, LISTED_PROBLEMS_MAX).map(problemText).join('; ')
+  const more = problems.length - LISTED_PROBLEMS_MAX
   return more > 0 ? `${named}; and ${more} more` : named
 }
 

@@ -11,16 +11,16 @@ import type { RemovalInput } from '../../placement/scheduler/removal.ts'
 import { TASK_MOVES_MAX, type TaskMove } from '../../placement/state/task.ts'
 import type { PlacementWork } from '../../placement/scheduler/placement-work.ts'
 import type { Node } from '../node/node.ts'
-import { planOf, removalInput } from './preflight.ts'
+import { estimateMoves, loadPlanningInput } from './preflight.ts'
 import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
 /** Number of recent plans that are cached, only to show how a newer plan differs. */
-const SHOWN_MAX = 16
+const RECENT_PLANS_MAX = 16
 
 export class Rebalancing {
   private readonly node: Node
-  private readonly shown = new Map<string, readonly TaskMove[]>()
+  private readonly recentPlans = new Map<string, readonly TaskMove[]>()
 
   constructor(node: Node) {
     this.node = node
@@ -29,7 +29,7 @@ export class Rebalancing {
   /** @throws RingKvError NO_QUORUM, CONFLICT */
   async handle({ apply, by }: wire.RebalanceRequest): Promise<wire.RebalanceResponse.$Properties> {
     const { node } = this
-    const input = await removalInput(node)
+    const input = await loadPlanningInput(node)
     const work = await node.membership.placement.work()
     const earlier = work.tasks.findLast(({ task: { request } }) => {
       return apply !== '' && request.kind === 'move' && request.plan === apply
@@ -39,7 +39,7 @@ export class Rebalancing {
     }
     const moves = await this.plan(input, work)
     const plan = moves.length === 0 ? '' : planId(moves)
-    const planned = { ...planOf(moves, input), plan }
+    const planned = { ...estimateMoves(moves, input), plan }
     if (apply === '') {
       this.remember(plan, moves)
       return {
@@ -51,7 +51,7 @@ export class Rebalancing {
         return { planned: { nothing: `plan ${apply} has already been applied` } }
       }
       this.remember(plan, moves)
-      const before = this.shown.get(apply)
+      const before = this.recentPlans.get(apply)
       const { gone, added } =
         before === undefined ? { gone: [], added: [] } : planDifference(before, moves)
       return { planned, changed: true, gone: [...gone], added: [...added] }
@@ -84,9 +84,9 @@ export class Rebalancing {
   }
 
   private remember(plan: string, moves: readonly TaskMove[]): void {
-    this.shown.delete(plan)
-    this.shown.set(plan, moves)
-    const [oldest] = this.shown.keys()
-    if (this.shown.size > SHOWN_MAX) this.shown.delete(oldest!)
+    this.recentPlans.delete(plan)
+    this.recentPlans.set(plan, moves)
+    const [oldest] = this.recentPlans.keys()
+    if (this.recentPlans.size > RECENT_PLANS_MAX) this.recentPlans.delete(oldest!)
   }
 }

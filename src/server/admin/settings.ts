@@ -30,9 +30,9 @@ export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
  */
 export async function changeSettings(
   node: Node,
-  { settings: wanted, plan }: wire.ChangeSettingsRequest,
+  { settings: requested, plan }: wire.ChangeSettingsRequest,
 ): Promise<wire.ChangeSettingsResponse.$Properties> {
-  const values = Object.fromEntries(wanted.map(({ name, value }) => [name ?? '', value ?? 0]))
+  const values = Object.fromEntries(requested.map(({ name, value }) => [name ?? '', value ?? 0]))
   const { settings: before } = node.cluster.view
   const problem =
     problemOf(values) ?? lifetimeProblem({ ...before, ...values }, node.cluster.view.keyspaces())
@@ -45,9 +45,9 @@ export async function changeSettings(
   // Propose every requested value, not only those that differ: this node's view may be stale.
   const reply = await node.membership.placement.propose({ kind: 'set-settings', changes: values })
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  const isKnown = (): boolean =>
+  const isApplied = (): boolean =>
     changes.every(({ name, to }) => node.cluster.view.settings[name] === to)
-  await node.membership.placement.waitForMap(isKnown, PROPAGATION_TIMEOUT_MS)
+  await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
   return { changes }
 }
 

@@ -24,14 +24,14 @@ export async function recoverShard(
   const shard = shardId(request.shard)
   const { view } = node.cluster
   const known = view.lostShard(shard)
-  if (known?.isReplaced === true) return { shard, ...stateOf(known) }
+  if (known?.isReplaced === true) return { shard, ...replacementInfo(known) }
   const descriptor = view.shards.byShard(shard)
   if (descriptor === undefined) throw new RingKvError('NOT_FOUND', `there is no shard ${shard}`)
-  const { survivors, silent: unreachable } = await findSurvivors(node, descriptor)
+  const { survivors, unreachable } = await findSurvivors(node, descriptor)
   const [best] = survivors
   const rejection = recoveryProblem(node, descriptor, survivors, unreachable)
   const found = { shard, survivors: survivors.map(encodeSurvivor), lost: unreachable }
-  if (request.plan) return { ...found, refusal: rejection ?? '', ...stateOf(known) }
+  if (request.plan) return { ...found, refusal: rejection ?? '', ...replacementInfo(known) }
   if (rejection !== undefined || best === undefined) throw new RingKvError('CONFLICT', rejection!)
   // Keep a previously chosen replica as long as its node is reachable.
   const chosen = survivors.find(({ replica }) => replica === known?.replica) ?? best
@@ -48,7 +48,7 @@ export async function recoverShard(
     () => view.lostShard(shard) !== undefined,
     PROPAGATION_TIMEOUT_MS,
   )
-  return { ...found, ...stateOf(reply.lost) }
+  return { ...found, ...replacementInfo(reply.lost) }
 }
 
 /** Why the shard cannot be abandoned now; undefined if it can. */
@@ -75,7 +75,7 @@ function recoveryProblem(
 async function findSurvivors(
   node: Node,
   { shard, replicas }: Descriptor,
-): Promise<{ readonly survivors: Survivor[]; readonly silent: NodeId[] }> {
+): Promise<{ readonly survivors: Survivor[]; readonly unreachable: NodeId[] }> {
   const unreachable: NodeId[] = []
   const query = async (id: NodeId): Promise<Survivor | undefined> => {
     try {
@@ -89,7 +89,7 @@ async function findSurvivors(
   const survivors = responses
     .filter((response) => response !== undefined)
     .sort((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex || a.node - b.node)
-  return { survivors, silent: unreachable.sort((a, b) => a - b) }
+  return { survivors, unreachable: unreachable.sort((a, b) => a - b) }
 }
 
 function survivorOn(node: Node, id: NodeId, shard: ShardId): Promise<Survivor | undefined> {
@@ -99,7 +99,7 @@ function survivorOn(node: Node, id: NodeId, shard: ShardId): Promise<Survivor | 
 }
 
 /** The response fields about the replacement shard: `heir` is its id, or 0 if there is none. */
-function stateOf(lost: LostShard | undefined): {
+function replacementInfo(lost: LostShard | undefined): {
   readonly heir: number
   readonly replaced: boolean
 } {

@@ -10,10 +10,10 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { Node } from '../node/node.ts'
 
-const DECIDE_WITHIN_MS = 5_000
+const DECIDE_TIMEOUT_MS = 5_000
 
 export async function listUndecided(node: Node): Promise<wire.ListUndecidedResponse.$Properties> {
-  const { found, silent: unreachable } = await findUndecided(node)
+  const { found, unreachable } = await findUndecided(node)
   return { transactions: found.map(encodeUndecided), silent: unreachable }
 }
 
@@ -22,7 +22,7 @@ export async function decideTransaction(
   node: Node,
   { client, sequence, commit }: wire.DecideTransactionRequest,
 ): Promise<wire.DecideTransactionResponse.$Properties> {
-  const { found, silent: unreachable } = await findUndecided(node)
+  const { found, unreachable } = await findUndecided(node)
   // The decision must reach every participant, so all of them must be reachable.
   if (unreachable.length > 0) {
     throw new RingKvError(
@@ -30,20 +30,20 @@ export async function decideTransaction(
       `the leaders of shards ${unreachable.join(', ')} are not responding`,
     )
   }
-  const parts = found.filter(({ id }) => id.client === client && id.sequence === sequence)
-  if (parts.length === 0) {
+  const prepares = found.filter(({ id }) => id.client === client && id.sequence === sequence)
+  if (prepares.length === 0) {
     throw new RingKvError(
       'NOT_FOUND',
       `transaction ${client}/${sequence} is not waiting for a decision`,
     )
   }
-  const at = parts.map(({ preparedAt }) => preparedAt).reduce((a, b) => (a > b ? a : b))
+  const at = prepares.map(({ preparedAt }) => preparedAt).reduce((a, b) => (a > b ? a : b))
   const rejection = { code: 'RETRY', message: 'an administrator aborted the transaction' } as const
-  for (const { id, token } of parts) {
+  for (const { id, token } of prepares) {
     const abort: Command = { kind: 'abort', id, participants: [], abortRecord: rejection }
     await submit(node, token, commit ? { kind: 'commit', id, at } : abort)
   }
-  return { shards: parts.map(({ shard }) => shard) }
+  return { shards: prepares.map(({ shard }) => shard) }
 }
 
 /**
@@ -52,7 +52,7 @@ export async function decideTransaction(
  */
 async function findUndecided(
   node: Node,
-): Promise<{ readonly found: UndecidedTransaction[]; readonly silent: ShardId[] }> {
+): Promise<{ readonly found: UndecidedTransaction[]; readonly unreachable: ShardId[] }> {
   const { shards } = node.cluster.view
   const found: UndecidedTransaction[] = []
   const unreachable: ShardId[] = []
@@ -62,7 +62,7 @@ async function findUndecided(
     if (response === undefined) unreachable.push(shard)
     else found.push(...response)
   }
-  return { found, silent: unreachable }
+  return { found, unreachable }
 }
 
 async function queryLeader(
@@ -84,7 +84,7 @@ function submit(node: Node, token: number, command: Command): Promise<void> {
   return new Promise((resolve, reject) => {
     node.requests.router.send({
       ...{ token, command, read: undefined, resent: false, isCommitStep: false },
-      deadlineMs: node.environment.clock.monotonicMs() + DECIDE_WITHIN_MS,
+      deadlineMs: node.environment.clock.monotonicMs() + DECIDE_TIMEOUT_MS,
       done: (result) => {
         if (result.kind === 'reply') resolve()
         else if (result.kind === 'failed') reject(new RingKvError(result.code, result.message))

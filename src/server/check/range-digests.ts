@@ -27,7 +27,7 @@ import {
   type EngineReader,
   type Row,
 } from '../../storage/engine.ts'
-import { ByteRate } from '../snapshot/byte-rate.ts'
+import { ByteRateLimiter } from '../snapshot/byte-rate.ts'
 
 /** Read rate limit, shared by all digest jobs of the node. */
 const BYTES_PER_SECOND = 4 << 20
@@ -58,12 +58,12 @@ export interface RangeDigestsOptions {
 
 export class RangeDigests {
   private readonly options: RangeDigestsOptions
-  private readonly rate: ByteRate
+  private readonly rate: ByteRateLimiter
   private readonly jobs = new Map<string, Job>()
 
   constructor(options: RangeDigestsOptions) {
     this.options = options
-    this.rate = new ByteRate(options.clock, options.scheduler, BYTES_PER_SECOND)
+    this.rate = new ByteRateLimiter(options.clock, options.scheduler, BYTES_PER_SECOND)
   }
 
   /** Starts the job or polls it. A finished digest is returned once and then discarded. */
@@ -75,14 +75,14 @@ export class RangeDigests {
     if (existing !== undefined) {
       existing.polledMs = polledMs
       if (existing.response !== undefined) this.jobs.delete(jobKey)
-      return existing.response ?? WORKING
+      return existing.response ?? IN_PROGRESS
     }
     if (this.jobs.size < JOBS_MAX) {
       const job = { polledMs, response: undefined }
       this.jobs.set(jobKey, job)
       void this.runJob(job, request)
     }
-    return WORKING
+    return IN_PROGRESS
   }
 
   private isAbandoned({ polledMs }: Job): boolean {
@@ -143,14 +143,14 @@ export class RangeDigests {
       for await (const rows of scanPages(reader, history)) {
         digest.addHistory(rows)
         bytes += await this.throttle(rows)
-        if (this.isAbandoned(job)) return WORKING
+        if (this.isAbandoned(job)) return IN_PROGRESS
       }
       if (isLast || next === undefined || (cutBytes > 0 && bytes >= cutBytes)) {
         const { value, versions, first, last } = digest
         const cut = isLast ? undefined : next
         return { kind: 'digest', digest: value, versions, bytes, end: cut, first, last }
       }
-      if (this.isAbandoned(job)) return WORKING
+      if (this.isAbandoned(job)) return IN_PROGRESS
       start = next
     }
   }
@@ -164,7 +164,7 @@ export class RangeDigests {
   }
 }
 
-const WORKING: DigestResponse = { kind: 'working' }
+const IN_PROGRESS: DigestResponse = { kind: 'working' }
 
 async function metaOf(
   reader: Pick<EngineReader, 'get'>,

@@ -80,7 +80,7 @@ export class ShardCheck {
   private readonly unresponsive = new Set<NodeId>()
   private readonly differing = new Set<NodeId>()
   private readonly differences: ReplicaDifference[] = []
-  private hasUnclear = false
+  private hasRangeWithoutMajority = false
   private state: CheckReport['state'] = 'running'
   private reason = ''
   private ranges = 0
@@ -125,7 +125,7 @@ export class ShardCheck {
   private stateOf(node: NodeId): CheckedState {
     if (this.differing.has(node)) return 'differs'
     if (this.unresponsive.has(node)) return 'silent'
-    return this.hasUnclear ? 'unclear' : 'equal'
+    return this.hasRangeWithoutMajority ? 'unclear' : 'equal'
   }
 
   /** Commits a no-op entry and returns the state after it, which all replicas then compare. */
@@ -214,7 +214,7 @@ export class ShardCheck {
     if (verdict.kind === 'equal') return
     const nodes = verdict.kind === 'minority' ? verdict.nodes : []
     for (const node of nodes) this.differing.add(node)
-    if (nodes.length === 0) this.hasUnclear = true
+    if (nodes.length === 0) this.hasRangeWithoutMajority = true
     const positions = [...digests.values()]
       .flatMap(({ first, last }) => [first, last])
       .filter((position) => position !== undefined)

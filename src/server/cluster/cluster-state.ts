@@ -54,7 +54,7 @@ export class ClusterState implements RequestContext {
    * Applies descriptors that local replicas know before placement does. They must include all parts
    * of a split shard, so that every token keeps an owner. Listeners receive a delta with version 0.
    */
-  learn(descriptors: readonly Descriptor[]): void {
+  applyLocalDescriptors(descriptors: readonly Descriptor[]): void {
     if (!this.isCoveredBy(descriptors)) return
     this.formerReplicas.observe(this.view, { ...EMPTY_DELTA, descriptors })
     const updated = descriptors.filter((descriptor) => this.view.shards.upsert(descriptor))
@@ -132,11 +132,11 @@ export class ClusterState implements RequestContext {
   }
 
   private settingsWith(keyspaces: ShardSettings['keyspaces']): ShardSettings {
-    const step = featuresAt(this.release, this.view.clusterVersion.number)
+    const features = featuresAt(this.release, this.view.clusterVersion.number)
     return {
       limits: this.limits,
-      evaluationVersion: step.evaluation,
-      largeBytes: step.largeBytes,
+      evaluationVersion: features.evaluation,
+      largeBytes: features.largeBytes,
       keyspaces,
       wasDropped: (id) => this.view.isDropped(id),
     }

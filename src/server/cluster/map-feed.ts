@@ -26,7 +26,7 @@ export interface MapFeedOptions {
   readonly isMember: (node: NodeId) => boolean
   /** Whether this node's placement replica is at least as up to date as its view. */
   readonly isOwnSource: () => boolean
-  readonly hinted: (hints: readonly LeaderHint[]) => void
+  readonly onLeaderHints: (hints: readonly LeaderHint[]) => void
 }
 
 export class MapFeed {
@@ -95,23 +95,23 @@ export class MapFeed {
     } catch {
       // Retry with the next source.
     }
-    if (!cancelled.aborted) this.watchSoon(cancelled)
+    if (!cancelled.aborted) this.retryWatch(cancelled)
   }
 
-  private watchSoon(cancelled: AbortSignal): void {
+  private retryWatch(cancelled: AbortSignal): void {
     this.timer = this.options.scheduler.after(REDIAL_MS, () => void this.watch(cancelled))
   }
 
   private onUpdate(source: NodeId, update: MapUpdate, cancelled: AbortSignal): void {
     if (cancelled.aborted) return
-    const { cluster, isMember, hinted } = this.options
+    const { cluster, isMember, onLeaderHints } = this.options
     if (update.delta.length > 0) cluster.apply(decodeDelta(update.delta))
-    if (update.leaders.length > 0) hinted(update.leaders)
+    if (update.leaders.length > 0) onLeaderHints(update.leaders)
     if (cluster.view.version === 0 || isMember(source)) return
     // The source has left the placement group. Its map names the current members.
     this.stop()
     this.following = new AbortController()
-    this.watchSoon(this.following.signal)
+    this.retryWatch(this.following.signal)
   }
 }
 
@@ -129,7 +129,7 @@ export class MapPublisher {
     this.leaderHints = leaderHints
   }
 
-  hinted(hints: readonly LeaderHint[]): void {
+  publishLeaderHints(hints: readonly LeaderHint[]): void {
     for (const listener of this.hintListeners) listener(hints)
   }
 

@@ -34,7 +34,7 @@ export class ClusterBootstrap {
    */
   advance(replica: PlacementReplica): void {
     if (this.isProposing || !replica.serving) return
-    const command = this.next(replica)
+    const command = this.nextCommand(replica)
     if (command === undefined) return
     const { log } = this.options
     const what = command.kind
@@ -46,9 +46,9 @@ export class ClusterBootstrap {
     })
   }
 
-  private next(replica: PlacementReplica): PlacementCommand | undefined {
+  private nextCommand(replica: PlacementReplica): PlacementCommand | undefined {
     const { cluster, view } = replica.machine
-    if (cluster === undefined) return this.bootstrap()
+    if (cluster === undefined) return this.bootstrapCommand()
     if (view.shards.size > 0) return undefined
     const registered = view.nodes().filter(({ identity }) => identity !== '')
     const { members, mayCreateShards } = this.options
@@ -56,7 +56,7 @@ export class ClusterBootstrap {
     return isReady ? { kind: 'create-initial-shards' } : undefined
   }
 
-  private bootstrap(): PlacementCommand {
+  private bootstrapCommand(): PlacementCommand {
     const { clock, clusterId, members, replicas, initialShards, version } = this.options
     return {
       kind: 'bootstrap',

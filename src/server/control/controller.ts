@@ -39,7 +39,7 @@ import { GrowthMeter } from './growth-meter.ts'
 import { Reachability, type ReachabilityOptions } from './reachability.ts'
 import { RejectedNodes } from './rejected-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
-import { SplitOperators, type AskSplit } from './split-operators.ts'
+import { SplitOperators, type SendSplit } from './split-operators.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 import { IdCutoff } from './id-cutoff.ts'
 import { VersionReconciler } from './version-reconciler.ts'
@@ -76,11 +76,11 @@ export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'c
   /** Undefined = the cluster is insecure. */
   readonly secrets: Secrets | undefined
   /** Sends a split command to the shard's leader. */
-  readonly askSplit: AskSplit
+  readonly sendSplit: SendSplit
   /** Sends one step of a membership change to the shard's leader. */
-  readonly askLeader: ReplaceOperatorsOptions['ask']
+  readonly sendMembershipStep: ReplaceOperatorsOptions['sendStep']
   /** Publishes new leaders to the nodes that watch this node's map. */
-  readonly hinted: (hints: readonly LeaderHint[]) => void
+  readonly onLeaderHints: (hints: readonly LeaderHint[]) => void
   readonly log: (message: string, fields: Record<string, unknown>) => void
 }
 
@@ -92,7 +92,7 @@ export class PlacementController {
   private addresses = new AddressClaims()
   private term = 0
   /** Nodes from which this leader has received a full shard list. */
-  private readonly complete = new Set<NodeId>()
+  private readonly fullyReported = new Set<NodeId>()
   private readonly reports = new Map<NodeId, StatusReport>()
   private shardReportCount = 0
   private readonly shardBytes = new Map<ShardId, number>()
@@ -104,7 +104,7 @@ export class PlacementController {
   private readonly registering = new Set<NodeId>()
   private bootstrap: ClusterBootstrap
   private isProposingQuota = false
-  private readonly group: GroupReconciler
+  private readonly groupReconciler: GroupReconciler
   private readonly versions: VersionReconciler
   private readonly idCutoff: IdCutoff
   private readonly access: AccessReconciler
@@ -123,16 +123,16 @@ export class PlacementController {
     this.liveness = this.newLiveness()
     this.reachability = this.newReachability()
     this.growth = new GrowthMeter(options.monotonic.monotonicMs())
-    this.group = new GroupReconciler(options.clock)
+    this.groupReconciler = new GroupReconciler(options.clock)
     this.versions = new VersionReconciler(options.release)
     this.idCutoff = new IdCutoff(options.clock)
     this.access = new AccessReconciler(options.clock, options.secrets)
-    this.splits = new SplitOperators(options.clock, options.askSplit)
+    this.splits = new SplitOperators(options.clock, options.sendSplit)
     this.replacements = new ReplaceOperators({
       clock: options.clock,
       leaderOf: (shard) =>
         shard === PLACEMENT_SHARD ? options.replica().leaderNode : this.leaders.get(shard)?.leader,
-      ask: options.askLeader,
+      sendStep: options.sendMembershipStep,
     })
     this.scheduling = this.newScheduling()
     this.bootstrap = this.newBootstrap()
@@ -147,11 +147,11 @@ export class PlacementController {
       return { notLeader: true, leader, replicasWanted: 0, ...nothing }
     }
     const nowMs = this.options.monotonic.monotonicMs()
-    const nodes = [...this.reports.values()].map((heartbeat) => {
-      const { node, bootCounter, speaks, diskFreeBytes, diskTotalBytes } = heartbeat
-      const { diskReserveBytes, memoryBytes, memoryLimitBytes } = heartbeat
-      const { uptimeSeconds, healthFlags } = heartbeat
-      const alarms = [...heartbeat.alarms, ...this.reachability.alarmsOf(node)]
+    const nodes = [...this.reports.values()].map((report) => {
+      const { node, bootCounter, speaks, diskFreeBytes, diskTotalBytes } = report
+      const { diskReserveBytes, memoryBytes, memoryLimitBytes } = report
+      const { uptimeSeconds, healthFlags } = report
+      const alarms = [...report.alarms, ...this.reachability.alarmsOf(node)]
       return {
         ...{ node, bootCounter, speaks, uptimeSeconds, healthFlags, alarms },
         ...{ diskFreeBytes, diskTotalBytes, diskReserveBytes, memoryBytes, memoryLimitBytes },
@@ -180,12 +180,12 @@ export class PlacementController {
 
   /** The work that was blocked at the last tick, with the reasons. */
   get waiting(): readonly Waiting[] {
-    const { waiting } = this.group
+    const { waiting } = this.groupReconciler
     return [...(waiting === undefined ? [] : [waiting]), ...this.scheduling.waiting]
   }
 
   /** Handles a node's status report, which arrives in the `Heartbeat` RPC. */
-  heartbeat(heartbeat: StatusReport): PlacementVerdict {
+  heartbeat(report: StatusReport): PlacementVerdict {
     const { monotonic, suspends } = this.options
     const replica = this.options.replica()
     const noNode = nodeId(0)
@@ -199,31 +199,31 @@ export class PlacementController {
       return { notLeader: true, leader, wantFull: false, rejection: undefined }
     }
     this.resetOnNewTerm()
-    const { node, address } = heartbeat
-    const rejection = this.rejectionOf(heartbeat)
+    const { node, address } = report
+    const rejection = this.rejectionOf(report)
     if (rejection !== undefined) {
       // Ignore the rest of a rejected node's report.
       const isRemoved = replica.machine.view.node(node)?.intent === 'removed'
-      const rejectedNodes = { node, address, reason: rejection.message }
-      this.rejectedNodes.add(rejectedNodes, monotonic.monotonicMs(), isRemoved)
+      const rejectedNode = { node, address, reason: rejection.message }
+      this.rejectedNodes.add(rejectedNode, monotonic.monotonicMs(), isRemoved)
       return { notLeader: false, leader: noNode, wantFull: false, rejection }
     }
     this.rejectedNodes.remove(node, address)
     if (node !== replica.leaderNode) {
       const nowMs = monotonic.monotonicMs()
-      this.reachability.reported(heartbeat, () => this.liveness.heartbeat(node, nowMs))
+      this.reachability.reported(report, () => this.liveness.heartbeat(node, nowMs))
     }
-    if (heartbeat.full) this.complete.add(node)
-    this.reports.set(node, heartbeat)
-    if (heartbeat.shards.length > 0) this.shardReportCount++
-    this.recordSizes(heartbeat)
-    this.recordLeaders(heartbeat)
-    this.register(heartbeat)
+    if (report.full) this.fullyReported.add(node)
+    this.reports.set(node, report)
+    if (report.shards.length > 0) this.shardReportCount++
+    this.recordSizes(report)
+    this.recordLeaders(report)
+    this.register(report)
     this.bootstrap.advance(replica)
     // No caller can authenticate until the initial user exists, so create it without waiting for a
     // tick.
     if (replica.machine.view.access === undefined) this.access.tick(replica)
-    const wantFull = !this.complete.has(node)
+    const wantFull = !this.fullyReported.has(node)
     return { notLeader: false, leader: noNode, wantFull, rejection: undefined }
   }
 
@@ -231,17 +231,17 @@ export class PlacementController {
    * Why the cluster rejects the node; undefined if it is accepted, or if that cannot be decided
    * yet.
    */
-  private rejectionOf(heartbeat: StatusReport): NodeRejection | undefined {
+  private rejectionOf(report: StatusReport): NodeRejection | undefined {
     const { machine } = this.options.replica()
     if (machine.cluster === undefined) return undefined
-    const { node, address } = heartbeat
+    const { node, address } = report
     const known = machine.view.node(node)
-    if (heartbeat.protocol !== PROTOCOL) {
-      return { error: 'UNIMPLEMENTED', message: protocolProblem(heartbeat.protocol) }
+    if (report.protocol !== PROTOCOL) {
+      return { error: 'UNIMPLEMENTED', message: protocolProblem(report.protocol) }
     }
-    const unsupported = rangeProblem(heartbeat.speaks, machine.view.clusterVersion)
+    const unsupported = rangeProblem(report.speaks, machine.view.clusterVersion)
     if (unsupported !== undefined) return { error: 'UNIMPLEMENTED', message: unsupported }
-    const command = this.registrationOf(heartbeat)
+    const command = this.registrationOf(report)
     if (known?.intent === 'removed' || !isRegistered(known, command)) {
       const problem = commandProblem(command)
       if (problem !== undefined) return { error: 'INVALID_ARGUMENT', message: problem }
@@ -249,7 +249,7 @@ export class PlacementController {
       if (rejection !== undefined) return rejection
     }
     this.addresses.record(node, address, this.options.monotonic.monotonicMs())
-    const holder = this.holderOfAddress(heartbeat)
+    const holder = this.holderOfAddress(report)
     if (holder?.isConfirmed !== true) return undefined
     const message = `node ${holder.node} already uses ${address}: give this node a different address`
     return { error: 'INVALID_ARGUMENT', message }
@@ -266,9 +266,9 @@ export class PlacementController {
     return this.addresses.holder(node, others)
   }
 
-  private registrationOf(heartbeat: StatusReport): RegisterNode {
-    const { node, identity, address, httpAddress, labels, capacity, version, speaks } = heartbeat
-    const boot = { counter: heartbeat.bootCounter, id: heartbeat.bootId }
+  private registrationOf(report: StatusReport): RegisterNode {
+    const { node, identity, address, httpAddress, labels, capacity, version, speaks } = report
+    const boot = { counter: report.bootCounter, id: report.bootId }
     const addresses = { rpc: address, http: httpAddress }
     const at = this.options.clock.now()
     const profile = { addresses, labels, capacity, version }
@@ -289,7 +289,7 @@ export class PlacementController {
     const reports = [...this.reports.values()]
     this.versions.tick(replica, reports)
     this.idCutoff.tick(replica, reports)
-    this.group.tick(replica)
+    this.groupReconciler.tick(replica)
     this.access.tick(replica)
     this.splits.tick(replica)
     this.replacements.tick(replica)
@@ -358,7 +358,7 @@ export class PlacementController {
     this.liveness = this.newLiveness()
     this.reachability = this.newReachability()
     this.addresses = new AddressClaims()
-    this.complete.clear()
+    this.fullyReported.clear()
     this.reports.clear()
     this.usage.clear()
     this.growth = new GrowthMeter(this.options.monotonic.monotonicMs())
@@ -378,10 +378,10 @@ export class PlacementController {
   }
 
   private newScheduling(): SchedulingLoop {
-    const { clock, monotonic, askLeader } = this.options
+    const { clock, monotonic, sendMembershipStep } = this.options
     const { reports: nodes, leaders, shardBytes: bytes, shardLoads: loads } = this
     const reports = { nodes, leaders, bytes, loads, version: () => this.shardReportCount }
-    return new SchedulingLoop({ clock, monotonic, reports, askLeader })
+    return new SchedulingLoop({ clock, monotonic, reports, sendMembershipStep })
   }
 
   private newBootstrap(): ClusterBootstrap {
@@ -397,14 +397,14 @@ export class PlacementController {
     })
   }
 
-  private register(heartbeat: StatusReport): void {
+  private register(report: StatusReport): void {
     const replica = this.options.replica()
-    const { node, address } = heartbeat
+    const { node, address } = report
     if (replica.machine.cluster === undefined || this.registering.has(node)) return
     const known = replica.machine.view.node(node)
-    const command = this.registrationOf(heartbeat)
+    const command = this.registrationOf(report)
     if (isRegistered(known, command)) return
-    if (this.holderOfAddress(heartbeat) !== undefined) return
+    if (this.holderOfAddress(report) !== undefined) return
     this.registering.add(node)
     void replica.propose(command).then((reply) => {
       this.registering.delete(node)
@@ -436,16 +436,16 @@ export class PlacementController {
     }
   }
 
-  private recordLeaders(heartbeat: StatusReport): void {
+  private recordLeaders(report: StatusReport): void {
     const updates: LeaderHint[] = []
-    for (const { shard, leading, term } of heartbeat.shards) {
+    for (const { shard, leading, term } of report.shards) {
       if (!leading) continue
       const known = this.leaders.get(shard)
       if (known !== undefined && known.term >= term) continue
-      const hint = { shard, leader: heartbeat.node, term }
+      const hint = { shard, leader: report.node, term }
       this.leaders.set(shard, hint)
       updates.push(hint)
     }
-    if (updates.length > 0) this.options.hinted(updates)
+    if (updates.length > 0) this.options.onLeaderHints(updates)
   }
 }

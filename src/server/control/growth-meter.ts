@@ -50,11 +50,11 @@ export class GrowthMeter {
   }
 
   private rotate(nowMs: number): void {
-    const late = nowMs - this.current.startMs
-    if (late < PERIOD_MS) return
+    const elapsedMs = nowMs - this.current.startMs
+    if (elapsedMs < PERIOD_MS) return
     // After a gap of a whole period, the earlier data is discarded.
-    const startMs = nowMs - (late % PERIOD_MS)
-    const isNext = late < 2 * PERIOD_MS
+    const startMs = nowMs - (elapsedMs % PERIOD_MS)
+    const isNext = elapsedMs < 2 * PERIOD_MS
     this.before = isNext ? this.current : { startMs: startMs - PERIOD_MS, bytes: new Map() }
     this.current = { startMs, bytes: new Map() }
   }

@@ -19,18 +19,18 @@ const INTERVAL_MS = 5_000
 const COOLDOWN_MS = 60_000
 
 /** Sends a request to the node that leads a shard. Rejects if the node does not respond. */
-export type AskLeader = (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
+export type SendMembershipStep = (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
 
 export class LeaderBalancer {
-  private readonly ask: AskLeader
+  private readonly sendStep: SendMembershipStep
   /** Whether the last `tick` ran a round and found nothing to move. */
   isBalanced = false
   private lastMs: number | undefined
   /** When a transfer was last requested for each shard, in monotonic milliseconds. */
   private readonly requestedAtMs = new Map<ShardId, number>()
 
-  constructor(ask: AskLeader) {
-    this.ask = ask
+  constructor(sendStep: SendMembershipStep) {
+    this.sendStep = sendStep
   }
 
   /** Call once a second on the placement leader, unless scheduling is idle. */
@@ -46,14 +46,14 @@ export class LeaderBalancer {
     for (const [shard, atMs] of this.requestedAtMs) {
       if (atMs + COOLDOWN_MS <= nowMs) this.requestedAtMs.delete(shard)
     }
-    const requestedAtMs = new Set(this.requestedAtMs.keys())
-    const moves = leaderMoves({ shards, hosts, operators, observations, asked: requestedAtMs })
+    const recentlyRequested = new Set(this.requestedAtMs.keys())
+    const moves = leaderMoves({ shards, hosts, operators, observations, asked: recentlyRequested })
     this.isBalanced = moves.length === 0
     for (const { shard, from, replica } of moves) {
       this.requestedAtMs.set(shard, nowMs)
       const { epoch } = shards.byShard(shard)!
       const step = { kind: 'lead', replica, forBalance: true } as const
-      this.ask(from, { shard, epoch, step }).catch(() => undefined)
+      this.sendStep(from, { shard, epoch, step }).catch(() => undefined)
     }
   }
 }

@@ -38,9 +38,9 @@ export interface PlacementReplicaOptions {
   readonly appliedTerm: number
   /** The group's descriptor to use while `machine` has none yet. */
   readonly initialDescriptor: Descriptor
-  readonly isLive: (raft: NodeId) => boolean
+  readonly isLive: (node: NodeId) => boolean
   /** Whether the node is live and eligible to lead. */
-  readonly mayLead: (raft: NodeId) => boolean
+  readonly mayLead: (node: NodeId) => boolean
   /** Whether this node knows cluster time, which it needs to timestamp commands. */
   readonly timeKnown: () => boolean
   readonly wake: () => void
@@ -77,7 +77,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   private readonly proposals = new Map<number, Proposal>()
   private readonly members: MemberChanges
   /** The nodes of replicas that sent messages but are not, or not yet, in the descriptor. */
-  private readonly unlistedReplicas = new Map<ReplicaId, NodeId>()
+  private readonly nonMemberNodes = new Map<ReplicaId, NodeId>()
   private checkpointDue = false
 
   constructor(options: PlacementReplicaOptions) {
@@ -87,7 +87,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     this.id = options.raft.id
     this.appliedIndex = this.stagedIndex = options.appliedIndex
     this.appliedTerm = options.appliedTerm
-    this.members = new MemberChanges(this.changingGroup())
+    this.members = new MemberChanges(this.asReconfigurableGroup())
   }
 
   get descriptor(): Descriptor {
@@ -117,11 +117,11 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   nodeOf(replica: ReplicaId): NodeId | undefined {
-    return this.memberNode(replica) ?? this.unlistedReplicas.get(replica)
+    return this.memberNode(replica) ?? this.nonMemberNodes.get(replica)
   }
 
   recordSender(replica: ReplicaId, node: NodeId): void {
-    if (this.memberNode(replica) === undefined) this.unlistedReplicas.set(replica, node)
+    if (this.memberNode(replica) === undefined) this.nonMemberNodes.set(replica, node)
   }
 
   private memberNode(replica: ReplicaId): NodeId | undefined {
@@ -209,7 +209,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   close(): void {
-    for (const { done } of this.proposals.values()) done(UNKNOWN)
+    for (const { done } of this.proposals.values()) done(OUTCOME_UNKNOWN_REPLY)
     this.proposals.clear()
   }
 
@@ -270,7 +270,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     this.checkpointDue = true
   }
 
-  private changingGroup(): ReconfigurableGroup {
+  private asReconfigurableGroup(): ReconfigurableGroup {
     const descriptorNow = (): Descriptor => this.descriptor
     return {
       raft: this.raft,
@@ -298,7 +298,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
 }
 
 /** The reply to pending proposals when a snapshot replaces the log or the node stops. */
-const UNKNOWN: PlacementReply = {
+const OUTCOME_UNKNOWN_REPLY: PlacementReply = {
   kind: 'error',
   error: 'OUTCOME_UNKNOWN',
   message:

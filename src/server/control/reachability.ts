@@ -18,7 +18,7 @@ const ALARM_FAILURES = 2
  * No alarm is raised for a node that has sent no report for this long, in milliseconds. It has
  * probably stopped, which the failure detector reports.
  */
-const RUNNING_MS = 5_000
+const REPORT_FRESH_MS = 5_000
 
 export interface ReachabilityOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -81,7 +81,7 @@ export class Reachability {
   alarmsOf(node: NodeId): readonly ReplicaAlarm[] {
     const target = this.targets.get(node)
     if (target === undefined || target.failures < ALARM_FAILURES) return []
-    if (this.options.clock.monotonicMs() - target.reportedMs >= RUNNING_MS) return []
+    if (this.options.clock.monotonicMs() - target.reportedMs >= REPORT_FRESH_MS) return []
     const text = `node ${node} runs, but cannot be reached at its advertised address ${target.address}: ${target.lastError}`
     return [{ shard: PLACEMENT_SHARD, node, kind: 'unreachable', text }]
   }

@@ -23,10 +23,10 @@ import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { isJointMembership, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
-type Replace = Extract<Operator['action'], { kind: 'replace' }>
+type ReplaceAction = Extract<Operator['action'], { kind: 'replace' }>
 
 /** What to do for an operator's current step in this tick. `done` refers to that step only. */
-type Next =
+type NextAction =
   | { readonly kind: 'done' }
   | { readonly kind: 'failed'; readonly note: string }
   | { readonly kind: 'send'; readonly step: MembersRequest['step'] }
@@ -36,7 +36,7 @@ export interface ReplaceOperatorsOptions {
   readonly clock: HybridClock
   readonly leaderOf: (shard: ShardId) => NodeId | undefined
   /** Sends a step to the shard's leader. Rejects if the node does not respond. */
-  readonly ask: (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
+  readonly sendStep: (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
 }
 
 export class ReplaceOperators {
@@ -55,7 +55,7 @@ export class ReplaceOperators {
   tick(replica: PlacementReplica): void {
     const { view } = replica.machine
     const operators = replica.machine.operators()
-    const busy = new Set(operators.filter(isRunning).map(({ shard }) => shard))
+    const shardsWithOperator = new Set(operators.filter(isRunning).map(({ shard }) => shard))
     for (const operator of operators) {
       const { action, shard } = operator
       const descriptor = view.descriptorOf(shard)
@@ -63,40 +63,40 @@ export class ReplaceOperators {
       this.advance(replica, operator, action, descriptor)
     }
     const { placement, shards } = view
-    if (placement !== undefined && !busy.has(PLACEMENT_SHARD)) this.cleanUp(placement)
+    if (placement !== undefined && !shardsWithOperator.has(PLACEMENT_SHARD)) this.removeOrphanedLearner(placement)
     for (const slot of shards.slots()) {
-      if (!shards.hasLearnerAt(slot) || busy.has(shards.shardAt(slot))) continue
-      this.cleanUp(shards.descriptorAt(slot))
+      if (!shards.hasLearnerAt(slot) || shardsWithOperator.has(shards.shardAt(slot))) continue
+      this.removeOrphanedLearner(shards.descriptorAt(slot))
     }
   }
 
   private advance(
     replica: PlacementReplica,
     operator: Operator,
-    action: Replace,
+    action: ReplaceAction,
     descriptor: Descriptor,
   ): void {
-    const next = nextOf(operator, action, descriptor, replica.machine.view)
+    const next = nextAction(operator, action, descriptor, replica.machine.view)
     const { deadline, note } = operator
-    const isLate = deadline !== 0 && this.options.clock.peek() >= deadline
-    if (isLate && next.kind !== 'done' && mayCancel(operator, descriptor)) {
+    const isOverdue = deadline !== 0 && this.options.clock.peek() >= deadline
+    if (isOverdue && next.kind !== 'done' && mayCancel(operator, descriptor)) {
       this.report(replica, operator, { result: 'timed-out', note })
     } else if (next.kind === 'done')
       this.report(replica, operator, { result: 'finished', note: '' })
     else if (next.kind === 'failed') {
       this.report(replica, operator, { result: 'failed', note: next.note })
     } else if (next.kind === 'send') {
-      void this.ask(descriptor, next.step).then((response) => {
+      void this.sendStep(descriptor, next.step).then((response) => {
         if (response !== undefined) this.onResponse(replica, operator, response)
       })
     }
   }
 
   /** Removes an orphaned learner: its operator has ended, or the shard inherited it in a split. */
-  private cleanUp(descriptor: Descriptor): void {
+  private removeOrphanedLearner(descriptor: Descriptor): void {
     const learner = descriptor.replicas.find(({ role }) => role === 'learner')
     if (learner === undefined) return
-    void this.ask(descriptor, { kind: 'remove-learner', replica: learner.replica })
+    void this.sendStep(descriptor, { kind: 'remove-learner', replica: learner.replica })
   }
 
   private onResponse(
@@ -112,7 +112,7 @@ export class ReplaceOperators {
     }
   }
 
-  private async ask(
+  private async sendStep(
     { shard, epoch }: Descriptor,
     step: MembersRequest['step'],
   ): Promise<MembersResponse | undefined> {
@@ -120,7 +120,7 @@ export class ReplaceOperators {
     if (leader === undefined || this.inFlight.has(shard)) return undefined
     this.inFlight.add(shard)
     try {
-      const response = await this.options.ask(leader, { shard, epoch, step })
+      const response = await this.options.sendStep(leader, { shard, epoch, step })
       return response.notLeader ? undefined : response
     } catch {
       // The next tick retries, possibly with a new leader.
@@ -149,33 +149,33 @@ function isRunning({ state }: Operator): boolean {
 }
 
 /** `add` is the node that gets the new replica, and `remove` the id of the old one; 0 = none. */
-function nextOf(
+function nextAction(
   operator: Operator,
-  { add, remove }: Replace,
+  { add, remove }: ReplaceAction,
   descriptor: Descriptor,
   view: ClusterView,
-): Next {
-  const place = add === 0 ? undefined : replicaOn(descriptor, add)
+): NextAction {
+  const newReplica = add === 0 ? undefined : replicaOn(descriptor, add)
   const step = currentStep(operator)
   if ((step === 'add-learner' || step === 'catch-up') && !acceptsReplicas(view, add)) {
     return { kind: 'failed', note: `node ${add} no longer accepts replicas` }
   }
   switch (step) {
     case 'add-learner':
-      if (place !== undefined) return { kind: 'done' }
+      if (newReplica !== undefined) return { kind: 'done' }
       return add === 0
         ? { kind: 'done' }
         : { kind: 'send', step: { kind: 'add-learner', node: add } }
     case 'catch-up':
-      return place === undefined
-        ? replicaGone(add)
-        : { kind: 'send', step: { kind: 'catch-up', replica: place.replica } }
+      return newReplica === undefined
+        ? replicaMissing(add)
+        : { kind: 'send', step: { kind: 'catch-up', replica: newReplica.replica } }
     case 'swap': {
       if (isJointMembership(descriptor)) return { kind: 'wait' }
-      if (add !== 0 && place === undefined) return replicaGone(add)
-      const isThere = (id: number): boolean => descriptor.replicas.some((one) => one.replica === id)
-      const joining = place?.role === 'learner' ? place.replica : 0
-      const leaving = remove !== 0 && isThere(remove) ? remove : 0
+      if (add !== 0 && newReplica === undefined) return replicaMissing(add)
+      const isMember = (id: number): boolean => descriptor.replicas.some((member) => member.replica === id)
+      const joining = newReplica?.role === 'learner' ? newReplica.replica : 0
+      const leaving = remove !== 0 && isMember(remove) ? remove : 0
       if (joining === 0 && leaving === 0) return { kind: 'done' }
       return { kind: 'send', step: { kind: 'swap', add: joining, remove: leaving } }
     }
@@ -186,7 +186,7 @@ function nextOf(
   }
 }
 
-function replicaGone(node: NodeId | 0): Next {
+function replicaMissing(node: NodeId | 0): NextAction {
   return { kind: 'failed', note: `the new replica on node ${node} no longer exists` }
 }
 

@@ -21,7 +21,7 @@ import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { isHealthy } from '../peers/peer-health.ts'
-import { LeaderBalancer, type AskLeader } from './leader-balancer.ts'
+import { LeaderBalancer, type SendMembershipStep } from './leader-balancer.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 /** Time budget for rebalance planning per tick. Planning blocks the event loop. */
@@ -54,7 +54,7 @@ export interface SchedulingLoopOptions {
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
   readonly reports: Reports
-  readonly askLeader: AskLeader
+  readonly sendMembershipStep: SendMembershipStep
 }
 
 export class SchedulingLoop {
@@ -73,7 +73,7 @@ export class SchedulingLoop {
 
   constructor(options: SchedulingLoopOptions) {
     this.options = options
-    this.leaderBalancer = new LeaderBalancer(options.askLeader)
+    this.leaderBalancer = new LeaderBalancer(options.sendMembershipStep)
   }
 
   /** The work that was blocked in the last round, with the reasons. */
@@ -103,8 +103,8 @@ export class SchedulingLoop {
       now,
     })
     for (const command of this.last.commands) {
-      this.propose(replica, command, (why) => {
-        if (command.kind === 'operator-add') scheduler.rejected(command, clock.peek(), why)
+      this.propose(replica, command, (reason) => {
+        if (command.kind === 'operator-add') scheduler.rejected(command, clock.peek(), reason)
       })
     }
     for (const command of endedTasks(machine.tasks(), machine.view, machine.operators(), now)) {
@@ -145,7 +145,7 @@ export class SchedulingLoop {
   private propose(
     replica: PlacementReplica,
     command: Parameters<PlacementReplica['propose']>[0],
-    onRejected: (why: string) => void,
+    onRejected: (reason: string) => void,
   ): void {
     this.inFlight++
     void replica.propose(command).then((reply) => {
@@ -166,8 +166,8 @@ export class SchedulingLoop {
         leader,
         bytes,
         load: reported?.load ?? 0,
-        byteMiddle: middleOf(reported?.byteMiddle),
-        loadMiddle: middleOf(reported?.loadMiddle),
+        byteMiddle: splitTokenOf(reported?.byteMiddle),
+        loadMiddle: splitTokenOf(reported?.loadMiddle),
       })
     }
     this.versionOfShards = version
@@ -190,6 +190,6 @@ export class SchedulingLoop {
 }
 
 /** Reports encode "no split point" as 0. */
-function middleOf(at: number | undefined): Token | undefined {
+function splitTokenOf(at: number | undefined): Token | undefined {
   return at === undefined || at === 0 ? undefined : token(at)
 }

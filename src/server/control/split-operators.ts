@@ -16,17 +16,17 @@ type SplitCommand = Extract<Command, { kind: 'split' }>
  * Sends the command to the leader of the shard that owns `token`. Resolves with the reason for a
  * rejection, or with an empty string on success.
  */
-export type AskSplit = (command: SplitCommand, token: number) => Promise<string>
+export type SendSplit = (command: SplitCommand, token: number) => Promise<string>
 
 export class SplitOperators {
   private readonly clock: HybridClock
-  private readonly ask: AskSplit
+  private readonly sendSplit: SendSplit
   /** Operators with a command in flight. */
   private readonly inFlight = new Set<number>()
 
-  constructor(clock: HybridClock, ask: AskSplit) {
+  constructor(clock: HybridClock, sendSplit: SendSplit) {
     this.clock = clock
-    this.ask = ask
+    this.sendSplit = sendSplit
   }
 
   /** Call once a second on the placement leader. */
@@ -59,7 +59,7 @@ export class SplitOperators {
       this.inFlight.add(operator.id)
       const { epoch, range } = parent
       const command: SplitCommand = { kind: 'split', child, token, epoch, shares: [] }
-      void this.ask(command, range.start).then((note) => {
+      void this.sendSplit(command, range.start).then((note) => {
         this.inFlight.delete(operator.id)
         if (note !== '' && note !== operator.note) {
           this.report(replica, operator, { result: 'working', note })

@@ -31,7 +31,7 @@ const RESPONSE_BYTES = 1 << 20
 /** Responses up to this size bypass the send window. */
 const SMALL_BYTES = 1024
 /** Maximum number of leaderless ranges listed in one response. */
-const UNCOVERED_MAX = 100
+const LEADERLESS_RANGES_MAX = 100
 const NO_TOKEN = new Uint8Array(0)
 
 /** State shared by all watches of a gateway. */
@@ -150,7 +150,7 @@ export class ClientWatch implements SourceListener {
     // The first response carries only the start position, so that the client has a token before any
     // event.
     if (!this.tokenIssued) this.respond(parked, [])
-    else if (source.pendingBytes > 0 && this.mayTake()) this.respondWithEvents(parked)
+    else if (source.pendingBytes > 0 && this.maySendEvents()) this.respondWithEvents(parked)
   }
 
   /** Fails the parked request, or the next one if none is parked. */
@@ -189,13 +189,13 @@ export class ClientWatch implements SourceListener {
   /**
    * Whether events may be sent now. If not, `changed` is called when the send window has capacity.
    */
-  private mayTake(): boolean {
+  private maySendEvents(): boolean {
     if (this.source.pendingBytes <= SMALL_BYTES) return true
     return this.host.window.admits(this, () => this.changed())
   }
 
   private respondNow(parked: ParkedRequest): void {
-    if (this.mayTake()) this.respondWithEvents(parked)
+    if (this.maySendEvents()) this.respondWithEvents(parked)
     else this.respond(parked, [])
   }
 
@@ -227,7 +227,7 @@ export class ClientWatch implements SourceListener {
         events: rows.map(encodeRow),
         token: this.token,
         resolved: resolved === NOTHING_WRITTEN ? 0 : resolved,
-        uncovered: uncovered.slice(0, UNCOVERED_MAX).map((range) => ({
+        uncovered: uncovered.slice(0, LEADERLESS_RANGES_MAX).map((range) => ({
           shard: shards.byToken(token(range.start))?.shard ?? 0,
           ...range,
         })),

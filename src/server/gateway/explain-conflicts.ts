@@ -125,6 +125,6 @@ function lookUpConflict(
 
 function mayConflict(write: WriteOperation): boolean {
   if (write.op !== 'put' && write.op !== 'delete') return false
-  const isCompared = write.context.length > 0 || write.ownDots.length > 0
-  return isCompared || (write.op === 'put' && write.ifAbsent)
+  const hasContext = write.context.length > 0 || write.ownDots.length > 0
+  return hasContext || (write.op === 'put' && write.ifAbsent)
 }

@@ -55,7 +55,7 @@ export class OnePhaseCommit implements RoutedRequest {
     else if (reply.kind === 'refused') this.call.respondRejected(errorOfRejection(reply.rejection))
     else if (reply.kind === 'transacted') {
       const { succeeded, results, timestamp } = reply
-      const resultsTooLarge = lacksResults(reply, this.command)
+      const resultsTooLarge = areResultsOmitted(reply, this.command)
       this.call.respondCommitted({ succeeded, results, timestamp, resultsTooLarge })
     } else this.onDuplicate(reply)
   }
@@ -66,7 +66,7 @@ export class OnePhaseCommit implements RoutedRequest {
    */
   private onSplit(maybeLogged: boolean): void {
     if (maybeLogged && !isReadOnly(this.call.request.transaction)) {
-      this.call.resolve()
+      this.call.recoverOutcome()
       return
     }
     try {
@@ -87,7 +87,7 @@ export class OnePhaseCommit implements RoutedRequest {
     if (reply.kind === 'recorded' && isSingleShard(context.shards, request.tokens)) {
       const { at, succeeded, outcomes } = reply
       this.call.respondFromRecord({ at, succeeded, participants: [] }, outcomes)
-    } else this.call.resolve()
+    } else this.call.recoverOutcome()
   }
 }
 
@@ -95,7 +95,7 @@ export class OnePhaseCommit implements RoutedRequest {
  * Whether a remote leader omitted the results because they were too large to send. It then returns
  * an empty list although the branch that ran has operations.
  */
-function lacksResults(
+function areResultsOmitted(
   { succeeded, results }: Extract<CommandReply, { kind: 'transacted' }>,
   { then, otherwise }: Pick<Transaction, 'then' | 'otherwise'>,
 ): boolean {

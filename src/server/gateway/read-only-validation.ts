@@ -11,17 +11,17 @@ import type { GatewayContext } from './context.ts'
 import { isSingleShard, groupByShard, type ShardFragment } from './shard-fragments.ts'
 import { expectReply } from './replies.ts'
 import type { TransactionCaller } from './transaction-caller.ts'
-import type { ConfirmPlan } from './transaction-plan.ts'
+import type { ValidationPlan } from './transaction-plan.ts'
 
 export class ReadOnlyValidation {
   private readonly context: GatewayContext
   private readonly caller: TransactionCaller
-  private readonly plan: ConfirmPlan
+  private readonly plan: ValidationPlan
   /** Number of fragments that are not confirmed yet. */
   private pending: number
   private isDone = false
 
-  constructor(context: GatewayContext, caller: TransactionCaller, plan: ConfirmPlan) {
+  constructor(context: GatewayContext, caller: TransactionCaller, plan: ValidationPlan) {
     this.context = context
     this.caller = caller
     this.plan = plan

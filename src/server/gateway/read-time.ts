@@ -37,7 +37,7 @@ export function isStrict({ consistency }: ConsistencyOptions): boolean {
  * @param tokens one token in each shard that is read
  * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM
  */
-export function readTime(
+export function chooseReadTimestamp(
   context: GatewayContext,
   requested: ConsistencyOptions,
   tokens: Iterable<number>,

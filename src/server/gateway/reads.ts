@@ -15,7 +15,7 @@ import {
 } from '../../net/wire/read-codec.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { GatewayContext } from './context.ts'
-import { checkClockIsCurrent, isStrict, readTime } from './read-time.ts'
+import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-time.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { expectReply } from './replies.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
@@ -33,7 +33,7 @@ export class GatewayReads {
     const read = decodeGet(context.cluster, body)
     context.checkReadTime(read.at)
     const token = context.tokenOf(read.keyspace, read.keys[0]!)
-    const routed = isStrict(body) ? read : anyReplicaAt(read, readTime(context, body, [token]))
+    const routed = isStrict(body) ? read : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
     context.router.send(new PointGet(context, from, request, routed, token))
   }
 
@@ -44,7 +44,7 @@ export class GatewayReads {
     let read = requested
     if (!isStrict(body)) {
       const tokens = requested.keys.map((key) => context.tokenOf(requested.keyspace, key))
-      read = anyReplicaAt(requested, readTime(context, body, tokens))
+      read = anyReplicaAt(requested, chooseReadTimestamp(context, body, tokens))
     }
     readSnapshot(context, read, context.deadlineOf(request), (result) => {
       if ('error' in result) context.respondError(from, request.id, result.error)
@@ -81,7 +81,7 @@ export class GatewayReads {
             .overlapping({ start: 0, end: 2 ** 32 })
             .map((slot) => shards.descriptorAt(slot).range.start)
         : [page.token]
-    return { ...page, at: readTime(context, body, tokens), anyReplica: true }
+    return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
   }
 }
 

@@ -60,7 +60,7 @@ export class ResultRebuilder {
       else this.rebuildFromHistory(outcomes, done)
     }
     if (recorded !== undefined) found(recorded)
-    else if (!writes.some(isCompared)) found(writes.map(() => 'APPLIED'))
+    else if (!writes.some(hasContext)) found(writes.map(() => 'APPLIED'))
     else this.fetchOutcomes(writes, found)
   }
 
@@ -98,12 +98,12 @@ export class ResultRebuilder {
     done: (results: Results | Unavailable) => void,
   ): void {
     const { operations, at, participants } = this.transaction
-    this.readRows(timestamp(at - 1), neededBefore(operations, outcomes), (before) => {
+    this.readRows(timestamp(at - 1), keysToReadBefore(operations, outcomes), (before) => {
       if (before === 'too-large') {
         done(before)
         return
       }
-      this.readRows(at, neededAfter(operations, outcomes), (after) => {
+      this.readRows(at, keysToReadAfter(operations, outcomes), (after) => {
         if (after === 'too-large') {
           done(after)
           return
@@ -170,12 +170,12 @@ function mergeOutcomes(
 }
 
 /** The keys to read before the commit: those of gets, and the inputs of computed values. */
-function neededBefore(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
-  const later = laterWrites(operations)
+function keysToReadBefore(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
+  const isWrittenLater = laterWrites(operations)
   let write = 0
   return operations.filter((operation, i) => {
     if (operation.op === 'get') return true
-    return returnsValue(operation, outcomes[write++]!) && later[i]!
+    return returnsValue(operation, outcomes[write++]!) && isWrittenLater[i]!
   })
 }
 
@@ -183,27 +183,27 @@ function neededBefore(operations: readonly TransactOperation[], outcomes: Outcom
  * The keys to read at the commit timestamp: those whose last write returns a value, may be a
  * duplicate, or is followed by a get.
  */
-function neededAfter(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
-  const later = laterWrites(operations)
+function keysToReadAfter(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
+  const isWrittenLater = laterWrites(operations)
   let write = 0
   return operations.filter((operation, i) => {
-    if (operation.op === 'get') return !later[i]!
+    if (operation.op === 'get') return !isWrittenLater[i]!
     const isNeeded = returnsValue(operation, outcomes[write++]!) || mayBeDuplicate(operation)
-    return isNeeded && !later[i]!
+    return isNeeded && !isWrittenLater[i]!
   })
 }
 
 /** For each operation, whether a later operation writes its key. */
 function laterWrites(operations: readonly TransactOperation[]): boolean[] {
   const written = new Set<string>()
-  const later = new Array<boolean>(operations.length).fill(false)
+  const isWrittenLater = new Array<boolean>(operations.length).fill(false)
   for (let i = operations.length - 1; i >= 0; i--) {
     const operation = operations[i]!
     const name = qualifiedKey(operation.keyspace, operation.key)
-    later[i] = written.has(name)
+    isWrittenLater[i] = written.has(name)
     if (isWrite(operation)) written.add(name)
   }
-  return later
+  return isWrittenLater
 }
 
 /** A key's value partway through the transaction; `lost` = it cannot be computed. */
@@ -217,7 +217,7 @@ function rebuildWriteResults(
   after: Rows,
 ): WriteResult[] | undefined {
   const intermediate = new Map<string, IntermediateValue>()
-  const later = laterWrites(operations)
+  const isWrittenLater = laterWrites(operations)
   const written: WriteResult[] = []
   for (const [i, operation] of operations.entries()) {
     if (operation.op === 'get') continue
@@ -230,11 +230,11 @@ function rebuildWriteResults(
       // For a write that had already been applied, a one-phase commit returns the original
       // timestamp.
       const mayPredateCommit = participants.length === 0 && mayBeDuplicate(operation)
-      if (mayPredateCommit && (row === undefined || later[i]!)) return undefined
+      if (mayPredateCommit && (row === undefined || isWrittenLater[i]!)) return undefined
       written.push({ outcome, timestamp: mayPredateCommit ? row!.timestamp : at, value: undefined })
       continue
     }
-    const returned = later[i]! ? value : row?.timestamp === at ? valueIn(row) : 'lost'
+    const returned = isWrittenLater[i]! ? value : row?.timestamp === at ? valueIn(row) : 'lost'
     if (returned === 'lost' || returned === 'absent') return undefined
     written.push({ outcome, timestamp: at, value: returned })
   }
@@ -271,7 +271,7 @@ function isBlind({ context, ownDots }: Extract<WriteOperation, { op: 'put' | 'de
 }
 
 /** Whether the write carries a context, so that its outcome may be other than `APPLIED`. */
-function isCompared(operation: WriteOperation): boolean {
+function hasContext(operation: WriteOperation): boolean {
   return (operation.op === 'put' || operation.op === 'delete') && !isBlind(operation)
 }
 
@@ -309,7 +309,7 @@ function singleShardResults(
   before: Rows,
   after: Rows,
 ): Results | undefined {
-  const later = laterWrites(operations)
+  const isWrittenLater = laterWrites(operations)
   const writtenKeys = new Set<string>()
   let write = 0
   const results = operations.map((operation, i) => {
@@ -320,7 +320,7 @@ function singleShardResults(
     }
     if (!writtenKeys.has(name)) return before.get(name)
     // An intermediate value between two writes is not stored in any version.
-    return later[i]! ? undefined : after.get(name)
+    return isWrittenLater[i]! ? undefined : after.get(name)
   })
   return results.includes(undefined) ? undefined : (results as Results)
 }

@@ -184,10 +184,10 @@ export class ScanCoordinator {
 
   private mergePage(subScan: SubScan, { rows, next, readAt }: Page): void {
     this.at = readAt
-    const read = this.page.token === undefined ? this.endOfShard(subScan.token) : subScan.end
-    const covered = Math.min(read, this.until)
-    const isCut = covered < subScan.end
-    for (const row of isCut ? rows.slice(0, this.countBefore(covered, rows)) : rows) {
+    const shardEnd = this.page.token === undefined ? this.endOfShard(subScan.token) : subScan.end
+    const coveredEnd = Math.min(shardEnd, this.until)
+    const isTruncated = coveredEnd < subScan.end
+    for (const row of isTruncated ? rows.slice(0, this.countBefore(coveredEnd, rows)) : rows) {
       if (!this.page.isOfPartition(row.key)) continue
       if (this.isFull) {
         this.respond(this.positionOf(this.rows[this.rows.length - 1]!))
@@ -196,13 +196,13 @@ export class ScanCoordinator {
       this.rows.push(row)
       this.bytes += rowBytes(row)
     }
-    if (next !== undefined && next.token < covered) {
+    if (next !== undefined && next.token < coveredEnd) {
       this.respond(next)
       return
     }
-    if (isCut && covered < this.until) {
+    if (isTruncated && coveredEnd < this.until) {
       const remainder: SubScan = {
-        token: covered,
+        token: coveredEnd,
         after: undefined,
         end: subScan.end,
         result: undefined,
@@ -211,7 +211,7 @@ export class ScanCoordinator {
       if (!this.isFull) this.send(remainder)
     }
     const remainder =
-      covered < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
+      coveredEnd < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
     if (remainder >= this.until) this.respond(undefined)
     else if (this.isFull) this.respond({ token: remainder, key: '' as Key })
   }

@@ -35,14 +35,14 @@ export class PollerPool {
   /** Pollers with buffered events and their sizes in bytes, oldest first. */
   private readonly buffering = new Map<ShardPoller, number>()
   private bufferedBytes = 0
-  private names = 0
+  private lastWatcherNumber = 0
 
   constructor(context: GatewayContext) {
     this.context = context
   }
 
   newName(): string {
-    return `${this.context.options.clientId}/${++this.names}`
+    return `${this.context.options.clientId}/${++this.lastWatcherNumber}`
   }
 
   /**
@@ -123,7 +123,7 @@ export class ShardPollerSet implements WatchSource, PollerOwner {
    */
   get handover(): readonly ResolvedRange[] | undefined {
     const isExact = this.pollers.every(
-      ({ at, newest, bytes }) => at > 0 && newest <= at && bytes === 0,
+      ({ at, maxEventTimestamp, bytes }) => at > 0 && maxEventTimestamp <= at && bytes === 0,
     )
     if (!isExact) return undefined
     return this.pollers.map(({ start, end, at }) => ({ start, end, resolved: at }))

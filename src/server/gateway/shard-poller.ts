@@ -61,14 +61,14 @@ export class ShardPoller {
    */
   takenUpTo: Timestamp
   /** The greatest timestamp of any event received. It can be above `receivedUpTo`. */
-  newest = 0
+  maxEventTimestamp = 0
   /** Events that have not been taken, and their estimated bytes. */
   rows = NO_ROWS
   bytes = 0
   private readonly owner: PollerOwner
   private name: string
   /** Number of the last response. */
-  private received = 0
+  private lastResponseNumber = 0
   /** Some request under this name may have been executed twice. */
   private mayBeDuplicated = false
   private hasResponded = false
@@ -99,7 +99,7 @@ export class ShardPoller {
     context.router.send({
       token: this.start,
       command: undefined,
-      read: this.readOf(this.at, pollBytes),
+      read: this.changesRead(this.at, pollBytes),
       deadlineMs: this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS),
       resent: false,
       isCommitStep: false,
@@ -129,7 +129,7 @@ export class ShardPoller {
   drop(): void {
     this.at = this.takenUpTo
     this.take()
-    this.rename()
+    this.restartUnderNewName()
     this.isDropped = true
   }
 
@@ -169,12 +169,12 @@ export class ShardPoller {
   }
 
   private receive({ rows, readAt, sent, end }: Changes): void {
-    this.received = sent
+    this.lastResponseNumber = sent
     if (this.isClosed) {
       this.cancelWatcher()
       return
     }
-    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.rename()
+    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.restartUnderNewName()
     this.hasResponded = true
     if (end < this.end) this.owner.split(this, end)
     const isStarting = this.takenUpTo === 0
@@ -183,28 +183,28 @@ export class ShardPoller {
     this.rows = rows
     for (const row of rows) {
       this.bytes += rowBytes(row)
-      this.newest = Math.max(this.newest, row.timestamp)
+      this.maxEventTimestamp = Math.max(this.maxEventTimestamp, row.timestamp)
     }
     if (isStarting || rows.length > 0) this.owner.changed(this)
     if (rows.length === 0) this.poll()
   }
 
-  private rename(): void {
+  private restartUnderNewName(): void {
     this.cancelWatcher()
     this.name = this.owner.newName()
-    this.received = 0
+    this.lastResponseNumber = 0
     this.mayBeDuplicated = false
   }
 
   /** Best effort: a leader also expires a watcher that stops polling. */
   private cancelWatcher(): void {
-    if (!isUniqueResponseNumber(this.received)) return
+    if (!isUniqueResponseNumber(this.lastResponseNumber)) return
     const { router, options } = this.owner.context
     router.send({
       token: this.start,
       command: undefined,
       // Timestamp 0, so that a new leader of an earlier release responds without searching history.
-      read: this.readOf(timestamp(0), CANCEL_BYTES),
+      read: this.changesRead(timestamp(0), CANCEL_BYTES),
       deadlineMs: options.monotonic.monotonicMs() + CANCEL_TIMEOUT_MS,
       resent: false,
       isCommitStep: false,
@@ -212,11 +212,11 @@ export class ShardPoller {
     })
   }
 
-  private readOf(since: Timestamp, maxBytes: number): Read {
+  private changesRead(since: Timestamp, maxBytes: number): Read {
     const { keyspace, start, end } = this.owner.watch
     const range = { start: this.start, end: this.end }
-    const { name: watcher, received } = this
-    return { kind: 'changes', keyspace, range, start, end, at: since, watcher, received, maxBytes }
+    const { name: watcher, lastResponseNumber } = this
+    return { kind: 'changes', keyspace, range, start, end, at: since, watcher, received: lastResponseNumber, maxBytes }
   }
 }
 

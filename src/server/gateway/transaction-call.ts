@@ -90,7 +90,7 @@ export class TransactionCall {
    * running recovery for its operation id. The recorded outcome, which includes the branch that
    * ran, becomes the response. The client may start over only if no attempt has committed.
    */
-  resolve({ fallbackError }: Omit<ResolvePlan, 'kind'> = {}): void {
+  recoverOutcome({ fallbackError }: Omit<ResolvePlan, 'kind'> = {}): void {
     const { id } = this.writeIdentity
     const participants = participantsOf(this.context.shards, this.request.tokens)
     const { transactions } = this.context.options
@@ -111,9 +111,9 @@ export class TransactionCall {
     const { at, succeeded, participants } = committed
     const operations = this.operationsOf(committed)
     const { deadlineMs } = this.caller
-    const respondCommitted = { id: this.writeIdentity.id, at, participants, operations, deadlineMs }
+    const transaction = { id: this.writeIdentity.id, at, participants, operations, deadlineMs }
     try {
-      new ResultRebuilder(this.context, respondCommitted).rebuild(outcomes, (results) => {
+      new ResultRebuilder(this.context, transaction).rebuild(outcomes, (results) => {
         const isKnown = typeof results !== 'string'
         this.respondCommitted({
           ...{ succeeded, timestamp: at, results: isKnown ? results : [] },

@@ -58,7 +58,7 @@ export interface MultiShardPlan {
   readonly rows: Rows
 }
 
-export interface ConfirmPlan {
+export interface ValidationPlan {
   readonly kind: 'confirm'
   readonly fragments: readonly ShardFragment[]
   /** The client's result if validation succeeds. Its timestamp is that of the newest read. */
@@ -72,7 +72,7 @@ export interface ResolvePlan {
 }
 
 export type TransactionPlan =
-  OneShardPlan | MultiShardPlan | ConfirmPlan | ResolvePlan | { readonly kind: 'read-first' }
+  OneShardPlan | MultiShardPlan | ValidationPlan | ResolvePlan | { readonly kind: 'read-first' }
 
 /** The result of the read phase: the latest rows needed to choose the branch. */
 export interface ReadPhaseResult {
@@ -126,18 +126,18 @@ export function planTransaction(
 export function planBranch(
   locator: KeyLocator,
   { compares, then, otherwise }: Transaction,
-  found: ReadPhaseResult,
-): OneShardPlan | MultiShardPlan | ConfirmPlan {
-  const { rows } = found
+  readPhase: ReadPhaseResult,
+): OneShardPlan | MultiShardPlan | ValidationPlan {
+  const { rows } = readPhase
   const succeeded = compares.every((compare) =>
     evaluateCompare(compare, rows.get(qualifiedKey(compare.keyspace, compare.key))),
   )
   const operations = succeeded ? then : otherwise
-  const checks = checksOf(compares, operations, found)
+  const checks = readSetOf(compares, operations, readPhase)
   // If either branch writes, the outcome must be recorded, even when the chosen branch only reads.
   if (isReadOnly({ then, otherwise })) {
-    const results = resultsOf(operations, [], rows, found.readAt)
-    const outcome = { succeeded, results, timestamp: found.readAt }
+    const results = resultsOf(operations, [], rows, readPhase.readAt)
+    const outcome = { succeeded, results, timestamp: readPhase.readAt }
     return { kind: 'confirm', fragments: groupByShard(locator, checks, [], []), outcome }
   }
   const tokens = tokensOf(locator, [...compares, ...operations])
@@ -145,7 +145,7 @@ export function planBranch(
     // The chosen branch fits in one shard although the whole transaction does not, so one entry
     // decides the operation id. The shard validates all compared keys, and therefore takes the same
     // branch and records it.
-    const reads = checksOf(compares, [], found)
+    const reads = readSetOf(compares, [], readPhase)
     const chosen = succeeded ? { then, otherwise: [] } : { then: [], otherwise }
     return { kind: 'one-shard', transaction: { reads, ranges: [], compares, ...chosen }, tokens }
   }
@@ -167,17 +167,17 @@ export function planBranch(
  * Plans the validation of an interactive transaction that has no writes.
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
-export function planConfirmation(
+export function planValidation(
   locator: KeyLocator,
   reads: readonly ReadCheck[],
   ranges: readonly RangeCheck[],
-): ConfirmPlan {
-  const outcome = { succeeded: true, results: [], timestamp: latestOf(reads, ranges) }
+): ValidationPlan {
+  const outcome = { succeeded: true, results: [], timestamp: latestTimestampOf(reads, ranges) }
   return { kind: 'confirm', fragments: groupByShard(locator, reads, ranges, []), outcome }
 }
 
 /** The read set to validate at commit: every key that was compared or returned by a get. */
-function checksOf(
+function readSetOf(
   compares: readonly Compare[],
   operations: readonly TransactOperation[],
   { rows, since }: ReadPhaseResult,
@@ -217,7 +217,7 @@ function digestOf(checks: readonly ReadCheck[], rows: Rows, succeeded: boolean):
 }
 
 /** The maximum over all version timestamps and read timestamps in the read set. */
-function latestOf(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Timestamp {
+function latestTimestampOf(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Timestamp {
   let latest = 0
   for (const read of reads) latest = Math.max(latest, read.readAt, read.timestamp)
   for (const { readAt, rows } of ranges) {

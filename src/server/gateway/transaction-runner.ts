@@ -41,7 +41,7 @@ const REROUTE_PAUSE_MS = 50
  * participant delete its record of a transaction that has committed everywhere; until then every
  * replica keeps the record.
  */
-const FORGET_AFTER_MS = 100
+const FORGET_BATCH_MS = 100
 const RECOVERY_TIMEOUT_MS = 10_000
 /**
  * Maximum number of concurrent recoveries of overdue transactions. Later sweeps report the rest
@@ -158,7 +158,7 @@ export class TransactionRunner {
   recover(
     id: OperationId,
     participants: readonly Participant[],
-    askedBy: 'list' | 'keys',
+    lookupBy: 'list' | 'keys',
     deadlineMs: number,
     done: (outcome: Outcome) => void,
   ): void {
@@ -169,7 +169,7 @@ export class TransactionRunner {
     }
     execution.deadlineMs = deadlineMs
     this.deadlines.add(execution)
-    const recovery = this.recoveryOf(execution, participants, askedBy, deadlineMs)
+    const recovery = this.recoveryOf(execution, participants, lookupBy, deadlineMs)
     this.begin(execution, recovery, () => recovery.start(this.options.clock.monotonicMs()))
   }
 
@@ -217,14 +217,14 @@ export class TransactionRunner {
   private recoveryOf(
     execution: ProtocolExecution,
     participants: readonly Participant[],
-    askedBy: 'list' | 'keys',
+    lookupBy: 'list' | 'keys',
     deadlineMs: number,
   ): Recovery {
     const { clock, random } = this.options
     const { id } = execution
     return new Recovery(
       {
-        ...{ id, participants, lookupBy: askedBy, deadlineMs },
+        ...{ id, participants, lookupBy, deadlineMs },
         anchor: 'all',
         timing: TRANSACTION_TIMING,
         random,
@@ -251,7 +251,7 @@ export class TransactionRunner {
   forget(id: OperationId, participants: readonly Participant[]): void {
     if (this.isClosed) return
     for (const { token } of participants) this.forgets.push({ id, token })
-    this.forgetTimer ??= this.options.scheduler.after(FORGET_AFTER_MS, () => this.sendForgets())
+    this.forgetTimer ??= this.options.scheduler.after(FORGET_BATCH_MS, () => this.sendForgets())
   }
 
   private begin(execution: ProtocolExecution, machine: Machine, start: () => void): void {
@@ -374,9 +374,9 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     })
   }
 
-  resolve(ticket: number, participant: Participant, list: readonly Participant[]): void {
+  resolve(ticket: number, participant: Participant, participants: readonly Participant[]): void {
     const tokens = [participant.token]
-    this.send(ticket, participant, { kind: 'resolve', id: this.id, participants: list, tokens })
+    this.send(ticket, participant, { kind: 'resolve', id: this.id, participants, tokens })
   }
 
   commit(ticket: number, participant: Participant, at: Timestamp): void {
@@ -386,13 +386,13 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   abort(
     ticket: number,
     participant: Participant,
-    list: readonly Participant[],
+    participants: readonly Participant[],
     rejection: AbortRecord,
   ): void {
     this.send(ticket, participant, {
       kind: 'abort',
       id: this.id,
-      participants: list,
+      participants,
       abortRecord: rejection,
     })
   }
@@ -401,8 +401,8 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     this.onDecided(outcome)
   }
 
-  applied(list: readonly Participant[]): void {
-    this.runner.forget(this.id, list)
+  applied(participants: readonly Participant[]): void {
+    this.runner.forget(this.id, participants)
   }
 
   contradiction(message: string): void {

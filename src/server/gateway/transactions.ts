@@ -22,7 +22,7 @@ import { TwoPhaseCommit } from './two-phase-commit.ts'
 import { unknownOutcome } from './transaction-results.ts'
 import { TransactionCall, type TransactionExecutor } from './transaction-call.ts'
 import { TransactionCaller } from './transaction-caller.ts'
-import { planConfirmation, planTransaction, type TransactionPlan } from './transaction-plan.ts'
+import { planValidation, planTransaction, type TransactionPlan } from './transaction-plan.ts'
 
 export class GatewayTransactions implements TransactionExecutor {
   private readonly context: GatewayContext
@@ -51,7 +51,7 @@ export class GatewayTransactions implements TransactionExecutor {
         new ReadOnlyValidation(this.context, call.caller, plan).start()
         break
       case 'resolve':
-        call.resolve(plan)
+        call.recoverOutcome(plan)
         break
     }
   }
@@ -104,7 +104,7 @@ export class GatewayTransactions implements TransactionExecutor {
     }
     if (writes.length === 0) {
       if (outdated !== undefined) throw outdated
-      const plan = planConfirmation(context, reads, ranges)
+      const plan = planValidation(context, reads, ranges)
       context.checkReadTime(plan.outcome.timestamp)
       new ReadOnlyValidation(context, new TransactionCaller(context, from, request), plan).start()
       return

@@ -30,7 +30,7 @@ const POLL_BYTES = 2 ** 18
 const ENTRY_BYTES = 640
 const ALL_KEYS = { start: '' as Key, end: '' as Key }
 
-interface Entry {
+interface FeedEntry {
   readonly row: ReadRow
   readonly token: number
   readonly bytes: number
@@ -59,7 +59,7 @@ export class WatchFeed implements SourceListener {
   next = 0
   private readonly options: FeedOptions
   private readonly pollers: ShardPollerSet
-  private readonly log = new Map<number, Entry>()
+  private readonly log = new Map<number, FeedEntry>()
   private readonly evictedUpTo: { start: number; end: number; resolved: Timestamp }[]
   private readonly subscribers = new RangeIndex<FeedCursor>()
   /** Results of `firstAfter`. Thousands of watches may start at the same position. */
@@ -98,7 +98,7 @@ export class WatchFeed implements SourceListener {
     this.subscribers.delete(cursor, cursor)
   }
 
-  entryAt(sequence: number): Entry {
+  entryAt(sequence: number): FeedEntry {
     return this.log.get(sequence)!
   }
 
@@ -194,7 +194,7 @@ export class FeedCursor implements WatchSource {
   }
 
   /** Returns whether the entry is an event of this watch. */
-  offer(sequence: number, entry: Entry): boolean {
+  offer(sequence: number, entry: FeedEntry): boolean {
     if (!this.wants(entry)) return false
     this.pending ??= sequence
     this.bytes += entry.bytes
@@ -237,11 +237,11 @@ export class FeedCursor implements WatchSource {
     this.feed.unsubscribe(this)
   }
 
-  private wants(entry: Entry): boolean {
+  private wants(entry: FeedEntry): boolean {
     return insideRange(this, entry.row.key) && isAfter(entry, this.position)
   }
 }
 
-function isAfter({ row, token }: Entry, position: readonly ResolvedRange[]): boolean {
+function isAfter({ row, token }: FeedEntry, position: readonly ResolvedRange[]): boolean {
   return row.timestamp > rangeAt(position, token).resolved
 }

@@ -52,7 +52,7 @@ const NOW: readonly ResolvedRange[] = [{ start: 0, end: TOKEN_END, resolved: tim
 const NO_KEYS = { start: '\x00' as Key, end: '\x00' as Key }
 
 /** The range watches of one keyspace. */
-interface Group {
+interface KeyspaceWatches {
   readonly keyspace: KeyspaceId
   readonly watches: Set<ClientWatch>
   feed: WatchFeed | undefined
@@ -74,7 +74,7 @@ interface Group {
 export class WatchSources {
   private readonly pool: PollerPool
   private readonly limits: SourceLimits
-  private readonly groups = new Map<KeyspaceId, Group>()
+  private readonly groups = new Map<KeyspaceId, KeyspaceWatches>()
   /**
    * Range watches that have dedicated pollers, and those that are queued for them, oldest first.
    */
@@ -168,7 +168,7 @@ export class WatchSources {
     this.grantedMs = this.nowMs()
   }
 
-  private share(group: Group, watch: ClientWatch): void {
+  private share(group: KeyspaceWatches, watch: ClientWatch): void {
     if (group.feed !== undefined && watch.source.hasStarted) {
       this.assignSource(group, watch, watch.source.position)
       return
@@ -177,7 +177,7 @@ export class WatchSources {
     if (group.probe === undefined) this.startProbe(group)
   }
 
-  private assignSource(group: Group, watch: ClientWatch, from: readonly ResolvedRange[]): void {
+  private assignSource(group: KeyspaceWatches, watch: ClientWatch, from: readonly ResolvedRange[]): void {
     const avoidsFeed =
       isAtOrAfter(from, group.liveFrom) &&
       this.avoidsFeed(group) &&
@@ -203,7 +203,7 @@ export class WatchSources {
   }
 
   /** Whether the feed would delay new events, and no watch is queued for pollers. */
-  private avoidsFeed({ feed, liveFrom }: Group): boolean {
+  private avoidsFeed({ feed, liveFrom }: KeyspaceWatches): boolean {
     return feed !== undefined && this.queue.size === 0 && !isAtOrAfter(feed.position, liveFrom)
   }
 
@@ -232,7 +232,7 @@ export class WatchSources {
 
   // ---- probes and feeds
 
-  private startProbe(group: Group): void {
+  private startProbe(group: KeyspaceWatches): void {
     let watches: readonly ClientWatch[] = []
     const finish = (error?: RingKvError): void => {
       if (error === undefined && !probe.hasStarted) return
@@ -255,7 +255,7 @@ export class WatchSources {
   }
 
   private onProbed(
-    group: Group,
+    group: KeyspaceWatches,
     watches: readonly ClientWatch[],
     now: readonly ResolvedRange[],
   ): void {
@@ -291,7 +291,7 @@ export class WatchSources {
   }
 
   /** If no feed can be started, the group's watches queue for dedicated pollers. */
-  private startFeed(group: Group, from: readonly ResolvedRange[]): void {
+  private startFeed(group: KeyspaceWatches, from: readonly ResolvedRange[]): void {
     const { keyspace } = group
     const { cluster, router } = this.pool.context
     const partition = cluster.rules(keyspace)?.partition
@@ -311,7 +311,7 @@ export class WatchSources {
    * The error may not affect every subscriber, so each one continues from its own position. Those
    * that are affected get the error from their own pollers.
    */
-  private feedFailed(group: Group, feed: WatchFeed): void {
+  private feedFailed(group: KeyspaceWatches, feed: WatchFeed): void {
     if (group.feed !== feed) return
     this.closeFeed(group)
     group.hasFailed = true
@@ -325,7 +325,7 @@ export class WatchSources {
     })
   }
 
-  private closeFeed(group: Group): void {
+  private closeFeed(group: KeyspaceWatches): void {
     if (group.feed === undefined) return
     group.feed.close()
     group.feed = undefined

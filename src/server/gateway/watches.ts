@@ -24,7 +24,7 @@ const TICK_MS = 250
  * Maximum number of progress-only responses per tick. It is exceeded only if serving all watches
  * would take more than `TICKS_FOR_ALL` ticks.
  */
-const REPORTS_PER_TICK = 256
+const PROGRESS_RESPONSES_PER_TICK = 256
 const TICKS_FOR_ALL = 32
 /** A watch is removed when its client has not polled for this long, in milliseconds. */
 const IDLE_TIMEOUT_MS = 30_000
@@ -90,25 +90,25 @@ export class GatewayWatches implements WatchHost {
    */
   poll(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
     if (this.isDraining) throw shuttingDownError()
-    const number = body.watch ?? 0
+    const watchId = body.watch ?? 0
     if (from.client !== '' && sameBytes(CANCEL_TOKEN, body.token)) {
-      this.remove(from, number)
+      this.remove(from, watchId)
       from.respond(request.id, { watch: {} })
       return
     }
-    const existing = this.clientWatches.get(from)?.get(number)?.clientWatch
+    const existing = this.clientWatches.get(from)?.get(watchId)?.clientWatch
     const continues =
       existing?.hasReportedFailure === false && sameBytes(existing.token, body.token)
-    const clientWatch = continues ? existing : this.create(from, number, body)
+    const clientWatch = continues ? existing : this.create(from, watchId, body)
     const isBounded = request.timeoutMs > 0
     clientWatch.request(from, request.id, isBounded ? this.context.deadlineOf(request) : Infinity)
-    if (clientWatch.hasReportedFailure) this.remove(from, number)
+    if (clientWatch.hasReportedFailure) this.remove(from, watchId)
   }
 
   /** Removes the watches of a client that has disconnected. */
   forget(from: Requester): void {
-    for (const number of [...(this.clientWatches.get(from)?.keys() ?? [])])
-      this.remove(from, number)
+    for (const watchId of [...(this.clientWatches.get(from)?.keys() ?? [])])
+      this.remove(from, watchId)
   }
 
   /** Ends the watches of callers whose credentials are no longer valid. */
@@ -139,13 +139,13 @@ export class GatewayWatches implements WatchHost {
 
   private create(
     from: Requester,
-    number: number,
+    watchId: number,
     body: wire.WatchRequest.$Properties,
   ): ClientWatch {
     const { context, budget } = this
     const watch = decodeWatch(context.cluster, body, this.clusterFingerprint)
-    this.checkFrom(body.from ?? 0)
-    this.remove(from, number)
+    this.checkStartTimestamp(body.from ?? 0)
+    this.remove(from, watchId)
     const bytes = this.bytesOf(watch, body)
     if (!budget.take(bytes)) {
       throw rejectionError(
@@ -159,7 +159,7 @@ export class GatewayWatches implements WatchHost {
     let clientWatches = this.clientWatches.get(from)
     if (clientWatches === undefined)
       this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
-    clientWatches.set(number, { clientWatch, bytes })
+    clientWatches.set(watchId, { clientWatch, bytes })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
     this.sources.add(clientWatch)
     return clientWatch
@@ -175,7 +175,7 @@ export class GatewayWatches implements WatchHost {
    * A start slightly in the future is accepted, because another node's clock may be ahead.
    * @throws RingKvError CLOCK_AHEAD, NO_QUORUM
    */
-  private checkFrom(from: number): void {
+  private checkStartTimestamp(from: number): void {
     const ahead = from - this.context.options.clock.peek()
     if (ahead <= FROM_AHEAD_MICROS) return
     throw this.context.futureTimestampError(
@@ -189,28 +189,28 @@ export class GatewayWatches implements WatchHost {
     this.window.tick(nowMs)
     const due: ClientWatch[] = []
     for (const [from, clientWatches] of this.clientWatches) {
-      for (const [number, { clientWatch }] of clientWatches) {
+      for (const [watchId, { clientWatch }] of clientWatches) {
         if (clientWatch.tick(nowMs)) due.push(clientWatch)
         const isIdle = nowMs - clientWatch.activeMs >= IDLE_TIMEOUT_MS
-        if (!from.connected || clientWatch.hasReportedFailure || isIdle) this.remove(from, number)
+        if (!from.connected || clientWatch.hasReportedFailure || isIdle) this.remove(from, watchId)
       }
     }
     // Watches that started together are due together, and responding to all at once would stall the
     // event loop.
-    const count = Math.max(REPORTS_PER_TICK, Math.ceil(this.size / TICKS_FOR_ALL))
+    const count = Math.max(PROGRESS_RESPONSES_PER_TICK, Math.ceil(this.size / TICKS_FOR_ALL))
     if (due.length > count) due.sort((a, b) => a.respondedMs - b.respondedMs)
     for (const clientWatch of due.slice(0, count)) clientWatch.reportProgress()
   }
 
-  private remove(from: Requester, number: number): void {
+  private remove(from: Requester, watchId: number): void {
     const clientWatches = this.clientWatches.get(from)
-    const existing = clientWatches?.get(number)
+    const existing = clientWatches?.get(watchId)
     if (clientWatches === undefined || existing === undefined) return
     existing.clientWatch.close()
     this.sources.remove(existing.clientWatch)
     this.size--
     this.budget.release(existing.bytes)
-    clientWatches.delete(number)
+    clientWatches.delete(watchId)
     if (clientWatches.size === 0) this.clientWatches.delete(from)
     if (this.clientWatches.size > 0) return
     this.timer?.cancel()

@@ -215,8 +215,8 @@ class WriteRequest implements RoutedRequest {
     const outcome = reply.outcomes[0] ?? 'APPLIED'
     const at = reply.at
     const withoutValue: WriteResult = { outcome, timestamp: at, value: undefined }
-    const plain = this.write.op === 'put' || this.write.op === 'delete'
-    if (plain && outcome !== 'MERGED') {
+    const isPutOrDelete = this.write.op === 'put' || this.write.op === 'delete'
+    if (isPutOrDelete && outcome !== 'MERGED') {
       this.finish(withoutValue)
       return
     }

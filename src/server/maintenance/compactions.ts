@@ -20,18 +20,18 @@ const CHECK_INTERVAL_MS = 20_000
 /** A shard is compacted once its collected bytes reach this fraction of its remaining bytes. */
 const COLLECTED_RATIO_MIN = 1 / 4
 /** Minimum number of bytes that a round of compactions must reclaim, over all shards. */
-const BYTES_MIN = 8 << 20
+const RECLAIM_BYTES_MIN = 8 << 20
 
 /**
  * Bytes collected in a shard since its state machine was created: as of the last check, and as of
  * the last compaction.
  */
 interface Collected {
-  readonly seen: number
-  readonly compacted: number
+  readonly atLastCheck: number
+  readonly atLastCompaction: number
 }
 
-const NOTHING: Collected = { seen: 0, compacted: 0 }
+const NOTHING: Collected = { atLastCheck: 0, atLastCompaction: 0 }
 
 interface Machine extends Pick<ShardMachine, 'segment' | 'collectedBytes' | 'usage'> {
   readonly garbage: { readonly isDue: boolean }
@@ -68,7 +68,7 @@ export class Compactions {
       due.push(machine)
       bytes += deleted
     }
-    if (bytes >= BYTES_MIN) void this.compact(due)
+    if (bytes >= RECLAIM_BYTES_MIN) void this.compact(due)
   }
 
   close(): void {
@@ -80,22 +80,22 @@ export class Compactions {
    * while its deletions have not been written.
    */
   private reclaimableBytes(machine: Machine): number {
-    const { seen, compacted } = this.collected.get(machine) ?? NOTHING
+    const { atLastCheck, atLastCompaction } = this.collected.get(machine) ?? NOTHING
     const { collectedBytes } = machine
-    if (collectedBytes !== seen) this.collected.set(machine, { seen: collectedBytes, compacted })
-    return collectedBytes === seen && !machine.garbage.isDue ? seen - compacted : 0
+    if (collectedBytes !== atLastCheck) this.collected.set(machine, { atLastCheck: collectedBytes, atLastCompaction })
+    return collectedBytes === atLastCheck && !machine.garbage.isDue ? atLastCheck - atLastCompaction : 0
   }
 
   private async compact(machines: readonly Machine[]): Promise<void> {
     this.running = true
     try {
       for (const machine of machines) {
-        const { seen } = this.collected.get(machine)!
+        const { atLastCheck } = this.collected.get(machine)!
         for (const { gte, lt } of segmentBounds(machine.segment)) {
           if (this.closed) return
           await this.options.engine.compact(gte, lt)
         }
-        this.collected.set(machine, { seen, compacted: seen })
+        this.collected.set(machine, { atLastCheck, atLastCompaction: atLastCheck })
       }
     } catch (error) {
       // The engine rejects calls during shutdown.
@@ -108,7 +108,7 @@ export class Compactions {
 }
 
 function remainingBytes(machine: Machine): number {
-  let left = 0
-  for (const { bytes, historyBytes } of machine.usage()) left += bytes + historyBytes
-  return left
+  let remaining = 0
+  for (const { bytes, historyBytes } of machine.usage()) remaining += bytes + historyBytes
+  return remaining
 }

@@ -19,7 +19,7 @@ import { partOfGarbageList } from '../../shard/state/garbage-lists.ts'
 import { shardTableBounds, underShard } from '../../shard/rows/keys.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
-import { ByteRate } from '../snapshot/byte-rate.ts'
+import { ByteRateLimiter } from '../snapshot/byte-rate.ts'
 import { KEYS_PER_READ } from '../replica/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
@@ -47,7 +47,7 @@ export interface GcWorkerOptions extends GcPointsOptions {
 export class GcWorker {
   private readonly options: GcWorkerOptions
   private readonly points: GcPoints
-  private readonly rate: ByteRate
+  private readonly rate: ByteRateLimiter
   /** The replicas that may have garbage. */
   private readonly replicas = new Set<KvReplica>()
   private sweeping = false
@@ -56,7 +56,7 @@ export class GcWorker {
   constructor(options: GcWorkerOptions) {
     this.options = options
     this.points = new GcPoints(options)
-    this.rate = new ByteRate(options.monotonic, options.scheduler, BYTES_PER_SECOND)
+    this.rate = new ByteRateLimiter(options.monotonic, options.scheduler, BYTES_PER_SECOND)
   }
 
   /** Call when the replica has staged a batch, or is new on this node. */

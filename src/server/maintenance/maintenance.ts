@@ -67,7 +67,7 @@ export class Maintenance {
    * Call when the shard's changes are staged in an engine batch: it may have new garbage and a new
    * size.
    */
-  shardWritten(shard: ShardId): void {
+  shardStaged(shard: ShardId): void {
     const replica = this.store.replica(shard)
     if (replica === undefined) return
     this.gc.track(replica)
@@ -75,7 +75,7 @@ export class Maintenance {
   }
 
   /** Call once a second. */
-  tick(): void {
+  everySecond(): void {
     this.gc.tick()
     this.compactions.tick()
     this.checks.tick()

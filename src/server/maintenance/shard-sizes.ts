@@ -37,7 +37,7 @@ export class ShardSizes {
   /** Shards to measure, in FIFO order. */
   private readonly due = new Set<ShardId>()
   private readonly bytes = new Map<ShardId, number>()
-  private readonly middles = new Map<ShardId, number>()
+  private readonly splitTokens = new Map<ShardId, number>()
   private changed: KvReplica[] = []
   private isMeasuring = false
 
@@ -52,8 +52,8 @@ export class ShardSizes {
   }
 
   /** The token below which half of the bytes are; 0 = unknown, or nearly all data has one token. */
-  middleOf(shard: ShardId): number {
-    return this.middles.get(shard) ?? 0
+  splitTokenOf(shard: ShardId): number {
+    return this.splitTokens.get(shard) ?? 0
   }
 
   /** Queues the shard for measurement in a later round. */
@@ -79,7 +79,7 @@ export class ShardSizes {
         const replica = this.replicaOf(shard)
         if (replica === undefined) {
           this.bytes.delete(shard)
-          this.middles.delete(shard)
+          this.splitTokens.delete(shard)
         }
         if (replica?.serving !== true) continue
         // A starting node may have thousands of empty shards, so the engine is not queried for
@@ -106,17 +106,17 @@ export class ShardSizes {
     const bytes = Math.max(engineBytes, counted)
     const known = this.bytes.get(shard)
     const threshold = Math.max(CHANGE_BYTES_MIN, (known ?? 0) * CHANGE_RATIO_MIN)
-    const wasSplit = this.middleOf(shard) >= meta.descriptor.range.end
+    const wasSplit = this.splitTokenOf(shard) >= meta.descriptor.range.end
     if (known !== undefined && !wasSplit && Math.abs(bytes - known) < threshold) return
-    const middle = bytes < SPLIT_BYTES_MIN ? 0 : await this.findMiddle(replica)
-    this.middles.set(shard, middle)
+    const middle = bytes < SPLIT_BYTES_MIN ? 0 : await this.findSplitToken(replica)
+    this.splitTokens.set(shard, middle)
     this.bytes.set(shard, bytes)
     this.changed.push(replica)
   }
 
-  private async findMiddle(replica: KvReplica): Promise<number> {
+  private async findSplitToken(replica: KvReplica): Promise<number> {
     const { start, end } = replica.machine.internals.meta().descriptor.range
-    const bytesBelow = await this.estimateOf(replica)
+    const bytesBelow = await this.sizeEstimatorOf(replica)
     const bytes = await bytesBelow(end)
     let [low, high, below] = [start, end, 0]
     for (let step = 0; step < SEARCH_STEPS && high - low > 1; step++) {
@@ -129,7 +129,7 @@ export class ShardSizes {
   }
 
   /** Returns a function that estimates how many of the shard's bytes are below a token. */
-  private async estimateOf({ machine }: KvReplica): Promise<(token: number) => Promise<number>> {
+  private async sizeEstimatorOf({ machine }: KvReplica): Promise<(token: number) => Promise<number>> {
     const { segment, descriptor } = machine.internals.meta()
     const { range } = descriptor
     const uses = [...machine.usage()]

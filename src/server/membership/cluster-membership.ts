@@ -40,7 +40,7 @@ export class ClusterMembership {
   readonly placement: PlacementClient
   /** Serves placement RPCs from the local placement replica. */
   readonly placementService: PlacementService
-  readonly joins: JoinService
+  readonly joinService: JoinService
   readonly registration: Registration
   readonly statusReporter: StatusReporter
   readonly mapFreshness: MapFreshness
@@ -78,7 +78,7 @@ export class ClusterMembership {
       currentVersion: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
       save: environment.saveVersion,
     })
-    this.joins = new JoinService({
+    this.joinService = new JoinService({
       ...{ self, cluster, transport, scheduler, peers },
       clusterId: config.clusterId,
       placement: this.placement,
@@ -112,7 +112,7 @@ export class ClusterMembership {
   }
 
   /** Call once a second. */
-  tick(): void {
+  everySecond(): void {
     this.placementService.tick()
     if (!this.mustBootstrap) this.feed.tick()
   }
@@ -127,7 +127,7 @@ export class ClusterMembership {
     this.versionGuard.mapChanged()
     const registered = cluster.view.node(self)?.identity ?? ''
     if (registered === '' || registered === environment.identity) return true
-    environment.fatal(this.registration.foreignDirectory())
+    environment.fatal(this.registration.foreignDirectoryError())
     return false
   }
 
@@ -152,7 +152,7 @@ export class ClusterMembership {
   private applyLeaderHints(hints: readonly LeaderHint[]): void {
     const { router } = this.dependencies
     for (const { shard, leader, term } of hints) router.leaderFound(shard, leader, term)
-    this.publisher.hinted(hints)
+    this.publisher.publishLeaderHints(hints)
   }
 
   private placementResponded(response: StatusReportResponse, ageMs: number): void {
@@ -196,7 +196,7 @@ export class ClusterMembership {
       nextSource: () => sources.next(),
       isMember: (node) => this.placementNodes.includes(node),
       isOwnSource: () => (store.placement?.machine.version ?? -1) >= cluster.view.version,
-      hinted: (hints) => this.applyLeaderHints(hints),
+      onLeaderHints: (hints) => this.applyLeaderHints(hints),
     })
   }
 
@@ -257,7 +257,7 @@ export class ClusterMembership {
       query: (node) =>
         transport.reportStatus(node, { ...registration.describe(), shards: [], full: false }),
       onConfirmed: () => void this.dependencies.store.bootstrapPlacement().catch(fatal),
-      onForeignDirectory: () => fatal(registration.foreignDirectory()),
+      onForeignDirectory: () => fatal(registration.foreignDirectoryError()),
       onWaiting: (missing) => {
         log('warn', 'waiting for all initial members to start before bootstrapping', { missing })
       },

@@ -28,7 +28,7 @@ import type { LeaderHint } from '../cluster/leader-table.ts'
 import type { MapPublisher } from '../cluster/map-feed.ts'
 import { PlacementController, type PlacementVerdict } from '../control/controller.ts'
 import type { PlacementReplica, ProposalOutcome } from '../control/placement-replica.ts'
-import type { AskSplit } from '../control/split-operators.ts'
+import type { SendSplit } from '../control/split-operators.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { NodeLog } from '../context/environment.ts'
 import type { Peers } from '../peers/peers.ts'
@@ -92,12 +92,12 @@ export class PlacementService {
       version: VERSION,
       release,
       secrets: this.options.secrets,
-      askSplit: splitRequester(router, time),
-      askLeader: (node, request) =>
+      sendSplit: splitRequester(router, time),
+      sendMembershipStep: (node, request) =>
         node === self
           ? Promise.resolve(store.changeMembers(request))
           : transport.changeMembers(node, request),
-      hinted,
+      onLeaderHints: hinted,
       log: (message, fields) => log('info', message, fields),
     })
   }
@@ -201,7 +201,7 @@ function notLeader(placement: PlacementReplica | undefined): PlacementResponse {
  * Returns a function that sends a split to the shard's leader. It resolves to the reason for a
  * failure, or to '' on success.
  */
-function splitRequester(router: ShardRouter, clock: Clock): AskSplit {
+function splitRequester(router: ShardRouter, clock: Clock): SendSplit {
   return (command, token) =>
     new Promise((resolve) => {
       router.send({

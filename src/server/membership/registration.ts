@@ -101,7 +101,7 @@ export class Registration {
   }
 
   /** The error for a node id that is registered with another data directory. */
-  foreignDirectory(): FatalError {
+  foreignDirectoryError(): FatalError {
     return new FatalError(
       'data-directory-foreign',
       `node ${this.options.self} is registered with another data directory: a node that lost its disk must join as a new node`,

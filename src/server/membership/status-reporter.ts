@@ -28,7 +28,7 @@ const SHORT_INTERVAL_MS = 200
  * A node that last reported more shards than this reports none until it has found the placement
  * leader. Building a full report for every guess would take CPU time that elections need just then.
  */
-const GUESSING_REPORTS_MAX = 256
+const SHARDS_PER_GUESS_MAX = 256
 
 const NO_USAGE = { usage: [], changesAt: Infinity }
 
@@ -55,7 +55,7 @@ export interface StatusReporterOptions {
   readonly isBootstrapped: () => boolean
   readonly sizes: Pick<
     ShardSizes,
-    'enqueue' | 'measureNext' | 'takeChanged' | 'bytesOf' | 'middleOf'
+    'enqueue' | 'measureNext' | 'takeChanged' | 'bytesOf' | 'splitTokenOf'
   >
   readonly loads: Pick<ShardLoads, 'busy' | 'measure'>
   /** The node-level part of a status report. */
@@ -69,7 +69,7 @@ export interface StatusReporterOptions {
 }
 
 /** The destination of one report. */
-interface Target {
+interface ReportRoute {
   readonly target: NodeId
   /** Equals `target` if the local placement replica named it as the leader. */
   readonly trusted: NodeId | undefined
@@ -86,7 +86,7 @@ export class StatusReporter {
   private isUrgent = false
   private closed = false
   private leader: NodeId | 0 = 0
-  private confirmed: NodeId | 0 = 0
+  private confirmedLeaderId: NodeId | 0 = 0
   /**
    * A node that the local placement replica considers the leader, but that did not respond as one.
    * A replica that was removed from the group during a partition never learns of later leaders.
@@ -127,7 +127,7 @@ export class StatusReporter {
    * other nodes: second-hand hints could form a redirect loop.
    */
   get confirmedLeader(): NodeId | undefined {
-    return this.confirmed === 0 ? undefined : this.confirmed
+    return this.confirmedLeaderId === 0 ? undefined : this.confirmedLeaderId
   }
 
   close(): void {
@@ -157,8 +157,8 @@ export class StatusReporter {
     const { options } = this
     const sequence = ++this.sent
     const { target, trusted, isProbe } = this.nextTarget()
-    const isGuess = trusted === undefined && this.confirmed === 0
-    const omitsShards = isGuess && this.reported.size > GUESSING_REPORTS_MAX
+    const isGuess = trusted === undefined && this.confirmedLeaderId === 0
+    const omitsShards = isGuess && this.reported.size > SHARDS_PER_GUESS_MAX
     // Changes must arrive in order, so a report that could overtake another one carries none.
     const hasShards = !omitsShards && !isProbe && !this.inFlight.has(target)
     const report: StatusReport = {
@@ -202,7 +202,7 @@ export class StatusReporter {
       options.onResponse(response, this.elapsedMs() - sentAtMs)
     }
     const needsShortInterval =
-      this.confirmed === 0 || this.needsFullReport || this.isUrgent || !options.isBootstrapped()
+      this.confirmedLeaderId === 0 || this.needsFullReport || this.isUrgent || !options.isBootstrapped()
     if (sequence === this.sent) this.schedule(needsShortInterval ? SHORT_INTERVAL_MS : INTERVAL_MS)
   }
 
@@ -210,7 +210,7 @@ export class StatusReporter {
    * While reports get no response, every second one probes another node, which may know of a newer
    * leader.
    */
-  private nextTarget(): Target {
+  private nextTarget(): ReportRoute {
     const { knownLeader, nextCandidate, self } = this.options
     const known = knownLeader()
     if (known !== this.disproved) this.disproved = undefined
@@ -225,17 +225,17 @@ export class StatusReporter {
 
   /** @param response undefined if the call failed */
   private updateLeader(
-    { target, trusted, isProbe }: Target,
+    { target, trusted, isProbe }: ReportRoute,
     response: StatusReportResponse | undefined,
   ): void {
     if (response?.notLeader === false) {
-      this.leader = this.confirmed = target
+      this.leader = this.confirmedLeaderId = target
       return
     }
     if (isProbe && response === undefined) return
     this.disproved ??= trusted
     this.leader = response?.leader ?? 0
-    this.confirmed = 0
+    this.confirmedLeaderId = 0
   }
 
   /** A monotonic clock that includes suspends: a response may have been buffered during one. */
@@ -265,7 +265,7 @@ export class StatusReporter {
       const leading = replica.serving
       const { config, range } = descriptor.epoch
       const approximateBytes = leading ? sizes.bytesOf(shard) : 0
-      const byteMiddle = leading ? sizes.middleOf(shard) : 0
+      const byteMiddle = leading ? sizes.splitTokenOf(shard) : 0
       const { load, loadMiddle } = loads.measure(replica)
       const { usage, changesAt } = leading ? replica.machine.liveUsage(now) : NO_USAGE
       if (changesAt < Infinity) this.expiries.set(shard, changesAt)

@@ -34,16 +34,16 @@ interface PendingResponses {
   readonly group: DrivenGroup
   readonly responses: readonly Message[]
   /** Whether they belong to a write of their own, or only wait for the group's earlier writes. */
-  readonly write: boolean
+  readonly hasOwnWrite: boolean
   /** A snapshot whose mark is in that write. It is installed before the responses are delivered. */
   readonly snapshot: Snapshot | undefined
 }
 
 export class LogWriter {
-  readonly times = new WriteLatency()
+  readonly latency = new WriteLatency()
   private readonly options: LogWriterOptions
   private readonly pump: ApplyPump
-  private readonly installs: SnapshotInstaller
+  private readonly installer: SnapshotInstaller
   private readonly disk: DiskStallDetector
   private items: LogItem[] = []
   private pending: PendingResponses[] = []
@@ -52,12 +52,12 @@ export class LogWriter {
   constructor(
     options: LogWriterOptions,
     pump: ApplyPump,
-    installs: SnapshotInstaller,
+    installer: SnapshotInstaller,
     disk: DiskStallDetector,
   ) {
     this.options = options
     this.pump = pump
-    this.installs = installs
+    this.installer = installer
     this.disk = disk
   }
 
@@ -84,7 +84,7 @@ export class LogWriter {
     if (snapshot !== undefined) this.pump.pause(group)
     this.items.push({ shard, hardState, entries, snapshotMark })
     group.writesInFlight++
-    this.pending.push({ group, responses, write: true, snapshot })
+    this.pending.push({ group, responses, hasOwnWrite: true, snapshot })
     if (!state.mayDeferApply) this.pump.prefetch(group, entries)
   }
 
@@ -100,11 +100,11 @@ export class LogWriter {
     this.disk.writeStarted()
     this.lastWrite.then(() => {
       this.disk.writeDone()
-      this.times.record(clock.monotonicMs() - startedMs)
-      for (const { group, responses, write, snapshot } of pending) {
-        if (write) group.writesInFlight--
-        if (snapshot === undefined) this.installs.deliverInOrder(group, responses)
-        else this.installs.install(group, snapshot, responses)
+      this.latency.record(clock.monotonicMs() - startedMs)
+      for (const { group, responses, hasOwnWrite, snapshot } of pending) {
+        if (hasOwnWrite) group.writesInFlight--
+        if (snapshot === undefined) this.installer.deliverInOrder(group, responses)
+        else this.installer.install(group, snapshot, responses)
       }
     }, this.options.fatal)
   }
@@ -112,11 +112,11 @@ export class LogWriter {
   /** Delivers responses that have no write of their own, after the group's earlier writes. */
   private afterWrites(group: DrivenGroup, responses: readonly Message[]): void {
     if (responses.length === 0) return
-    if (group.writesInFlight === 0) this.installs.deliverInOrder(group, responses)
+    if (group.writesInFlight === 0) this.installer.deliverInOrder(group, responses)
     else if (this.items.length > 0) {
-      this.pending.push({ group, responses, write: false, snapshot: undefined })
+      this.pending.push({ group, responses, hasOwnWrite: false, snapshot: undefined })
     } else {
-      this.lastWrite.then(() => this.installs.deliverInOrder(group, responses), this.options.fatal)
+      this.lastWrite.then(() => this.installer.deliverInOrder(group, responses), this.options.fatal)
     }
   }
 }

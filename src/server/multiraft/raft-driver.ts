@@ -69,8 +69,8 @@ export class RaftDriver implements Delivery {
   private readonly groupTicker: GroupTicker<DrivenGroup>
   private readonly heartbeats: RaftHeartbeats<DrivenGroup>
   private readonly disk: DiskStallDetector
-  private readonly installs: SnapshotInstaller
-  private readonly log: LogWriter
+  private readonly installer: SnapshotInstaller
+  private readonly logWriter: LogWriter
   /** Whether the local replicas of key-value shards stay out of elections. */
   private isPassive = false
   private readonly options: RaftDriverOptions
@@ -96,8 +96,8 @@ export class RaftDriver implements Delivery {
       fatal: options.fatal,
       wake: () => this.scheduleTurn(),
     })
-    this.installs = new SnapshotInstaller(options, this.pump)
-    this.log = new LogWriter(options, this.pump, this.installs, this.disk)
+    this.installer = new SnapshotInstaller(options, this.pump)
+    this.logWriter = new LogWriter(options, this.pump, this.installer, this.disk)
     const { self, clock, ticker, peerHeartbeats, hibernateAfterIntervals } = options
     const { groups } = this
     const ready = (group: DrivenGroup): void => this.touchGroup(group)
@@ -113,7 +113,7 @@ export class RaftDriver implements Delivery {
       ...{ self, clock, groups, peerHeartbeats, ready },
       hibernation: this.hibernation,
       unknownReplica: (from, envelope) => this.unknownReplica(from, envelope),
-      outdated: ({ replica }) => options.fatal(staleDirectoryError(replica)),
+      entriesLost: ({ replica }) => options.fatal(staleDirectoryError(replica)),
     })
     peerHeartbeats.attach(this.heartbeats)
   }
@@ -209,7 +209,7 @@ export class RaftDriver implements Delivery {
 
   /** The ratio of the current log write latency to its baseline. Call once a second. */
   takeSlowness(): number {
-    return this.log.times.takeSlowness()
+    return this.logWriter.latency.takeSlowness()
   }
 
   /**
@@ -280,10 +280,10 @@ export class RaftDriver implements Delivery {
   async stop(): Promise<void> {
     this.stopped = true
     for (const group of this.groups.values()) group.replica.close()
-    await this.log.written
+    await this.logWriter.written
     await this.pump.caughtUp()
     // Installations need the engine until they finish; otherwise the next start must redo them.
-    await this.installs.finished()
+    await this.installer.finished()
     await this.pump.close()
   }
 
@@ -349,7 +349,7 @@ export class RaftDriver implements Delivery {
       for (const group of groups) this.drain(group)
       this.pump.run()
     }
-    this.log.flush()
+    this.logWriter.flush()
     this.options.peerHeartbeats.outbox.flush()
     this.inTurn = false
     if (this.hasMoreWork) this.scheduleTurn()
@@ -366,7 +366,7 @@ export class RaftDriver implements Delivery {
       // A new leader must apply its deferred entries before it can serve.
       if (ready.softState !== undefined) this.pump.expedite()
       for (const message of ready.messages) {
-        if (message.to === APPEND_THREAD) this.log.append(group, message)
+        if (message.to === APPEND_THREAD) this.logWriter.append(group, message)
         else if (message.to === APPLY_THREAD) {
           this.pump.enqueue(group, message.entries, message.responses)
         } else this.send(group, message)

@@ -28,7 +28,7 @@ export interface RaftHeartbeatsOptions<Group extends HibernatingGroup> {
   /** Called with a message for a replica that this node does not have. */
   readonly unknownReplica: (from: NodeId, envelope: RaftEnvelope) => void
   /** Called when a local replica turns out to have lost entries that it had acknowledged. */
-  readonly outdated: (group: Group) => void
+  readonly entriesLost: (group: Group) => void
 }
 
 export class RaftHeartbeats<Group extends HibernatingGroup> implements HeartbeatSink, RaftPayload {
@@ -167,7 +167,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     const commit = columns.commits[at]!
     // A leader never sends a commit index beyond what this replica has acknowledged.
     if (commit > raft.lastIndex) {
-      this.options.outdated(group)
+      this.options.entriesLost(group)
       return
     }
     const isAccepted = raft.receiveHeartbeat(leader, columns.terms[at]!, commit, nowMs)

@@ -85,7 +85,7 @@ export class ComposedNode implements Subsystems {
     })
     const store = new Store(context, {
       ...{ peers, driver, conditions },
-      notify: (event) => this.replicaEvent(event),
+      emit: (event) => this.onReplicaEvent(event),
       propose: (command) => this.membership.placement.propose(command),
     })
     const requests = new RequestPath(context, peers, store)
@@ -113,9 +113,9 @@ export class ComposedNode implements Subsystems {
     return peers.time.known && !store.hasWatchers ? peers.heartbeats.ticksPerWakeup : 1
   }
 
-  private replicaEvent(event: ReplicaEvent): void {
+  private onReplicaEvent(event: ReplicaEvent): void {
     const { transactions } = this.requests
-    const { descriptorReports } = this.store.reconciler
+    const { descriptorReporter } = this.store.reconciler
     switch (event.kind) {
       case 'leader-changed':
         this.leaderChanged(event.shard)
@@ -127,13 +127,13 @@ export class ComposedNode implements Subsystems {
         transactions.redeliver(event.commit)
         break
       case 'split':
-        descriptorReports.split([event.parent, event.child], event.isLeader)
+        descriptorReporter.split([event.parent, event.child], event.isLeader)
         break
       case 'members-changed':
-        descriptorReports.membersChanged(event.descriptor, event.isLeader)
+        descriptorReporter.membersChanged(event.descriptor, event.isLeader)
         break
       case 'staged':
-        this.maintenance.shardWritten(event.shard)
+        this.maintenance.shardStaged(event.shard)
         break
       default:
         unreachable(event)

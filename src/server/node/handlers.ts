@@ -43,7 +43,7 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     reports: () => node.membership.placementService.reports(),
     work: () => node.membership.placementService.work(),
     changeMembers: (request) => node.store.changeMembers(request),
-    join: (request) => node.membership.joins.handle(request),
+    join: (request) => node.membership.joinService.handle(request),
     exchangeContacts: (contacts) => {
       node.peers.addressBook.learn(contacts)
       return node.peers.addressBook.contacts

@@ -53,7 +53,7 @@ export class LeaderFitness {
   }
 
   /** Sets the `stopping` health flag, which starts the eviction of this node's leaders. */
-  stop(): void {
+  markStopping(): void {
     this.stopping = true
     this.update()
   }

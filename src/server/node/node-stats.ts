@@ -84,7 +84,7 @@ export class NodeStats {
    * The local replica whose timestamps are furthest ahead of cluster time, and by how much.
    * Undefined if none is ahead, or cluster time is unknown.
    */
-  logsAhead(): { readonly shard: ShardId; readonly aheadMicros: number } | undefined {
+  replicaFurthestAhead(): { readonly shard: ShardId; readonly aheadMicros: number } | undefined {
     const { store } = this.sources
     const { time } = this.sources.peers
     if (!time.known) return undefined

@@ -43,9 +43,9 @@ export class Node extends ComposedNode {
    * @param openRequests returns the number of client requests that have no response yet
    * @param onEvicted called once this node leads no shard that another node could lead
    */
-  async leave(
+  async drain(
     withinMs: number,
-    requests: () => number = () => 0,
+    openRequests: () => number = () => 0,
     onEvicted: () => void = () => undefined,
   ): Promise<void> {
     if (this.shutdown !== undefined) {
@@ -61,7 +61,7 @@ export class Node extends ComposedNode {
         clock,
         scheduler,
         evictLeaders: () => fitness.evictLeaders(),
-        inFlight: () => requests() + transactions.committing,
+        inFlight: () => openRequests() + transactions.committing,
         sessions: () => gateway.sessionCount,
         clusterStaysUp: () =>
           nodes.size === 0 || [...nodes].some((peer) => this.keepsRunning(peer)),
@@ -70,7 +70,7 @@ export class Node extends ComposedNode {
       },
       withinMs,
     )
-    fitness.stop()
+    fitness.markStopping()
     gateway.drain()
     await this.shutdown.drain()
   }
@@ -147,11 +147,11 @@ export class Node extends ComposedNode {
   }
 
   private everySecond(): void {
-    this.membership.tick()
-    this.peers.tick()
-    this.maintenance.tick()
-    this.store.tick()
-    this.requests.tick()
+    this.membership.everySecond()
+    this.peers.everySecond()
+    this.maintenance.everySecond()
+    this.store.everySecond()
+    this.requests.everySecond()
   }
 
   private async checkpoint(): Promise<void> {

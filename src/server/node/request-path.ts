@@ -59,7 +59,7 @@ export class RequestPath {
         router,
         access: this.access,
         transactions: this.transactions,
-        commitBacklog: store.commits,
+        commitBacklog: store.commitBacklog,
         clock: peers.clock,
         possibleLagMicros: () => time.possibleLagMicros(),
         timeKnown: () => time.known,
@@ -76,7 +76,7 @@ export class RequestPath {
   }
 
   /** Call once a second. */
-  tick(): void {
+  everySecond(): void {
     this.gateway.tick()
   }
 

@@ -37,7 +37,7 @@ export interface ClusterClockOptions {
    * How long after its start a node that reaches no other node waits before it uses its own clock,
    * in milliseconds; Infinity = it never does.
    */
-  readonly aloneAfterMs: () => number
+  readonly ownClockAfterMs: () => number
   /**
    * Called when cluster time becomes known or jumps, or the local clock becomes skewed or correct.
    */
@@ -284,7 +284,7 @@ export class ClusterClock implements Clock {
 
   /** Chooses a time for a node that has never seen a majority. */
   private guess(samples: readonly Reading[], peerTimes: readonly Reading[]): void {
-    const waitMs = Math.max(MAJORITY_WAIT_MS, samples.length > 1 ? 0 : this.options.aloneAfterMs())
+    const waitMs = Math.max(MAJORITY_WAIT_MS, samples.length > 1 ? 0 : this.options.ownClockAfterMs())
     if (peerTimes.length > 0) this.adopt(medianOf(peerTimes).base, 'adopted')
     else if (this.syncState === 'adopted') return
     else if (this.monotonicMs() - this.startedMs >= waitMs) {

@@ -73,7 +73,7 @@ export class Peers {
       others: () => this.known,
       maxOffsetMicros: () => cluster.limits.clockMaxAheadMicros,
       shiftMicros: () => cluster.view.settings.clockShiftMs * 1000,
-      aloneAfterMs: () => ownClockAfterMs(cluster.view, self, config.nodeDownAfter),
+      ownClockAfterMs: () => ownClockAfterMs(cluster.view, self, config.nodeDownAfter),
       changed: () => this.clockMonitor.changed(),
     })
     this.time = time
@@ -150,7 +150,7 @@ export class Peers {
   }
 
   /** Call once a second. */
-  tick(): void {
+  everySecond(): void {
     this.discovery.tick()
   }
 

@@ -24,9 +24,9 @@ export interface AuditLog {
  * @throws FatalError `bad-configuration` if the log is required and cannot be written
  */
 export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined {
-  const { auditFile: path, auditFileSize: bytesMax, auditFiles: kept, auditRequired } = config
+  const { auditFile: path, auditFileSize: bytesMax, auditFiles: filesMax, auditRequired } = config
   if (path === '') return undefined
-  const file = new AuditFile({ path, bytesMax, filesMax: kept })
+  const file = new AuditFile({ path, bytesMax, filesMax })
   let reason = ''
   let node = config.nodeId ?? 0
   const audit = new Audit({
@@ -40,8 +40,8 @@ export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined
     },
   })
   const started = { version: VERSION, settings: config }
-  const own = { subject: 'node', address: '' }
-  const isWritten = audit.write({ ...own, action: 'start', target: started, outcome: 'ok' })
+  const actor = { subject: 'node', address: '' }
+  const isWritten = audit.write({ ...actor, action: 'start', target: started, outcome: 'ok' })
   if (!isWritten && auditRequired) {
     throw new FatalError('bad-configuration', `cannot write the audit file ${path}: ${reason}`)
   }
@@ -49,7 +49,7 @@ export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined
     audit,
     setNodeId: (id) => (node = id),
     alarms: () =>
-      audit.fails ? [{ kind: 'audit', text: `its audit file cannot be written: ${reason}` }] : [],
+      audit.hasWriteFailure ? [{ kind: 'audit', text: `its audit file cannot be written: ${reason}` }] : [],
   }
 }
 

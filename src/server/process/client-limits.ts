@@ -15,7 +15,7 @@ import type { Reader } from '../../net/session/open-requests.ts'
 import type { SessionLimits } from '../../net/session/session-server.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import type { TransportSecurity } from './transport-security.ts'
-import type { Descriptors } from './descriptor-shortage.ts'
+import type { FileDescriptors } from './descriptor-shortage.ts'
 
 export interface ClientLimits {
   readonly serverOptions: ServerOptions
@@ -29,7 +29,7 @@ export function clientLimitsOf(
   config: NodeConfig,
   log: NetLog,
   { revocations, secure }: Pick<TransportSecurity, 'revocations' | 'secure'>,
-  { plan, shortage }: Descriptors,
+  { plan, shortage }: FileDescriptors,
 ): ClientLimits {
   // One request of the largest size must always fit.
   const bytesMax = Math.max(config.requestsMax, 2 * REQUEST_BYTES_MAX)

@@ -8,7 +8,7 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory } from 'node:vm'
 import type { Scheduler } from '../../base/clock.ts'
-import { QuietHeap } from './quiet-heap.ts'
+import { IdleHeapShrinker } from './quiet-heap.ts'
 
 /**
  * Approximate fraction of the node's memory that old-generation garbage may take before a
@@ -24,12 +24,12 @@ const CHECK_INTERVAL_MS = 5_000
  * Periodically adjusts the heap growth factor and shrinks an idle heap, until the process exits.
  */
 export function startHeapTuning(scheduler: Scheduler, memoryBytes: number): void {
-  const quiet = new QuietHeap({ bytes: heapBytes, collect: collectIncrementally })
+  const shrinker = new IdleHeapShrinker({ bytes: heapBytes, collect: collectIncrementally })
   let last = performance.eventLoopUtilization()
   updateHeapGrowth(memoryBytes)
   scheduler.every(CHECK_INTERVAL_MS, () => {
     updateHeapGrowth(memoryBytes)
-    void quiet.check(performance.eventLoopUtilization(last).utilization)
+    void shrinker.check(performance.eventLoopUtilization(last).utilization)
     last = performance.eventLoopUtilization()
   })
 }

@@ -6,7 +6,7 @@ import type { NodeLog, ProcessAlarm } from '../context/environment.ts'
 import type { OpenFilesPlan } from './open-files.ts'
 
 /** The file descriptors of this process. */
-export interface Descriptors {
+export interface FileDescriptors {
   readonly plan: OpenFilesPlan
   readonly shortage: DescriptorShortage
 }

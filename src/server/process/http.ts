@@ -5,7 +5,7 @@ import { FatalError } from '../../base/errors.ts'
 import { Metrics, type ProcessCounters } from '../../metrics/definitions.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import type { Node } from '../node/node.ts'
-import type { Descriptors } from './descriptor-shortage.ts'
+import type { FileDescriptors } from './descriptor-shortage.ts'
 import type { TransportSecurity } from './transport-security.ts'
 
 export interface HttpServer {
@@ -15,7 +15,7 @@ export interface HttpServer {
 /** What the endpoint needs from the process, in addition to the node. */
 export interface HttpSources {
   readonly security: Pick<TransportSecurity, 'validities'>
-  readonly descriptors: Descriptors
+  readonly descriptors: FileDescriptors
   readonly counters: () => ProcessCounters
 }
 
@@ -84,7 +84,7 @@ async function respond(
 }
 
 /** A new connection replaces the least recently used one, so idle ones cannot keep a probe out. */
-function limitConnections(server: Server, { plan, shortage }: Descriptors): void {
+function limitConnections(server: Server, { plan, shortage }: FileDescriptors): void {
   const sockets = new Set<Socket>()
   server.on('request', ({ socket }) => {
     if (sockets.delete(socket)) sockets.add(socket)

@@ -27,7 +27,7 @@ interface Batch {
   /** What remains to be written. */
   bytes: Buffer
   /** The number of dropped lines that this batch reports; 0 = it is a batch of ordinary lines. */
-  readonly reports: number
+  readonly reportedDrops: number
   /** Whether the output ends in the middle of this batch's first remaining line. */
   isMidLine: boolean
 }
@@ -49,9 +49,9 @@ export class LogSink {
   /** A write or a reopen is in flight. */
   private isBusy = false
   private isPumping = false
-  private retry: Timer | undefined
-  private stall: Timer | undefined
-  private reopened: ((error: Error | null) => void) | undefined
+  private retryTimer: Timer | undefined
+  private stallTimer: Timer | undefined
+  private onReopened: ((error: Error | null) => void) | undefined
   private waiters: (() => void)[] = []
 
   constructor(options: LogSinkOptions) {
@@ -77,9 +77,9 @@ export class LogSink {
   /** Opens the output again between two writes, if it is a file. */
   reopen(done: (error: Error | null) => void): void {
     if (this.options.output.reopen === undefined) return
-    this.reopened = done
-    this.retry?.cancel()
-    this.retry = undefined
+    this.onReopened = done
+    this.retryTimer?.cancel()
+    this.retryTimer = undefined
     this.pump()
   }
 
@@ -110,39 +110,39 @@ export class LogSink {
   private pump(): void {
     if (this.isPumping) return
     this.isPumping = true
-    while (!this.isBusy && this.retry === undefined && (!this.isIdle || this.reopened)) this.start()
+    while (!this.isBusy && this.retryTimer === undefined && (!this.isIdle || this.onReopened)) this.start()
     this.isPumping = false
-    if (this.isIdle) this.release()
+    if (this.isIdle) this.resolveWaiters()
   }
 
   private start(): void {
     const { output, scheduler } = this.options
-    const { reopened } = this
+    const { onReopened } = this
     this.isBusy = true
-    this.stall ??= scheduler.after(STALL_MS, () => this.checkStall())
-    if (reopened === undefined) {
+    this.stallTimer ??= scheduler.after(STALL_MS, () => this.checkStall())
+    if (onReopened === undefined) {
       const batch = (this.batch ??= this.nextBatch())
       output.write(batch.bytes, (result) => this.written(batch, result))
       return
     }
-    this.reopened = undefined
+    this.onReopened = undefined
     output.reopen!((error) => {
       this.isBusy = this.isHung = false
       this.stopStallTimer()
       // The rest of a line belongs to the previous file.
       if (error === null && this.batch?.isMidLine === true) this.dropBatch(this.batch, 0)
-      reopened(error)
+      onReopened(error)
       this.pump()
     })
   }
 
   private nextBatch(): Batch {
     const { output, droppedLine } = this.options
-    const reports = this.unreported
+    const reportedDrops = this.unreported
     // The queued lines are older than the dropped ones, so the report of the drops comes last.
     if (this.queue.length === 0) {
       this.unreported = 0
-      return { bytes: Buffer.from(droppedLine(reports)), reports, isMidLine: false }
+      return { bytes: Buffer.from(droppedLine(reportedDrops)), reportedDrops, isMidLine: false }
     }
     let size = 0
     const end = this.queue.findIndex(({ length }, at) => {
@@ -151,7 +151,7 @@ export class LogSink {
     })
     const bytes = Buffer.concat(this.queue.splice(0, end < 0 ? this.queue.length : end))
     this.queuedBytes -= bytes.length
-    return { bytes, reports: 0, isMidLine: false }
+    return { bytes, reportedDrops: 0, isMidLine: false }
   }
 
   private written(batch: Batch, result: WriteResult): void {
@@ -180,13 +180,13 @@ export class LogSink {
     this.queuedBytes = 0
     this.failure = error.message
     this.retryAfter(FAILED_RETRY_MS)
-    this.release()
+    this.resolveWaiters()
   }
 
   private dropBatch(batch: Batch, keptBytes: number): void {
     const lost = batch.bytes.subarray(keptBytes)
-    if (batch.reports === 0) this.drop(lost.filter((byte) => byte === NEWLINE).length)
-    else if (keptBytes === 0) this.unreported += batch.reports
+    if (batch.reportedDrops === 0) this.drop(lost.filter((byte) => byte === NEWLINE).length)
+    else if (keptBytes === 0) this.unreported += batch.reportedDrops
     batch.bytes = batch.bytes.subarray(0, keptBytes)
     if (keptBytes === 0) this.batch = undefined
   }
@@ -197,8 +197,8 @@ export class LogSink {
   }
 
   private retryAfter(delayMs: number): void {
-    this.retry = this.options.scheduler.after(delayMs, () => {
-      this.retry = undefined
+    this.retryTimer = this.options.scheduler.after(delayMs, () => {
+      this.retryTimer = undefined
       this.pump()
     })
   }
@@ -208,21 +208,21 @@ export class LogSink {
    * those.
    */
   private checkStall(): void {
-    const { stall } = this
+    const { stallTimer } = this
     this.options.scheduler.endOfTurn(() => {
-      if (this.stall !== stall) return
+      if (this.stallTimer !== stallTimer) return
       this.failure = STALLED
       this.isHung = this.isBusy
-      this.release()
+      this.resolveWaiters()
     })
   }
 
   private stopStallTimer(): void {
-    this.stall?.cancel()
-    this.stall = undefined
+    this.stallTimer?.cancel()
+    this.stallTimer = undefined
   }
 
-  private release(): void {
+  private resolveWaiters(): void {
     for (const resolve of this.waiters.splice(0)) resolve()
   }
 }

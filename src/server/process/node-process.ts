@@ -36,7 +36,7 @@ import { joinCluster } from '../membership/join.ts'
 import type { NodeEnvironment, NodeLog } from '../context/environment.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
-import { DescriptorShortage, type Descriptors } from './descriptor-shortage.ts'
+import { DescriptorShortage, type FileDescriptors } from './descriptor-shortage.ts'
 import { clientLimitsOf, type ClientLimits } from './client-limits.ts'
 import { startHttp, type HttpServer, type HttpSources } from './http.ts'
 import { acceptInvitation, needsInvitation } from './invitation.ts'
@@ -75,7 +75,7 @@ interface OpenResources {
   readonly directory: DataDirectory
   readonly security: TransportSecurity
   readonly auditLog: AuditLog | undefined
-  readonly descriptors: Descriptors
+  readonly descriptors: FileDescriptors
   readonly fileSystem: FileSystem
 }
 
@@ -92,7 +92,7 @@ export async function startNode(
   cancelled: AbortSignal,
 ): Promise<RunningNode> {
   const { log } = processLog
-  const descriptors = descriptorsOf(initialConfig, log)
+  const descriptors = fileDescriptorsOf(initialConfig, log)
   const fileSystem = descriptors.shortage.retrying(nodeFileSystem, systemScheduler)
   const auditLog = openAuditLog(initialConfig, log)
   // Invalid certificate files are detected before anything is written.
@@ -132,7 +132,7 @@ export async function startNode(
       log,
     })
     auditLog?.setNodeId(config.nodeId)
-    return await startWith(
+    return await createAndStartNode(
       { directory, security: opened, auditLog, descriptors, fileSystem },
       config,
       bootId,
@@ -146,7 +146,7 @@ export async function startNode(
 }
 
 /** @throws FatalError `bad-configuration` if the limit on open files is too low */
-function descriptorsOf(config: Config, log: NodeLog): Descriptors {
+function fileDescriptorsOf(config: Config, log: NodeLog): FileDescriptors {
   const plan = planOpenFiles(openFilesLimit(), config)
   if (plan.logMax < config.logMax) {
     const message =
@@ -215,7 +215,7 @@ export function openDirectory(
   })
 }
 
-async function startWith(
+async function createAndStartNode(
   { directory, security, auditLog, descriptors, fileSystem }: OpenResources,
   config: NodeConfig,
   bootId: string,
@@ -300,10 +300,10 @@ async function startWith(
     openFilesLimit: plan.limit,
     clientConnectionsMax: plan.clientConnections,
   })
-  const release = async (): Promise<void> => {
+  const shutDown = async (): Promise<void> => {
     readiness.cancel()
     health.setServing(false)
-    await node.leave(
+    await node.drain(
       config.stopGrace,
       () => load.count,
       // The server accepts no new connections or calls; calls in flight can finish.
@@ -325,8 +325,8 @@ async function startWith(
       return node.notReadyBecause
     },
     stop() {
-      if (stopped === undefined) stopped = release()
-      else void node.leave(0)
+      if (stopped === undefined) stopped = shutDown()
+      else void node.drain(0)
       return stopped
     },
   }

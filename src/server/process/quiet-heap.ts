@@ -15,14 +15,14 @@ export interface Heap {
 
 const MIB = 2 ** 20
 /** Event loop utilization below which the node counts as idle. */
-const BUSY_SHARE = 0.1
+const IDLE_UTILIZATION_MAX = 0.1
 /** Heap growth that triggers shrinking. It exceeds the young generation, whose size fluctuates. */
 const GROWTH_BYTES = 48 * MIB
 /** Bytes that a collection must free for another one to follow. */
 const GAIN_BYTES = 8 * MIB
 const COLLECTIONS_MIN = 2
 
-export class QuietHeap {
+export class IdleHeapShrinker {
   private readonly heap: Heap
   /** The smallest heap size since the last collection. */
   private minBytes: number
@@ -35,10 +35,10 @@ export class QuietHeap {
   }
 
   /** @param utilization the event loop utilization since the last call */
-  async check(busyShare: number): Promise<void> {
+  async check(utilization: number): Promise<void> {
     const bytes = this.heap.bytes()
     this.minBytes = Math.min(this.minBytes, bytes)
-    this.isIdle = busyShare < BUSY_SHARE
+    this.isIdle = utilization < IDLE_UTILIZATION_MAX
     if (this.isShrinking || bytes < this.minBytes + GROWTH_BYTES) return
     this.isShrinking = true
     await this.shrink()

@@ -12,7 +12,7 @@ import { ShardRead, type ReadHost, type WaitReason } from './shard-read.ts'
 /** How long a read waits for a lock before it is redirected to the leader, in milliseconds. */
 const LOCK_WAIT_MS = 500
 
-export class ClosedReads implements ReadHost {
+export class FollowerReads implements ReadHost {
   readonly replica: ReplicaContext
   readonly isLeader = false
   readonly isSplitInFlight = false

@@ -90,7 +90,7 @@ export class GcPoints {
 
   /** Advances the GC point of `keyspace` if it can now reach `minimum`. */
   private collect(replica: KvReplica, keyspace: KeyspaceId, minimum: number, now: number): void {
-    const point = this.pointOf(keyspace, now)
+    const point = this.maxGcPoint(keyspace, now)
     const next = replica.machine.gcPoint(keyspace) + this.stepOf(keyspace)
     if (minimum > point || next > point) return
     this.propose(replica, `${replica.shard}/${keyspace}`, { kind: 'collect', keyspace, point })
@@ -106,7 +106,7 @@ export class GcPoints {
   }
 
   /** The timestamp up to which history may be collected. */
-  private pointOf(keyspace: KeyspaceId, now: number): Timestamp {
+  private maxGcPoint(keyspace: KeyspaceId, now: number): Timestamp {
     const rules = this.options.settings().keyspaces.get(keyspace)
     if (rules === undefined) return timestamp(0)
     let point = Math.min(now, this.knownUpTo) - rules.retentionMicros

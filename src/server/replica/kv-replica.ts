@@ -34,7 +34,7 @@ import type { CommandCall, ReadCall } from '../calls/calls.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { Replica } from '../multiraft/replica.ts'
 import type { PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
-import { ClosedReads } from './closed-reads.ts'
+import { FollowerReads } from './closed-reads.ts'
 import { servingFailed, type ReplicaEnvironment } from './environment.ts'
 import { ShardLeader } from './shard-leader.ts'
 import { LoadMeter } from './load-meter.ts'
@@ -55,7 +55,7 @@ export const NOT_LEADER_RESPONSE: MembersResponse = {
   entries: 0,
   entriesTotal: 0,
 }
-const UNKNOWN: LeadershipState = { leader: NONE, term: 0, serving: false }
+const NO_LEADERSHIP: LeadershipState = { leader: NONE, term: 0, serving: false }
 
 export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   readonly shard: ShardId
@@ -67,7 +67,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   private leader: ShardLeader | undefined
   /** Counts the requests that this replica serves as leader. */
   readonly load: LoadMeter
-  private readonly closedReads: ClosedReads
+  private readonly followerReads: FollowerReads
   /** The nodes of replicas that have sent messages but are not, or not yet, in the descriptor. */
   private readonly nonMemberNodes = new LazyMap<ReplicaId, NodeId>()
   /**
@@ -89,7 +89,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
    * The leadership last reported to the node. The Raft core signals many changes that do not affect
    * it.
    */
-  private reported = UNKNOWN
+  private reportedLeadership = NO_LEADERSHIP
   private lastKnownLeader: (KnownLeader & { readonly replica: ReplicaId }) | undefined
   private closed = false
   private locksReleased = false
@@ -101,7 +101,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.shard = machine.descriptor.shard
     this.id = raft.id
     this.load = new LoadMeter(() => environment.conditions.settings)
-    this.closedReads = new ClosedReads(this)
+    this.followerReads = new FollowerReads(this)
   }
 
   get state(): ReplicatedState {
@@ -185,7 +185,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
       this.load.read(call.read)
       leader.read(call)
     } else if (!this.canServeAsFollower(call.read)) call.onReadOutcome(notLeader(this))
-    else if (call.rangeEpoch === this.descriptor.epoch.range) this.closedReads.submit(call)
+    else if (call.rangeEpoch === this.descriptor.epoch.range) this.followerReads.submit(call)
     else call.onReadOutcome(rangeChanged(this))
   }
 
@@ -207,11 +207,11 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   get closedUpTo(): Timestamp {
     if (this.closed || this.raft.isRetired) return timestamp(0)
     if (!this.serving) return this.machine.closedUpTo
-    return this.closable
+    return this.maxClosableTimestamp
   }
 
   /** The greatest timestamp that a leader may close, given its applied read-timestamp bound. */
-  private get closable(): Timestamp {
+  private get maxClosableTimestamp(): Timestamp {
     return timestamp(Math.min(this.environment.clock.peek(), this.machine.readBound))
   }
 
@@ -222,7 +222,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   get closedLagMicros(): number {
     const { closedUpTo } = this
     if (closedUpTo === 0) return 0
-    return Math.max(0, this.closable - closedUpTo)
+    return Math.max(0, this.maxClosableTimestamp - closedUpTo)
   }
 
   // ---- Replica: called by the Raft driver
@@ -250,10 +250,10 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   /** Emits `leader-changed` if the leader, the term or the serving state has changed. */
   private reportLeadership(): void {
-    const { serving, reported } = this
+    const { serving, reportedLeadership } = this
     const { leader, term } = this.raft
-    if (leader === reported.leader && term === reported.term && serving === reported.serving) return
-    this.reported = { leader, term, serving }
+    if (leader === reportedLeadership.leader && term === reportedLeadership.term && serving === reportedLeadership.serving) return
+    this.reportedLeadership = { leader, term, serving }
     this.environment.emit({ kind: 'leader-changed', shard: this.shard })
   }
 
@@ -265,11 +265,11 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     const { locksReleased } = this
     this.locksReleased = false
     this.leader?.applied(locksReleased)
-    if (locksReleased) this.closedReads.locksReleased()
+    if (locksReleased) this.followerReads.locksReleased()
   }
 
   tick(nowMs: number): void {
-    this.closedReads.tick(nowMs)
+    this.followerReads.tick(nowMs)
     this.leader?.tick(nowMs)
   }
 
@@ -283,7 +283,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
    */
   closeTimestamp(): Timestamp {
     if (!this.serving) return timestamp(0)
-    const closed = this.closable
+    const closed = this.maxClosableTimestamp
     this.environment.clock.merge(closed)
     this.machine.closeTimestamp(closed, this.raft.lastIndex)
     return closed
@@ -303,7 +303,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     const { leader } = this
     this.leader = undefined
     leader?.end()
-    this.closedReads.end()
+    this.followerReads.end()
     this.machine.close()
   }
 
@@ -328,7 +328,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     if (result.kind === 'needs') return this.pending(result.fetch)
     this.decodedBatches.delete(index)
     // A leader starts serving when the first entry of its term is applied.
-    if (leader !== undefined && !this.reported.serving) this.reportLeadership()
+    if (leader !== undefined && !this.reportedLeadership.serving) this.reportLeadership()
     if (batch !== undefined) this.advanceClock(batch)
     if (result.released.length > 0) this.locksReleased = true
     leader?.completeEntry(index, term, result.replies, result.released)
@@ -358,7 +358,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     )
     machine.applyMembership(entry.index, entry.term, descriptor, confState)
     // The leader's node may have become known only with this change.
-    this.reported = UNKNOWN
+    this.reportedLeadership = NO_LEADERSHIP
     this.reportLeadership()
     this.membersChanged()
   }

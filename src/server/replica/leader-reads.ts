@@ -145,7 +145,7 @@ export class LeaderReads implements ReadHost {
     for (const read of this.waits.readBound) this.raiseReadBoundFor(read)
   }
 
-  end(rejection: CallRejection): void {
+  rejectAll(rejection: CallRejection): void {
     for (const reads of this.rounds.values()) this.waits.round.push(...reads)
     this.rounds.clear()
     for (const read of REASONS.flatMap((reason) => this.take(reason))) read.respond(rejection)

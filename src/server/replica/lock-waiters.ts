@@ -103,7 +103,7 @@ export class LockWaiters {
   }
 
   /** Rejects all waiting commands. */
-  end(rejection: CallRejection): void {
+  rejectAll(rejection: CallRejection): void {
     for (const { command } of this.queues.drain()) command.onOutcome(rejection)
   }
 

@@ -23,7 +23,7 @@ import {
 } from '../../shard/descriptor.ts'
 import { changeProblem, logChange, type MembershipChange } from '../../shard/membership.ts'
 import { internalCall } from '../calls/calls.ts'
-import type { LeaderCore, ReplicaContext } from './replica-context.ts'
+import type { LeaderRaft, ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
 
 /**
@@ -35,13 +35,13 @@ const CAUGHT_UP_POLLS = 2
 /**
  * Maximum number of entries by which a transferee may lag. Requests are blocked until it has them.
  */
-const LAG_ENTRIES_MAX = 64
+const TRANSFEREE_LAG_MAX = 64
 
 type Swap = Extract<MembershipChange, { kind: 'swap' }>
 
 /** A Raft group whose membership can be changed: a key-value shard or the placement group. */
 export interface ReconfigurableGroup {
-  readonly raft: LeaderCore
+  readonly raft: LeaderRaft
   readonly descriptor: Descriptor
   readonly isBeingSplit: boolean
   nodeOf(replica: ReplicaId): NodeId | undefined
@@ -120,12 +120,12 @@ export class MemberChanges {
     }
     if (forBalance && this.isPinned)
       return pending('an administrator has placed the leader on this node')
-    const host = descriptor.replicas.find(({ replica }) => replica === id)
-    if (host?.role !== 'voter') return pending(`replica ${id} is not a voter, or is being removed`)
+    const target = descriptor.replicas.find(({ replica }) => replica === id)
+    if (target?.role !== 'voter') return pending(`replica ${id} is not a voter, or is being removed`)
     if (!this.mayLead(id))
-      return pending(`node ${host.node} is unresponsive or not eligible for leadership`)
+      return pending(`node ${target.node} is unresponsive or not eligible for leadership`)
     const progress = this.progressOf(id)
-    if (progress?.state !== 'replicate' || raft.lastIndex - progress.match > LAG_ENTRIES_MAX) {
+    if (progress?.state !== 'replicate' || raft.lastIndex - progress.match > TRANSFEREE_LAG_MAX) {
       return pending('the target replica has not caught up')
     }
     raft.transferLeader(id)
@@ -192,17 +192,17 @@ export class MemberChanges {
    */
   private isResponsive(id: ReplicaId): boolean {
     const { group } = this
-    const host = group.nodeOf(id)
+    const node = group.nodeOf(id)
     return (
       id === group.raft.id ||
       this.progressOf(id)?.recentlyActive === true ||
-      (host !== undefined && group.isLive(host))
+      (node !== undefined && group.isLive(node))
     )
   }
 
   private mayLead(id: ReplicaId): boolean {
-    const host = this.group.nodeOf(id)
-    return host !== undefined && this.group.mayLead(host)
+    const node = this.group.nodeOf(id)
+    return node !== undefined && this.group.mayLead(node)
   }
 
   private progressOf(id: ReplicaId): ProgressView | undefined {
@@ -225,8 +225,8 @@ export function reconfigurableShard(
       return proposals.isSplitInFlight
     },
     nodeOf: (id) => replica.nodeOf(id),
-    isLive: (host) => environment.conditions.isLive(host),
-    mayLead: (host) => environment.conditions.mayLead(host),
+    isLive: (node) => environment.conditions.isLive(node),
+    mayLead: (node) => environment.conditions.mayLead(node),
     wake: () => environment.wake(shard),
     finalize: ({ config, range }, onDone) => {
       proposals.submit(internalCall({ kind: 'settle', config }, range, onDone))

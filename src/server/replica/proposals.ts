@@ -18,7 +18,7 @@ import { encodeBatch } from '../../shard/entries/command-codec.ts'
 import { collectKeyspaces } from '../../shard/entries/named-keyspaces.ts'
 import { type Batch, type Command, type KeyspaceRules } from '../../shard/messages/command.ts'
 import { internalCall, rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
-import { withoutRules } from '../cluster/shard-settings.ts'
+import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
 import { diskRejection } from './disk-space.ts'
 import { ProjectedLocks } from './projected-locks.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
@@ -37,7 +37,7 @@ const BATCH_COMMANDS_MAX = 1024
  */
 const ENTRIES_IN_FLIGHT_MAX = 1
 
-const COMMITS_TOO_SLOWLY = rejected(
+const UNCOMMITTED_LIMIT_REACHED = rejected(
   'OVERLOADED',
   'the shard cannot commit fast enough; try again',
   {
@@ -370,7 +370,7 @@ export class Proposals {
       return
     }
     const outcome =
-      result === 'uncommitted-limit' ? COMMITS_TOO_SLOWLY : leadershipLost(this.replica)
+      result === 'uncommitted-limit' ? UNCOMMITTED_LIMIT_REACHED : leadershipLost(this.replica)
     for (const call of calls) this.dropQueued(call, outcome)
   }
 
@@ -382,7 +382,7 @@ export class Proposals {
     calls: readonly CommandCall[],
     keyspace: KeyspaceId,
   ): readonly CommandCall[] {
-    const outcome = withoutRules(this.replica.environment.conditions.settings, keyspace)
+    const outcome = unknownKeyspaceRejection(this.replica.environment.conditions.settings, keyspace)
     return calls.filter((call) => {
       const keyspaceIds = new Set<KeyspaceId>()
       collectKeyspaces(call.command, keyspaceIds)

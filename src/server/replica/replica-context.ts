@@ -10,7 +10,7 @@ import { rejected, type CallRejection } from '../calls/calls.ts'
 import type { ReplicaEnvironment } from './environment.ts'
 
 /** The subset of the Raft core that a leader uses. */
-export type LeaderCore = Pick<
+export type LeaderRaft = Pick<
   RawNode,
   | 'confState'
   | 'hasLease'
@@ -28,7 +28,7 @@ export type LeaderCore = Pick<
 
 export interface ReplicaContext {
   readonly shard: ShardId
-  readonly raft: LeaderCore
+  readonly raft: LeaderRaft
   /** The shard's replicated state machine. */
   readonly machine: ShardMachine
   /** The node-wide services that all replicas share. */

@@ -148,8 +148,8 @@ export class ShardLeader {
     if (!this.serving) return
     const rejection = rangeChanged(this.replica)
     this.proposals.rejectOpen(rejection)
-    this.lockWaiters.end(rejection)
-    this.split.end(rejection)
+    this.lockWaiters.rejectAll(rejection)
+    this.split.rejectAll(rejection)
     // Followers learn from the next entry that the split is committed.
     this.proposals.raiseReadBound(this.replica.environment.clock.peek())
   }
@@ -200,10 +200,10 @@ export class ShardLeader {
     const rejection = leadershipLost(this.replica)
     this.hasEnded = true
     this.proposals.end(rejection)
-    this.lockWaiters.end(rejection)
-    this.reads.end(rejection)
+    this.lockWaiters.rejectAll(rejection)
+    this.reads.rejectAll(rejection)
     this.watches.end(rejection)
-    this.split.end(rejection)
+    this.split.rejectAll(rejection)
   }
 
   /** Retries a command that has been waiting. */

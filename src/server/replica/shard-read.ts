@@ -30,7 +30,7 @@ import type { ReadElsewhere, ReadTooOld } from '../../shard/reads/reads.ts'
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
 import { rejected, snapshotTooOld, type ReadCall, type ReadOutcome } from '../calls/calls.ts'
 import { rowsBytes } from '../calls/row-bytes.ts'
-import { withoutRules } from '../cluster/shard-settings.ts'
+import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
 import { loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
@@ -43,7 +43,7 @@ type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 
 /** Maximum bytes that one multi-key read may load from the engine, to protect the node's memory. */
 const LOADED_BYTES_MAX = 2 * RESPONSE_BYTES_MAX
-const TOO_MUCH_TO_READ = `the values of these keys exceed ${LOADED_BYTES_MAX} bytes in total: request fewer keys at once`
+const LOAD_LIMIT_MESSAGE = `the values of these keys exceed ${LOADED_BYTES_MAX} bytes in total: request fewer keys at once`
 
 /** The reasons why the state machine cannot return a result. */
 type NoResult =
@@ -107,7 +107,7 @@ export class ShardRead {
     this.at = call.read.at
     this.untilMs = untilMs
     this.isStable = !host.isLeader
-    this.chooseTime()
+    this.chooseScanTimestamp()
   }
 
   /** Advances the read until it completes or has to wait. */
@@ -152,7 +152,7 @@ export class ShardRead {
    * could miss a commit that was acknowledged before the scan started.
    */
   unlocked(): void {
-    this.chooseTime()
+    this.chooseScanTimestamp()
     this.isStable = !this.host.isLeader
     this.step()
   }
@@ -171,7 +171,7 @@ export class ShardRead {
     this.respond(leadershipLost(this.host.replica))
   }
 
-  private chooseTime(): void {
+  private chooseScanTimestamp(): void {
     const { read } = this.call
     if (read.kind === 'scan' && read.at === 0) this.at = this.host.replica.environment.clock.now()
   }
@@ -359,7 +359,7 @@ export class ShardRead {
     loadRows(environment.engine, machine, fetch, bytesMax).then(
       (isLoaded) => {
         if (!isLoaded && this.host.canServe) {
-          this.respond(rejected('ANSWER_TOO_LARGE', TOO_MUCH_TO_READ))
+          this.respond(rejected('ANSWER_TOO_LARGE', LOAD_LIMIT_MESSAGE))
           return
         }
         this.fetched = fetch
@@ -378,7 +378,7 @@ export class ShardRead {
     const { machine, environment } = this.host.replica
     const { settings } = environment.conditions
     const rules = machine.wasDropped(keyspace) ? undefined : settings.keyspaces.get(keyspace)
-    if (rules === undefined) this.respond(withoutRules(settings, keyspace))
+    if (rules === undefined) this.respond(unknownKeyspaceRejection(settings, keyspace))
     return rules
   }
 }

@@ -31,7 +31,7 @@ export class ShardWatcher {
   /** Every change at or below this timestamp has been sent. */
   resolved: Timestamp
   /** Number of the last response; 0 = none yet. See calls/watch-protocol.ts. */
-  sent = 0
+  lastResponseNumber = 0
   /** The long poll that is waiting for a response. */
   call: ReadCall | undefined
   /** Monotonic time of the last request, in milliseconds. */

@@ -29,7 +29,7 @@ import {
   LONG_POLL_MS,
   progressIntervalMs,
 } from '../calls/watch-protocol.ts'
-import { withoutRules } from '../cluster/shard-settings.ts'
+import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
 import { readChanges } from './changes-page.ts'
 import { readFailed } from './environment.ts'
 import { rangeChanged, type ReplicaContext } from './replica-context.ts'
@@ -54,7 +54,7 @@ const RETRY_AFTER_MS = 1_000
  * A search that has found nothing for this long sends an empty response to show progress. In
  * milliseconds.
  */
-const SEARCH_MS = 2_000
+const SEARCH_PROGRESS_MS = 2_000
 /**
  * Maximum time for which a watched shard may apply no new write timestamp (its shard time), in
  * milliseconds.
@@ -107,21 +107,21 @@ export class ShardWatches {
       return
     }
     if (!settings.keyspaces.has(read.keyspace)) {
-      call.onReadOutcome(withoutRules(settings, read.keyspace))
+      call.onReadOutcome(unknownKeyspaceRejection(settings, read.keyspace))
       return
     }
     if (this.isSuperseded(read)) {
       call.onReadOutcome(rejected('DEADLINE', 'a later request of this watcher is already waiting'))
       return
     }
-    const watcher = this.find(read) ?? this.admit(call, read)
+    const watcher = this.findResumable(read) ?? this.createWatcher(call, read)
     if (watcher === undefined) return
     watcher.call?.onReadOutcome(rejected('DEADLINE', 'superseded by a new request of this watcher'))
     watcher.call = call
     watcher.requestedMs = monotonic.monotonicMs()
     if (!watcher.reading) watched.searches.release(watcher)
     // A new watcher receives its start timestamp immediately.
-    if (watcher.live && watcher.sent === 0) this.respond(watcher, [], read.maxBytes)
+    if (watcher.live && watcher.lastResponseNumber === 0) this.respond(watcher, [], read.maxBytes)
     else this.serve(watcher)
   }
 
@@ -155,7 +155,7 @@ export class ShardWatches {
       const due = watcher.live && resolved > watcher.resolved ? progressMs : LONG_POLL_MS
       // Up to a quarter earlier, so that watchers that started together do not all get responses at
       // once.
-      const jitter = 1 - (watcher.sent % 16) / 64
+      const jitter = 1 - (watcher.lastResponseNumber % 16) / 64
       if (nowMs - watcher.requestedMs >= due * jitter) this.respond(watcher, [], maxBytesOf(call))
     }
     this.advanceShardTime(nowMs)
@@ -193,19 +193,19 @@ export class ShardWatches {
    */
   private isSuperseded({ watcher: id, received }: ChangesRead): boolean {
     const watcher = this.watchers.get(id)
-    return watcher?.call !== undefined && received < watcher.sent
+    return watcher?.call !== undefined && received < watcher.lastResponseNumber
   }
 
-  private find({ watcher: id, at, received }: ChangesRead): ShardWatcher | undefined {
+  private findResumable({ watcher: id, at, received }: ChangesRead): ShardWatcher | undefined {
     const watcher = this.watchers.get(id)
     if (watcher === undefined) return undefined
-    if (watcher.sent === received && watcher.resolved === at) return watcher
+    if (watcher.lastResponseNumber === received && watcher.resolved === at) return watcher
     // A response was lost, so the watcher restarts and searches for its changes again.
     this.remove(watcher, rejected('DEADLINE', 'the watcher was restarted'))
     return undefined
   }
 
-  private admit(call: ReadCall, read: ChangesRead): ShardWatcher | undefined {
+  private createWatcher(call: ReadCall, read: ChangesRead): ShardWatcher | undefined {
     const { machine, environment } = this.replica
     const { watched } = environment
     const { range } = machine.descriptor
@@ -287,7 +287,7 @@ export class ShardWatches {
     const maxBytes = maxBytesOf(call)
     watcher.reading = true
     watched.searches.reserve(watcher, SEARCH_BYTES, Infinity)
-    const untilMs = monotonic.monotonicMs() + SEARCH_MS
+    const untilMs = monotonic.monotonicMs() + SEARCH_PROGRESS_MS
     for (;;) {
       const plan = machine.planChanges(watcher.filter, watcher.resolved, watcher.position)
       if (plan.kind === 'too-old') {
@@ -322,12 +322,12 @@ export class ShardWatches {
     for (const change of found) bytes += bytesOfChange(change)
     const changes = [...found, ...watcher.take(maxBytes - bytes, found.length === 0)]
     if (watcher.live) watcher.resolved = watcher.resolvable(machine.resolved)
-    watcher.sent = ++this.sent
+    watcher.lastResponseNumber = ++this.sent
     watcher.call = undefined
     const nowMs = environment.monotonic.monotonicMs()
     watcher.expiresMs = nowMs + (changes.length === 0 ? IDLE_EXPIRY_MS : EXPIRY_MS)
     environment.watched.searches.reserve(watcher, bytes, nowMs + ACKNOWLEDGE_MS)
-    const { filter, sent, resolved } = watcher
+    const { filter, lastResponseNumber, resolved } = watcher
     const { incarnation } = machine.descriptor
     call.onReadOutcome({
       kind: 'read',
@@ -337,7 +337,7 @@ export class ShardWatches {
           readRowOf(filter.keyspace, key, version, incarnation),
         ),
         readAt: resolved,
-        sent,
+        sent: lastResponseNumber,
         end: filter.range.end,
       },
     })

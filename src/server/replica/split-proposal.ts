@@ -23,7 +23,7 @@ import { shareAbove } from './split-share.ts'
 /** Maximum time for which new prepares are deferred, in milliseconds. */
 const DRAIN_TIMEOUT_MS = 1_000
 /** While a split is waiting, prepares older than this are recovered. In microseconds. */
-const LEFTOVER_MICROS = 200_000
+const OVERDUE_PREPARE_MICROS = 200_000
 const MILLION = 1_000_000
 
 type SplitCommand = Extract<Command, { kind: 'split' }>
@@ -100,15 +100,15 @@ export class SplitProposal {
     } else if (monotonic.monotonicMs() >= pending.untilMs) {
       this.abandon(`${machine.locks.size} transactions hold locks`)
     } else {
-      const before = (clock.peek() - LEFTOVER_MICROS) as Timestamp
+      const overdueBefore = (clock.peek() - OVERDUE_PREPARE_MICROS) as Timestamp
       for (const record of machine.preparedRecords()) {
-        if (record.prepareTimestamp < before) environment.emit({ kind: 'overdue', record })
+        if (record.prepareTimestamp < overdueBefore) environment.emit({ kind: 'overdue', record })
       }
     }
   }
 
   /** Rejects the split and the deferred prepares. */
-  end(rejection: CallRejection): void {
+  rejectAll(rejection: CallRejection): void {
     const { pending, deferred } = this
     this.pending = undefined
     this.deferred = []
@@ -137,9 +137,9 @@ export class SplitProposal {
     const { segment, descriptor } = machine
     const extent = { segment, range: descriptor.range }
     const shares: KeyspaceShare[] = []
-    for (const use of machine.usage()) {
-      const share = await shareAbove(environment.engine, extent, use, pending.command.token)
-      shares.push({ keyspace: use.keyspace, millionths: Math.round(share * MILLION) })
+    for (const usage of machine.usage()) {
+      const share = await shareAbove(environment.engine, extent, usage, pending.command.token)
+      shares.push({ keyspace: usage.keyspace, millionths: Math.round(share * MILLION) })
     }
     pending.shares = shares
     this.tryPropose()

@@ -57,13 +57,13 @@ export function fractionAbove({ start, end }: TokenRange, token: number): number
 export async function shareAbove(
   engine: SizeReader,
   extent: ShardExtent,
-  use: KeyspaceUse,
+  usage: KeyspaceUse,
   token: number,
 ): Promise<number> {
-  if (hasLargeValues(use)) return fractionAbove(await spanOf(engine, extent, use), token)
+  if (hasLargeValues(usage)) return fractionAbove(await spanOf(engine, extent, usage), token)
   const { segment, range } = extent
   const sizeOf = (start: number, end: number): Promise<number> => {
-    const { gte, lt } = keyspaceBounds('heads', segment, use.keyspace, { start, end })
+    const { gte, lt } = keyspaceBounds('heads', segment, usage.keyspace, { start, end })
     return engine.approximateSize(gte, lt)
   }
   const [below, above] = await Promise.all([sizeOf(range.start, token), sizeOf(token, range.end)])

@@ -76,11 +76,11 @@ export class TransactionSweeper {
 
   private findUnforgotten(): void {
     const { machine, environment } = this.replica
-    const late = timestamp(Math.max(0, environment.clock.peek() - UNFORGOTTEN_MICROS))
-    for (const commit of machine.unforgottenBefore(late, UNFORGOTTEN_MAX)) {
+    const expiredBefore = timestamp(Math.max(0, environment.clock.peek() - UNFORGOTTEN_MICROS))
+    for (const commit of machine.unforgottenBefore(expiredBefore, UNFORGOTTEN_MAX)) {
       const [first] = commit.outcome.participants
       const isFirst = first !== undefined && rangeContains(machine.descriptor.range, first.token)
-      if (isFirst || commit.id.expiry < late - UNFORGOTTEN_MICROS) {
+      if (isFirst || commit.id.expiry < expiredBefore - UNFORGOTTEN_MICROS) {
         environment.emit({ kind: 'unforgotten', commit })
       }
     }

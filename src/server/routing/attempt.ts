@@ -81,7 +81,7 @@ export interface Routing {
 }
 
 /** Implements both call interfaces, so that a request allocates no closures. */
-export class Attempt implements CommandCall, ReadCall, WaitingRequest {
+export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   readonly deadlineMs: number
   rangeEpoch = 0
   private readonly routing: Routing
@@ -99,7 +99,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   /** Nodes that were tried in this round and are not the leader. */
   private triedNodes: NodeId[] = NO_NODES
   /** Round-robin counter over the replicas, used when no leader is known. */
-  private probes = 0
+  private nextReplica = 0
   private rounds = 0
   /** The backoff timer, or the timeout for a node that is only guessed to be the leader. */
   private timer: Timer | undefined = undefined
@@ -202,7 +202,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     const { shards } = cluster.view
     const count = shards.replicaCountAt(slot)
     for (let tries = 0; tries < count; tries++) {
-      const node = shards.nodeAt(slot, this.probes++ % count)
+      const node = shards.nodeAt(slot, this.nextReplica++ % count)
       if (node !== leader && this.canTry(node)) return node
     }
     return canTryLeader ? leader : undefined

@@ -53,7 +53,7 @@ export class ForwardHandler {
   }
 
   /** Calls `respond` exactly once, synchronously or later. */
-  handle(request: ForwardRequest, respond: (handle: ForwardResponse) => void): void {
+  handle(request: ForwardRequest, respond: (response: ForwardResponse) => void): void {
     const { clock, shards } = this.options
     if (request.relay && this.relay(request, respond)) return
     const { shard, timeoutMs } = request
@@ -79,7 +79,7 @@ export class ForwardHandler {
    * Relays the request to a leader that the sender cannot reach. Returns false if the leader is
    * local, unknown, or unreachable from here too.
    */
-  private relay(request: ForwardRequest, respond: (handle: ForwardResponse) => void): boolean {
+  private relay(request: ForwardRequest, respond: (response: ForwardResponse) => void): boolean {
     const { leaderOf, self, isReachable, transport } = this.options
     const leader = leaderOf(request.shard)?.node
     if (leader === undefined || leader === self || !isReachable(leader)) return false

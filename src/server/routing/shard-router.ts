@@ -13,7 +13,7 @@
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { scopedScheduler } from '../../base/request-scope.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
-import { Attempt, type Routing, type RoutingOptions } from './attempt.ts'
+import { RetryLoop, type Routing, type RoutingOptions } from './attempt.ts'
 import type { RoutedRequest } from './routed-request.ts'
 import { WaitingRequests } from './waiting-requests.ts'
 
@@ -39,7 +39,7 @@ export class ShardRouter implements Routing {
   }
 
   send(request: RoutedRequest): void {
-    new Attempt(this, request).dispatch()
+    new RetryLoop(this, request).dispatch()
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 
-export class ByteRate {
+export class ByteRateLimiter {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private readonly bytesPerSecond: number

@@ -13,7 +13,7 @@ import type { Message, Snapshot } from '../../raft/index.ts'
 import type { Replica } from '../multiraft/replica.ts'
 
 /** Interval between checks whether an incoming snapshot is still useful, in milliseconds. */
-export const CHECK_MS = 100
+export const CHECK_INTERVAL_MS = 100
 
 export interface Offer {
   readonly from: NodeId
@@ -56,8 +56,8 @@ export class IncomingSnapshot {
    * The offer to handle next. The response to a received snapshot also covers the offers that the
    * same leader made before it was installed.
    */
-  nextOffer(arrived: Snapshot | undefined): Offer | undefined {
-    const isCovered = arrived !== undefined && this.appliedWhenQueued < arrived.index
+  nextOffer(received: Snapshot | undefined): Offer | undefined {
+    const isCovered = received !== undefined && this.appliedWhenQueued < received.index
     return isCovered && !this.isSuperseded ? undefined : this.queued
   }
 
@@ -75,7 +75,7 @@ export class IncomingSnapshot {
       let timer: Timer | undefined
       const check = (): void => {
         const reason = this.reasonToAbandon()
-        if (reason === undefined) timer = this.options.scheduler.after(CHECK_MS, check)
+        if (reason === undefined) timer = this.options.scheduler.after(CHECK_INTERVAL_MS, check)
         else reject(new Error(reason))
       }
       check()

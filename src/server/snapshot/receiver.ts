@@ -35,7 +35,7 @@ import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
 import type { Replica } from '../multiraft/replica.ts'
-import { CHECK_MS, IncomingSnapshot, type IncomingOptions, type Offer } from './incoming.ts'
+import { CHECK_INTERVAL_MS, IncomingSnapshot, type IncomingOptions, type Offer } from './incoming.ts'
 import { discardSegment } from './segment-garbage.ts'
 
 /** The placement group stores no rows in a segment. */
@@ -112,7 +112,7 @@ export class SnapshotReceiver {
    * Call at startup. Completes an installation whose mark is in the log but whose `meta` row was
    * not written before the crash.
    */
-  async redo(log: ShardLog): Promise<void> {
+  async completeInterruptedInstall(log: ShardLog): Promise<void> {
     const { engine } = this.options
     const { shard } = log
     const mark = log.snapshotMark()
@@ -147,7 +147,7 @@ export class SnapshotReceiver {
    * @param keepGarbageLists keep the old MVCC garbage lists, because a shard split off from this
    *   one may still have to copy its entries
    */
-  async activate(shard: ShardId, keepLists: boolean): Promise<Buffer> {
+  async activate(shard: ShardId, keepGarbageLists: boolean): Promise<Buffer> {
     const { engine } = this.options
     const meta = await engine.get(stagedMetaKey(shard))
     assert(meta !== undefined, () => `the staged meta row of shard ${shard} is missing`)
@@ -155,7 +155,7 @@ export class SnapshotReceiver {
     const batch = new WriteBatch().put(metaKey(shard), meta).delete(stagedMetaKey(shard))
     if (old !== undefined && shard !== PLACEMENT_SHARD) {
       for (const { gte, lt } of replicaRanges(decodeMeta(old))) {
-        if (!keepLists || gte[0] !== TABLE.garbage) batch.deleteRange(gte, lt)
+        if (!keepGarbageLists || gte[0] !== TABLE.garbage) batch.deleteRange(gte, lt)
       }
     }
     await engine.write(batch)
@@ -178,7 +178,7 @@ export class SnapshotReceiver {
       snapshot =
         shard === PLACEMENT_SHARD ? await this.stageInline(incoming) : await this.fetch(incoming)
       this.options.step(shard, { ...message, snapshot })
-      await this.untilDecided(incoming, snapshot)
+      await this.waitForInstall(incoming, snapshot)
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error)
       this.options.log('failed to receive a snapshot', { shard, from, reason })
@@ -189,18 +189,18 @@ export class SnapshotReceiver {
   }
 
   /** Waits until the staged snapshot is installed, or deletes its rows if it never will be. */
-  private async untilDecided(incoming: IncomingSnapshot, snapshot: Snapshot): Promise<void> {
+  private async waitForInstall(incoming: IncomingSnapshot, snapshot: Snapshot): Promise<void> {
     const { clock, scheduler } = this.options
     const { shard, raft } = incoming.offer.replica
     const staged = this.staged.get(shard)!
-    const giveUpMs = clock.monotonicMs() + STAGED_MAX_MS
-    while (clock.monotonicMs() < giveUpMs) {
+    const deadlineMs = clock.monotonicMs() + STAGED_MAX_MS
+    while (clock.monotonicMs() < deadlineMs) {
       // If the Raft core has just restored it, `segmentOf` is called at the end of this turn.
       const isLastChance = incoming.cannotRestore(snapshot)
       await new Promise<void>((resolve) => scheduler.afterTurn(resolve))
       if (isLastChance && !staged.accepted) return this.discardStaged(shard)
       if (staged.accepted && raft.applied >= snapshot.index) return
-      await this.sleep(CHECK_MS)
+      await this.sleep(CHECK_INTERVAL_MS)
     }
   }
 
@@ -232,7 +232,7 @@ export class SnapshotReceiver {
   }
 
   /** Writes the streamed rows to the segment, and returns the number of bytes received. */
-  private async writeRows(incoming: IncomingSnapshot, source: SnapshotSource, fresh: Segment) {
+  private async writeRows(incoming: IncomingSnapshot, source: SnapshotSource, targetSegment: Segment) {
     const { from, replica } = incoming.offer
     const { shard } = replica
     const { index, firstChunk } = source.header
@@ -241,15 +241,15 @@ export class SnapshotReceiver {
     try {
       for await (const chunk of incoming.read(source.chunks)) {
         const batch = new WriteBatch()
-        for (const { key, value } of decodeChunk(Buffer.from(chunk), fresh)) batch.put(key, value)
+        for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment)) batch.put(key, value)
         await this.options.engine.write(batch)
         bytes += chunk.length
         chunks++
       }
     } catch (error) {
       if (chunks === 0 || error instanceof MalformedBytes) {
-        await discardSegment(this.options.engine, fresh)
-      } else this.keepPartial(shard, { from, index, segment: fresh, chunks })
+        await discardSegment(this.options.engine, targetSegment)
+      } else this.keepPartial(shard, { from, index, segment: targetSegment, chunks })
       throw error
     }
     return bytes
@@ -291,13 +291,13 @@ export class SnapshotReceiver {
    */
   private async fetch(incoming: IncomingSnapshot): Promise<Snapshot> {
     const { clock, random } = this.options
-    const giveUpMs = clock.monotonicMs() + BUSY_RETRY_MAX_MS
+    const deadlineMs = clock.monotonicMs() + BUSY_RETRY_MAX_MS
     for (;;) {
       try {
         return await this.receive(incoming)
       } catch (error) {
         const hintMs = error instanceof RingKvError ? retryAfterMsOf(error) : 0
-        if (hintMs === 0 || clock.monotonicMs() + hintMs > giveUpMs) throw error
+        if (hintMs === 0 || clock.monotonicMs() + hintMs > deadlineMs) throw error
         const pauseMs = hintMs * (0.75 + 0.5 * random.float())
         await incoming.unlessAbandoned(this.sleep(pauseMs))
       }
@@ -318,11 +318,11 @@ export class SnapshotReceiver {
     try {
       const source = await incoming.unlessAbandoned(opening)
       const { index, term, confState, meta, firstChunk } = source.header
-      const fresh = await this.segmentFor(shard, source)
-      const bytes = await this.writeRows(incoming, source, fresh)
-      await engine.write(new WriteBatch().put(stagedMetaKey(shard), metaUnder(meta, fresh)))
+      const targetSegment = await this.segmentFor(shard, source)
+      const bytes = await this.writeRows(incoming, source, targetSegment)
+      await engine.write(new WriteBatch().put(stagedMetaKey(shard), metaUnder(meta, targetSegment)))
       await engine.flush()
-      this.staged.set(shard, { segment: fresh, index, accepted: false })
+      this.staged.set(shard, { segment: targetSegment, index, accepted: false })
       log('received a snapshot', { shard, from, index, bytes, firstChunk })
       return { index, term, confState, data: new Uint8Array() }
     } catch (error) {

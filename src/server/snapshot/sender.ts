@@ -18,7 +18,7 @@ import type { SnapshotRequest, SnapshotSource } from '../../net/peer/transport.t
 import type { Snapshot } from '../../raft/index.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { isVoting } from '../../shard/descriptor.ts'
-import { ByteRate } from './byte-rate.ts'
+import { ByteRateLimiter } from './byte-rate.ts'
 import { SnapshotThrottle } from './snapshot-throttle.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
@@ -34,7 +34,7 @@ const START_TIMEOUT_MS = 10_000
  * A transfer fails when no chunk is requested for this long, in milliseconds. Receivers time out
  * sooner.
  */
-const STALL_MS = 60_000
+const STALL_TIMEOUT_MS = 60_000
 /**
  * How long an interrupted transfer is retained, in milliseconds. Its engine snapshot holds back
  * compaction meanwhile.
@@ -94,12 +94,12 @@ export class SnapshotSender {
    * replaced.
    */
   private readonly sending = new Set<Offer>()
-  private readonly rate: ByteRate
+  private readonly rate: ByteRateLimiter
   private readonly throttle = new SnapshotThrottle()
 
   constructor(options: SnapshotSenderOptions) {
     this.options = options
-    this.rate = new ByteRate(options.clock, options.scheduler, options.bytesPerSecond)
+    this.rate = new ByteRateLimiter(options.clock, options.scheduler, options.bytesPerSecond)
   }
 
   /**
@@ -135,7 +135,7 @@ export class SnapshotSender {
       const message = `shard ${shard} was just created by a split and is still copying its garbage lists`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
-    this.endDeposed()
+    this.abortDeposedTransfers()
     if (this.sending.size >= this.options.concurrentMax) {
       const message = `${this.sending.size} snapshots are already being sent`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
@@ -150,7 +150,7 @@ export class SnapshotSender {
         throw new RingKvError('NOT_LEADER', `the snapshot offer for shard ${shard} has expired`)
       }
       offer.transfer = transfer
-      return transfer.from(
+      return transfer.streamFrom(
         resumed === undefined ? 0 : resume!.chunks,
         async (bytes) => {
           offer.started = true
@@ -177,15 +177,15 @@ export class SnapshotSender {
     for (const offer of this.offers.values()) {
       if (!offer.fetching && now - offer.sinceMs > START_TIMEOUT_MS) this.report(offer, false)
     }
-    this.endDeposed()
+    this.abortDeposedTransfers()
     for (const offer of this.sending) {
-      const timeoutMs = offer.started ? STALL_MS : START_TIMEOUT_MS
-      if (this.isLost(offer) || now - offer.sinceMs > timeoutMs) void this.finish(offer, false)
+      const timeoutMs = offer.started ? STALL_TIMEOUT_MS : START_TIMEOUT_MS
+      if (this.isFollowerDown(offer) || now - offer.sinceMs > timeoutMs) void this.finish(offer, false)
     }
-    for (const [key, { sinceMs }] of this.retained) if (now - sinceMs > RETAIN_MS) this.drop(key)
+    for (const [key, { sinceMs }] of this.retained) if (now - sinceMs > RETAIN_MS) this.dropRetained(key)
   }
 
-  private endDeposed(): void {
+  private abortDeposedTransfers(): void {
     for (const offer of this.sending) if (this.isDeposed(offer)) void this.finish(offer, false)
   }
 
@@ -196,7 +196,7 @@ export class SnapshotSender {
   }
 
   /** Whether the follower's node is not live. It can resume the transfer when it returns. */
-  private isLost({ shard, to }: Offer): boolean {
+  private isFollowerDown({ shard, to }: Offer): boolean {
     const node = this.options.replica(shard)?.nodeOf(to)
     return node === undefined || !this.options.peers.isLive(node)
   }
@@ -232,11 +232,11 @@ export class SnapshotSender {
       transfer.canResumeAt(resume.chunks) &&
       transfer.index + 1 >= this.options.firstIndexOf(shard)
     if (canResume) this.retained.delete(key)
-    else this.drop(key)
+    else this.dropRetained(key)
     return canResume ? transfer : undefined
   }
 
-  private drop(key: string): void {
+  private dropRetained(key: string): void {
     void this.retained.get(key)?.transfer.close()
     this.retained.delete(key)
   }
@@ -253,7 +253,7 @@ export class SnapshotSender {
       return
     }
     const key = offerKey(offer.shard, offer.to)
-    this.drop(key)
+    this.dropRetained(key)
     this.retained.set(key, { transfer, sinceMs: this.options.clock.monotonicMs() })
   }
 

@@ -57,7 +57,7 @@ export class SnapshotTransfer {
    * Streams all chunks starting at `first`. `pace` is awaited before each chunk is sent, and
    * `ended` is called once.
    */
-  from(
+  streamFrom(
     first: number,
     pace: (bytes: number) => Promise<void>,
     ended: (complete: boolean) => Promise<void>,

@@ -40,7 +40,7 @@ export class DescriptorReporter {
   split(halves: readonly Descriptor[], urgent: boolean): void {
     for (const half of halves) this.compareIfMember(half)
     if (halves.some(({ shard }) => this.pending.has(shard))) this.localSplits.push(halves)
-    this.options.cluster.learn(halves)
+    this.options.cluster.applyLocalDescriptors(halves)
     if (urgent) this.report()
   }
 
@@ -49,7 +49,7 @@ export class DescriptorReporter {
    */
   membersChanged(descriptor: Descriptor, urgent: boolean): void {
     this.compareIfMember(descriptor)
-    this.options.cluster.learn([descriptor])
+    this.options.cluster.applyLocalDescriptors([descriptor])
     if (urgent) this.report()
   }
 
@@ -81,7 +81,7 @@ export class DescriptorReporter {
     this.localSplits = this.localSplits.filter((halves) =>
       halves.some(({ shard }) => this.pending.has(shard)),
     )
-    for (const halves of this.localSplits) cluster.learn(halves)
+    for (const halves of this.localSplits) cluster.applyLocalDescriptors(halves)
     this.report()
   }
 

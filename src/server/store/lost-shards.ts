@@ -73,7 +73,7 @@ export class LostShards {
     }
     const replacement = cluster.view.shards.byShard(lost.heir)
     if (lost.node === self && lost.replica === replica.id) {
-      if (!lost.isReplaced) this.finish(replica)
+      if (!lost.isReplaced) this.applyLogAndReport(replica)
       else if (replacement !== undefined && createReplacement(replica, replacement, lost.at))
         this.replacing.add(replica)
     } else if (lost.isReplaced && (replacement === undefined || replacement.epoch.config > 1))
@@ -81,7 +81,7 @@ export class LostShards {
   }
 
   /** Makes the replica apply its whole log, and then reports that to placement. */
-  private finish(replica: KvReplica): void {
+  private applyLogAndReport(replica: KvReplica): void {
     const { clock, touch, propose } = this.options
     const { raft, shard, machine } = replica
     if (replica.appliedIndex < raft.lastIndex) {

@@ -32,14 +32,14 @@ export interface MapReconcilerOptions {
 }
 
 export class MapReconciler {
-  readonly descriptorReports: DescriptorReporter
+  readonly descriptorReporter: DescriptorReporter
   private readonly replicaGc: ReplicaGc
   private readonly lostShards: LostShards
 
   constructor({ self, cluster }: NodeContext, options: MapReconcilerOptions) {
     const { store, driver, clock, propose } = options
     const replicas = (): Iterable<KvReplica> => store.replicas()
-    this.descriptorReports = new DescriptorReporter({ self, cluster, propose, replicas })
+    this.descriptorReporter = new DescriptorReporter({ self, cluster, propose, replicas })
     this.replicaGc = new ReplicaGc({
       self,
       cluster,
@@ -57,14 +57,14 @@ export class MapReconciler {
   }
 
   mapChanged(delta: MapDelta): void {
-    this.descriptorReports.mapChanged(delta)
+    this.descriptorReporter.mapChanged(delta)
     this.replicaGc.mapChanged(delta)
     this.lostShards.mapChanged(delta)
   }
 
   /** Retries what could not be done at once. Call once a second. */
   tick(): void {
-    this.descriptorReports.tick()
+    this.descriptorReporter.tick()
     this.replicaGc.tick()
     this.lostShards.tick()
   }

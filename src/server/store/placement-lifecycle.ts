@@ -234,7 +234,7 @@ export class PlacementLifecycle {
   }
 
   /** @param existed whether the replica may have voted in an earlier process run */
-  private start(row: PlacementRow | undefined, existed: boolean): PlacementReplica {
+  private start(row: PlacementRow | undefined, mayHaveVoted: boolean): PlacementReplica {
     const { raftLog, driver } = this.options
     const log = raftLog.shard(PLACEMENT_SHARD)
     const machine =
@@ -247,7 +247,7 @@ export class PlacementLifecycle {
     log.setConfState(isEmpty ? NO_MEMBERS : confStateOf(group))
     checkShardLog(raftLog, PLACEMENT_SHARD, applied)
     const core = newRaftCore(this.options, {
-      ...{ id: log.replica, log, existed },
+      ...{ id: log.replica, log, mayHaveVoted },
       applied: applied.index,
     })
     const replica = this.newReplica(core, machine, applied)

@@ -135,11 +135,11 @@ async function storedMachine(
   const [stored, staged] = rows.map((row) =>
     row === undefined ? undefined : decodePlacementRow(row),
   )
-  const isNewer =
+  const isStagedNewer =
     staged !== undefined &&
     staged.appliedIndex === log?.snapshotMark()?.index &&
     staged.appliedIndex > (stored?.appliedIndex ?? 0)
-  const row = isNewer ? staged : stored
+  const row = isStagedNewer ? staged : stored
   if (row !== undefined) return PlacementMachine.fromSnapshot(row.snapshot)
   // An initial member that has never made a checkpoint still has its whole log.
   return log !== undefined && log.firstIndex() > 1 ? new PlacementMachine() : undefined

@@ -15,18 +15,18 @@ export interface RaftCoreOptions {
   readonly trace: TraceSink
 }
 
-export interface CoreParts {
+export interface RaftCoreState {
   readonly id: ReplicaId
   readonly log: LogStorage
   /** Index of the last entry that its state machine has applied. */
   readonly applied: number
   /** Whether the replica may have voted in an earlier process run. */
-  readonly existed: boolean
+  readonly mayHaveVoted: boolean
 }
 
 export function newRaftCore(
   { config, random, trace }: RaftCoreOptions,
-  { id, log, applied, existed }: CoreParts,
+  { id, log, applied, mayHaveVoted }: RaftCoreState,
 ): RawNode {
   return new RawNode(
     {
@@ -51,7 +51,7 @@ export function newRaftCore(
       applied,
       electionTimeoutMs: config.raftElection,
       leaseMarginMs: config.raftTick + config.raftLeaseDrift,
-      voteAfterStartWait: existed,
+      voteAfterStartWait: mayHaveVoted,
       random: random.fork(),
       trace,
     },

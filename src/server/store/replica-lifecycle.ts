@@ -97,7 +97,7 @@ export class ReplicaLifecycle {
   /** Replicas that are being created, with the token range that each will own. */
   private readonly creating = new Map<ShardId, TokenRange>()
   /** Replicas that were found to have a log but no state. */
-  private readonly stateless = new Map<ShardId, ReplicaId>()
+  private readonly lostState = new Map<ShardId, ReplicaId>()
   private nextSegment = 1
   private closed = false
 
@@ -136,14 +136,14 @@ export class ReplicaLifecycle {
     const { engine } = this.options
     const stored = metas.map((meta) => {
       const { segment: segmentId, descriptor } = decodeMeta(meta)
-      return { own: segmentId, descriptor, meta }
+      return { segmentId, descriptor, meta }
     })
-    const live = new Set(stored.map(({ own: segmentId }) => segmentId))
+    const live = new Set(stored.map(({ segmentId }) => segmentId))
     this.nextSegment = Math.max(...live, await sweepSegments(engine, live)) + 1
     // Sorted in key order, so that each table is read in one sequential scan.
-    stored.sort((a, b) => a.own - b.own || a.descriptor.shard - b.descriptor.shard)
+    stored.sort((a, b) => a.segmentId - b.segmentId || a.descriptor.shard - b.descriptor.shard)
     const tables = ShardMachine.loadTables().map((bounds) => new TableReader(engine, bounds))
-    for (const { own: segmentId, descriptor, meta } of stored) {
+    for (const { segmentId, descriptor, meta } of stored) {
       await this.restoreShard(descriptor, segmentId, meta, tables)
     }
     for (const { machine } of this.replicas.replicas()) this.retainLists(machine)
@@ -377,8 +377,8 @@ export class ReplicaLifecycle {
     const known = raftLog.findShard(shard)
     // A log of an earlier replica does not count: that one has been removed from the shard.
     if (known?.replica !== replica || known.firstIndex() === 1) return false
-    if (this.stateless.get(shard) !== replica) {
-      this.stateless.set(shard, replica)
+    if (this.lostState.get(shard) !== replica) {
+      this.lostState.set(shard, replica)
       log('a replica has a log but no state; placement will replace it', { shard, replica })
     }
     return true
@@ -390,7 +390,7 @@ export class ReplicaLifecycle {
    */
   alarms(): ReplicaAlarm[] {
     const { cluster, self } = this.options
-    return [...this.stateless]
+    return [...this.lostState]
       .filter(([shard, replica]) => {
         const descriptor = cluster.view.shards.byShard(shard)
         return descriptor !== undefined && replicaOn(descriptor, self)?.replica === replica
@@ -503,7 +503,7 @@ export class ReplicaLifecycle {
     const log = raftLog.shard(shard)
     checkShardLog(raftLog, shard, { index: applied, term })
     log.setConfState(machine.confState)
-    const core = newRaftCore(this.options, { id, log, applied, existed })
+    const core = newRaftCore(this.options, { id, log, applied, mayHaveVoted: existed })
     const replica = this.newReplica(core, machine)
     driver.add(replica)
     for (const message of this.earlyMessages.take(shard, id)) driver.step(shard, message)

@@ -48,13 +48,13 @@ export interface StoreDependencies {
   readonly driver: RaftDriver
   readonly conditions: NodeConditions
   /** Called with the events of all local replicas. */
-  readonly notify: (event: ReplicaEvent) => void
+  readonly emit: (event: ReplicaEvent) => void
   /** Proposes a command to the placement group; rejects if the group is unreachable. */
   readonly propose: (command: PlacementCommand) => Promise<unknown>
 }
 
 export class Store extends Replicas implements ReplicaOwner {
-  readonly commits = new CommitBacklog()
+  readonly commitBacklog = new CommitBacklog()
   readonly snapshots: SnapshotSender
   readonly reconciler: MapReconciler
   private readonly options: ReplicaLifecycleOptions & PlacementLifecycleOptions
@@ -72,7 +72,7 @@ export class Store extends Replicas implements ReplicaOwner {
     const { self, config, cluster, engine, transport, eventLoopLag } = context
     const { identity, clock: monotonic, scheduler, random, raftLog } = context.environment
     const { release, fatal } = context.environment
-    const { peers, driver, conditions, notify, propose } = dependencies
+    const { peers, driver, conditions, emit, propose } = dependencies
     super(driver)
     const options: Store['options'] = {
       ...{ self, config, cluster, engine, driver, conditions },
@@ -94,8 +94,8 @@ export class Store extends Replicas implements ReplicaOwner {
       log: options.log,
     })
     const environment = {
-      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, emit: notify },
-      ...{ logTruncator: this.logTruncator, watched: this.watched, commitBacklog: this.commits },
+      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, emit },
+      ...{ logTruncator: this.logTruncator, watched: this.watched, commitBacklog: this.commitBacklog },
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: featuresAt(release, release.supported.newest).evaluation,
@@ -137,7 +137,7 @@ export class Store extends Replicas implements ReplicaOwner {
       },
     })
     await checkLogEnd(engine, raftLog)
-    for (const log of raftLog.shardLogs()) await this.receiver.redo(log)
+    for (const log of raftLog.shardLogs()) await this.receiver.completeInterruptedInstall(log)
     const rows: Row[] = []
     for await (const page of scanPages(engine, { ...metaBounds(), limit: 1000 })) rows.push(...page)
     const placementRow = rows.find(({ key }) => key.equals(PLACEMENT_ROW_KEY))
@@ -148,7 +148,7 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   /** Call once a second. */
-  tick(): void {
+  everySecond(): void {
     this.snapshots.tick()
     this.reconciler.tick()
     this.logTruncator.enforceBudget()

@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Metadata } from '@grpc/grpc-js'
 import { redacted } from '../../../src/base/redacted.ts'
-import { actionOf, Audit } from '../../../src/server/admin/audit.ts'
+import { auditEntryOf, Audit } from '../../../src/server/admin/audit.ts'
 import { AuditFile } from '../../../src/server/process/audit-file.ts'
 
 const DENIED = { subject: 'eve', address: '10.0.0.9:1234', action: 'call a service of nodes' }
@@ -63,7 +63,7 @@ describe('the audit log', () => {
       getPath: () => '/ringkv.v1.Admin/DrainNode',
       getPeer: () => '10.0.0.1:5',
     }
-    audit.begin(actionOf(call, 'ada', audit))('NO_QUORUM')
+    audit.begin(auditEntryOf(call, 'ada', audit))('NO_QUORUM')
     const known = { time: '1970-01-01T00:00:01.000Z', node: 3, ...DRAIN }
     assert.deepEqual(lines, [
       { ...known, target: { node: 4, password: '(redacted)' }, outcome: 'begun' },
@@ -95,13 +95,13 @@ describe('the audit log', () => {
     const lenient = auditOf()
     lenient.begin(DRAIN)('ok')
     assert.deepEqual(
-      [lenient.fails, failures],
+      [lenient.hasWriteFailure, failures],
       [true, 2],
       'reported once per outage, not for every entry',
     )
     full = false
     lenient.begin(DRAIN)
-    assert.equal(lenient.fails, false)
+    assert.equal(lenient.hasWriteFailure, false)
   })
 
   it('rate-limits the entries for a client that is denied repeatedly', () => {

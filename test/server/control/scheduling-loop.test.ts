@@ -28,7 +28,7 @@ describe('the scheduling loop', () => {
         ...{ version: () => version, nodes },
         ...{ leaders: new Map(), bytes: new Map(), loads: new Map() },
       },
-      askLeader: () => Promise.reject(new Error('no request is expected')),
+      sendMembershipStep: () => Promise.reject(new Error('no request is expected')),
     })
     /** Counts the rounds that run in the next `seconds`. */
     const decidedIn = (seconds: number): number => {

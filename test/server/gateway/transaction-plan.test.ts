@@ -3,7 +3,7 @@ import { keyOfText, keyText, timestamp, type Timestamp } from '../../../src/base
 import { qualifiedKey, tokensOf } from '../../../src/server/gateway/shard-fragments.ts'
 import {
   planBranch,
-  planConfirmation,
+  planValidation,
   planTransaction,
   type Transaction,
   type TransactionPlan,
@@ -77,7 +77,7 @@ describe('the plan of a transaction', () => {
 
   it('validates a read-only transaction at the greatest timestamp of its reads', () => {
     const reads = [readCheck('1', 5, 60), readCheck('101', 70, 8)]
-    assert.equal(planConfirmation(locator, reads, []).outcome.timestamp, 70)
+    assert.equal(planValidation(locator, reads, []).outcome.timestamp, 70)
   })
 })
 

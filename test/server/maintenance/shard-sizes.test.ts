@@ -94,8 +94,8 @@ describe('shard sizes', () => {
     await large.measureNext()
     const middle = (from + to) / 2
     assert.ok(
-      Math.abs(large.middleOf(shardId(1)) - middle) < 2 ** 22,
-      `${large.middleOf(shardId(1))}`,
+      Math.abs(large.splitTokenOf(shardId(1)) - middle) < 2 ** 22,
+      `${large.splitTokenOf(shardId(1))}`,
     )
   })
 
@@ -105,11 +105,11 @@ describe('shard sizes', () => {
     serving.set(1, true)
     ofRows.enqueue(replica(1))
     await ofRows.measureNext()
-    assert.deepEqual([ofRows.bytesOf(shardId(1)), ofRows.middleOf(shardId(1))], [bytes, 2 ** 31])
+    assert.deepEqual([ofRows.bytesOf(shardId(1)), ofRows.splitTokenOf(shardId(1))], [bytes, 2 ** 31])
     end = 2 ** 31
     ofRows.enqueue(replica(1))
     await ofRows.measureNext()
-    assert.equal(ofRows.middleOf(shardId(1)), 2 ** 30, 'after a split that left it the counts')
+    assert.equal(ofRows.splitTokenOf(shardId(1)), 2 ** 30, 'after a split that left it the counts')
   })
 
   it('are measured once per active shard, and reported once', async () => {

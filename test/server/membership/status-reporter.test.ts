@@ -97,7 +97,7 @@ describe('the status reporter', () => {
         measureNext: () => Promise.resolve(),
         takeChanged: () => [],
         bytesOf: () => 0,
-        middleOf: () => 0,
+        splitTokenOf: () => 0,
       },
       replicaOf: (shard) => shown.filter((one) => one.shard === shard).map(replicaOf)[0],
       loads: {

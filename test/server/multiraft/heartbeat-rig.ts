@@ -129,7 +129,7 @@ export class HeartbeatNode {
       clock: { monotonicMs: () => cluster.nowMs, wallMicros: () => 0 },
       hibernation: this.hibernation,
       unknownReplica: (_from, envelope) => this.unknown.push(envelope),
-      outdated: (group) => this.outdated.push(group.replica.shard),
+      entriesLost: (group) => this.outdated.push(group.replica.shard),
     })
     peerHeartbeats.attach(this.heartbeats)
     for (let shard = 1; shard <= cluster.shards; shard++) {

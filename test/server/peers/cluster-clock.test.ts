@@ -51,7 +51,7 @@ class Machines {
         others: () => ids.filter((other) => other !== id),
         maxOffsetMicros: () => BOUND,
         shiftMicros: () => 0,
-        aloneAfterMs: () => Infinity,
+        ownClockAfterMs: () => Infinity,
         changed: () => this.changes++,
       }),
     }

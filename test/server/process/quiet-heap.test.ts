@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { QuietHeap } from '../../../src/server/process/quiet-heap.ts'
+import { IdleHeapShrinker } from '../../../src/server/process/quiet-heap.ts'
 
 const [QUIET, BUSY] = [0.02, 0.5]
 
@@ -8,13 +8,13 @@ describe('the heap of an idle node', () => {
   /** The memory that each of the next collections frees, in MiB. */
   let gains: number[]
   let collections: number
-  let heap: QuietHeap
+  let heap: IdleHeapShrinker
 
   beforeEach(() => {
     mib = 50
     gains = []
     collections = 0
-    heap = new QuietHeap({
+    heap = new IdleHeapShrinker({
       bytes: () => mib * 2 ** 20,
       collect: async () => {
         collections++

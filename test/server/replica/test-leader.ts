@@ -25,7 +25,7 @@ import { CommitBacklog } from '../../../src/server/calls/commit-backlog.ts'
 import type { NodeConditions } from '../../../src/server/replica/node-conditions.ts'
 import type { ReplicaEnvironment } from '../../../src/server/replica/environment.ts'
 import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
-import type { LeaderCore, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
+import type { LeaderRaft, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
 import type { ReplicaEvent } from '../../../src/server/replica/replica-event.ts'
 import { WatchedShards } from '../../../src/server/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../src/shard/machine.ts'
@@ -80,7 +80,7 @@ interface Proposed {
 }
 
 /** A fake Raft core that is the leader of its term. */
-export class TestCore implements LeaderCore {
+export class TestCore implements LeaderRaft {
   isLeader = true
   term = 1
   lastIndex = 0
@@ -112,12 +112,12 @@ export class TestCore implements LeaderCore {
     return this.acceptsRounds
   }
 
-  proposeConfChange(change: ConfChange): ReturnType<LeaderCore['proposeConfChange']> {
+  proposeConfChange(change: ConfChange): ReturnType<LeaderRaft['proposeConfChange']> {
     this.changes.push(change)
     return { index: ++this.lastIndex, term: this.term }
   }
 
-  propose(data: Uint8Array): ReturnType<LeaderCore['propose']> {
+  propose(data: Uint8Array): ReturnType<LeaderRaft['propose']> {
     if (this.rejection !== undefined) return this.rejection
     const at = { index: ++this.lastIndex, term: this.term }
     const batch = decodeBatch(Buffer.from(data), NEWEST_DECODED)

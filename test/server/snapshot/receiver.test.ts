@@ -55,7 +55,7 @@ async function stateAfterStart({ state, staged, mark }: DiskState): Promise<numb
     snapshotMark: () =>
       mark === undefined ? undefined : { segment: segment(0), index: mark, term: 1 },
   }
-  await receiver.redo(log as ShardLog)
+  await receiver.completeInterruptedInstall(log as ShardLog)
   const found = await engine.get(metaKey(PLACEMENT_SHARD))
   return found === undefined ? undefined : decodePlacementRow(found).appliedIndex
 }
