@@ -27,7 +27,7 @@ import {
   type EngineReader,
   type Row,
 } from '../../storage/engine.ts'
-import { ByteRateLimiter } from '../snapshot/byte-rate.ts'
+import { ByteRateLimiter } from '../snapshot/byte-rate-limiter.ts'
 
 /** Read rate limit, shared by all digest jobs of the node. */
 const BYTES_PER_SECOND = 4 << 20

@@ -15,7 +15,7 @@ import {
 } from '../../net/wire/read-codec.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { GatewayContext } from './context.ts'
-import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-time.ts'
+import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { expectReply } from './replies.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'

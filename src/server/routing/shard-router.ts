@@ -13,7 +13,7 @@
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { scopedScheduler } from '../../base/request-scope.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
-import { RetryLoop, type Routing, type RoutingOptions } from './attempt.ts'
+import { RetryLoop, type Routing, type RoutingOptions } from './retry-loop.ts'
 import type { RoutedRequest } from './routed-request.ts'
 import { WaitingRequests } from './waiting-requests.ts'
 

@@ -18,7 +18,7 @@ import type { SnapshotRequest, SnapshotSource } from '../../net/peer/transport.t
 import type { Snapshot } from '../../raft/index.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { isVoting } from '../../shard/descriptor.ts'
-import { ByteRateLimiter } from './byte-rate.ts'
+import { ByteRateLimiter } from './byte-rate-limiter.ts'
 import { SnapshotThrottle } from './snapshot-throttle.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'

@@ -112,7 +112,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'unlogged-rejection-after-resend',
       rule: 'a rejection that is not logged is final only if the id was never sent before',
-      where: 'src/server/routing/attempt.ts',
+      where: 'src/server/routing/retry-loop.ts',
       find: 'const isFinal = !this.mustLog || this.request.isCommitStep || this.request.command === undefined',
       put: 'const isFinal = true as boolean',
       caughtBy: { tests: ['test/server/routing/shard-router.test.ts'] },

@@ -58,7 +58,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'staleness-ignores-a-suspend',
       rule: 'the time that a node may have been suspended counts against the staleness of a read',
-      where: 'src/server/gateway/read-time.ts',
+      where: 'src/server/gateway/read-timestamp.ts',
       find: ' - Math.ceil(options.possibleLagMicros())',
       put: '',
       caughtBy: { tests: [SUSPEND] },
@@ -167,9 +167,9 @@ export const READS_GROUP: MutantGroup = {
       name: 'scan-keeps-timestamp-after-lock-wait',
       rule: 'after a lock wait, everything is read again, and a scan of the newest data picks a new timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: `    this.chooseTime()
+      find: `    this.chooseScanTimestamp()
     this.isStable`,
-      put: '    this.isStable',
+      put: "    this.isStable",
       caughtBy: { tests: ['test/server/replica/newest-scans.test.ts'] },
     },
     {
@@ -192,8 +192,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'confirmation-at-an-older-time',
       rule: 'a confirmation carries the highest timestamp that was read',
       where: 'src/server/gateway/transaction-plan.ts',
-      find: 'timestamp: latestOf(reads, ranges)',
-      put: 'timestamp: timestamp(0 * latestOf(reads, ranges))',
+      find: "timestamp: latestTimestampOf(reads, ranges)",
+      put: "timestamp: timestamp(0 * latestTimestampOf(reads, ranges))",
       caughtBy: { tests: ['test/cluster/confirmation-time.test.ts'] },
     },
     {
@@ -251,8 +251,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'leader-closes-above-read-bound',
       rule: 'a leader closes no timestamp above its applied read-timestamp bound',
       where: 'src/server/replica/kv-replica.ts',
-      find: 'const closed = this.closable\n',
-      put: 'const closed = this.environment.clock.peek()\n',
+      find: "const closed = this.maxClosableTimestamp\n",
+      put: "const closed = this.environment.clock.peek()\n",
       caughtBy: { tests: [FOLLOWERS] },
     },
     {
@@ -282,7 +282,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'follower-read-not-read-again',
       rule: 'a follower also repeats its read after a lock wait',
-      where: 'src/server/replica/closed-reads.ts',
+      where: 'src/server/replica/follower-reads.ts',
       find: 'read.unlocked()',
       put: 'read.redirect()',
       caughtBy: { tests: [FOLLOWERS] },
@@ -290,7 +290,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'min-timestamp-ignored',
       rule: 'a read with a minimum timestamp is not served at an older one',
-      where: 'src/server/gateway/read-time.ts',
+      where: 'src/server/gateway/read-timestamp.ts',
       find: 'Math.max(1, oldest, minTimestamp, Math.min',
       put: 'Math.max(1, oldest, Math.min',
       caughtBy: { tests: [FOLLOWERS] },

@@ -126,18 +126,18 @@ export const STORAGE: MutantGroup = {
       name: 'snapshot-rows-not-flushed',
       rule: 'snapshot install: the rows are flushed before the install marker is written',
       where: 'src/server/snapshot/receiver.ts',
-      find: `metaUnder(meta, fresh)))
+      find: `metaUnder(meta, targetSegment)))
       await engine.flush()`,
-      put: 'metaUnder(meta, fresh)))',
+      put: "metaUnder(meta, targetSegment)))",
       caughtBy: { tests: ['test/cluster/snapshots.test.ts'] },
     },
     {
       name: 'snapshot-acknowledged-before-installed',
       rule: 'snapshot install: the snapshot is acknowledged only when `meta` is durable',
       where: 'src/server/multiraft/log-writer.ts',
-      find: 'else this.installs.install(group, snapshot, responses)',
+      find: "else this.installer.install(group, snapshot, responses)",
       put: `else {
-          this.installs.install(group, snapshot, [])
+          this.installer.install(group, snapshot, [])
           group.deliver(responses)
         }`,
       caughtBy: {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { ByteRateLimiter } from '../../../src/server/snapshot/byte-rate.ts'
+import { ByteRateLimiter } from '../../../src/server/snapshot/byte-rate-limiter.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 
 describe('a byte rate limiter', () => {

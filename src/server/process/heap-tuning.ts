@@ -8,7 +8,7 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory } from 'node:vm'
 import type { Scheduler } from '../../base/clock.ts'
-import { IdleHeapShrinker } from './quiet-heap.ts'
+import { IdleHeapShrinker } from './idle-heap-shrinker.ts'
 
 /**
  * Approximate fraction of the node's memory that old-generation garbage may take before a

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { growthPercent } from '../../../src/server/process/collector.ts'
+import { growthPercent } from '../../../src/server/process/heap-tuning.ts'
 
 describe('the allowed heap growth', () => {
   it("is a fifth of the node's memory", () => {
@@ -18,7 +18,7 @@ describe('an incremental collection', () => {
   it('frees garbage, and writes nothing into the log', function () {
     // V8 starts the collection after 10 to 20 s.
     this.timeout(60_000)
-    const collector = new URL('../../../src/server/process/collector.ts', import.meta.url)
+    const collector = new URL('../../../src/server/process/heap-tuning.ts', import.meta.url)
     const program = `
       import { collectInSteps } from '${collector.href}'
       const alive = setInterval(() => {}, 1000)

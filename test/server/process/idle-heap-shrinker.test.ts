@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { IdleHeapShrinker } from '../../../src/server/process/quiet-heap.ts'
+import { IdleHeapShrinker } from '../../../src/server/process/idle-heap-shrinker.ts'
 
 const [QUIET, BUSY] = [0.02, 0.5]
 
