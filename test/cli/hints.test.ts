@@ -147,7 +147,7 @@ describe('commands that are printed for copying', () => {
       /^ +(kvctl put .*)$/m,
       /Read it again with (.*), reapply your change/,
       /overwrite their value: (.*), without --context/,
-      /to see the full value, (.*)\)$/m,
+      /full value: (.*)\)$/m,
     ]
     for (const keyBytes of KEYS) {
       // The first context is `-oAA` in base64url; the second is too short to be offered.

@@ -212,7 +212,7 @@ describe('kvctl: error messages', () => {
     const text = describeError(new RingKvError('CONFLICT', 'the write conflicts', details))
     assert.match(
       text,
-      /\(truncated; to see the full value, kvctl why 'ada.*doc' --keyspace notes --at 10000000\)/,
+      /\(truncated; full value: kvctl why 'ada.*doc' --keyspace notes --at 10000000\)/,
     )
     assert.match(text, /Read it again with kvctl get 'ada.*doc' --keyspace notes --context/)
   })

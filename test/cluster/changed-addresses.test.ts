@@ -90,7 +90,7 @@ for (const count of [3, 5]) {
       )
       assert.match(
         node.membership.registration.rejection!,
-        /^node 2 is at 127\.0\.0\.1:7402: give this node/,
+        /^node 2 already uses 127\.0\.0\.1:7402: give this node/,
       )
       assert.equal(cluster.node(1).node.cluster.addressOf(cluster.node(3).id), before.get(3))
       cluster.crash(3)

@@ -157,7 +157,7 @@ describe('changes of a shard', () => {
   })
 
   it('are buffered for no more watches of a gateway than the limit allows', () => {
-    const { gateway } = cluster.running[0]!.node as unknown as {
+    const { gateway } = cluster.running[0]!.node.requests as unknown as {
       gateway: { context: GatewayContext }
     }
     const watches = new GatewayWatches(gateway.context, 5_000)

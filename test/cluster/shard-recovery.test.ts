@@ -172,7 +172,7 @@ describe('a shard that has lost its majority', () => {
     await rejected()
     for (const node of lost) cluster.crash(node)
     await cluster.time.pass(10_000)
-    assert.match((await ask(true)).refusal!, /not down/)
+    assert.match((await ask(true)).refusal!, /not declared down/)
     await rejected()
     assert.ok(onMap(shard) !== undefined)
   })

@@ -78,7 +78,7 @@ describe('configuration', () => {
     [{ members: '1=127.0.0.1:7401,1=127.0.0.1:7402,3=127.0.0.1:7403' }, /appears twice/],
     [{ members: '1=127.0.0.1:77777,2=127.0.0.1:7402,3=127.0.0.1:7403' }, /at most 65535/],
     [{ replicas: 5 }, /needs at least as many members/],
-    [{ listen: '127.0.0.1:65536' }, /listen: a port is at most 65535/],
+    [{ listen: '127.0.0.1:65536' }, /listen: the port must be at most 65535/],
     [{ listen: '192.168.1.1:7400' }, /loopback/],
     [{ raftElection: '300ms' }, /raft-election: must be at least 5/],
     [{ logMax: '12 parsecs' }, /log-max: expected a size/],

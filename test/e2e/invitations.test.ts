@@ -108,10 +108,7 @@ describe('an invited node', () => {
     assert.match(await rejection(token), /has been used by another data directory/)
     assert.match(await rejection(`${token.slice(0, -1)}!`), /join token is mistyped/)
     const elsewhere = (await kvctl('node', 'invite', 'db9.example', '-o', 'name')).trim()
-    assert.match(
-      await rejection(elsewhere),
-      /is for db9\.example, and others reach this node at 127/,
-    )
+    assert.match(await rejection(elsewhere), /is for db9\.example, but this node advertises 127/)
     assert.match(await kvctl('node', 'invite', '--list'), /127\.0\.0\.1 .* used[^]*db9\.example/)
   })
 

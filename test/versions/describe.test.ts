@@ -141,7 +141,7 @@ describe('describeConflict', () => {
     const shown = describeConflict(conflict!, 'hits')
     assert.match(shown, /^Resolved conflict on "hits"/)
     assert.match(shown, /received 2026/)
-    assert.doesNotMatch(shown, /What you can do|refused/)
+    assert.doesNotMatch(shown, /What you can do|rejected/)
   })
 
   const side = {

@@ -50,7 +50,10 @@ describe('the event history', () => {
       deadline: AT,
     }
     const work = () => Promise.resolve({ tasks: [], operators: [operator], maintenance: [] })
-    const [event] = await listEvents({ cluster, placement: { work } } as unknown as Node)
+    const [event] = await listEvents({
+      cluster,
+      membership: { placement: { work } },
+    } as unknown as Node)
     return event!
   }
 

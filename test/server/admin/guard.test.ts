@@ -145,7 +145,7 @@ describe('the guard of the Admin service', () => {
         return Promise.resolve({ kind: 'error', error: 'PERMISSION_DENIED', message: 'gone' })
       },
     }
-    const seen = Object.create(node, { placement: { value: placement } }) as Node
+    const seen = Object.create(node, { membership: { value: { placement } } }) as Node
     const add: Handler = (_call, callback) => {
       addUser(seen, request).then(
         () => callback(null),

@@ -18,12 +18,12 @@ describe('an incremental collection', () => {
   it('frees garbage, and writes nothing into the log', function () {
     // V8 starts the collection after 10 to 20 s.
     this.timeout(60_000)
-    const collector = new URL('../../../src/server/process/heap-tuning.ts', import.meta.url)
+    const source = new URL('../../../src/server/process/heap-tuning.ts', import.meta.url)
     const program = `
-      import { collectInSteps } from '${collector.href}'
+      import { collectIncrementally } from '${source.href}'
       const alive = setInterval(() => {}, 1000)
       const garbage = new WeakRef({})
-      await collectInSteps()
+      await collectIncrementally()
       console.log(garbage.deref())
       clearInterval(alive)`
     // Otherwise V8's memory reducer collects first.

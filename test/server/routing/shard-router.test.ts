@@ -534,7 +534,7 @@ describe('the shard router', () => {
       placeOn(1, 2, 3)
       send()
       reply(DONE, 5)
-      assert.deepEqual(router.leaderOf(SHARD), { ...leader(1, 5), left: false })
+      assert.deepEqual(router.leaderOf(SHARD), { ...leader(1, 5), hasSteppedDown: false })
       send()
       reject('NOT_LEADER', { leader: 3, term: 4 })
       assert.equal(router.leaderOf(SHARD)?.node, 1)
