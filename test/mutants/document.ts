@@ -52,6 +52,16 @@ export async function document(
   return format(text, { ...(await resolveConfig(path)), parser: 'markdown' })
 }
 
+/** The title of the test that the page records for each mutant, by the mutant's name. */
+export function recordedTests(text: string): Map<string, string> {
+  const titles = new Map<string, string>()
+  for (const [name, how] of rowsOf(text)) {
+    const title = /“(.*)”$/.exec(how)?.[1]
+    if (title !== undefined) titles.set(name, title.replace(/\\(.)/g, '$1'))
+  }
+  return titles
+}
+
 function textOf({ kind, how }: Verdict): string {
   switch (kind) {
     case 'caught':

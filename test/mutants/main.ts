@@ -10,7 +10,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { killAll } from './child.ts'
-import { document } from './document.ts'
+import { document, recordedTests } from './document.ts'
 import { GROUPS, WITHOUT_MUTANT } from './rules/index.ts'
 import { Trials, type Verdict } from './trial.ts'
 import { Workspace } from './workspace.ts'
@@ -53,10 +53,11 @@ async function main(): Promise<number> {
     process.on(signal, () => process.exit(INTERRUPTED))
   }
   const trials = new Trials(workspace)
+  const recorded = recordedTests(readDocument())
   const verdicts = new Map<string, Verdict>()
   for (const [position, mutant] of mutants.entries()) {
     const startedMs = performance.now()
-    const verdict = await trials.of(mutant)
+    const verdict = await trials.of(mutant, recorded.get(mutant.name))
     verdicts.set(mutant.name, verdict)
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(0)
     const place = `${position + 1}/${mutants.length}`
@@ -68,8 +69,12 @@ async function main(): Promise<number> {
   return missed === 0 ? 0 : 1
 }
 
+function readDocument(): string {
+  return existsSync(DOCUMENT) ? readFileSync(DOCUMENT, 'utf8') : ''
+}
+
 async function writeDocument(verdicts: ReadonlyMap<string, Verdict>): Promise<void> {
-  const previous = existsSync(DOCUMENT) ? readFileSync(DOCUMENT, 'utf8') : ''
+  const previous = readDocument()
   writeFileSync(DOCUMENT, await document(DOCUMENT, previous, GROUPS, verdicts, WITHOUT_MUTANT))
 }
 

@@ -38,11 +38,12 @@ export class Trials {
     this.workspace = workspace
   }
 
-  async of(mutant: Mutant): Promise<Verdict> {
+  /** @param recorded the title of the test that caught the mutant last time; it is tried first */
+  async of(mutant: Mutant, recorded?: string): Promise<Verdict> {
     const { sim, tests } = mutant.caughtBy
     const verdicts = [
       ...(sim === undefined ? [] : [await this.ofSimulator(mutant, sim)]),
-      ...(tests === undefined ? [] : [await this.ofTests(mutant, tests)]),
+      ...(tests === undefined ? [] : [await this.ofTests(mutant, tests, recorded)]),
     ]
     const kind = (['error', 'survived'] as const).find((bad) =>
       verdicts.some((verdict) => verdict.kind === bad),
@@ -78,7 +79,22 @@ export class Trials {
     return { kind: 'caught', how: `simulator, ${nth}: ${violationIn(ended.output)}` }
   }
 
-  private async ofTests(mutant: Mutant, files: readonly string[]): Promise<Verdict> {
+  private async ofTests(
+    mutant: Mutant,
+    files: readonly string[],
+    recorded: string | undefined,
+  ): Promise<Verdict> {
+    const verdict = await this.ofMocha(
+      mutant,
+      recorded === undefined ? files : [...files, '--fgrep', recorded],
+    )
+    return recorded === undefined || verdict.kind === 'caught'
+      ? verdict
+      : this.ofMocha(mutant, files)
+  }
+
+  /** @param files test files, optionally followed by mocha flags */
+  private async ofMocha(mutant: Mutant, files: readonly string[]): Promise<Verdict> {
     const mocha = (): Promise<Mocha> => this.mocha(files)
     if (!(await this.passes(files.join(), async () => (await mocha()).ended))) {
       return { kind: 'error', how: `${files.join(', ')} fails without the mutant, too` }
