@@ -272,6 +272,13 @@ describe('kvctl: error messages', () => {
     )
     assert.ok(text.endsWith(`kvctl resolve ${'ab'.repeat(16)}/7/99 k`))
   })
+
+  it('state only once that the write may have been applied', () => {
+    const id = { client: 'ab'.repeat(16), sequence: 7, expiry: timestamp(99) }
+    const cause = 'shard 1 did not respond in time; the request may still take effect'
+    const error = outcomeUnknown({ id, keys: [] }, `${cause}: resolve its operation id`)
+    assert.equal(describeError(error).split('\n')[0], `error: ${cause} (OUTCOME_UNKNOWN)`)
+  })
 })
 
 const program = await buildProgram(

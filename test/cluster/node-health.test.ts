@@ -56,7 +56,7 @@ describe('the health of nodes', () => {
     await cluster.time.pass(30_000)
     assert.equal(livenessOf(joined), 'suspect')
     assert.deepEqual(problems(), [
-      'unreachable: node 4 runs, but cannot be reached at its advertised address 127.0.0.1:7500: ECONNREFUSED',
+      'unreachable: node 4 is running but unreachable at its advertised address 127.0.0.1:7500: ECONNREFUSED',
     ])
     const voters = (): number =>
       [...leader.node.cluster.view.shards.descriptors()].filter(({ replicas }) =>

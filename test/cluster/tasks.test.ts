@@ -90,13 +90,21 @@ describe('the tasks of a cluster', () => {
     await rejected(undrain(9), 'NOT_FOUND', /there is no node 9/)
     await rejected(move(1, 9), 'NOT_FOUND', /there is no node 9/)
     await rejected(cancel(7), 'NOT_FOUND', /there is no task 7/)
-    await rejected(lead(free()), 'CONFLICT', /has no voter/)
+    await rejected(lead(free()), 'CONFLICT', /has no voting replica of shard \d/)
     const [first, second] = holders()
-    await rejected(move(first!, second!, { plan: true }), 'CONFLICT', /is on node \d already/)
-    await rejected(move(first!, second!), 'CONFLICT', /is on node \d already/)
+    await rejected(
+      move(first!, second!, { plan: true }),
+      'CONFLICT',
+      /node \d already has a replica of shard \d/,
+    )
+    await rejected(move(first!, second!), 'CONFLICT', /node \d already has a replica of shard \d/)
     // With the fourth node draining, no node could take the replicas of a third one.
     await drain(4)
-    await rejected(drain(3), 'CONFLICT', /no node is left to take the replica of shard \d/)
+    await rejected(
+      drain(3),
+      'CONFLICT',
+      /drained: no node is left to take the replicas of shards \d[^;]*: add a node first$/,
+    )
     assert.equal(intentOf(3), 'member')
   })
 
@@ -155,7 +163,10 @@ describe('the tasks of a cluster', () => {
     assert.equal((await ended(task?.id)).state, 'done')
     assert.ok(holders().includes(to) && !holders().includes(from))
     const late = await move(from, to)
-    assert.match(late.nothing ?? '', /is on node \d already, and not on node \d/)
+    assert.match(
+      late.nothing ?? '',
+      /node \d already has a replica of shard \d+, and node \d has none/,
+    )
     assert.equal(late.task, undefined)
     const texts = (await waitFor(listEvents(gateway()))).map(({ text }) => text)
     assert.ok(texts.includes(`move shard ${shard} from node ${from} to node ${to}`))

@@ -77,7 +77,9 @@ describe('a joining node', () => {
     const child = kvd(`127.0.0.1:${own}`, 'unreachable', ...flags)
     const admin = new AdminClient(cluster.endpoints, { timeoutMs: 5_000 })
     try {
-      await child.waitForOutput(`cannot reach it at its advertised address 127.0.0.1:${unused}`)
+      await child.waitForOutput(
+        `cannot reach the joining node at its advertised address 127.0.0.1:${unused}`,
+      )
       const addresses = (await admin.listNodes()).map(({ address }) => address)
       assert(!addresses.includes(`127.0.0.1:${unused}`))
       // A client that connects before the node has joined gets a retryable error.

@@ -74,7 +74,7 @@ describe('shards that move to a newly joined node', function () {
     await json('task', 'wait', `${task}`)
     assert.deepEqual(await holders(shard), [1, 2, 4])
     const late = (await json(...move)) as { nothing: string }
-    assert.match(late.nothing, /is on node 4 already/)
+    assert.match(late.nothing, /node 4 already has a replica of shard \d/)
     const leader = ['shard', 'transfer-leader', `${shard}`, '--to', '4']
     assert.equal(((await json(...leader)) as { to: number }).to, 4)
     for (let i = 0; i < 50; i++) assert.equal((await kv.get(`before-${i}`))?.value, BigInt(i))

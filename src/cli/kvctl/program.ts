@@ -39,7 +39,7 @@ To log in without a certificate, set $RINGKV_USER and $RINGKV_PASSWORD. There ar
 them, because other users of the machine can see command-line arguments.
 
 Exit codes: 0 success, 1 failure, 2 usage error, 3 not found, 4 conflict, 5 unavailable,
-6 cluster unhealthy (status, doctor).`,
+6 cluster degraded (status, doctor).`,
     )
     .showSuggestionAfterError(true)
     .configureOutput({

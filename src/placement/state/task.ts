@@ -67,9 +67,10 @@ export function moveProblem(
   descriptor: Descriptor | undefined,
 ): string | undefined {
   if (descriptor === undefined) return `there is no shard ${shard}`
-  if (replicaOn(descriptor, to) !== undefined) return `shard ${shard} is on node ${to} already`
+  if (replicaOn(descriptor, to) !== undefined)
+    return `node ${to} already has a replica of shard ${shard}`
   const leaving = from === 0 ? undefined : replicaOn(descriptor, from)
   return from !== 0 && leaving?.role !== 'voter'
-    ? `shard ${shard} has no voter on node ${from}`
+    ? `node ${from} has no voting replica of shard ${shard}`
     : undefined
 }

@@ -191,7 +191,11 @@ function unary<In, Out>(
       if (isBug)
         node.environment.log('error', 'a request failed with an unexpected error', { error })
       const encoded = encodeError(isBug && changes ? unknownChangeOutcome() : asRingKvError(error))
-      const status = { ...statusOfError(encoded), name: 'RingKvError', message: encoded.message ?? '' }
+      const status = {
+        ...statusOfError(encoded),
+        name: 'RingKvError',
+        message: encoded.message ?? '',
+      }
       respondOnce(() => callback(status))
     }
     const remainingMs = Number(call.getDeadline()) - clock.wallMicros() / 1000
@@ -210,7 +214,7 @@ function unary<In, Out>(
 
 function unknownChangeOutcome(): RingKvError {
   const message =
-    "the server failed on this change, which may have been applied; see the node's log"
+    "an internal error occurred, and the change may have been applied; see the node's log"
   return new RingKvError('OUTCOME_UNKNOWN', message)
 }
 

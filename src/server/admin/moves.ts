@@ -36,7 +36,9 @@ export async function moveReplica(
   if (from === to)
     throw new RingKvError('INVALID_ARGUMENT', 'the source and destination nodes must differ')
   if (moveState(move, node.cluster.view.shards) === 'done') {
-    return { nothing: `shard ${shard} is on node ${to} already, and not on node ${from}` }
+    return {
+      nothing: `node ${to} already has a replica of shard ${shard}, and node ${from} has none`,
+    }
   }
   const input = await loadPlanningInput(node)
   const estimate = estimateMoves([move], input)
@@ -63,7 +65,9 @@ function destinationProblem(
   const hosts = new ReplicaHosts(view.nodes(), observations, replicationFactor)
   const { loads } = scanShards(view.shards, hosts, replicationFactor, observations.broken)
   const targets = new TargetSelector(hosts, loads, view.shards.size, replicationFactor, () => true)
-  const remainingNodes = members.map(({ node }) => node).filter((node) => node !== from && node !== to)
+  const remainingNodes = members
+    .map(({ node }) => node)
+    .filter((node) => node !== from && node !== to)
   const obstacle = targets.obstacle(remainingNodes, to)
   if (obstacle === undefined) return undefined
   return obstacle.code === 'NO_TARGET'
@@ -88,7 +92,7 @@ export async function transferLeader(
   for (;;) {
     const descriptor = requireShard(node.cluster, shard)
     if (replicaOn(descriptor, transferee)?.role !== 'voter') {
-      throw new RingKvError('CONFLICT', `node ${to} has no voter of shard ${shard}`)
+      throw new RingKvError('CONFLICT', `node ${to} has no voting replica of shard ${shard}`)
     }
     if (plan) return { from }
     const result = await requestTransfer(node, shard, descriptor, transferee)

@@ -3,7 +3,7 @@
  * on this node's view and on the status reports that the placement leader has received.
  */
 import { RingKvError } from '../../base/errors.ts'
-import type { NodeId, ShardId } from '../../base/ids.ts'
+import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { moveSeconds } from '../../placement/scheduler/move-time.ts'
@@ -26,8 +26,8 @@ export interface PlanningInput extends RemovalInput {
   readonly snapshotRate: number
 }
 
-/** Maximum number of problems listed in a message. */
-const LISTED_PROBLEMS_MAX = 5
+/** Maximum number of shards listed for one problem. */
+const LISTED_SHARDS_MAX = 5
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
 export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
@@ -84,18 +84,39 @@ export function estimateMoves(
   }
 }
 
-/** A one-line summary of the first problems, with their shards and failure domains. */
+/** A one-line summary, with one sentence for all shards that have the same problem. */
 export function problemsText(problems: readonly RemovalProblem[]): string {
-  const named = problems.slice(0, LISTED_PROBLEMS_MAX).map(problemText).join('; ')
-  const more = problems.length - LISTED_PROBLEMS_MAX
-  return more > 0 ? `${named}; and ${more} more` : named
+  const groups = new Map<string, { problem: RemovalProblem; shards: Set<ShardId> }>()
+  for (const problem of problems) {
+    const key = problem.code === 'NO_QUORUM' ? problem.code : `${problem.code} ${problem.domain}`
+    const group = groups.get(key) ?? { problem, shards: new Set<ShardId>() }
+    group.shards.add(problem.shard)
+    groups.set(key, group)
+  }
+  return [...groups.values()]
+    .map(({ problem, shards }) => problemText(problem, [...shards]))
+    .join('; ')
 }
 
-function problemText({ code, shard, domain }: RemovalProblem): string {
-  const what = shardName(shard)
-  if (code === 'NO_QUORUM') return `${what} does not have a quorum without it`
+function problemText({ code, domain }: RemovalProblem, shards: readonly ShardId[]): string {
+  const what = shardsText(shards)
+  const isOne = shards.length === 1
+  if (code === 'NO_QUORUM') return `${what} ${isOne ? 'has' : 'have'} no quorum without it`
   const where = domain === '' ? '' : ` from ${domain}`
-  return `no node is left to take the replica of ${what}${where}: add a node first`
+  return `no node is left to take the ${isOne ? 'replica' : 'replicas'} of ${what}${where}: add a node first`
+}
+
+/** For example `shards 1, 2, 3, 4, 5 and 7 more`. */
+function shardsText(shards: readonly ShardId[]): string {
+  const ids = shards.filter((shard) => shard !== PLACEMENT_SHARD).sort((a, b) => a - b)
+  const parts: string[] = []
+  if (ids.length > 0) {
+    const listed = ids.slice(0, LISTED_SHARDS_MAX).join(', ')
+    parts.push(`${ids.length === 1 ? 'shard' : 'shards'} ${listed}`)
+  }
+  if (ids.length > LISTED_SHARDS_MAX) parts.push(`${ids.length - LISTED_SHARDS_MAX} more`)
+  if (ids.length < shards.length) parts.push(shardName(PLACEMENT_SHARD))
+  return parts.join(' and ')
 }
 
 function observationsOf(reports: ClusterReports, view: ClusterView): Observations {

@@ -62,7 +62,9 @@ function recoveryProblem(
   const notDown = unreachable.filter((id) => !isLost(cluster.view.node(id)))
   if (notDown.length > 0) {
     const seconds = Math.round(config.nodeDownAfter / 1000)
-    return `no response from node ${notDown.join(', ')}, which is not declared down until it has been unreachable for ${seconds} s`
+    return notDown.length === 1
+      ? `no response from node ${notDown.join(', ')}, which is not declared down until it has been unreachable for ${seconds} s`
+      : `no response from nodes ${notDown.join(', ')}, which are not declared down until they have been unreachable for ${seconds} s`
   }
   const problem = majorityProblem(descriptor, (id) => cluster.view.node(id))
   if (problem !== undefined) return problem

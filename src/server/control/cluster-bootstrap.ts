@@ -38,11 +38,12 @@ export class ClusterBootstrap {
     if (command === undefined) return
     const { log } = this.options
     const what = command.kind
+    const step = what === 'bootstrap' ? 'cluster bootstrap' : 'creation of the initial shards'
     this.isProposing = true
     void replica.propose(command).then((reply) => {
       this.isProposing = false
-      if (reply?.kind === 'error') log(`${what} rejected: ${reply.message}`, { what })
-      else if (reply !== undefined) log(`${what} done`, { what })
+      if (reply?.kind === 'error') log(`${step} was rejected: ${reply.message}`, { what })
+      else if (reply !== undefined) log(`${step} completed`, { what })
     })
   }
 

@@ -82,7 +82,7 @@ export class Reachability {
     const target = this.targets.get(node)
     if (target === undefined || target.failures < ALARM_FAILURES) return []
     if (this.options.clock.monotonicMs() - target.reportedMs >= REPORT_FRESH_MS) return []
-    const text = `node ${node} runs, but cannot be reached at its advertised address ${target.address}: ${target.lastError}`
+    const text = `node ${node} is running but unreachable at its advertised address ${target.address}: ${target.lastError}`
     return [{ shard: PLACEMENT_SHARD, node, kind: 'unreachable', text }]
   }
 

@@ -201,7 +201,7 @@ export class Gateway implements SessionHandler {
 
   /** Holds a request that arrived during startup until the node is ready or the deadline passes. */
   private awaitReady(from: Requester, request: wire.Request, deadlineMs: number): void {
-    const { cluster, router, options } = this.context
+    const { router, options } = this.context
     const pauseMs = Math.min(READY_POLL_MS, deadlineMs - options.monotonic.monotonicMs())
     router.options.scheduler.after(Math.max(0, pauseMs), () => {
       if (this.isReady) {
@@ -209,14 +209,23 @@ export class Gateway implements SessionHandler {
         this.handleRequest(from, request)
       } else if (options.monotonic.monotonicMs() < deadlineMs)
         this.awaitReady(from, request, deadlineMs)
-      else {
-        const message =
-          cluster.view.shards.size === 0
-            ? 'this node has no shard map yet: the cluster is still starting, or the placement group is unreachable'
-            : 'this node has not synchronized its clock with the other nodes yet: none of them is reachable'
-        this.context.respondError(from, request.id, new RingKvError('NO_QUORUM', message))
-      }
+      else
+        this.context.respondError(
+          from,
+          request.id,
+          new RingKvError('NO_QUORUM', this.notReadyReason()),
+        )
     })
+  }
+
+  private notReadyReason(): string {
+    const { cluster, options } = this.context
+    if (cluster.view.shards.size === 0) {
+      return 'this node has no shard map yet: the cluster is still starting, or the placement group is unreachable'
+    }
+    return options.timeKnown()
+      ? 'this node has not received the access rules yet: the placement group may be unreachable'
+      : 'this node has not synchronized its clock with the other nodes yet: none of them is reachable'
   }
 
   private dispatch(from: Requester, request: wire.Request): void {

@@ -44,7 +44,7 @@ export class JoinService {
       const { rpc } = request.addresses
       const failure = await this.probe(rpc)
       if (failure !== undefined) {
-        const message = `node ${this.options.self} cannot reach it at its advertised address ${rpc} (${failure}): correct --advertise, or open the firewall for that address`
+        const message = `node ${this.options.self} cannot reach the joining node at its advertised address ${rpc} (${failure}): correct --advertise, or open the firewall for that address`
         return rejected(ADDRESS_UNREACHABLE, message)
       }
     }

@@ -72,14 +72,14 @@ export async function joinCluster(options: JoinOptions): Promise<NodeConfig> {
   else if (config.members.length > 0 && config.join.length > 0) {
     throw new FatalError(
       'bad-configuration',
-      'members bootstraps a new cluster and join enters an existing one: set only one of them',
+      '"members" bootstraps a new cluster and "join" joins an existing one: set only one of them',
     )
   } else if (config.members.length > 0) await bootstrap(options)
   else if (config.join.length > 0) await joinExisting(options)
   else {
     throw new FatalError(
       'bad-configuration',
-      `${config.data} belongs to no cluster yet: set join to enter an existing cluster, or members to bootstrap a new one`,
+      `${config.data} belongs to no cluster yet: set "join" to join an existing cluster, or "members" to bootstrap a new one`,
     )
   }
   return configOf(config, directory)

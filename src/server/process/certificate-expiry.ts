@@ -34,7 +34,8 @@ export function certificateAlarms(
   })
   const texts = expiring.map(({ of, secondsLeft }) => {
     const days = Math.floor((secondsLeft * 1000) / DAY_MS)
-    const name = of === 'certificate' ? 'its certificate' : `the trusted ${of}`
+    const name =
+      of === 'certificate' ? 'its certificate' : `the trusted CA "${of.replace(/^ca: /, '')}"`
     if (secondsLeft <= 0) return `${name} has expired`
     return `${name} expires in ${days === 1 ? '1 day' : `${days} days`}`
   })

@@ -16,10 +16,8 @@ import type { NodeEnvironment, NodeLog, ProcessAlarm } from '../context/environm
 import { certificateAlarms, validitiesOf, type CertificateValidity } from './certificate-expiry.ts'
 
 const DAY_MS = 24 * 3600 * 1000
-const REVOKED_ALARM: ProcessAlarm = {
-  kind: 'certificate',
-  text: 'its certificate has been revoked, and the other nodes reject it: replace it with a new one',
-}
+const REVOKED_TEXT = 'has been revoked, and the other nodes reject it: replace it with a new one'
+const REVOKED_ALARM: ProcessAlarm = { kind: 'certificate', text: `its certificate ${REVOKED_TEXT}` }
 
 export interface TransportSecurity {
   /** Whether connections use mTLS. */
@@ -102,7 +100,7 @@ export function openTransportSecurity(
       revoke: (certificates) => {
         revocations.add(certificates)
         if (new RevokedSet(certificates).covers(renewed.current)) {
-          log('error', `this node: ${REVOKED_ALARM.text}`)
+          log('error', `this node's certificate ${REVOKED_TEXT}`)
         }
       },
     },

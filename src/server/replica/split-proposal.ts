@@ -98,7 +98,7 @@ export class SplitProposal {
       // The deferred prepares queue behind the split in the open batch.
       this.resumeDeferred()
     } else if (monotonic.monotonicMs() >= pending.untilMs) {
-      this.abandon(`${machine.locks.size} transactions hold locks`)
+      this.abandon(delayReason(machine.locks.size, this.proposals.hasPendingPrepares))
     } else {
       const overdueBefore = (clock.peek() - OVERDUE_PREPARE_MICROS) as Timestamp
       for (const record of machine.preparedRecords()) {
@@ -156,4 +156,13 @@ function withShares(call: CommandCall, command: SplitCommand): CommandCall {
     deadlineMs,
     onOutcome: (outcome) => call.onOutcome(outcome),
   }
+}
+
+/** Why a split could not be proposed before its deadline. */
+function delayReason(lockHolders: number, hasPendingPrepares: boolean): string {
+  if (lockHolders === 1) return '1 transaction holds locks'
+  if (lockHolders > 1) return `${lockHolders} transactions hold locks`
+  return hasPendingPrepares
+    ? 'transactions are still being prepared'
+    : 'the sizes of the two halves have not been estimated yet'
 }

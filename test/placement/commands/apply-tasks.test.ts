@@ -117,7 +117,7 @@ describe('tasks', () => {
     const good = move(1, 1, 4)
     const reply = ask(machine, { kind: 'move', plan: 'p', moves: [good, move(2, 1, 3)] })
     assert.ok(reply.kind === 'error')
-    assert.match(reply.message, /shard 2 is on node 3 already/)
+    assert.match(reply.message, /node 3 already has a replica of shard 2/)
     assert.deepEqual(machine.tasks(), [])
     const task = taskOf(ask(machine, { kind: 'move', plan: 'p', moves: [good] }))
     assert.deepEqual(progressOf(task, machine.view.shards), { done: 0, total: 1, dropped: 0 })

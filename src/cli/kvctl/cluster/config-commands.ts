@@ -4,7 +4,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { usageError } from '../common/exit.ts'
 import { SETTING_CHANGES, SETTINGS, unitOf } from '../layouts/setting.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
+import type { CliSession, RunCommand } from '../common/session.ts'
 import { parseBytes, parseDuration } from '../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
@@ -49,7 +49,7 @@ Sizes and durations accept units. A change applies to subsequent requests. Examp
     )
     .action((words: readonly string[], { plan = false }: SetFlags, self: Command) =>
       run(self, async (session) => {
-        const settings = words.map(parseSetting)
+        const settings = await Promise.all(words.map((word) => parseSetting(session, word)))
         const changes = await session.admin().changeSettings({ settings, plan })
         printChanges(session.output, changes, plan)
       }),
@@ -57,14 +57,22 @@ Sizes and durations accept units. A change applies to subsequent requests. Examp
 }
 
 /** Parses `NAME=VALUE`, or throws a usage error. The server validates names and bounds. */
-export function parseSetting(word: string): { readonly name: string; readonly value: number } {
+async function parseSetting(
+  session: CliSession,
+  word: string,
+): Promise<{ readonly name: string; readonly value: number }> {
   const [, name = '', text = ''] = /^(\w+)=(.+)$/.exec(word) ?? []
   if (name === '') throw usageError(`invalid setting "${word}"; expected NAME=VALUE`)
   if (/^-?\d+(\.\d+)?$/.test(text)) return { name, value: Number(text) }
   const unit = unitOf(name)
   if (unit === 'bytes') return { name, value: parseBytes(text) }
   if (unit === 'ms') return { name, value: parseDuration(text) }
-  throw usageError(`${name} must be a number, not "${text}"`)
+  const known = await session.admin().listSettings()
+  if (known.some((setting) => setting.name === name))
+    throw usageError(`${name} must be a number, not "${text}"`)
+  throw usageError(
+    `${name} is not a cluster setting; "kvctl config show" lists them. For node settings, see "kvd --help"`,
+  )
 }
 
 /** Exported for tests. */
@@ -79,6 +87,7 @@ export function printChanges(
   }
   output.list({ ...SETTING_CHANGES, rows })
   if (rows.length === 0 || output.format === 'name') return
+  const names = rows.map(({ name }) => name ?? '').join(', ')
   if (plan) output.line('no changes made; run without --plan to apply')
-  else output.line(`${output.paint('green', 'OK')} changed`)
+  else output.line(`${output.paint('green', 'OK')} changed ${names}`)
 }

@@ -54,9 +54,9 @@ export function printPlacement(
     output.fields([
       [
         'placement group',
-        `on nodes ${placementNodes.join(', ')}; led by ${placementLeader ? `node ${placementLeader}` : 'unknown'}`,
+        `on nodes ${placementNodes.join(', ')}; ${placementLeader ? `led by node ${placementLeader}` : 'no leader'}`,
       ],
-      ['shards', `${shards.length}, ${replicasWanted} replicas each`],
+      ['shards', `${shards.length}${replicasWanted ? `, ${replicasWanted} replicas each` : ''}`],
       ['under-replicated', String(underReplicated)],
     ])
   }

@@ -18,7 +18,7 @@ export function addStatusCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-Exits with code ${EXIT_UNHEALTHY} if the cluster is unhealthy: a node is down, rejected by the cluster, slow, low on
+Exits with code ${EXIT_UNHEALTHY} if the cluster is degraded: a node is down, rejected by the cluster, slow, low on
 disk space or memory, or has a wrong clock; or a shard has no leader or is under-replicated. Run
 "kvctl doctor" for remedies.
 
@@ -48,16 +48,18 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
     return
   }
   const problems = problemsOf(status).map((text) => printable(output.hints.within(text)))
+  // Scripts search the output for "healthy", so the other word must not contain it.
   const health =
-    problems.length === 0 ? output.paint('green', 'healthy') : output.paint('yellow', 'unhealthy')
+    problems.length === 0 ? output.paint('green', 'healthy') : output.paint('yellow', 'degraded')
+  const replicas = status.replicasWanted ? ` (${status.replicasWanted} replicas each)` : ''
   const rows: [string, string][] = [
     ['cluster', `${status.clusterId ?? ''}  ${health}`],
     ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up`],
     [
       'shards',
-      `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader, ${status.underReplicated ?? 0} under-replicated (${status.replicasWanted ?? 0} replicas each)`,
+      `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader, ${status.underReplicated ?? 0} under-replicated${replicas}`,
     ],
-    ['placement', `led by node ${status.placementLeader || 'unknown'}`],
+    ['placement', status.placementLeader ? `led by node ${status.placementLeader}` : 'no leader'],
     [
       'stale reads',
       `at most ${status.closedLagMs ?? 0} ms behind on this node, for shards with active writes`,

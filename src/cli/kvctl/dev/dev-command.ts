@@ -317,8 +317,10 @@ class DevCluster {
     output.line(output.paint('red', what))
     for (const line of lines) output.line(output.paint('dim', line))
     const left = this.nodes.filter(({ running }) => running).length
+    const dead = this.nodes.length - left
+    const which = dead === 1 ? 'it' : `the ${dead} dead nodes`
     output.line(
-      `  ${left} of ${this.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to restart it`,
+      `  ${left} of ${this.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to restart ${which}`,
     )
     this.endIfLost()
   }

@@ -7,6 +7,34 @@ import { formatBytes, formatSeconds } from '../syntax/units.ts'
 export type Task = wire.TaskInfo.$Properties
 type WaitingShard = wire.WaitingShard.$Properties
 
+/** Table text for the reason of an operator. Structured output keeps the stored value. */
+const REQUESTERS = new Map<string, string>(
+  Object.entries({
+    repair: 'repair',
+    vacate: 'drain',
+    domains: 'failure domains',
+    asked: 'administrator',
+    balance: 'balancing',
+    size: 'shard size',
+  }),
+)
+
+/** Table text for a waiting code and its detail. Structured output keeps the code. */
+const WAITS = new Map<string, (detail: string) => string>(
+  Object.entries<(detail: string) => string>({
+    CATCHING_UP: (progress) => withDetail('catching up', progress === '0/0' ? '' : progress),
+    THROTTLED: () => 'throttled',
+    NO_TARGET: (domain) => withDetail('no target node', domain),
+    SHARD_BUSY: (id) => (id === '' ? 'busy' : `busy with operator ${id}`),
+    NO_QUORUM: () => 'no quorum',
+    NODE_DOWN: (node) => `node ${node} unavailable`,
+    LOCKS_HELD: (count) => withDetail('locks held', count),
+    PAUSED: (reason) => withDetail('paused', reason),
+    FAILED: (error) => withDetail('last attempt failed', error),
+    HOT_TOKEN: () => 'hot partition',
+  }),
+)
+
 export const TASKS: Layout<Task> = {
   columns: [
     { title: 'task', text: ({ id }) => String(id), right: true },
@@ -50,7 +78,7 @@ export const EVENTS: Layout<wire.EventInfo.$Properties> = {
     { title: 'description', text: ({ text }) => text ?? '' },
     { title: 'result', text: ({ state }) => state ?? '' },
     { title: 'note', text: ({ note }) => note ?? '' },
-    { title: 'requested by', text: ({ by }) => by ?? '' },
+    { title: 'requested by', text: requesterText },
     { title: 'id', text: ({ kind, id }) => `${kind ?? ''} ${id ?? 0}`, wide: true },
   ],
   data: ({ at, kind, id, text, state, note, by }) => ({ at, kind, id, text, state, note, by }),
@@ -69,12 +97,22 @@ export function waitsText({ waiting }: Task): string {
   const [first, ...more] = waiting ?? []
   if (first === undefined) return ''
   const others = more.length === 0 ? '' : `, and ${more.length} more`
-  const whose = first.shard ? `shard ${first.shard}` : 'the placement group'
-  return `${waitingText(first)} of ${whose}${others}`
+  const whose = first.shard ? `shard ${first.shard}` : 'placement group'
+  return `${whose}: ${waitingText(first)}${others}`
 }
 
 function waitingText({ code, detail }: WaitingShard): string {
-  return detail ? `${code ?? ''}(${detail})` : (code ?? '')
+  // A newer server may send a code that this version does not know.
+  return WAITS.get(code ?? '')?.(detail ?? '') ?? withDetail(code ?? '', detail ?? '')
+}
+
+function withDetail(text: string, detail: string): string {
+  return detail === '' ? text : `${text} (${detail})`
+}
+
+/** For an operator, `by` is its reason. For a task, it is a user name. */
+function requesterText({ kind, by }: wire.EventInfo.$Properties): string {
+  return (kind === 'operator' ? REQUESTERS.get(by ?? '') : undefined) ?? by ?? ''
 }
 
 function ofRunning({ state }: Task, text: string): string {

@@ -97,9 +97,12 @@ Cancels the drain task. Replicas that have already moved stay where they are. Ex
         const { task, wasMember } = await session.admin().undrainNode({ node: number, plan })
         if (output.structured) output.data({ node: number, task, wasMember, applied: !plan })
         else if (output.format === 'name') output.line(String(number))
-        else if (wasMember) output.line(`node ${number} already accepts replicas`)
-        else if (plan) output.line(`node ${number} would accept replicas again`)
-        else output.line(`${output.paint('green', 'OK')} node ${number} accepts replicas again`)
+        else if (wasMember) output.line(`node ${number} already accepts replicas and leaders`)
+        else if (plan) output.line(`node ${number} would accept both replicas and leaders`)
+        else
+          output.line(
+            `${output.paint('green', 'OK')} node ${number} now accepts both replicas and leaders`,
+          )
       }),
     )
 }

@@ -34,7 +34,7 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
     // All keys of one kvctl command are in one keyspace.
     const keyspace = keyspaceFlag(keys[0]?.keyspace)
     const resolve = hints.command('resolve', [formatOperationId(id), ...names], { keyspace, user })
-    return `error: ${error.message.split('; the operation')[0]!}; it may or may not have been applied (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
+    return `error: ${unknownOutcomeText(error.message)} (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
   }
   if (error instanceof RingKvError) {
     // Earlier releases call a permission a "right".
@@ -46,6 +46,13 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
   }
   const message = error instanceof Error ? error.message : String(error)
   return message === '' ? '' : `error: ${hints.within(message)}`
+}
+
+/** Drops the advice meant for SDK users, and states once that the write may have been applied. */
+function unknownOutcomeText(message: string): string {
+  const cause = message.split('; the operation')[0]!.replace(': resolve its operation id', '')
+  const isStated = /may (still take effect|have (been applied|taken effect|committed))/.test(cause)
+  return isStated ? cause : `${cause}; it may or may not have been applied`
 }
 
 function errorLine(error: RingKvError): string {

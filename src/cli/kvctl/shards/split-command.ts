@@ -40,9 +40,9 @@ export function addSplitCommand(shard: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-Without --at or --key, the shard is split in the middle of its token range. No data is copied: both
-shards share the existing files, and they stay available. Repeating the command does not split the
-shard again. Examples:
+Without --at or --key, the shard is split in the middle of its token range, so each run splits it
+again. Repeating the command with the same --at or --key does not. No data is copied: both shards
+share the existing files, and they stay available. Examples:
   kvctl shard split 7 --plan
   kvctl shard split 7 --at 0x80000000
   kvctl shard split 7 --key user:17 --keyspace users`,
@@ -118,7 +118,7 @@ function printSplit(output: Output, split: Split, { plan = false, wait }: SplitF
   const size = formatBytes(approximateBytes)
   output.line(`both on nodes ${nodes.join(' ')}; no data is copied (about ${size} stays in place)`)
   if (plan) return
-  const state = wait ? 'split' : `operator ${operator?.id ?? 0} is running`
+  const state = wait ? `split shard ${shard ?? 0}` : `operator ${operator?.id ?? 0} is running`
   output.line(`${output.paint('green', 'OK')} ${state}`)
 }
 
