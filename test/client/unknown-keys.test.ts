@@ -19,6 +19,40 @@ describe('client: arguments', () => {
   })
   afterEach(() => sinon.restore())
 
+  it('reject a context that went through JSON, instead of overwriting', async () => {
+    await cluster.waitFor(kv.put('json', 'one'))
+    const { context } = (await cluster.waitFor(kv.get('json')))!
+    await cluster.waitFor(kv.put('json', 'two'))
+    for (const bytes of [context, Buffer.from(context), null]) {
+      const options = JSON.parse(JSON.stringify({ context: bytes })) as object
+      for (const write of [
+        () => kv.put('json', 'three', options),
+        () => kv.delete('json', options),
+        () => kv.transactOnce({ then: [{ op: 'put', key: 'json', value: 'three', ...options }] }),
+        () => kv.transact((tx) => tx.put('json', 'three', options)),
+      ]) {
+        const error = await sdk.errorOf(write())
+        assert.equal(error.code, 'INVALID_ARGUMENT')
+        assert.match(error.message, /context must be the Uint8Array/)
+      }
+    }
+    assert.equal((await cluster.waitFor(kv.get('json')))?.value, 'two')
+  })
+
+  it('reject list elements that are not an array, and an operation that went through JSON', async () => {
+    const id = { client: '00'.repeat(16), sequence: 1, expiry: 1 }
+    const operation = JSON.stringify({ id, keys: [{ keyspace: '', key: Uint8Array.of(1) }] })
+    for (const [call, message] of [
+      [() => kv.listAppend('list', 'x' as never), /must be an array/],
+      [() => kv.transact((tx) => tx.listRemove('list', 7 as never)), /must be an array/],
+      [() => kv.resolve(JSON.parse(operation) as never), /must be a Uint8Array/],
+    ] as const) {
+      const error = await sdk.errorOf(call())
+      assert.equal(error.code, 'INVALID_ARGUMENT')
+      assert.match(error.message, message)
+    }
+  })
+
   it('reject an unknown key in a transaction, name the likely one, and write nothing', async () => {
     const put = { op: 'put', key: 'k', value: 'v' }
     const cases: [object, RegExp][] = [

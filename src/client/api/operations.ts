@@ -146,8 +146,13 @@ function addOverwrite(
 ): void {
   if (options.context !== undefined) {
     // On the wire an empty context means no context, so the write would overwrite unconditionally.
-    if (options.context.length === 0) {
+    const length = (options.context as Partial<Uint8Array> | null)?.length
+    if (length === 0) {
       throw invalid('the context is empty: omit it to overwrite, or pass the context of a read')
+    }
+    // So would an object without a length, which is what JSON makes of a `Uint8Array`.
+    if (length === undefined) {
+      throw invalid('the context must be the Uint8Array of a read; in JSON, store it as base64')
     }
     request.context = options.context
   }

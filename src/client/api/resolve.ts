@@ -25,6 +25,10 @@ export async function resolveOperation(
   deadlineMs: number,
   signal: AbortSignal | undefined,
 ): Promise<Resolution> {
+  if (!operation.keys.every(({ key }) => ArrayBuffer.isView(key))) {
+    const message = 'each key of the operation must be a Uint8Array, which JSON does not preserve'
+    throw new RingKvError('INVALID_ARGUMENT', message)
+  }
   // Another cluster has never seen the id, and would report it as aborted.
   core.checkCluster('the operation', operation.clusterId)
   const { id } = operation

@@ -483,7 +483,8 @@ function deadlineError(call: Call, connectionFailures: readonly string[]): RingK
   const last = call.lastError
   if (last !== undefined) {
     const code = last.code === 'OUTCOME_UNKNOWN' ? 'NO_QUORUM' : last.code
-    const text = `${last.message} (tried ${call.failures} times until the deadline)`
+    const attempts = call.failures === 1 ? '1 attempt' : `${call.failures} attempts`
+    const text = `${last.message} (${attempts} before the deadline)`
     return rejectionError(code, text, code === 'OVERLOADED' ? last.details : undefined)
   }
   if (call.sends > 0) return rejectionError('DEADLINE', 'no response before the deadline')

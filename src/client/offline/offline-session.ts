@@ -24,7 +24,14 @@ import { KnownKeys } from '../api/known-keys.ts'
 import { expiryAfter, type Operation } from '../api/operations.ts'
 import { encodePolicy, invalid, type CallOptions } from '../api/options.ts'
 import type { OneShotResult } from '../api/transact.ts'
-import { checkTexts, toInt, typedScalar, typedValue, untypedValue } from '../wire/values.ts'
+import {
+  checkElements,
+  checkTexts,
+  toInt,
+  typedScalar,
+  typedValue,
+  untypedValue,
+} from '../wire/values.ts'
 import type { ScalarInput, Value, ValueInput } from '../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
 import { readVersions } from './offline-fetch.ts'
@@ -271,7 +278,7 @@ export class OfflineSession {
     elements: readonly ScalarInput[],
     options: OfflineEditOptions = {},
   ): void {
-    checkTexts(elements, toKey(key))
+    checkElements(elements, toKey(key))
     this.edit(key, { op: 'append', elements: elements.map(typedScalar) }, options)
   }
 
@@ -284,7 +291,7 @@ export class OfflineSession {
     elements: readonly ScalarInput[],
     options: OfflineEditOptions = {},
   ): void {
-    checkTexts(elements, toKey(key))
+    checkElements(elements, toKey(key))
     this.edit(key, { op: 'prepend', elements: elements.map(typedScalar) }, options)
   }
 
@@ -297,7 +304,7 @@ export class OfflineSession {
     elements: readonly ScalarInput[],
     options: OfflineEditOptions = {},
   ): void {
-    checkTexts(elements, toKey(key))
+    checkElements(elements, toKey(key))
     this.edit(key, { op: 'remove', elements: elements.map(typedScalar) }, options)
   }
 

@@ -55,8 +55,17 @@ export function encodeValue(input: ValueInput, key: Key): WireValue {
 
 /** As `encodeValue`, for the elements of a list. */
 export function encodeElements(elements: readonly ScalarInput[], key: Key): WireScalar[] {
-  checkTexts(elements, key)
+  checkElements(elements, key)
   return elements.map(encodeScalar)
+}
+
+/** Throws `INVALID_ARGUMENT` unless the elements of a list edit are an array of valid texts. */
+export function checkElements(elements: readonly ScalarInput[], key: Key): void {
+  if (!isList(elements)) {
+    const message = `the elements for "${keyText(key)}" must be an array, even if there is only one`
+    throw new RingKvError('INVALID_ARGUMENT', message)
+  }
+  checkTexts(elements, key)
 }
 
 function encodeScalar(input: ScalarInput): WireScalar {
