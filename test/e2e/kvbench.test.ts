@@ -39,7 +39,9 @@ describe('kvbench against a cluster', () => {
 
   for (const workload of ['ycsb-d', 'ycsb-e', 'ycsb-f']) {
     it(`finds every key that ${workload} reads`, async () => {
-      const { errors, misses } = await kvbench(`${workload} --keys 200 --in-flight 200`)
+      const { errors, misses } = await kvbench(
+        `${workload} --keys 200 --in-flight 200 --timeout 50s`,
+      )
       assert.deepEqual([errors, misses], [{}, 0])
     })
   }
