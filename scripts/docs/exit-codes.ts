@@ -25,7 +25,7 @@ const CLIENT_CODES: readonly (readonly [number, string])[] = [
   [EXIT_UNAVAILABLE, 'No node responded or could serve the request. A later retry may succeed.'],
   [
     EXIT_UNHEALTHY,
-    'The cluster is unhealthy (`status`, `doctor`), a host failed `ringkv-deploy check`, or a ' +
+    'The cluster is degraded (`status`, `doctor`), a host failed `ringkv-deploy check`, or a ' +
       'rolling operation stopped.',
   ],
   [EXIT_INTERRUPTED, 'Interrupted with Ctrl-C.'],
