@@ -83,7 +83,7 @@ describe('a graceful shutdown', () => {
       30_000,
     )
     const { id, node } = cluster.running.find((it) => it.node.store.placement?.serving)!
-    const leaving = node.drain(5_000)
+    const leaving = node.prepareShutdown(5_000)
     assert.equal(node.ready, false)
     assert.equal(node.notReadyBecause, 'the node is stopping')
     const sinceMs = cluster.time.nowMs
@@ -106,7 +106,7 @@ describe('a graceful shutdown', () => {
     node.node.driver.touch(shard)
     const put = cluster.client(node.id).put(keysOfShards(cluster).get(shard)!, 'meanwhile')
     const sinceMs = cluster.time.nowMs
-    void place.node.drain(5_000)
+    void place.node.prepareShutdown(5_000)
     await cluster.waitFor(put)
     const tookMs = cluster.time.nowMs - sinceMs
     assert(tookMs <= LONGEST_MS, `the write waited for ${tookMs} ms`)
@@ -131,7 +131,7 @@ describe('a graceful shutdown', () => {
       .catch(() => undefined)
     await cluster.time.pass(5_000)
     const sinceMs = cluster.time.nowMs
-    await cluster.waitFor(cluster.node(3).node.drain(5_000, () => 1))
+    await cluster.waitFor(cluster.node(3).node.prepareShutdown(5_000, () => 1))
     assert(cluster.time.nowMs - sinceMs < 1_000, `it took ${cluster.time.nowMs - sinceMs} ms`)
     await cluster.waitFor(put)
     assert.equal(cluster.node(3).node.peers.isLive(nodeId(1)), false)
@@ -140,10 +140,10 @@ describe('a graceful shutdown', () => {
   it('takes no longer when requested twice', async () => {
     const cluster = await started(8)
     const { node } = cluster.node(1)
-    const leaving = node.drain(60_000, () => 1)
+    const leaving = node.prepareShutdown(60_000, () => 1)
     await cluster.time.pass(2_000)
     const sinceMs = cluster.time.nowMs
-    void node.drain(0)
+    void node.prepareShutdown(0)
     await cluster.waitFor(leaving)
     assert(cluster.time.nowMs - sinceMs < 100, 'it went on waiting')
   })

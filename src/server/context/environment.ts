@@ -21,7 +21,7 @@ export type NodeLog = (
   fields?: Record<string, unknown>,
 ) => void
 
-/** The latest measurement of the process's disk, memory and processors. */
+/** The latest measurement of the process's disk and memory. */
 export interface Resources {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number

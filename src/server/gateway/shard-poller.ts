@@ -60,7 +60,7 @@ export class ShardPoller {
    * yet.
    */
   takenUpTo: Timestamp
-  /** The greatest timestamp of any event received. It can be above `receivedUpTo`. */
+  /** The greatest timestamp of any event received. It can be above `at`. */
   maxEventTimestamp = 0
   /** Events that have not been taken, and their estimated bytes. */
   rows = NO_ROWS
@@ -216,7 +216,17 @@ export class ShardPoller {
     const { keyspace, start, end } = this.owner.watch
     const range = { start: this.start, end: this.end }
     const { name: watcher, lastResponseNumber } = this
-    return { kind: 'changes', keyspace, range, start, end, at: since, watcher, received: lastResponseNumber, maxBytes }
+    return {
+      kind: 'changes',
+      keyspace,
+      range,
+      start,
+      end,
+      at: since,
+      watcher,
+      received: lastResponseNumber,
+      maxBytes,
+    }
   }
 }
 

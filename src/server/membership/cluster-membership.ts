@@ -4,7 +4,7 @@
  * cluster map, and gives the other subsystems a client for placement commands. On a node that holds
  * a placement replica, it also serves the placement RPCs.
  */
-import { nodeId, type NodeId } from '../../base/ids.ts'
+import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { StatusReportResponse } from '../../net/peer/transport.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { MapFeed, MapPublisher } from '../cluster/map-feed.ts'
@@ -111,7 +111,17 @@ export class ClusterMembership {
     this.statusReporter.start()
   }
 
-  /** Call once a second. */
+  /** Keeps the replicas out of elections after a long downtime. Call before they are restored. */
+  checkDowntime(): void {
+    const logs = [...this.context.environment.raftLog.shardLogs()]
+    if (logs.some(({ shard }) => shard !== PLACEMENT_SHARD)) this.mapFreshness.checkAtStartup()
+  }
+
+  /** Call at every Raft tick, before the groups tick: the process may have been paused. */
+  tick(): void {
+    this.mapFreshness.tick()
+  }
+
   everySecond(): void {
     this.placementService.tick()
     if (!this.mustBootstrap) this.feed.tick()

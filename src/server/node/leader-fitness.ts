@@ -34,7 +34,7 @@ export class LeaderFitness {
   /** Whether another node is live and healthy enough to lead. */
   mayLead(node: NodeId): boolean {
     const { peers } = this
-    const hasNoFlags = isHealthy(peers.heartbeats.health.of(node))
+    const hasNoFlags = isHealthy(peers.healthOf(node))
     return peers.isLive(node) && !peers.time.isNodeSkewed(node) && hasNoFlags
   }
 

@@ -4,7 +4,7 @@
  * this code.
  */
 import type { Timer } from '../../base/clock.ts'
-import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
+import type { NodeId } from '../../base/ids.ts'
 import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import { ComposedNode } from './compose.ts'
 import { GracefulShutdown } from './graceful-shutdown.ts'
@@ -21,11 +21,10 @@ export class Node extends ComposedNode {
 
   /** Restores the replicas from disk and starts all subsystems. */
   async start(): Promise<void> {
-    const { scheduler, raftLog } = this.environment
+    const { scheduler } = this.environment
     this.cluster.onChange((delta) => this.mapChanged(delta))
     // Peers request votes as soon as the first replica is restored, so this check must come first.
-    const hasReplicas = [...raftLog.shardLogs()].some(({ shard }) => shard !== PLACEMENT_SHARD)
-    if (hasReplicas) this.membership.mapFreshness.checkAtStartup()
+    this.membership.checkDowntime()
     await this.store.start()
     this.peers.start()
     await this.membership.start()
@@ -37,13 +36,13 @@ export class Node extends ComposedNode {
   }
 
   /**
-   * Drains the node for a graceful shutdown: transfers leaderships and finishes the requests in
+   * Prepares a graceful shutdown: transfers leaderships and finishes the requests in
    * flight. Call `stop` afterwards. A second call makes the first one return at once.
    * @param withinMs the longest time that this may take
    * @param openRequests returns the number of client requests that have no response yet
    * @param onEvicted called once this node leads no shard that another node could lead
    */
-  async drain(
+  async prepareShutdown(
     withinMs: number,
     openRequests: () => number = () => 0,
     onEvicted: () => void = () => undefined,
@@ -121,17 +120,13 @@ export class Node extends ComposedNode {
   }
 
   private keepsRunning(peer: NodeId): boolean {
-    return this.peers.isLive(peer) && !this.peers.heartbeats.health.of(peer).stopping
+    return this.peers.isLive(peer) && !this.peers.healthOf(peer).stopping
   }
 
   private tick(count: number): void {
     const { peers } = this
-    this.membership.mapFreshness.tick()
-    for (let i = 0; i < count; i++) {
-      this.driver.tick(peers.heartbeats.failureDetector.tick())
-      peers.heartbeats.tick()
-    }
-    peers.checkReachability()
+    this.membership.tick()
+    peers.tick(count, this.driver)
     this.requests.gateway.setCutOff(peers.isInMinority)
     this.store.tickWatches()
     this.ticksToPoll -= count
@@ -164,7 +159,7 @@ export class Node extends ComposedNode {
 
   private mapChanged(delta: MapDelta): void {
     if (!this.membership.mapChanged()) return
-    this.store.reconciler.mapChanged(delta)
+    this.store.mapChanged(delta)
     this.peers.mapChanged(delta)
     // New replicas contact their peers, whose addresses must be known by then.
     if (delta.descriptors.length + delta.nodes.length > 0) this.store.createMissing()

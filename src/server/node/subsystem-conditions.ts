@@ -15,7 +15,7 @@ import type { LeaderFitness } from './leader-fitness.ts'
 const TIME_WAIT_MS = 2_000
 
 export interface ConditionSources {
-  readonly peers: Pick<Peers, 'time' | 'suspends' | 'heartbeats' | 'isLive'>
+  readonly peers: Pick<Peers, 'time' | 'suspends' | 'heartbeats' | 'healthOf' | 'isLive'>
   readonly fitness: Pick<LeaderFitness, 'diskSpace' | 'mayLead'>
   /** Whether the cached cluster map may be stale after a suspend of the machine. */
   readonly isMapInDoubt: () => boolean
@@ -80,7 +80,7 @@ export class SubsystemConditions implements NodeConditions {
   isDiskShort(node: NodeId): boolean {
     const { fitness, peers } = this.sources
     if (node === this.context.self) return fitness.diskSpace.isShort
-    return peers.heartbeats.health.of(node).diskFull
+    return peers.healthOf(node).diskFull
   }
 
   isLive(node: NodeId): boolean {

@@ -6,6 +6,7 @@
 import { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, type NodeId, type ShardId, type Timestamp } from '../../base/ids.ts'
 import { SuspendDetector } from '../../base/suspend-detector.ts'
+import type { HealthFlags } from '../../net/peer/transport.ts'
 import { recoveryEpochOf } from '../../placement/state/recovery-epoch.ts'
 import { placementNodesOf, type MapDelta } from '../../placement/map/cluster-view.ts'
 import type { NodeContext } from '../context/node-context.ts'
@@ -135,6 +136,11 @@ export class Peers {
     return this.isReachable(peer)
   }
 
+  /** The health flags that the peer has last reported. */
+  healthOf(peer: NodeId): HealthFlags {
+    return this.heartbeats.health.of(peer)
+  }
+
   /** Connects to the stored and the configured addresses. */
   start(): void {
     for (const { node, address } of this.addressBook.contacts.nodes) this.add(node, address)
@@ -142,14 +148,20 @@ export class Peers {
     for (const { node, address } of this.context.config.members) this.add(nodeId(node), address)
   }
 
-  /** Reports the peers that have become unreachable since the last call. */
-  checkReachability(): void {
+  /**
+   * Advances by `count` Raft ticks, and reports the peers that have become unreachable. The Raft
+   * groups tick between failure detection and sending, so that their heartbeats leave in this tick.
+   */
+  tick(count: number, groups: { tick(failed: readonly NodeId[]): void }): void {
+    for (let i = 0; i < count; i++) {
+      groups.tick(this.heartbeats.failureDetector.tick())
+      this.heartbeats.tick()
+    }
     const before = this.reachable
     this.reachable = new Set([...this.known].filter((peer) => this.isReachable(peer)))
     for (const peer of before) if (!this.reachable.has(peer)) this.listener.peerUnreachable(peer)
   }
 
-  /** Call once a second. */
   everySecond(): void {
     this.discovery.tick()
   }

@@ -303,7 +303,7 @@ async function createAndStartNode(
   const shutDown = async (): Promise<void> => {
     readiness.cancel()
     health.setServing(false)
-    await node.drain(
+    await node.prepareShutdown(
       config.stopGrace,
       () => load.count,
       // The server accepts no new connections or calls; calls in flight can finish.
@@ -326,7 +326,7 @@ async function createAndStartNode(
     },
     stop() {
       if (stopped === undefined) stopped = shutDown()
-      else void node.drain(0)
+      else void node.prepareShutdown(0)
       return stopped
     },
   }

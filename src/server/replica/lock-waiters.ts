@@ -113,9 +113,8 @@ export class LockWaiters {
   }
 
   private die(call: CommandCall): void {
-    call.onOutcome(
-      rejected('RETRY', 'an older transaction holds or awaits a key; try again'),
-    )
+    // The coordinator copies this message into abort commands; see txn/stored-messages.ts.
+    call.onOutcome(rejected('RETRY', 'an older transaction holds or awaits a key; try again'))
   }
 
   private waiterOf(call: CommandCall): Waiter<CommandCall> {

@@ -17,7 +17,7 @@ export interface NodeConditions {
   readonly isTimeGuessed: boolean
   /** Size limit of one shard's outcome (deduplication) table, in bytes. */
   readonly outcomeBytesMax: number
-  /** Whether any data disk in the cluster has less free space than its reserve. */
+  /** Whether this node's data disk is below its reserve, or a peer reports any health flag. */
   readonly isAnyDiskShort: boolean
   /** Whether this node's data disk has used more than half of its reserve. */
   readonly isDiskNearlyOut: boolean

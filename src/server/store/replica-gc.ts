@@ -31,11 +31,6 @@ export class ReplicaGc {
     this.options = options
   }
 
-  /** Number of removed replicas that have not been destroyed yet. */
-  get count(): number {
-    return this.due.size
-  }
-
   mapChanged({ descriptors, placement }: MapDelta): void {
     if (placement !== undefined && this.isRemoved(PLACEMENT_SHARD)) this.due.add(PLACEMENT_SHARD)
     for (const { shard } of descriptors) if (this.isRemoved(shard)) this.due.add(shard)

@@ -16,6 +16,7 @@ import { silentTrace } from '../../base/trace.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { RaftEnvelope } from '../../net/peer/transport.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
+import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import { metaBounds } from '../../shard/rows/keys.ts'
@@ -95,7 +96,11 @@ export class Store extends Replicas implements ReplicaOwner {
     })
     const environment = {
       ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, emit },
-      ...{ logTruncator: this.logTruncator, watched: this.watched, commitBacklog: this.commitBacklog },
+      ...{
+        logTruncator: this.logTruncator,
+        watched: this.watched,
+        commitBacklog: this.commitBacklog,
+      },
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: featuresAt(release, release.supported.newest).evaluation,
@@ -169,6 +174,11 @@ export class Store extends Replicas implements ReplicaOwner {
   /** Alarms for local replicas that have lost their state. */
   alarms(): ReplicaAlarm[] {
     return this.lifecycle.alarms()
+  }
+
+  /** Reports local changes that the map lacks, and removes the replicas that it no longer lists. */
+  mapChanged(delta: MapDelta): void {
+    this.reconciler.mapChanged(delta)
   }
 
   /** Creates the missing replicas of initial shards that the map assigns to this node. */

@@ -183,7 +183,7 @@ export class RigNode {
   async shutDown(): Promise<void> {
     const { node, directory } = this
     const { time } = this
-    await node.drain(this.config.stopGrace)
+    await node.prepareShutdown(this.config.stopGrace)
     await node.stop()
     await directory.close()
     if (!time.isAlive) return
