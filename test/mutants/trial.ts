@@ -21,6 +21,7 @@ export type Verdict =
 const SIM_MINUTES = 8
 const SIM_HANGS_AFTER_MS = (SIM_MINUTES + 4) * 60_000
 const TESTS_HANG_AFTER_MS = 5 * 60_000
+const ONE_TEST_HANGS_AFTER_MS = 45_000
 const TEST_TIMEOUT_MS = 20_000
 const DEFAULT_SEEDS = 20
 const DEFAULT_SECONDS = 10
@@ -84,18 +85,22 @@ export class Trials {
     files: readonly string[],
     recorded: string | undefined,
   ): Promise<Verdict> {
-    const verdict = await this.ofMocha(
-      mutant,
-      recorded === undefined ? files : [...files, '--fgrep', recorded],
-    )
-    return recorded === undefined || verdict.kind === 'caught'
-      ? verdict
-      : this.ofMocha(mutant, files)
+    if (recorded !== undefined) {
+      const args = [...files, '--fgrep', recorded]
+      const verdict = await this.ofMocha(mutant, args, ONE_TEST_HANGS_AFTER_MS)
+      // Only the failure of that test decides. A hang may be the result of running it alone.
+      if (verdict.kind === 'caught' && !verdict.how.endsWith(' hangs')) return verdict
+    }
+    return this.ofMocha(mutant, files, TESTS_HANG_AFTER_MS)
   }
 
   /** @param files test files, optionally followed by mocha flags */
-  private async ofMocha(mutant: Mutant, files: readonly string[]): Promise<Verdict> {
-    const mocha = (): Promise<Mocha> => this.mocha(files)
+  private async ofMocha(
+    mutant: Mutant,
+    files: readonly string[],
+    limitMs: number,
+  ): Promise<Verdict> {
+    const mocha = (): Promise<Mocha> => this.mocha(files, limitMs)
     if (!(await this.passes(files.join(), async () => (await mocha()).ended))) {
       return { kind: 'error', how: `${files.join(', ')} fails without the mutant, too` }
     }
@@ -157,7 +162,7 @@ export class Trials {
     )
   }
 
-  private async mocha(files: readonly string[]): Promise<Mocha> {
+  private async mocha(files: readonly string[], limitMs: number): Promise<Mocha> {
     const directory = mkdtempSync(join(tmpdir(), 'ringkv-mutant-report-'))
     const report = join(directory, 'report.json')
     try {
@@ -170,7 +175,7 @@ export class Trials {
           ...['--reporter', 'json', '--reporter-option', `output=${report}`],
           ...files,
         ],
-        TESTS_HANG_AFTER_MS,
+        limitMs,
       )
       return { ended, failure: firstFailure(report, this.workspace.directory) }
     } finally {
