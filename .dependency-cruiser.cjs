@@ -55,7 +55,7 @@ const LAYERS = {
     multiraft: ['context', 'peers'],
     replica: ['calls', 'cluster', 'multiraft'],
     routing: ['calls', 'cluster'],
-    control: ['cluster', 'multiraft', 'replica'],
+    control: ['cluster', 'multiraft', 'peers', 'replica'],
     snapshot: ['control', 'multiraft', 'peers', 'replica'],
     check: ['calls', 'cluster', 'replica', 'snapshot'],
     gateway: ['access', 'calls', 'cluster', 'routing'],
