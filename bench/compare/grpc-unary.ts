@@ -32,7 +32,7 @@ const SETTING_INITIAL_WINDOW = 4
 export type ResponseCallback = (message: Buffer | undefined) => void
 
 interface Call {
-  readonly answered: ResponseCallback
+  readonly onResponse: ResponseCallback
   message: Buffer | undefined
 }
 
@@ -42,7 +42,7 @@ export class GrpcUnary {
   private readonly calls = new Map<number, Call>()
   private readonly waiting: {
     readonly request: Uint8Array
-    readonly answered: ResponseCallback
+    readonly onResponse: ResponseCallback
   }[] = []
   private outbox: Buffer[] = []
   private rest: Buffer = Buffer.alloc(0)
@@ -76,13 +76,13 @@ export class GrpcUnary {
   call(request: Uint8Array, onResponse: ResponseCallback): void {
     const size = GRPC_HEADER + request.length
     if (size > this.window) {
-      this.waiting.push({ request, answered: onResponse })
+      this.waiting.push({ request, onResponse })
       return
     }
     this.window -= size
     const stream = this.nextStream
     this.nextStream += 2
-    this.calls.set(stream, { answered: onResponse, message: undefined })
+    this.calls.set(stream, { onResponse, message: undefined })
     const prefix = Buffer.alloc(GRPC_HEADER)
     prefix.writeUInt32BE(request.length, 1)
     // The first request fills the server's HPACK dynamic table; later requests refer to it by
@@ -130,17 +130,16 @@ export class GrpcUnary {
     else if (type === WINDOW_UPDATE && stream === 0) {
       this.window += body.readUInt32BE(0)
       const { waiting } = this
-      for (const { request, answered: onResponse } of waiting.splice(0))
-        this.call(request, onResponse)
+      for (const { request, onResponse } of waiting.splice(0)) this.call(request, onResponse)
     } else if (type === GOAWAY) this.socket.destroy()
     const isOver = type === RST_STREAM || (flags & END_STREAM) !== 0
     if (call === undefined || !isOver || (type !== HEADERS && type !== RST_STREAM)) return
     this.calls.delete(stream)
-    call.answered(type === RST_STREAM ? undefined : call.message?.subarray(GRPC_HEADER))
+    call.onResponse(type === RST_STREAM ? undefined : call.message?.subarray(GRPC_HEADER))
   }
 
   private closed(): void {
-    for (const { answered: onResponse } of this.calls.values()) onResponse(undefined)
+    for (const { onResponse } of this.calls.values()) onResponse(undefined)
     this.calls.clear()
   }
 }

@@ -20,7 +20,7 @@ class Pipeline {
   private readonly waiting: ((error?: Error) => void)[] = []
   private outbox: Buffer[] = []
   private rest: Buffer = Buffer.alloc(0)
-  private answered = 0
+  private onReply = 0
 
   constructor(socket: Socket) {
     this.socket = socket
@@ -48,13 +48,13 @@ class Pipeline {
       const end = lineEnd + 2 + (length < 0 ? 0 : length + 2)
       if (rest.length < end) break
       const isError = rest[0] === 0x2d
-      this.waiting[this.answered++]!(
+      this.waiting[this.onReply++]!(
         isError ? new Error(rest.toString('utf8', 1, lineEnd)) : undefined,
       )
       rest = rest.subarray(end)
     }
-    this.waiting.splice(0, this.answered)
-    this.answered = 0
+    this.waiting.splice(0, this.onReply)
+    this.onReply = 0
     this.rest = rest
   }
 }

@@ -148,7 +148,7 @@ export class Coordinator {
           this.recoverWith(nowMs, ticket, response)
         }
         break
-      case 'refused':
+      case 'rejected':
         if (response.rejection.conflicts.length > 0) this.recordConflicts(nowMs, ticket, response)
         else this.recoverWith(nowMs, ticket, response)
         break
@@ -237,7 +237,7 @@ export class Coordinator {
   private recordVote(
     nowMs: number,
     ticket: number,
-    vote: Extract<ParticipantResponse, { kind: 'prepared' | 'refused' }>,
+    vote: Extract<ParticipantResponse, { kind: 'prepared' | 'rejected' }>,
   ): void {
     this.round.close(ticket)
     this.votes.record(ticket, vote)
@@ -249,7 +249,7 @@ export class Coordinator {
   private recordConflicts(
     nowMs: number,
     ticket: number,
-    vote: Extract<ParticipantResponse, { kind: 'refused' }>,
+    vote: Extract<ParticipantResponse, { kind: 'rejected' }>,
   ): void {
     if (this.votes.isKnown(ticket)) return
     if (this.conflicts.length === 0) this.votesByMs = Math.min(this.votesByMs, nowMs + EXPLAIN_MS)

@@ -316,7 +316,7 @@ export class Recovery {
       case 'no-vote':
         this.participantDone(nowMs, index)
         break
-      case 'refused':
+      case 'rejected':
       case 'other-list':
         this.contradict(
           `committed at ${this.at}, but participant ${index} responded ${response.kind}`,
@@ -337,7 +337,7 @@ export class Recovery {
     response: DurableResponse | Extract<ParticipantResponse, { kind: 'other-list' }>,
   ): void {
     switch (response.kind) {
-      case 'refused':
+      case 'rejected':
         this.votes.record(index, response)
         if (this.isProof(index)) this.proveAborted(response.rejection)
         this.participantDone(nowMs, index)

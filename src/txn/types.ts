@@ -201,7 +201,7 @@ export type ParticipantResponse =
    * found a prepare record or an abort record, or wrote an abort record. `rejection` gives the
    * reason if this shard itself rejected the transaction.
    */
-  | { readonly kind: 'refused'; readonly rejection: Rejection }
+  | { readonly kind: 'rejected'; readonly rejection: Rejection }
   /** The id is prepared under a different participant list. Recover by that list. */
   | { readonly kind: 'other-list'; readonly participants: readonly Participant[] }
   /**

@@ -33,7 +33,7 @@ type Verdict = 'open' | 'commit' | 'abort' | 'abort-unproven' | 'undecidable' | 
 /** A response that reflects a participant's durable state. */
 export type DurableResponse = Extract<
   ParticipantResponse,
-  { kind: 'prepared' | 'committed' | 'refused' | 'gone' | 'no-vote' }
+  { kind: 'prepared' | 'committed' | 'rejected' | 'gone' | 'no-vote' }
 >
 
 /**
@@ -44,7 +44,7 @@ export type DurableResponse = Extract<
  */
 export type LookupBy = 'list' | 'keys'
 
-type VoteState = 'unknown' | 'prepared' | 'refused' | 'gone'
+type VoteState = 'unknown' | 'prepared' | 'rejected' | 'gone'
 
 /**
  * The messages of this rejection and the next are stored in abort records (see stored-messages.ts).
@@ -117,7 +117,7 @@ export class Votes {
    */
   hasRecord(index: number): boolean {
     const state = this.states[index]
-    return state === 'prepared' || state === 'refused'
+    return state === 'prepared' || state === 'rejected'
   }
 
   /** Whether every participant has a record of the id. */
@@ -131,7 +131,7 @@ export class Votes {
    */
   needsNoAbort(index: number): boolean {
     const state = this.states[index]
-    return state === 'refused' || state === 'gone'
+    return state === 'rejected' || state === 'gone'
   }
 
   /** Records the response of participant `index`. Duplicate and late responses are harmless. */
@@ -158,8 +158,8 @@ export class Votes {
           this.leastExpiry = response.leastExpiry
         }
         break
-      case 'refused':
-        this.states[index] = 'refused'
+      case 'rejected':
+        this.states[index] = 'rejected'
         this.firstRejection ??= response.rejection
         break
       case 'gone':

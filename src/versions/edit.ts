@@ -15,7 +15,7 @@ export type Edit =
 export type EditResult =
   | { readonly kind: 'edited'; readonly value: Value }
   | {
-      readonly kind: 'refused'
+      readonly kind: 'rejected'
       readonly code: 'TYPE_MISMATCH' | 'OVERFLOW' | 'VALUE_TOO_LARGE'
       readonly message: string
     }

@@ -68,7 +68,7 @@ export type Evaluation =
   | { readonly kind: 'duplicate'; readonly version: Version }
   | { readonly kind: 'conflict'; readonly explanation: ConflictExplanation }
   | {
-      readonly kind: 'refuse'
+      readonly kind: 'reject'
       readonly code: 'CLOCK_AHEAD' | 'INVALID_ARGUMENT'
       readonly message: string
     }
@@ -174,7 +174,7 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
   const base = mergeBaseOf(input, seen, missed)
   const resolution = resolveConflict(policy, base, head, mine, input.valueByteLimit)
   switch (resolution.kind) {
-    case 'refused':
+    case 'rejected':
       return conflict(input, missed, resolution.reason, resolution.detail)
     case 'won':
       return resolved(input, missed, 'WON', newVersion(input, ownDot), ownDot === undefined)
@@ -347,5 +347,5 @@ function unknownContext(input: WriteInput, cause: UnknownCause): Evaluation {
 }
 
 function reject(code: 'CLOCK_AHEAD' | 'INVALID_ARGUMENT', message: string): Evaluation {
-  return { kind: 'refuse', code, message }
+  return { kind: 'reject', code, message }
 }

@@ -8,7 +8,7 @@ import type { ConflictDetail, ConflictReason } from './version.ts'
 export type MergeResult =
   | { readonly kind: 'merged'; readonly value: Value | undefined }
   | {
-      readonly kind: 'refused'
+      readonly kind: 'rejected'
       readonly reason: ConflictReason
       readonly detail: ConflictDetail | undefined
     }
@@ -18,5 +18,5 @@ export function merged(value: Value | undefined): MergeResult {
 }
 
 export function unmergeable(reason: ConflictReason, detail?: ConflictDetail): MergeResult {
-  return { kind: 'refused', reason, detail }
+  return { kind: 'rejected', reason, detail }
 }

@@ -43,7 +43,7 @@ export function editValue(
   const result = type.edit(value, edit, valueByteLimit)
   if (result !== undefined) return result
   const message = `${edit.op} needs ${typeOf(initial).noun}, but the key holds ${type.noun}`
-  return { kind: 'refused', code: 'TYPE_MISMATCH', message }
+  return { kind: 'rejected', code: 'TYPE_MISMATCH', message }
 }
 
 /**

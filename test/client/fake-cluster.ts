@@ -71,7 +71,7 @@ class FakeSession implements Session {
     })
   }
 
-  answer(id: number, response: WireResponse): void {
+  respond(id: number, response: WireResponse): void {
     const receiver = this.open.get(id)
     if (receiver === undefined || this.ended) return
     this.events.clock(this.cluster.time.wallMicros())
@@ -146,15 +146,15 @@ export class FakeCluster {
     if (request.begin) {
       const timestamp = Math.max(request.begin.floor ?? 0, this.time.wallMicros())
       if ((request.begin.floor ?? 0) > 0 || request.timeoutMs !== 3000) this.begins.push(request)
-      this.delayProbe(() => session.answer(id, { begin: { timestamp } }), request.begin)
+      this.delayProbe(() => session.respond(id, { begin: { timestamp } }), request.begin)
       return
     }
     const arrival: Arrival = {
       address,
       request,
-      reply: (response) => session.answer(id, response),
+      reply: (response) => session.respond(id, response),
       reject: (code, message = '') => {
-        session.answer(id, { error: { code: ERROR_TABLE[code].wire, name: code, message } })
+        session.respond(id, { error: { code: ERROR_TABLE[code].wire, name: code, message } })
       },
     }
     this.arrivals.push(arrival)

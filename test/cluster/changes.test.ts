@@ -150,10 +150,10 @@ describe('changes of a shard', () => {
     const was = leader
     leader = follower.node.store.replica(shard)!
     const outcome = await ask(0, 0, 1_000)
-    assert(outcome.kind === 'refused' && outcome.code === 'NOT_LEADER')
+    assert(outcome.kind === 'rejected' && outcome.code === 'NOT_LEADER')
     leader = was
     const stale = await ask(0, 0, 1_000, 'w', 9)
-    assert(stale.kind === 'refused' && stale.code === 'STALE_EPOCH')
+    assert(stale.kind === 'rejected' && stale.code === 'STALE_EPOCH')
   })
 
   it('are buffered for no more watches of a gateway than the limit allows', () => {

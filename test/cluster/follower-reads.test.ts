@@ -187,13 +187,13 @@ describe('follower reads', () => {
       assert.ok(replicaOf(follower).closedUpTo >= preparedAt)
     })
 
-    function readAt(at: number): { answer: string | undefined; readonly done: Promise<unknown> } {
-      const read = { answer: undefined as string | undefined }
+    function readAt(at: number): { value: string | undefined; readonly done: Promise<unknown> } {
+      const read = { value: undefined as string | undefined }
       const get = { key: Buffer.from(key), consistency: CONSISTENCY_SNAPSHOT, at }
       const done = cluster
         .client(follower.id)
         .ask({ get })
-        .then((response) => (read.answer = response.get!.row!.value!.string!))
+        .then((response) => (read.value = response.get!.row!.value!.string!))
       return Object.assign(read, { done })
     }
 
@@ -201,11 +201,11 @@ describe('follower reads', () => {
       const before = readAt(preparedAt - 1)
       const at = readAt(preparedAt)
       await cluster.time.pass(200)
-      assert.equal(before.answer, 'old')
-      assert.equal(at.answer, undefined, 'the outcome is open')
+      assert.equal(before.value, 'old')
+      assert.equal(at.value, undefined, 'the outcome is open')
       await cluster.waitFor(submit({ kind: 'commit', id, at: preparedAt }))
       await cluster.waitFor(at.done)
-      assert.equal(at.answer, 'new')
+      assert.equal(at.value, 'new')
       assert.equal(forwards, 0)
     })
 
@@ -215,7 +215,7 @@ describe('follower reads', () => {
       await cluster.waitFor(submit({ kind: 'commit', id, at: preparedAt }))
       const at = readAt(preparedAt)
       await cluster.waitFor(at.done)
-      assert.equal(at.answer, 'new')
+      assert.equal(at.value, 'new')
       assert.ok(replicaOf(follower).machine.locks.size > 0)
     })
   })

@@ -30,7 +30,7 @@ class Upgrades {
   /** The version that an administrator has pinned, if no later request changed that. */
   private heldAt: number | undefined
   private known = 1
-  private readonly told: string[] = []
+  private readonly reported: string[] = []
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
@@ -65,7 +65,7 @@ class Upgrades {
     else if (kind <= 6) cluster.network.heal()
     else if (kind === 7 && node.isUp) await this.finalize(node)
     else if (kind >= 8 && node.isUp) await this.changeUser(node)
-    this.told.push(`step ${step}: kind ${kind} at node ${id}`)
+    this.reported.push(`step ${step}: kind ${kind} at node ${id}`)
   }
 
   /**
@@ -78,7 +78,7 @@ class Upgrades {
     )
     const release = UPGRADES[Math.max(wanted, this.greatest() - 1)]!
     await this.cluster.install(id, release)
-    this.told.push(`node ${id} supports up to ${newestOf(release)}`)
+    this.reported.push(`node ${id} supports up to ${newestOf(release)}`)
   }
 
   private async finalize({ node }: RigNode): Promise<void> {
@@ -107,7 +107,7 @@ class Upgrades {
       // A partitioned leader does not know the outcome, and responds only once it does.
       const isOpen = error instanceof assert.AssertionError && /not within/.test(error.message)
       if (!isOpen && !(error instanceof RingKvError)) throw error
-      this.told.push((error as Error).message)
+      this.reported.push((error as Error).message)
       return undefined
     }
   }
@@ -121,7 +121,7 @@ class Upgrades {
 
   private check(): void {
     const { heldAt } = this
-    const story = this.told.join('\n')
+    const story = this.reported.join('\n')
     assert(heldAt === undefined || this.greatest() <= heldAt, `held at ${heldAt}:\n${story}`)
     for (const { failures } of this.cluster.all) assert.deepEqual(failures, [], story)
   }
@@ -140,7 +140,8 @@ class Upgrades {
     for (const { access } of views) {
       const known = access!.users.map(({ name }) => name)
       for (const [name, isUser] of users) {
-        if (isUser !== undefined) assert.equal(known.includes(name), isUser, this.told.join('\n'))
+        if (isUser !== undefined)
+          assert.equal(known.includes(name), isUser, this.reported.join('\n'))
       }
     }
     const machines = cluster.running.map(({ node }) => node.store.placement!.machine)

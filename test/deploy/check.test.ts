@@ -53,7 +53,7 @@ describe('the preflight check of a host', () => {
     ['209715200', '1000', 'disk /data: fail'],
     ['ext4', 'nfs4', 'disk /data: fail'],
     ['310 1200', '9000 48000', 'writes /data: warn'],
-    ['310 1200', 'refused', 'writes /data: fail'],
+    ['310 1200', 'rejected', 'writes /data: fail'],
   ]
   for (const [from, to, finding] of changes) {
     it(`reports "${finding}" for "${to}" instead of "${from}"`, () =>

@@ -36,7 +36,7 @@ class World {
   /** Hosts that do not respond. */
   readonly gone = new Set<string>()
   saved: Progress | undefined
-  told: string[] = []
+  printed: string[] = []
   /** Whether the administrator has pressed Ctrl-C. */
   isInterrupted = (): boolean => false
   /** The number of actions until the administrator's machine crashes. */
@@ -160,7 +160,7 @@ class World {
         this.step()
         this.saved = progress
       },
-      notify: (line) => this.told.push(line),
+      notify: (line) => this.printed.push(line),
       throwIfAborted: () => {
         if (this.isInterrupted()) throw new Error('interrupted')
       },

@@ -34,7 +34,7 @@ export class FakeSession {
   receive(frame: Buffer): void {
     for (const each of [frame, HELLO, frame]) this.call.emit('data', each)
     for (const run of this.planned.splice(0)) run()
-    for (const answer of this.call.written) wire.ServerFrame.decode(answer)
+    for (const frame of this.call.written) wire.ServerFrame.decode(frame)
   }
 }
 

@@ -90,7 +90,7 @@ function outcomeOf(reply: CommandReply): WriteOutcome {
 }
 
 function rejectedWith(reply: CommandReply) {
-  assert(reply.kind === 'refused' && reply.rejection.code === 'CONFLICT', kindOf(reply))
+  assert(reply.kind === 'rejected' && reply.rejection.code === 'CONFLICT', kindOf(reply))
   const [rejected] = reply.rejection.conflicts
   assert(rejected !== undefined)
   return rejected.conflict

@@ -42,8 +42,10 @@ import {
 } from './replica.ts'
 import type { CommandReply } from '../../src/shard/messages/request.ts'
 
-function rejectionOf(reply: CommandReply): Extract<CommandReply, { kind: 'refused' }>['rejection'] {
-  assert(reply.kind === 'refused', kindOf(reply))
+function rejectionOf(
+  reply: CommandReply,
+): Extract<CommandReply, { kind: 'rejected' }>['rejection'] {
+  assert(reply.kind === 'rejected', kindOf(reply))
   return reply.rejection
 }
 
@@ -294,7 +296,7 @@ describe('shard machine', () => {
         }),
       ].map((command) => {
         const reply = shard.one(command)
-        assert(reply.kind === 'participant' && reply.response.kind === 'refused')
+        assert(reply.kind === 'participant' && reply.response.kind === 'rejected')
         return reply.response.rejection.code
       })
       assert.deepEqual(codes, ['TXN_TOO_LARGE', 'TXN_TOO_LARGE', 'TXN_TOO_LARGE'])
@@ -458,7 +460,7 @@ describe('shard machine', () => {
       shard.one(write(operationId(1), put('t', 'text')))
       const then = [put('a', 'x'), increment('t')]
       const reply = shard.one(transact(2, { then }))
-      assert(reply.kind === 'refused')
+      assert(reply.kind === 'rejected')
       assert.equal(reply.rejection.code, 'TYPE_MISMATCH')
       assert.match(
         reply.rejection.message,
@@ -583,7 +585,7 @@ describe('shard machine', () => {
 
     it('write timestamps must increase from entry to entry', () => {
       const shard = new TestShard()
-      const entry = shard.entry({ kind: 'raise-ceiling' })
+      const entry = shard.entry({ kind: 'raise-read-bound' })
       shard.replica.apply(entry)
       assert.throws(() => shard.replica.apply(entry), /stamp/)
     })
@@ -592,7 +594,7 @@ describe('shard machine', () => {
       for (let version = 1; version <= EVALUATION_VERSION; version++) {
         const shard = new TestShard()
         shard.batchFields = { evaluationVersion: version }
-        assert.deepEqual(shard.one({ kind: 'raise-ceiling' }), { kind: 'done' })
+        assert.deepEqual(shard.one({ kind: 'raise-read-bound' }), { kind: 'done' })
       }
     })
 
@@ -601,7 +603,7 @@ describe('shard machine', () => {
       const needed = EVALUATION_VERSION + 1
       shard.batchFields = { evaluationVersion: needed }
       assert.throws(
-        () => shard.one({ kind: 'raise-ceiling' }),
+        () => shard.one({ kind: 'raise-read-bound' }),
         (error: unknown) =>
           error instanceof FatalError &&
           error.kind === 'format-unsupported' &&

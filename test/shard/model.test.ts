@@ -268,7 +268,7 @@ class History {
   private toCommand(command: ModelCommand): Command {
     switch (command.kind) {
       case 'nothing':
-        return { kind: 'raise-ceiling' }
+        return { kind: 'raise-read-bound' }
       case 'collect':
         return { kind: 'collect', keyspace: KEYSPACE, point: timestamp(command.point) }
       case 'forget':
@@ -336,7 +336,7 @@ function say(reply: CommandReply): string {
       return `transacted ${reply.timestamp}`
     case 'recorded':
       return `recorded ${reply.at}`
-    case 'refused':
+    case 'rejected':
       return reply.rejection.code
     case 'participant': {
       const { response } = reply

@@ -30,7 +30,7 @@ describe('a keyspace that has reached its quota', () => {
   })
 
   function assertFull(reply: CommandReply): void {
-    assert(reply.kind === 'refused', kindOf(reply))
+    assert(reply.kind === 'rejected', kindOf(reply))
     assert.equal(reply.rejection.code, 'QUOTA_EXCEEDED')
     assert.match(reply.rejection.message, /"users" is full: 105 of 100 bytes/)
     assert(reply.recorded)
@@ -75,7 +75,7 @@ describe('a keyspace that has reached its quota', () => {
 
   it('rejects prepares permanently', () => {
     const reply = shard.one(prepare(operationId(3), [put('new', 'v')]))
-    assert(reply.kind === 'participant' && reply.response.kind === 'refused')
+    assert(reply.kind === 'participant' && reply.response.kind === 'rejected')
     assert.equal(reply.response.rejection.code, 'QUOTA_EXCEEDED')
     assert.equal(shard.machine.locks.size, 0)
   })

@@ -43,7 +43,7 @@ export type ModelCommand =
 
 interface ModelOutcome {
   readonly id: OperationId
-  readonly kind: 'applied' | 'committed' | 'refused'
+  readonly kind: 'applied' | 'committed' | 'rejected'
   readonly code: string
   readonly at: number
   forgotten: boolean
@@ -51,7 +51,7 @@ interface ModelOutcome {
 
 interface ModelPrepared {
   readonly id: OperationId
-  readonly stamp: number
+  readonly writtenAt: number
   readonly reads: readonly string[]
   readonly writes: ReadonlyMap<string, { value: string | undefined; expiry: number }>
 }
@@ -84,7 +84,7 @@ export class ReferenceModel {
       case 'abort': {
         const held = this.take(command.id)
         if (held !== undefined)
-          return this.reject(command.id, 'RETRY', 0, 'refused', writeTimestamp)
+          return this.reject(command.id, 'RETRY', 0, 'rejected', writeTimestamp)
         return this.known(command.id, writeTimestamp) ?? this.fence(command.id, writeTimestamp)
       }
       case 'resolve':
@@ -118,7 +118,7 @@ export class ReferenceModel {
    * write.
    */
   private collect(point: number, writeTimestamp: number): void {
-    const least = Math.min(writeTimestamp, ...this.prepared.map((held) => held.stamp))
+    const least = Math.min(writeTimestamp, ...this.prepared.map((held) => held.writtenAt))
     this.gcPoint = Math.max(this.gcPoint, Math.min(point, least - 1))
   }
 
@@ -137,7 +137,7 @@ export class ReferenceModel {
         id,
         code,
         command.lowWater,
-        kind === 'prepare' ? 'refused' : code,
+        kind === 'prepare' ? 'rejected' : code,
         writeTimestamp,
       )
     }
@@ -160,7 +160,7 @@ export class ReferenceModel {
     if (conflict) return rejected('CONFLICT')
     if (kind === 'prepare') {
       const reads = command.reads.map(({ key }) => key)
-      this.prepared.push({ id, stamp: writeTimestamp, reads, writes: staged })
+      this.prepared.push({ id, writtenAt: writeTimestamp, reads, writes: staged })
       this.seen(id, command.lowWater, writeTimestamp)
       return `prepared ${writeTimestamp}`
     }
@@ -226,7 +226,7 @@ export class ReferenceModel {
 
   private fence(id: OperationId, writeTimestamp: number): string {
     if (writeTimestamp > id.expiry || this.isAcknowledged(id, writeTimestamp)) return 'gone'
-    return this.reject(id, 'RETRY', 0, 'refused', writeTimestamp)
+    return this.reject(id, 'RETRY', 0, 'rejected', writeTimestamp)
   }
 
   private reject(
@@ -236,7 +236,7 @@ export class ReferenceModel {
     say: string,
     writeTimestamp: number,
   ): string {
-    this.record(id, 'refused', code, 0, lowWater, writeTimestamp)
+    this.record(id, 'rejected', code, 0, lowWater, writeTimestamp)
     return say
   }
 
@@ -266,13 +266,13 @@ export class ReferenceModel {
     const done = found.kind !== 'committed' || found.forgotten
     if (done && (found.id.expiry < writeTimestamp || this.isAcknowledged(id, writeTimestamp)))
       return undefined
-    if (found.kind === 'refused') return whole ? found.code : 'refused'
+    if (found.kind === 'rejected') return whole ? found.code : 'rejected'
     return `${whole ? 'recorded' : 'committed'} ${found.at}`
   }
 
   private vote(id: OperationId): string | undefined {
     const held = this.prepared.find((each) => same(each.id, id))
-    return held && `prepared ${held.stamp}`
+    return held && `prepared ${held.writtenAt}`
   }
 
   private isAcknowledged(id: OperationId, writeTimestamp: number): boolean {

@@ -392,7 +392,7 @@ export class TestShard {
   /** Advances shard time. */
   pass(micros: number): void {
     this.now += micros
-    this.one({ kind: 'raise-ceiling' })
+    this.one({ kind: 'raise-read-bound' })
   }
 
   row(name: string, rules = RULES): ReadRow {
@@ -563,5 +563,5 @@ export function prepareTimestampOf(reply: CommandReply | undefined): Timestamp {
 export function kindOf(reply: CommandReply | undefined): string {
   if (reply === undefined) return 'nothing'
   if (reply.kind === 'participant') return reply.response.kind
-  return reply.kind === 'refused' ? reply.rejection.code : reply.kind
+  return reply.kind === 'rejected' ? reply.rejection.code : reply.kind
 }

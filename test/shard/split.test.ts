@@ -238,10 +238,10 @@ describe('both halves of a split', () => {
   it('keep existing abort records', () => {
     const shard = filled()
     const id = operationId(100)
-    assert.equal(kindOf(shard.one(resolve(id))), 'refused')
+    assert.equal(kindOf(shard.one(resolve(id))), 'rejected')
     const child = splitShard(shard)
-    assert.equal(kindOf(shard.one(prepare(id, [put(low, 'late')]))), 'refused')
-    assert.equal(kindOf(child.one(prepare(id, [put(high, 'late')]))), 'refused')
+    assert.equal(kindOf(shard.one(prepare(id, [put(low, 'late')]))), 'rejected')
+    assert.equal(kindOf(child.one(prepare(id, [put(high, 'late')]))), 'rejected')
   })
 
   it("keep the clients' low-water marks", () => {

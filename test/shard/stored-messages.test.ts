@@ -77,7 +77,7 @@ describe('messages stored in abort records', () => {
     shard.one(command)
     const { outcomes, lastTimestamp } = shard.replica.machine.internals
     const outcome = outcomes.find(ID, lastTimestamp)
-    assert(outcome?.kind === 'refused', 'the command left no abort record')
+    assert(outcome?.kind === 'rejected', 'the command left no abort record')
     return outcome.message
   }
 

@@ -117,7 +117,7 @@ describe('a value with an expiry', () => {
     assert.equal(prepared.response.leastExpiry, EXPIRY)
     expire()
     const late = shard.one(prepare(operationId(++sequence), [], { reads }))
-    assert(late.kind === 'participant' && late.response.kind === 'refused')
+    assert(late.kind === 'participant' && late.response.kind === 'rejected')
     assert.equal(late.response.rejection.code, 'RETRY')
   })
 

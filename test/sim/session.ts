@@ -221,10 +221,10 @@ class ServerEnd implements SessionRequester {
   connected = true
   private readonly session: SimSession
   private readonly gateway: SessionHandler
-  private readonly life: NodeTime
+  private readonly boot: NodeTime
   private readonly clock: () => number
   private readonly open = new Set<number>()
-  private answers: Uint8Array[] = []
+  private responses: Uint8Array[] = []
   private routes: Uint8Array[] = []
 
   constructor(
@@ -237,14 +237,14 @@ class ServerEnd implements SessionRequester {
   ) {
     this.session = session
     this.gateway = gateway
-    this.life = boot
+    this.boot = boot
     this.client = client
     this.actor = actor
     this.clock = clock
   }
 
   requests(frame: readonly Uint8Array[]): void {
-    if (!this.connected || !this.life.isAlive) return
+    if (!this.connected || !this.boot.isAlive) return
     for (const bytes of frame) {
       const request = wire.Request.decode(bytes)
       this.open.add(request.id)
@@ -253,26 +253,26 @@ class ServerEnd implements SessionRequester {
   }
 
   respond(id: number, response: wire.Response.$Properties): void {
-    if (!this.connected || !this.life.isAlive) return
+    if (!this.connected || !this.boot.isAlive) return
     assert(this.open.delete(id), `request ${id} got two responses`)
     this.planFlush()
-    this.answers.push(encodeMessage(wire.Response, { ...response, id }))
+    this.responses.push(encodeMessage(wire.Response, { ...response, id }))
   }
 
   pushRoutes(routes: wire.Routes.$Properties): void {
-    if (!this.connected || !this.life.isAlive) return
+    if (!this.connected || !this.boot.isAlive) return
     this.planFlush()
     this.routes.push(encodeMessage(wire.Routes, routes))
   }
 
   notifyLeaving(): void {
-    if (!this.connected || !this.life.isAlive) return
-    this.session.fromNode(this.life, () => this.session.nodeLeaves())
+    if (!this.connected || !this.boot.isAlive) return
+    this.session.fromNode(this.boot, () => this.session.nodeLeaves())
   }
 
   notifyCutOff(isCutOff: boolean): void {
-    if (!this.connected || !this.life.isAlive) return
-    this.session.fromNode(this.life, () => this.session.nodeCutOff(isCutOff))
+    if (!this.connected || !this.boot.isAlive) return
+    this.session.fromNode(this.boot, () => this.session.nodeCutOff(isCutOff))
   }
 
   forceReauthentication(): void {
@@ -282,19 +282,19 @@ class ServerEnd implements SessionRequester {
   disconnect(): void {
     if (!this.connected) return
     this.connected = false
-    if (this.life.isAlive) this.gateway.closed(this)
+    if (this.boot.isAlive) this.gateway.closed(this)
   }
 
   private planFlush(): void {
-    if (this.answers.length + this.routes.length === 0) this.life.afterTurn(() => this.flush())
+    if (this.responses.length + this.routes.length === 0) this.boot.afterTurn(() => this.flush())
   }
 
   private flush(): void {
-    const { answers: responses, routes } = this
-    this.answers = []
+    const { responses, routes } = this
+    this.responses = []
     this.routes = []
-    if (!this.connected || !this.life.isAlive) return
+    if (!this.connected || !this.boot.isAlive) return
     const clock = this.clock()
-    this.session.fromNode(this.life, () => this.session.received(responses, routes, clock))
+    this.session.fromNode(this.boot, () => this.session.received(responses, routes, clock))
   }
 }

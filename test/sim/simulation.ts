@@ -258,7 +258,7 @@ class Simulation implements World {
     await cluster.time.pass(DRAIN_MS)
     await this.until(() => this.unlocked(shards), 'no lock left in the end')
     for (const shard of shards) await this.checkEqual(shard)
-    this.look()
+    this.checkInvariants()
   }
 
   private async checkEqual(shard: ShardId): Promise<void> {
@@ -346,7 +346,7 @@ class Simulation implements World {
   private async passUnder(ms: number): Promise<void> {
     for (let passed = 0; passed < ms && this.failure === undefined; passed += CHECK_EVERY_MS) {
       await this.cluster.time.pass(CHECK_EVERY_MS)
-      this.look()
+      this.checkInvariants()
     }
     if (this.failure !== undefined) throw this.failure
   }
@@ -363,12 +363,12 @@ class Simulation implements World {
         assert.fail(`${what}: not within ${withinMs} ms\n${this.describe()}`)
       }
       await time.pass(CHECK_EVERY_MS)
-      this.look()
+      this.checkInvariants()
     }
     if (this.failure !== undefined) throw this.failure
   }
 
-  private look(): void {
+  private checkInvariants(): void {
     this.invariants?.checkPeriodically()
     for (const { id, failures } of this.cluster.all) {
       // The injector has already checked fatal errors; this checks those that a node only logged.

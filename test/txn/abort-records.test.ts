@@ -24,19 +24,19 @@ describe('an abort record', () => {
     const id = operationId(1)
     const prepared = prepare(id, [put('a', 'new')])
     assert.equal(kindOf(shard.one(prepared)), 'prepared')
-    assert.equal(kindOf(shard.one(abort(id))), 'refused')
-    assert.equal(kindOf(shard.one(prepared)), 'refused')
-    assert.equal(kindOf(shard.one(resolve(id))), 'refused')
+    assert.equal(kindOf(shard.one(abort(id))), 'rejected')
+    assert.equal(kindOf(shard.one(prepared)), 'rejected')
+    assert.equal(kindOf(shard.one(resolve(id))), 'rejected')
   })
 
   it('is written by a fence before the expiry in shard time, even if the read bound is past it', () => {
     const shard = new TestShard()
     const id = operationId(1)
     shard.batchFields = { readBound: timestamp(EXPIRY + SECOND) }
-    shard.one({ kind: 'raise-ceiling' })
+    shard.one({ kind: 'raise-read-bound' })
     shard.batchFields = {}
-    assert.equal(kindOf(shard.one(resolve(id))), 'refused', 'and not gone: a prepare may come yet')
-    assert.equal(kindOf(shard.one(prepare(id, [put('a', 'late')]))), 'refused')
+    assert.equal(kindOf(shard.one(resolve(id))), 'rejected', 'and not gone: a prepare may come yet')
+    assert.equal(kindOf(shard.one(prepare(id, [put('a', 'late')]))), 'rejected')
     assert.equal(shard.value('a'), undefined)
   })
 })

@@ -43,7 +43,7 @@ type Request =
   | {
       readonly kind: 'abort'
       readonly list: readonly Participant[]
-      readonly refusal: AbortRecord
+      readonly rejection: AbortRecord
     }
 
 /**
@@ -54,10 +54,10 @@ type Reply = ParticipantResponse | { readonly kind: 'done' | 'lost' | 'hint' }
 type Row =
   | {
       readonly kind: 'prepared'
-      readonly answer: Extract<ParticipantResponse, { kind: 'prepared' }>
+      readonly vote: Extract<ParticipantResponse, { kind: 'prepared' }>
     }
   | { readonly kind: 'committed'; readonly at: Timestamp; readonly list: readonly Participant[] }
-  | { readonly kind: 'refused'; readonly refusal: Rejection }
+  | { readonly kind: 'rejected'; readonly rejection: Rejection }
 
 /** One shard's replicated state for the id. Each call is an applied log entry. */
 export class ModelShard {
@@ -88,7 +88,7 @@ export class ModelShard {
       case 'commit':
         return this.commit(request.at)
       case 'abort':
-        return this.abort(request.list, request.refusal)
+        return this.abort(request.list, request.rejection)
     }
   }
 
@@ -98,7 +98,7 @@ export class ModelShard {
    */
   collect(): void {
     if (!this.expired || this.row === undefined) return
-    if (this.row.kind === 'refused' || (this.row.kind === 'committed' && this.mayForget)) {
+    if (this.row.kind === 'rejected' || (this.row.kind === 'committed' && this.mayForget)) {
       this.row = undefined
     }
   }
@@ -121,17 +121,17 @@ export class ModelShard {
       plan: NO_PLAN,
       results: [],
     } as const
-    this.row = { kind: 'prepared', answer: response }
+    this.row = { kind: 'prepared', vote: response }
     return response
   }
 
   private commit(at: Timestamp): Reply {
-    assert.notEqual(this.row?.kind, 'refused', 'ATOM: a commit found an abort record')
+    assert.notEqual(this.row?.kind, 'rejected', 'ATOM: a commit found an abort record')
     if (this.row?.kind === 'prepared') {
-      const { prepareTimestamp, leastExpiry } = this.row.answer
+      const { prepareTimestamp, leastExpiry } = this.row.vote
       assert.ok(at >= prepareTimestamp, 'TS: commit below a prepare timestamp')
       assert.ok(leastExpiry === 0 || at < leastExpiry, 'committed past an expiry that it built on')
-      this.row = { kind: 'committed', at, list: this.row.answer.participants }
+      this.row = { kind: 'committed', at, list: this.row.vote.participants }
       this.clock = Math.max(this.clock, at)
       this.applied.push(at)
     }
@@ -139,7 +139,7 @@ export class ModelShard {
   }
 
   private abort(list: readonly Participant[], why: AbortRecord): ParticipantResponse {
-    if (this.row?.kind === 'prepared' && sameParticipants(this.row.answer.participants, list)) {
+    if (this.row?.kind === 'prepared' && sameParticipants(this.row.vote.participants, list)) {
       return this.reject({ ...why, conflicts: [] }, true)
     }
     return this.recorded(list) ?? this.reject({ ...why, conflicts: [] })
@@ -153,10 +153,10 @@ export class ModelShard {
       const { at, list: participants } = row
       return { kind: 'committed', at, succeeded: BRANCH, participants, outcomes: [] }
     }
-    if (row.kind === 'refused') return { kind: 'refused', rejection: row.refusal }
-    const { participants } = row.answer
+    if (row.kind === 'rejected') return { kind: 'rejected', rejection: row.rejection }
+    const { participants } = row.vote
     return list.length === 0 || sameParticipants(list, participants)
-      ? row.answer
+      ? row.vote
       : { kind: 'other-list', participants }
   }
 
@@ -165,8 +165,8 @@ export class ModelShard {
       this.row === undefined || dropsRecord,
       'an abort record must not overwrite another record',
     )
-    this.row = { kind: 'refused', refusal: why }
-    return { kind: 'refused', rejection: why }
+    this.row = { kind: 'rejected', rejection: why }
+    return { kind: 'rejected', rejection: why }
   }
 }
 
@@ -274,7 +274,7 @@ export class World {
       if (this.live.length === 0 && this.quiet) {
         const holder = this.shards.find((shard) => shard.row?.kind === 'prepared')
         if (holder?.row?.kind !== 'prepared') return
-        this.startRecovery(holder.row.answer.participants)
+        this.startRecovery(holder.row.vote.participants)
       }
       this.step()
     }
@@ -334,7 +334,7 @@ export class World {
       resolve: (ticket, to, list) => send(ticket, indexOf(to), { kind: 'resolve', list }),
       commit: (ticket, to, at) => send(ticket, indexOf(to), { kind: 'commit', at }),
       abort: (ticket, to, list, why) =>
-        send(ticket, indexOf(to), { kind: 'abort', list, refusal: why }),
+        send(ticket, indexOf(to), { kind: 'abort', list, rejection: why }),
       decided: (outcome) => {
         assert.equal(runner.outcome, undefined, 'reported an outcome twice')
         runner.outcome = outcome

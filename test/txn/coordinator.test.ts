@@ -84,9 +84,9 @@ describe('coordinator', () => {
     it('waits for the other votes and reports all conflicts', () => {
       const script = new CoordinatorScript(3)
       script.take()
-      assert.deepEqual(script.respond(1, { kind: 'refused', rejection: conflict('b') }), [])
+      assert.deepEqual(script.respond(1, { kind: 'rejected', rejection: conflict('b') }), [])
       assert.deepEqual(script.respond(0, prepared(20, list(3))), [])
-      assert.deepEqual(script.respond(2, { kind: 'refused', rejection: conflict('c') }), [
+      assert.deepEqual(script.respond(2, { kind: 'rejected', rejection: conflict('c') }), [
         'decided aborted CONFLICT',
         'abort 0 [0 1 2] CONFLICT',
       ])
@@ -96,8 +96,8 @@ describe('coordinator', () => {
     it('waits only briefly', () => {
       const script = new CoordinatorScript(3)
       script.take()
-      script.respond(1, { kind: 'refused', rejection: conflict('b') })
-      script.respond(1, { kind: 'refused', rejection: conflict('b') })
+      script.respond(1, { kind: 'rejected', rejection: conflict('b') })
+      script.respond(1, { kind: 'rejected', rejection: conflict('b') })
       const reported = script.wake()
       assert.ok(script.nowMs < TIMING.voteTimeoutMs, `${script.nowMs} ms`)
       assert.equal(reported[0], 'decided aborted CONFLICT')
@@ -107,7 +107,7 @@ describe('coordinator', () => {
     it('stops waiting when a participant responds with something other than a vote', () => {
       const script = new CoordinatorScript(2)
       script.take()
-      script.respond(1, { kind: 'refused', rejection: conflict('b') })
+      script.respond(1, { kind: 'rejected', rejection: conflict('b') })
       script.machine.rejectedUnlogged(0, script.ticketOf(0), rejection('OVERLOADED'))
       assert.equal(script.take()[0], 'decided aborted CONFLICT')
     })
@@ -117,19 +117,19 @@ describe('coordinator', () => {
     const script = new CoordinatorScript(3)
     script.respond(0, prepared(20, list(3)))
     script.take()
-    const reported = script.respond(1, { kind: 'refused', rejection: rejection('CONFLICT') })
+    const reported = script.respond(1, { kind: 'rejected', rejection: rejection('CONFLICT') })
     assert.deepEqual(reported, [
       'decided aborted CONFLICT',
       'abort 0 [0 1 2] CONFLICT',
       'abort 2 [0 1 2] CONFLICT',
     ])
-    script.respond(0, { kind: 'refused', rejection: rejection('CONFLICT') })
+    script.respond(0, { kind: 'rejected', rejection: rejection('CONFLICT') })
     assert.deepEqual(script.respond(2, GONE), ['done'])
   })
 
   it('ignores a yes vote that arrives after the decision to abort', () => {
     const script = new CoordinatorScript(2)
-    script.respond(0, { kind: 'refused', rejection: rejection('RETRY') })
+    script.respond(0, { kind: 'rejected', rejection: rejection('RETRY') })
     assert.deepEqual(script.respond(1, prepared(20, PAIR)), [])
     assert.deepEqual(script.respond(0, prepared(20, PAIR)), [])
     assert.equal(script.machine.isDone, false)
@@ -142,7 +142,10 @@ describe('coordinator', () => {
     // This must be a resolve, not an abort: an earlier copy of the prepare may be in the log, and
     // then all have voted yes.
     assert.deepEqual(script.take(), ['resolve 1 [0 1]'])
-    const reported = script.respond(1, { kind: 'refused', rejection: rejection('RETRY', 'fenced') })
+    const reported = script.respond(1, {
+      kind: 'rejected',
+      rejection: rejection('RETRY', 'fenced'),
+    })
     assert.deepEqual(reported, ['decided aborted TYPE_MISMATCH', 'abort 0 [0 1] TYPE_MISMATCH'])
   })
 
@@ -168,7 +171,10 @@ describe('coordinator', () => {
     const script = new CoordinatorScript(2)
     script.machine.rejectedUnlogged(0, script.ticketOf(1), rejection('OVERLOADED'))
     script.take()
-    const reported = script.respond(1, { kind: 'refused', rejection: rejection('RETRY', 'fenced') })
+    const reported = script.respond(1, {
+      kind: 'rejected',
+      rejection: rejection('RETRY', 'fenced'),
+    })
     assert.equal(reported[0], 'decided aborted RETRY')
   })
 
@@ -221,7 +227,10 @@ describe('coordinator', () => {
     const script = new CoordinatorScript(2)
     script.machine.rerouted(0, script.ticketOf(1), false)
     script.take()
-    const reported = script.respond(1, { kind: 'refused', rejection: rejection('RETRY', 'fenced') })
+    const reported = script.respond(1, {
+      kind: 'rejected',
+      rejection: rejection('RETRY', 'fenced'),
+    })
     assert.equal(reported[0], 'decided aborted RETRY')
   })
 
@@ -290,7 +299,7 @@ describe('coordinator', () => {
   describe('when an earlier attempt of the request chose another branch', () => {
     const ANCHOR = 0
     const first = listOf(0, 1)
-    const REJECTED = { kind: 'refused', rejection: rejection('RETRY', 'changed') } as const
+    const REJECTED = { kind: 'rejected', rejection: rejection('RETRY', 'changed') } as const
 
     const sentAgain = () => {
       const script = new CoordinatorScript(4, ANCHOR)
@@ -351,7 +360,7 @@ describe('coordinator', () => {
 
   it('reports a contradiction if a participant disagrees with the decision', () => {
     const script = committing()
-    const seen = script.respond(0, { kind: 'refused', rejection: rejection('RETRY') })
+    const seen = script.respond(0, { kind: 'rejected', rejection: rejection('RETRY') })
     assert.deepEqual(seen, ['contradiction'])
   })
 })

@@ -79,10 +79,10 @@ describe('participant: rules that the model checker proved necessary', () => {
       shard.one(write(operationId(1), put('a', 'x')))
       const stale = [readCheck('a', written.timestamp, shard.now)]
       const id = operationId(2)
-      assert.equal(kindOf(shard.one(transfer(id, { reads: stale }))), 'refused')
+      assert.equal(kindOf(shard.one(transfer(id, { reads: stale }))), 'rejected')
       // The same id, now without any problem, is still rejected.
-      assert.equal(kindOf(shard.one(transfer(id))), 'refused')
-      assert.equal(kindOf(shard.one(resolve(id))), 'refused')
+      assert.equal(kindOf(shard.one(transfer(id))), 'rejected')
+      assert.equal(kindOf(shard.one(resolve(id))), 'rejected')
       assert(shard.machine.locks.isEmpty)
     })
 
@@ -92,7 +92,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(write(operationId(2), increment('a')))), 'TYPE_MISMATCH')
       shard.one(write(operationId(3), remove('a')))
       const again = shard.one(write(operationId(2), increment('a')))
-      assert(again.kind === 'refused' && again.recorded)
+      assert(again.kind === 'rejected' && again.recorded)
       assert.equal(again.rejection.code, 'TYPE_MISMATCH')
       assert.equal(shard.value('a'), undefined)
     })
@@ -172,15 +172,15 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('so a late prepare is rejected', () => {
       const shard = new TestShard()
       const id = operationId(1)
-      assert.equal(kindOf(shard.one(resolve(id))), 'refused')
-      assert.equal(kindOf(shard.one(transfer(id))), 'refused')
+      assert.equal(kindOf(shard.one(resolve(id))), 'rejected')
+      assert.equal(kindOf(shard.one(transfer(id))), 'rejected')
     })
 
     it('also when the fence is an abort', () => {
       const shard = new TestShard()
       const id = operationId(1)
-      assert.equal(kindOf(shard.one(abort(id))), 'refused')
-      assert.equal(kindOf(shard.one(transfer(id))), 'refused')
+      assert.equal(kindOf(shard.one(abort(id))), 'rejected')
+      assert.equal(kindOf(shard.one(transfer(id))), 'rejected')
     })
 
     it('the record is still valid at its expiry, after which the prepare has expired too', () => {
@@ -188,7 +188,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       const id = operationId(1)
       shard.one(resolve(id))
       shard.now = EXPIRY
-      assert.equal(kindOf(shard.one(transfer(id))), 'refused')
+      assert.equal(kindOf(shard.one(transfer(id))), 'rejected')
       shard.now = EXPIRY + 1
       assert.equal(kindOf(shard.one(transfer(id))), 'no-vote')
     })
@@ -198,10 +198,10 @@ describe('participant: rules that the model checker proved necessary', () => {
       const id = operationId(1)
       shard.one(resolve(id))
       shard.batchFields = { readBound: timestamp(EXPIRY + SECOND) }
-      shard.one({ kind: 'raise-ceiling' })
+      shard.one({ kind: 'raise-read-bound' })
       shard.batchFields = {}
       assert.equal(shard.machine.readBound, EXPIRY + SECOND)
-      assert.equal(kindOf(shard.one(transfer(id))), 'refused')
+      assert.equal(kindOf(shard.one(transfer(id))), 'rejected')
     })
   })
 
@@ -314,7 +314,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       const shard = new TestShard()
       shard.one(write(operationId(9), put('z', 'z'), 5))
       assert.equal(kindOf(shard.one(resolve(operationId(4)))), 'gone')
-      assert.equal(kindOf(shard.one(resolve(operationId(5)))), 'refused')
+      assert.equal(kindOf(shard.one(resolve(operationId(5)))), 'rejected')
     })
 
     it('an abort past expiry responds gone without a record, and aborted with one', () => {
@@ -322,7 +322,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       const id = operationId(1)
       shard.one(transfer(id))
       shard.now = EXPIRY + 1
-      assert.equal(kindOf(shard.one(abort(id))), 'refused')
+      assert.equal(kindOf(shard.one(abort(id))), 'rejected')
       assert.equal(kindOf(shard.one(abort(operationId(2)))), 'gone')
       assert(shard.machine.locks.isEmpty)
     })
@@ -377,7 +377,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(abort(id, OTHER_LIST))), 'committed')
       const rejected = operationId(5)
       shard.one(resolve(rejected))
-      assert.equal(kindOf(shard.one(resolve(rejected, OTHER_LIST))), 'refused')
+      assert.equal(kindOf(shard.one(resolve(rejected, OTHER_LIST))), 'rejected')
     })
 
     it('a client that resolves by keys gets the record with its list', () => {
@@ -510,9 +510,9 @@ describe('participant: rules that the model checker proved necessary', () => {
     it('comes from the applied log and never decreases', () => {
       const shard = new TestShard()
       shard.batchFields = { readBound: timestamp(T0 + SECOND) }
-      shard.one({ kind: 'raise-ceiling' })
+      shard.one({ kind: 'raise-read-bound' })
       shard.batchFields = { readBound: timestamp(T0 + 2) }
-      shard.one({ kind: 'raise-ceiling' })
+      shard.one({ kind: 'raise-read-bound' })
       assert.equal(shard.machine.readBound, T0 + SECOND)
     })
 
@@ -520,11 +520,11 @@ describe('participant: rules that the model checker proved necessary', () => {
       const shard = new TestShard()
       const { machine } = shard
       shard.batchFields = { readBound: timestamp(T0 + SECOND) }
-      shard.one({ kind: 'raise-ceiling' })
+      shard.one({ kind: 'raise-read-bound' })
       const at = timestamp(T0 + SECOND)
       machine.closeTimestamp(at, machine.appliedIndex + 1)
       assert(machine.closedUpTo < at)
-      shard.one({ kind: 'raise-ceiling' })
+      shard.one({ kind: 'raise-read-bound' })
       assert.equal(machine.closedUpTo, at)
       machine.closeTimestamp(timestamp(at + 1), machine.appliedIndex)
       assert.equal(machine.closedUpTo, at, 'the applied read bound caps it')
@@ -588,7 +588,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       shard.one(write(operationId(3), put('a', 'x')))
       shard.one(write(operationId(4), remove('a')))
       const again = prepare(operationId(5), [put('b', 'x')], { reads })
-      assert.equal(kindOf(shard.one(again)), 'refused')
+      assert.equal(kindOf(shard.one(again)), 'rejected')
     })
 
     it('is invalid once the GC point has passed the read', () => {
@@ -602,7 +602,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(shard.row('a').timestamp, 0)
       assert.equal(
         kindOf(shard.one(prepare(operationId(3), [put('b', 'x')], { reads }))),
-        'refused',
+        'rejected',
       )
     })
   })
@@ -640,7 +640,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       shard.one(write(operationId(1), put('a', 'x', { expiry: soon })))
       const reads = [readCheck('a', shard.row('a').timestamp, shard.now)]
       shard.now = soon
-      assert.equal(kindOf(shard.one(prepare(operationId(2), [], { reads }))), 'refused')
+      assert.equal(kindOf(shard.one(prepare(operationId(2), [], { reads }))), 'rejected')
     })
   })
 
@@ -652,7 +652,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       const id = operationId(1)
       assert.equal(kindOf(shard.one(resolve(id, PARTICIPANTS, [5]))), 'stale-epoch')
       assert.equal(shard.machine.outcomeBytes, 0)
-      assert.equal(kindOf(shard.one(resolve(id, PARTICIPANTS, [2 ** 31]))), 'refused')
+      assert.equal(kindOf(shard.one(resolve(id, PARTICIPANTS, [2 ** 31]))), 'rejected')
     })
 
     it('a key of another shard is neither written nor read', () => {

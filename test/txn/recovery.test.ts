@@ -4,7 +4,7 @@ import { rejection, TIMING } from './commit-model.ts'
 import { committed, GONE, list, listOf, prepared, RecoveryScript } from './script.ts'
 
 const PAIR = list(2)
-const FENCED = { kind: 'refused', rejection: rejection('RETRY', 'fenced') } as const
+const FENCED = { kind: 'rejected', rejection: rejection('RETRY', 'fenced') } as const
 
 describe('recovery', () => {
   it('queries all participants, and commits at the highest timestamp if all are prepared', () => {

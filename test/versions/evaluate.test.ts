@@ -288,7 +288,7 @@ describe('invalid own dots', () => {
     it(`are rejected as malformed: ${what}`, () => {
       const { life: model, context } = readOnce()
       const evaluation = model.write({ value: text('x'), context, ...part })
-      assert.equal(evaluation.kind, 'refuse')
+      assert.equal(evaluation.kind, 'reject')
       assert.equal(evaluation.code, 'INVALID_ARGUMENT')
       assert.match(evaluation.message, message)
     })
@@ -303,7 +303,7 @@ describe('invalid own dots', () => {
       ownDots: [model.now + 1 + ahead],
     })
     const rejection = model.evaluate(edit(501))
-    assert.ok(rejection.kind === 'refuse' && rejection.code === 'CLOCK_AHEAD')
+    assert.ok(rejection.kind === 'reject' && rejection.code === 'CLOCK_AHEAD')
     assert.equal(model.evaluate(edit(500)).kind, 'write')
   })
 })

@@ -167,7 +167,7 @@ describe('the merge of lists', () => {
 
   it('reports the base elements that both sides changed', () => {
     const result = merge('abcdef', 'abxyef', 'abczef')
-    assert.ok(result.kind === 'refused')
+    assert.ok(result.kind === 'rejected')
     assert.deepEqual(result.detail, { kind: 'overlap', start: 2, end: 4 })
   })
 
@@ -196,7 +196,7 @@ describe('the merge of lists', () => {
     const base = Array.from({ length: 3000 }, (_, i) => `a${i}`)
     const other = base.map((_, i) => `b${i}`)
     assert.deepEqual(merge(base, other, base), {
-      kind: 'refused',
+      kind: 'rejected',
       reason: 'WORK_BOUND',
       detail: undefined,
     })

@@ -14,7 +14,7 @@ function merge(base: string, theirs: string, mine: string): string | MergeResult
 }
 
 function overlap(start: number, end: number): MergeResult {
-  return { kind: 'refused', reason: 'OVERLAPPING_EDITS', detail: { kind: 'overlap', start, end } }
+  return { kind: 'rejected', reason: 'OVERLAPPING_EDITS', detail: { kind: 'overlap', start, end } }
 }
 
 describe('the merge of texts', () => {
@@ -104,7 +104,7 @@ describe('the merge of texts', () => {
     const blank = '\n'.repeat(3000)
     const text = (mark: string): string => `${mark}${blank.replaceAll('\n', `\n${mark}\n`)}`
     const result = mergeTexts(blank, text('x'), text('y'))
-    assert.ok(result.kind === 'refused' && result.reason === 'WORK_BOUND')
+    assert.ok(result.kind === 'rejected' && result.reason === 'WORK_BOUND')
   })
 
   it('handles lines that equal the names of Object properties', () => {

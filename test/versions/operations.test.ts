@@ -25,7 +25,7 @@ const VALUE_BYTE_LIMIT = 40
 /** Evaluates an edit as apply does. */
 function evaluate(current: Version | undefined, change: Edit) {
   const result = editValue(current?.value, change, VALUE_BYTE_LIMIT)
-  if (result.kind === 'refused') return result
+  if (result.kind === 'rejected') return result
   const version = editedVersion(current, result.value, WRITE_TIMESTAMP, INCARNATION, 'ada')
   return { kind: 'write', version } as const
 }
@@ -66,7 +66,7 @@ describe('an increment', () => {
   it('is rejected for another type', () => {
     for (const value of [text('1'), binary(1), list(1)]) {
       const rejection = increment(holding(value), 1n)
-      assert.ok(rejection.kind === 'refused' && rejection.code === 'TYPE_MISMATCH')
+      assert.ok(rejection.kind === 'rejected' && rejection.code === 'TYPE_MISMATCH')
       assert.match(
         rejection.message,
         /increment needs an int, but the key holds (a string|bytes|a list)/,
@@ -82,7 +82,7 @@ describe('an increment', () => {
       [INT_MIN, INT_MIN],
     ] as const) {
       const rejection = increment(holding(int(from)), by)
-      assert.ok(rejection.kind === 'refused' && rejection.code === 'OVERFLOW')
+      assert.ok(rejection.kind === 'rejected' && rejection.code === 'OVERFLOW')
     }
   })
 
@@ -114,7 +114,7 @@ describe('a list edit', () => {
 
   it('is rejected for another type', () => {
     const rejection = edit(holding(text('x')), 'prepend', list('a'))
-    assert.ok(rejection.kind === 'refused' && rejection.code === 'TYPE_MISMATCH')
+    assert.ok(rejection.kind === 'rejected' && rejection.code === 'TYPE_MISMATCH')
     assert.match(rejection.message, /prepend needs a list/)
   })
 
@@ -123,7 +123,7 @@ describe('a list edit', () => {
     assert.equal(valueBytes(full), 40)
     assert.deepEqual(versionOf(edit(undefined, 'append', full)).value, full)
     const rejection = edit(holding(full), 'append', list(''))
-    assert.ok(rejection.kind === 'refused' && rejection.code === 'VALUE_TOO_LARGE')
+    assert.ok(rejection.kind === 'rejected' && rejection.code === 'VALUE_TOO_LARGE')
     assert.match(rejection.message, /42 bytes, the limit is 40/)
   })
 

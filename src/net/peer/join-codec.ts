@@ -33,14 +33,14 @@ export function decodeJoin(request: wire.JoinRequest): JoinRequest {
 }
 
 export function encodeJoinResponse(response: JoinResponse): wire.JoinResponse.$Properties {
-  if (response.kind === 'refused') return encodeRejection(response.rejection)
+  if (response.kind === 'rejected') return encodeRejection(response.rejection)
   const { clusterId, node, contacts } = response
   return { clusterId, node, contacts: encodeContacts(contacts) }
 }
 
 export function decodeJoinResponse(response: wire.JoinResponse): JoinResponse {
   const rejection = decodeRejection(response)
-  if (rejection !== undefined) return { kind: 'refused', rejection }
+  if (rejection !== undefined) return { kind: 'rejected', rejection }
   const { clusterId, node, contacts } = response
   return { kind: 'member', clusterId, node: nodeId(node), contacts: decodeContacts(contacts) }
 }

@@ -305,7 +305,7 @@ export type JoinResponse =
       readonly node: NodeId
       readonly contacts: Contacts
     }
-  | { readonly kind: 'refused'; readonly rejection: NodeRejection }
+  | { readonly kind: 'rejected'; readonly rejection: NodeRejection }
 
 /** The latest status reports at the placement leader, used to list nodes and shards. */
 export interface ClusterReports {

@@ -15,7 +15,7 @@ import type { CommandReply, Read, ReadReply } from '../../shard/messages/request
  * effect.
  */
 export interface CallRejection {
-  readonly kind: 'refused'
+  readonly kind: 'rejected'
   readonly code: ErrorCode
   readonly message: string
   /** With `NOT_LEADER`: the node that is believed to be the leader; 0 = unknown. */
@@ -81,7 +81,7 @@ export function rejected(
   extra: Partial<CallRejection> = {},
 ): CallRejection {
   return {
-    kind: 'refused',
+    kind: 'rejected',
     code,
     message,
     leader: 0,

@@ -133,7 +133,7 @@ export class ShardCheck {
     const { replica, rangeEpoch } = this
     return new Promise((resolve, reject) => {
       replica.submit({
-        ...internalCall({ kind: 'raise-ceiling' }, rangeEpoch, () => undefined),
+        ...internalCall({ kind: 'raise-read-bound' }, rangeEpoch, () => undefined),
         onOutcome: (outcome) => {
           const isApplied = outcome.kind === 'reply' && outcome.reply.kind === 'done'
           if (isApplied) resolve(resolvedState(replica.machine))

@@ -50,9 +50,9 @@ export class OnePhaseCommit implements RoutedRequest {
       this.onSplit(result.maybeLogged)
       return
     }
-    const reply = expectReply(result, 'transacted', 'recorded', 'participant', 'refused')
+    const reply = expectReply(result, 'transacted', 'recorded', 'participant', 'rejected')
     if (reply instanceof RingKvError) this.call.caller.fail(reply)
-    else if (reply.kind === 'refused') this.call.respondRejected(errorOfRejection(reply.rejection))
+    else if (reply.kind === 'rejected') this.call.respondRejected(errorOfRejection(reply.rejection))
     else if (reply.kind === 'transacted') {
       const { succeeded, results, timestamp } = reply
       const resultsTooLarge = areResultsOmitted(reply, this.command)

@@ -104,7 +104,7 @@ export class RangeDeletion {
   }
 
   private onResult(result: RoutedResult): void {
-    const reply = expectReply(result, 'range-deleted', 'recorded', 'refused', 'participant')
+    const reply = expectReply(result, 'range-deleted', 'recorded', 'rejected', 'participant')
     if (reply instanceof RingKvError) {
       this.fail(reply)
       return
@@ -116,12 +116,12 @@ export class RangeDeletion {
       case 'recorded':
         this.respond(reply.at, undefined)
         break
-      case 'refused':
+      case 'rejected':
         this.fail(errorOfRejection(reply.rejection))
         break
       case 'participant':
         if (reply.response.kind === 'committed') this.respond(reply.response.at, undefined)
-        else if (reply.response.kind === 'refused')
+        else if (reply.response.kind === 'rejected')
           this.fail(errorOfRejection(reply.response.rejection))
         else {
           const message =

@@ -455,7 +455,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
       case 'stale-epoch':
         machine.onResponse(now, ticket, { kind: 'stale-epoch' })
         break
-      case 'refused':
+      case 'rejected':
         // The shard rejected the whole prepare, because of a limit or an unknown keyspace.
         if (machine instanceof Coordinator) machine.rejectedUnlogged(now, ticket, reply.rejection)
         else machine.failed(now, ticket)

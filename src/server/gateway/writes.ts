@@ -194,7 +194,7 @@ class WriteRequest implements RoutedRequest {
   }
 
   done(result: RoutedResult): void {
-    const reply = expectReply(result, 'written', 'recorded', 'refused')
+    const reply = expectReply(result, 'written', 'recorded', 'rejected')
     if (reply instanceof RingKvError) this.finish(reply)
     else if (reply.kind === 'written') this.finish(reply.result)
     else if (reply.kind === 'recorded') this.onDuplicate(reply)

@@ -125,5 +125,5 @@ export class JoinService {
 }
 
 function rejected(error: ErrorCode, message: string): JoinResponse {
-  return { kind: 'refused', rejection: { error, message } }
+  return { kind: 'rejected', rejection: { error, message } }
 }

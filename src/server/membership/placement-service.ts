@@ -213,7 +213,7 @@ function splitRequester(router: ShardRouter, clock: Clock): SendSplit {
         isCommitStep: true,
         done: (result) => {
           if (result.kind === 'failed') resolve(result.message)
-          else if (result.kind === 'reply' && result.reply.kind === 'refused') {
+          else if (result.kind === 'reply' && result.reply.kind === 'rejected') {
             resolve(result.reply.rejection.message)
           } else resolve('')
         },

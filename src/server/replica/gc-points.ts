@@ -12,7 +12,7 @@
  *
  * The outcome (deduplication) table expires entries by shard time, the greatest applied write
  * timestamp, which only advances with writes. Once all entries have expired, the leader proposes
- * one no-op (`raise-ceiling`) to advance it.
+ * one no-op (`raise-read-bound`) to advance it.
  */
 import { LazySet } from '../../base/lazy-map.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -84,7 +84,7 @@ export class GcPoints {
       lastTimestamp <= removableAt &&
       clockNow > removableAt + OUTCOME_GRACE_MICROS
     ) {
-      this.propose(replica, `${replica.shard}`, { kind: 'raise-ceiling' })
+      this.propose(replica, `${replica.shard}`, { kind: 'raise-read-bound' })
     }
   }
 

@@ -159,7 +159,7 @@ export class Proposals {
     this.isRaisingReadBound = true
     const { environment, machine, shard } = this.replica
     this.submit(
-      internalCall({ kind: 'raise-ceiling' }, machine.descriptor.epoch.range, () => {
+      internalCall({ kind: 'raise-read-bound' }, machine.descriptor.epoch.range, () => {
         this.isRaisingReadBound = false
       }),
     )

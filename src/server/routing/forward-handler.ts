@@ -142,7 +142,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   }
 
   onOutcome(outcome: CommandOutcome): void {
-    if (outcome.kind === 'refused') this.reject(outcome)
+    if (outcome.kind === 'rejected') this.reject(outcome)
     else {
       runInScope(this.scope, () => {
         const reply = encodeCommandReply(withoutLargeResults(outcome.reply))
@@ -152,7 +152,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   }
 
   onReadOutcome(outcome: ReadOutcome): void {
-    if (outcome.kind === 'refused') this.reject(outcome)
+    if (outcome.kind === 'rejected') this.reject(outcome)
     else {
       runInScope(this.scope, () => {
         const reply = encodeReadReply(outcome.reply)

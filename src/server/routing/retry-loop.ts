@@ -313,12 +313,12 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   onOutcome(outcome: CommandOutcome): void {
     const { self } = this.routing.options
-    if (outcome.kind === 'refused') this.onRejection(self, outcome)
+    if (outcome.kind === 'rejected') this.onRejection(self, outcome)
     else this.onReply(outcome.reply)
   }
 
   onReadOutcome(outcome: ReadOutcome): void {
-    if (outcome.kind === 'refused') this.onRejection(this.routing.options.self, outcome)
+    if (outcome.kind === 'rejected') this.onRejection(this.routing.options.self, outcome)
     else this.finish(outcome)
   }
 
@@ -339,7 +339,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         const maybeLogged =
           response.maybeLogged || (relayed && code === 'DEADLINE' && this.isCommand)
         const term = response.leaderTerm
-        this.onRejection(node, { ...response, kind: 'refused', code, term, maybeLogged })
+        this.onRejection(node, { ...response, kind: 'rejected', code, term, maybeLogged })
         break
       }
     }

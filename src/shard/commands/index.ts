@@ -28,7 +28,7 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   abort,
   resolve,
   forget,
-  'raise-ceiling': raiseReadBound,
+  'raise-read-bound': raiseReadBound,
   collect,
   'drop-keyspaces': dropKeyspaces,
   'delete-range': deleteRange,

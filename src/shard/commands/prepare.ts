@@ -81,8 +81,8 @@ function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
     work.run(command.writes)
   if (stop !== undefined) {
     const reply = stopReply(context, command, stop)
-    return reply.kind === 'refused'
-      ? participantReply({ kind: 'refused', rejection: reply.rejection })
+    return reply.kind === 'rejected'
+      ? participantReply({ kind: 'rejected', rejection: reply.rejection })
       : reply
   }
   const prepareRecord: PrepareRecord = {

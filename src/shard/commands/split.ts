@@ -143,7 +143,7 @@ function isMembershipStable(confState: ConfState, { replicas }: Descriptor): boo
 
 function notSplit(reason: string): CommandReply {
   return {
-    kind: 'refused',
+    kind: 'rejected',
     rejection: makeRejection('CONFLICT', `not split: ${reason}`),
     recorded: false,
   }

@@ -74,7 +74,7 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
     }
     case 'conflict':
       return reject(context, command, conflictRejection([evaluated.rejected]))
-    case 'refused':
+    case 'rejected':
       return reject(context, command, evaluated.rejection)
   }
 }

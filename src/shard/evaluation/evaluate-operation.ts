@@ -35,7 +35,7 @@ export type Evaluated =
   /** The write was already applied and has no effect. */
   | { readonly kind: 'duplicate'; readonly version: Version }
   | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
-  | { readonly kind: 'refused'; readonly rejection: Rejection }
+  | { readonly kind: 'rejected'; readonly rejection: Rejection }
 
 const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
@@ -72,7 +72,7 @@ export function evaluateOperation(
     case 'remove': {
       const current = tentative ?? context.head(entry)
       const edited = editValue(current?.value, write, batch.limits.valueBytes)
-      if (edited.kind === 'refused') return rejected(write, edited.code, edited.message)
+      if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
       return {
         kind: 'write',
         version: editedVersion(current, edited.value, writeTimestamp, state.incarnation, author),
@@ -167,7 +167,7 @@ function evaluateCompared(
         rejected: { keyspace, key, conflict, newest: newestContext(context, entry) },
       }
     }
-    case 'refuse':
+    case 'reject':
       return rejected(write, evaluation.code, evaluation.message)
     case 'need-base':
       throw new Error('unreachable')
@@ -196,7 +196,7 @@ function liveExpiry(version: Version | undefined): Timestamp {
 /** Prefixes the message with the key, because a transaction can have many. */
 function rejected({ key }: WriteOperation, code: Rejection['code'], message: string): Evaluated {
   return {
-    kind: 'refused',
+    kind: 'rejected',
     rejection: makeRejection(code, `key "${describeValue(keyText(key))}": ${message}`),
   }
 }

@@ -52,7 +52,7 @@ export function writeAbortRecord(
   code: Rejection['code'],
   message: string,
 ): CommandReply {
-  const outcome = { kind: 'refused', code, message: recordable(message) } as const
+  const outcome = { kind: 'rejected', code, message: recordable(message) } as const
   state.outcomes.record(index, id, 0, outcome, writeTimestamp)
   return participantReply(outcomeResponse(outcome))
 }
@@ -69,13 +69,13 @@ export function knownReply(context: EntryContext, id: OperationId): CommandReply
   if (prepared !== undefined) return participantReply(voteOf(prepared, prepared.participants))
   const lost = unavailableOutcomeCode(context, id)
   if (lost === undefined) return undefined
-  return { kind: 'refused', rejection: unavailableOutcomeRejection(lost), recorded: true }
+  return { kind: 'rejected', rejection: unavailableOutcomeRejection(lost), recorded: true }
 }
 
 function recordedReply(id: OperationId, outcome: Outcome): CommandReply {
-  if (outcome.kind === 'refused') {
+  if (outcome.kind === 'rejected') {
     return {
-      kind: 'refused',
+      kind: 'rejected',
       rejection: makeRejection(outcome.code, outcome.message),
       recorded: true,
     }
@@ -125,8 +125,8 @@ export function outcomeResponse(outcome: Outcome): ParticipantResponse {
       const participants = outcome.kind === 'committed' ? outcome.participants : []
       return { kind: 'committed', at, succeeded, participants, outcomes }
     }
-    case 'refused':
-      return { kind: 'refused', rejection: makeRejection(outcome.code, outcome.message) }
+    case 'rejected':
+      return { kind: 'rejected', rejection: makeRejection(outcome.code, outcome.message) }
   }
 }
 
@@ -150,8 +150,8 @@ export function reject(
   rejected: Rejection,
 ): CommandReply {
   const { code, message } = rejected
-  record(context, command, { kind: 'refused', code, message: recordable(message) })
-  return { kind: 'refused', rejection: rejected, recorded: true }
+  record(context, command, { kind: 'rejected', code, message: recordable(message) })
+  return { kind: 'rejected', rejection: rejected, recorded: true }
 }
 
 const MESSAGE_CHARACTERS_MAX = 200

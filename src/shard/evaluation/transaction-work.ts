@@ -39,7 +39,7 @@ import { validateRange, validateRead } from '../reads/validation.ts'
 type Stop =
   | { readonly kind: 'stale-epoch' }
   | { readonly kind: 'locked'; readonly block: LockBlock }
-  | { readonly kind: 'refused'; readonly rejection: Rejection }
+  | { readonly kind: 'rejected'; readonly rejection: Rejection }
 
 /** The result so far of a transaction's operations on one key. */
 interface TentativeWrite {
@@ -61,7 +61,7 @@ export function stopReply(
     case 'locked':
       context.takeConflicts()
       return lockedReply(stop.block)
-    case 'refused':
+    case 'rejected':
       context.dropResolved()
       return reject(context, command, stop.rejection)
   }
@@ -159,9 +159,9 @@ export class TransactionWork {
       if (outcome.kind !== 'conflict') return outcome
       conflicts.push(outcome.rejected)
     }
-    if (conflicts.length > 0) return { kind: 'refused', rejection: conflictRejection(conflicts) }
+    if (conflicts.length > 0) return { kind: 'rejected', rejection: conflictRejection(conflicts) }
     const full = writesOverQuota(this.context, this.tentative.values())
-    return full && { kind: 'refused', rejection: full }
+    return full && { kind: 'rejected', rejection: full }
   }
 
   writeHeads(): void {
@@ -183,7 +183,7 @@ export class TransactionWork {
     const { context } = this
     const entry = context.locate(operation.keyspace, operation.key)
     if (entry === 'elsewhere') return { kind: 'stale-epoch' }
-    if ('code' in entry) return { kind: 'refused', rejection: entry }
+    if ('code' in entry) return { kind: 'rejected', rejection: entry }
     const block = context.state.prepared.locks.writeBlocker(
       operation.keyspace,
       operation.key,
@@ -214,7 +214,7 @@ export class TransactionWork {
         return undefined
       }
       case 'conflict':
-      case 'refused':
+      case 'rejected':
         return evaluated
     }
   }
@@ -244,7 +244,7 @@ export class TransactionWork {
     const { context } = this
     const entry = context.locate(keyspace, key)
     if (entry === 'elsewhere') return { kind: 'stale-epoch' }
-    if ('code' in entry) return { kind: 'refused', rejection: entry }
+    if ('code' in entry) return { kind: 'rejected', rejection: entry }
     const block = context.state.prepared.locks.readBlocker(keyspace, key, Infinity)
     return block === undefined ? entry : { kind: 'locked', block }
   }
@@ -253,7 +253,7 @@ export class TransactionWork {
     const { context } = this
     const { descriptor, prepared } = context.state
     if (context.rules(check.keyspace) === undefined) {
-      return { kind: 'refused', rejection: unknownKeyspace(check.keyspace) }
+      return { kind: 'rejected', rejection: unknownKeyspace(check.keyspace) }
     }
     if (!rangeContains(descriptor.range, check.token)) return { kind: 'stale-epoch' }
     const block = prepared.locks.rangeBlocker(check, Infinity)
@@ -267,12 +267,12 @@ function isStop(found: HeadEntry | Stop): found is Stop {
 
 function validationFailed(what: string): Stop {
   const message = `${what} that the transaction read has changed`
-  return { kind: 'refused', rejection: makeRejection('RETRY', message) }
+  return { kind: 'rejected', rejection: makeRejection('RETRY', message) }
 }
 
 function tooLarge(what: string, limit: number, value: number): Stop {
   const message = `a transaction has at most ${limit} ${what}, this one has ${value}`
-  return { kind: 'refused', rejection: makeRejection('TXN_TOO_LARGE', message) }
+  return { kind: 'rejected', rejection: makeRejection('TXN_TOO_LARGE', message) }
 }
 
 /** Bytes of an operation that count toward the transaction size limit. */

@@ -160,7 +160,7 @@ export type Command =
    * A no-op whose batch raises the read-timestamp bound, so that an idle shard can serve reads at a
    * timestamp.
    */
-  | { readonly kind: 'raise-ceiling' }
+  | { readonly kind: 'raise-read-bound' }
   /**
    * Advances the GC point of `keyspace`: versions superseded at or below `point` become invisible
    * to all readers.

@@ -37,7 +37,7 @@ const REPLIES = [
   'written',
   'transacted',
   'recorded',
-  'refused',
+  'rejected',
   'participant',
   'locked',
   'stale-epoch',
@@ -48,7 +48,7 @@ const REPLIES = [
 const RESPONSES = [
   'prepared',
   'committed',
-  'refused',
+  'rejected',
   'other-list',
   'gone',
   'no-vote',
@@ -76,7 +76,7 @@ export function encodeCommandReply(reply: CommandReply): Buffer {
       writeOperationId(writer, reply.id)
       writeList(writer, reply.outcomes, writeOutcome)
       break
-    case 'refused':
+    case 'rejected':
       writer.bool(reply.recorded)
       writeRejection(writer, reply.rejection)
       break
@@ -124,7 +124,7 @@ function readCommandReply(reader: ByteReader): CommandReply {
       const outcomes = readList(reader, readOutcome)
       return { kind, succeeded, at, id, outcomes }
     }
-    case 'refused':
+    case 'rejected':
       return { kind, recorded: reader.bool(), rejection: readRejection(reader) }
     case 'participant':
       return { kind, response: readResponse(reader) }
@@ -267,7 +267,7 @@ function writeResponse(to: ByteWriter, response: ParticipantResponse): void {
       writeList(to, response.participants, writeParticipant)
       writeList(to, response.outcomes, writeOutcome)
       return
-    case 'refused':
+    case 'rejected':
       writeRejection(to, response.rejection)
       return
     case 'other-list':
@@ -288,7 +288,7 @@ function writeResponse(to: ByteWriter, response: ParticipantResponse): void {
 }
 
 function readResponse(reader: ByteReader): ParticipantResponse {
-  const kind = readMember(reader, RESPONSES, 'answer')
+  const kind = readMember(reader, RESPONSES, 'response')
   switch (kind) {
     case 'prepared': {
       const prepareTimestamp = readTimestamp(reader)
@@ -313,7 +313,7 @@ function readResponse(reader: ByteReader): ParticipantResponse {
       const participants = readList(reader, readParticipant)
       return { kind, at, succeeded, participants, outcomes: readList(reader, readOutcome) }
     }
-    case 'refused':
+    case 'rejected':
       return { kind, rejection: readRejection(reader) }
     case 'other-list':
       return { kind, participants: readList(reader, readParticipant) }

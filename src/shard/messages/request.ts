@@ -181,7 +181,7 @@ export type CommandReply =
    * `recorded` is true if a retry with the same id gets the same rejection: either an abort record
    * exists, or the code is `ALREADY_ANSWERED` or `OUTCOME_EXPIRED`.
    */
-  | { readonly kind: 'refused'; readonly rejection: Rejection; readonly recorded: boolean }
+  | { readonly kind: 'rejected'; readonly rejection: Rejection; readonly recorded: boolean }
   /** `deleted` is the number of keys that had a value. */
   | { readonly kind: 'range-deleted'; readonly deleted: number; readonly timestamp: Timestamp }
   | { readonly kind: 'participant'; readonly response: ParticipantResponse }

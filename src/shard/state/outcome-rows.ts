@@ -41,7 +41,7 @@ export type Outcome =
    * An abort record: the operation will never take effect. Its message is replicated state (see
    * txn/stored-messages.ts).
    */
-  | { readonly kind: 'refused'; readonly code: ErrorCode; readonly message: string }
+  | { readonly kind: 'rejected'; readonly code: ErrorCode; readonly message: string }
 
 /** The replicated fields of a record, as written to rows and digests. */
 export interface OutcomeView {
@@ -59,7 +59,7 @@ export interface Mark {
   readonly greatestExpiry: Timestamp
 }
 
-const KINDS = ['applied', 'committed', 'refused'] as const
+const KINDS = ['applied', 'committed', 'rejected'] as const
 
 const writer = new ByteWriter(4096)
 
@@ -88,7 +88,7 @@ function writeOutcome(outcome: Outcome, forgotten: boolean): void {
       writeOutcomeList(outcome.outcomes)
       writeList(writer, outcome.participants, writeParticipant)
       return
-    case 'refused':
+    case 'rejected':
       writer.u8(ERROR_TABLE[outcome.code].wire).utf8(outcome.message)
   }
 }
@@ -115,7 +115,7 @@ export function decodeOutcomes(bytes: Buffer): OutcomeView[] {
 
 function readOutcome(reader: ByteReader): Pick<OutcomeView, 'outcome' | 'forgotten'> {
   const kind = readMember(reader, KINDS, 'outcome')
-  if (kind === 'refused') {
+  if (kind === 'rejected') {
     const code = errorCodeOfWire(reader.u8())
     return { outcome: { kind, code, message: reader.utf8() }, forgotten: false }
   }

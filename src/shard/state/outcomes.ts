@@ -537,7 +537,7 @@ function outcomeBytes(outcome: Outcome): number {
       return RECORD_BYTES
     case 'committed':
       return RECORD_BYTES + PARTICIPANT_BYTES * outcome.participants.length
-    case 'refused':
+    case 'rejected':
       return RECORD_BYTES + outcome.message.length
   }
 }

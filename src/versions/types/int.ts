@@ -43,7 +43,7 @@ export const INT: Type<IntValue> = {
     const sum = value + edit.by
     if (fits(sum)) return { kind: 'edited', value: { type: 'int', value: sum } }
     const message = `${value.toString()} plus ${edit.by.toString()} does not fit a signed 64-bit int`
-    return { kind: 'refused', code: 'OVERFLOW', message }
+    return { kind: 'rejected', code: 'OVERFLOW', message }
   },
   agreesWhenEqual: false,
   /** Adds both sides' changes to the base. The order of the sides does not matter. */

@@ -85,7 +85,7 @@ export const LIST: Type<ListValue> = {
     // The list may already exceed a limit that was lowered, and removing elements must still work.
     if (edit.op !== 'remove' && size > valueByteLimit) {
       const message = `the list would take ${size} bytes, the limit is ${valueByteLimit}`
-      return { kind: 'refused', code: 'VALUE_TOO_LARGE', message }
+      return { kind: 'rejected', code: 'VALUE_TOO_LARGE', message }
     }
     return { kind: 'edited', value }
   },

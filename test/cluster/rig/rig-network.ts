@@ -362,8 +362,8 @@ class RigTransport implements Transport {
     this.frameTo(to).envelopes.push(envelope)
   }
 
-  sendPeerHeartbeat(to: NodeId, beat: PeerHeartbeat): void {
-    this.frameTo(to).heartbeats.push(beat)
+  sendPeerHeartbeat(to: NodeId, heartbeat: PeerHeartbeat): void {
+    this.frameTo(to).heartbeats.push(heartbeat)
   }
 
   forward(
@@ -528,7 +528,7 @@ class RigTransport implements Transport {
           const handlers = handlersOf(at)
           handlers.clockReading(reading)
           if (envelopes.length > 0) handlers.raft(this.self, envelopes)
-          for (const beat of heartbeats) handlers.peerHeartbeat(this.self, beat)
+          for (const heartbeat of heartbeats) handlers.peerHeartbeat(this.self, heartbeat)
         },
       })
     }

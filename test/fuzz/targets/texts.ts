@@ -51,7 +51,7 @@ labels: {zone: a}
 `
 
 const IDENTITY = { clusterId: 'c', nodeId: 1 }
-const LOOK = `version 0.1.0
+const INSPECT_OUTPUT = `version 0.1.0
 current 0.1.0
 state ${HOST!.nodes[0]!.port} active
 config ${HOST!.nodes[0]!.port} ${base64('data: /data')}
@@ -117,7 +117,9 @@ export const TEXT_TARGETS: readonly Target[] = [
   },
   text('a line of kvctl load', 'json', LINES, (line) => parseLoadLine(line)),
   text('a transaction of kvctl', 'text', SCRIPTS, parseScript),
-  text('what inspect.sh prints', 'text', [LOOK], (printed) => readHostState(printed, HOST!)),
+  text('what inspect.sh prints', 'text', [INSPECT_OUTPUT], (printed) =>
+    readHostState(printed, HOST!),
+  ),
   text('a topology', 'text', [EXAMPLE.toString()], (yaml) => readTopology(yaml, 'cluster.yaml')),
   text('an exported offline session', 'json', [offlineSession()], (json) =>
     OfflineSession.import(json, systemClock),

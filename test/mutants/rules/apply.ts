@@ -85,7 +85,7 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'rejection-not-recorded',
       rule: 'a rejection at apply writes an abort record in the same entry',
       where: 'src/shard/evaluation/replies.ts',
-      find: "  record(context, command, { kind: 'refused', code, message: recordable(message) })\n",
+      find: "  record(context, command, { kind: 'rejected', code, message: recordable(message) })\n",
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
     },
@@ -105,7 +105,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/shard/evaluation/replies.ts',
       find: `  if (found !== undefined) return participantReply(outcomeResponse(found))
   const prepared = state.prepared.find(id)`,
-      put: `  if (found !== undefined && found.kind !== 'refused') return participantReply(outcomeResponse(found))
+      put: `  if (found !== undefined && found.kind !== 'rejected') return participantReply(outcomeResponse(found))
   const prepared = state.prepared.find(id)`,
       caughtBy: { tests: [PARTICIPANT] },
     },

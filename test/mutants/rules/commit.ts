@@ -16,7 +16,7 @@ export const COMMIT: MutantGroup = {
       rule: 'a fence writes an abort record',
       where: 'src/shard/evaluation/replies.ts',
       find: '  return writeAbortRecord(context, id, code, message)\n',
-      put: "  return participantReply({ kind: 'refused', rejection: { code, message, conflicts: [] } })\n",
+      put: "  return participantReply({ kind: 'rejected', rejection: { code, message, conflicts: [] } })\n",
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
@@ -25,7 +25,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/shard/commands/abort.ts',
       find: '    return writeAbortRecord(context, id, command.abortRecord.code, command.abortRecord.message)',
       put: `    return participantReply({
-      kind: 'refused',
+      kind: 'rejected',
       rejection: command.abortRecord,
     })`,
       caughtBy: { tests: ['test/txn/abort-records.test.ts'] },
@@ -100,7 +100,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/txn/coordinator.ts',
       find: `      const recovery = this.handOver(nowMs, finalRejection(rejection))
       recovery.startWith(nowMs, ticket, this.votesByMs)`,
-      put: "      this.recoverWith(nowMs, ticket, { kind: 'refused', rejection: finalRejection(rejection) })",
+      put: "      this.recoverWith(nowMs, ticket, { kind: 'rejected', rejection: finalRejection(rejection) })",
       caughtBy: { tests: [COORDINATOR] },
     },
     {
@@ -111,7 +111,7 @@ export const COMMIT: MutantGroup = {
       put: `    else if (nowMs >= this.votesByMs) {
       const rejection = { code: 'RETRY', message: 'late', conflicts: [] } as const
       const late = this.options.participants.findIndex((_, index) => !this.votes.isKnown(index))
-      this.recoverWith(nowMs, late, { kind: 'refused', rejection })
+      this.recoverWith(nowMs, late, { kind: 'rejected', rejection })
     }
 `,
       caughtBy: { tests: [COORDINATOR] },

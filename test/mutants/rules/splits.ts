@@ -15,7 +15,7 @@ export const SPLITS: MutantGroup = {
       rule: 'a split copies the outcomes to both halves',
       where: 'src/shard/state/outcomes.ts',
       find: '        if (record === undefined) continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own',
-      put: "        if (record === undefined || record.outcome.kind !== 'refused') continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own",
+      put: "        if (record === undefined || record.outcome.kind !== 'rejected') continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own",
       caughtBy: { tests: [SPLIT] },
     },
     {
@@ -23,7 +23,7 @@ export const SPLITS: MutantGroup = {
       rule: 'a split copies abort records, including fences',
       where: 'src/shard/state/outcomes.ts',
       find: '        if (record === undefined) continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own',
-      put: "        if (record === undefined || record.outcome.kind === 'refused') continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own",
+      put: "        if (record === undefined || record.outcome.kind === 'rejected') continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own",
       caughtBy: { tests: [SPLIT] },
     },
     {

@@ -198,11 +198,11 @@ const CHECK_REPORT: CheckReport = {
 /** A scripted node that records what it receives. */
 class ScriptedNode implements NodeHandlers {
   readonly clocks: number[] = []
-  readonly peerHeartbeats: { from: NodeId; beat: PeerHeartbeat }[] = []
+  readonly peerHeartbeats: { from: NodeId; heartbeat: PeerHeartbeat }[] = []
   readonly envelopes: { from: NodeId; envelope: RaftEnvelope }[] = []
   readonly lost: NodeId[] = []
   readonly requests: ForwardRequest[] = []
-  answer: (request: ForwardRequest, respond: Respond) => void = (request, respond) => {
+  onForward: (request: ForwardRequest, respond: Respond) => void = (request, respond) => {
     respond({ kind: 'reply', reply: request.command ?? request.read!, leaderTerm: 3 })
   }
   source: (request: SnapshotRequest) => Promise<SnapshotSource> = () =>
@@ -220,7 +220,7 @@ class ScriptedNode implements NodeHandlers {
   }
 
   peerHeartbeat(from: NodeId, heartbeat: PeerHeartbeat): void {
-    this.peerHeartbeats.push({ from, beat: heartbeat })
+    this.peerHeartbeats.push({ from, heartbeat })
   }
 
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void {
@@ -233,7 +233,7 @@ class ScriptedNode implements NodeHandlers {
 
   forward(_from: NodeId, request: ForwardRequest, respond: Respond): void {
     this.requests.push(request)
-    this.answer(request, respond)
+    this.onForward(request, respond)
   }
 
   snapshot(request: SnapshotRequest): Promise<SnapshotSource> {
@@ -504,8 +504,8 @@ describe('grpc transport', () => {
     one.transport.sendPeerHeartbeat(nodeId(9), empty)
     await until(() => two.handlers.peerHeartbeats.length === 2)
     assert.deepEqual(
-      two.handlers.peerHeartbeats.map(({ from, beat: heartbeat }) => ({ from, beat: heartbeat })),
-      [full, empty].map((heartbeat) => ({ from: one.id, beat: heartbeat })),
+      two.handlers.peerHeartbeats.map(({ from, heartbeat }) => ({ from, heartbeat })),
+      [full, empty].map((heartbeat) => ({ from: one.id, heartbeat })),
     )
     assert.equal(two.handlers.envelopes.length, 1)
     assert.equal(one.transport.counters.raftDropped, 1, 'there is no node 9')
@@ -621,7 +621,7 @@ describe('grpc transport', () => {
     it('each get their own response, in any order', async () => {
       const [one, two] = await pair()
       const held: (() => void)[] = []
-      two.handlers.answer = (asked, respond) => {
+      two.handlers.onForward = (asked, respond) => {
         held.push(() => respond({ kind: 'reply', reply: asked.command!, leaderTerm: 3 }))
         if (held.length === 500) for (const late of held.reverse()) late()
       }
@@ -657,20 +657,20 @@ describe('grpc transport', () => {
         leaderTerm: 7,
         maybeLogged: true,
       }
-      two.handlers.answer = (_request, respond) => respond(rejection)
+      two.handlers.onForward = (_request, respond) => respond(rejection)
       assert.deepEqual(await ask(one, two), rejection)
     })
 
     it('end at their deadline, and a late response is ignored', async () => {
       const [one, two] = await pair()
       let late: Respond | undefined
-      two.handlers.answer = (_request, respond) => (late = respond)
+      two.handlers.onForward = (_request, respond) => (late = respond)
       const response = await ask(one, two, { timeoutMs: 60 })
       assert.ok(response.kind === 'error')
       assert.equal(response.code, ERROR_TABLE.DEADLINE.wire)
       assert.equal(response.maybeLogged, true)
       late!({ kind: 'reply', reply: Buffer.from('late'), leaderTerm: 3 })
-      two.handlers.answer = (_request, respond) =>
+      two.handlers.onForward = (_request, respond) =>
         respond({ kind: 'reply', reply: Buffer.from('x'), leaderTerm: 3 })
       const next = await ask(one, two)
       assert.ok(next.kind === 'reply' && Buffer.from(next.reply).toString() === 'x')
@@ -678,7 +678,7 @@ describe('grpc transport', () => {
 
     it('may have been logged when the stream breaks, if they were commands', async () => {
       const [one, two] = await pair()
-      two.handlers.answer = () => undefined
+      two.handlers.onForward = () => undefined
       const command = ask(one, two)
       const read = ask(one, two, { command: undefined, read: Buffer.from('r') })
       await until(() => two.handlers.requests.length === 2)
@@ -922,7 +922,7 @@ describe('grpc transport', () => {
       assert.deepEqual(await requestJoin(two.address, JOIN, dialling), MEMBER)
       assert.deepEqual(two.handlers.joins, [JOIN])
       const rejection = { error: 'CONFLICT', message: 'a copy' } as const
-      two.handlers.joined = { kind: 'refused', rejection }
+      two.handlers.joined = { kind: 'rejected', rejection }
       assert.deepEqual(await requestJoin(two.address, JOIN, dialling), two.handlers.joined)
     })
 

@@ -183,7 +183,7 @@ describe('a scan over many shards', () => {
         for (let pages = 0; pages < 200; pages++) {
           let response: Response | undefined
           const limit = random.integer(1, 30)
-          ring.begin(limit, cursor, (answer) => (response = answer))
+          ring.begin(limit, cursor, (result) => (response = result))
           while (response === undefined) {
             if (random.float() < 0.2) ring.split(random.integer(0, TOKEN_END - 1))
             const [next] = ring.asked.splice(random.integer(0, ring.asked.length - 1), 1)
@@ -220,7 +220,7 @@ describe('a scan over many shards', () => {
         const ring = new ScannedRing(keys, shards)
         const namesFrom = (cursor: Uint8Array | undefined): string[] => {
           let response: Response | undefined
-          ring.begin(random.integer(1, 30), cursor, (answer) => (response = answer))
+          ring.begin(random.integer(1, 30), cursor, (result) => (response = result))
           while (response === undefined) {
             if (random.float() < 0.1) ring.split(random.integer(0, TOKEN_END - 1))
             ring.respond(ring.asked.shift()!)
@@ -252,7 +252,7 @@ describe('a scan over many shards', () => {
       ring.clusterVersion = version
       ring.split(TOKEN_END - version)
       let response: Response | undefined
-      ring.begin(10, undefined, (answer) => (response = answer))
+      ring.begin(10, undefined, (result) => (response = result))
       ring.respond(ring.asked.shift()!)
       ring.asked.length = 0
       return response!.scan!.parts!.length
@@ -264,7 +264,7 @@ describe('a scan over many shards', () => {
     // xxh32 with the default keyspace's seed hashes both to 2830245266.
     const ring = new ScannedRing(['p5360', 'p182429', 'other'], 3)
     let response: Response | undefined
-    ring.begin(10, undefined, (answer) => (response = answer), 'p5360')
+    ring.begin(10, undefined, (result) => (response = result), 'p5360')
     for (const request of ring.asked.splice(0)) ring.respond(request)
     assert.deepEqual(namesOf(response!), ['p5360'])
   })
@@ -308,7 +308,7 @@ describe('a scan over many shards', () => {
     let cursor: Uint8Array | undefined
     do {
       let response: Response | undefined
-      ring.begin(1000, cursor, (answer) => (response = answer))
+      ring.begin(1000, cursor, (result) => (response = result))
       while (response === undefined) ring.respond(ring.asked.shift()!)
       ring.asked.length = 0
       const names = namesOf(response)

@@ -62,8 +62,8 @@ describe('a node with many shards', () => {
       .flatMap((id) => [...cluster.node(id).groups.values()].map(({ raft }) => raft.node))
       .filter(({ isLeader }) => isLeader)
 
-  function led(sleepAfterBeats?: number): HeartbeatCluster {
-    const cluster = new HeartbeatCluster(SHARDS, sleepAfterBeats)
+  function led(hibernateAfter?: number): HeartbeatCluster {
+    const cluster = new HeartbeatCluster(SHARDS, hibernateAfter)
     // Recording this many calls would take most of the test's time.
     for (const id of cluster.ids) {
       for (const { replica } of cluster.node(id).groups.values()) replica.tick = () => undefined

@@ -70,7 +70,7 @@ export class HeartbeatNode {
   readonly quorumLost: ShardId[] = []
   /** Shards whose local replica has lost acknowledged entries. */
   readonly outdated: ShardId[] = []
-  readonly news: LeaderAnnouncer
+  readonly announcer: LeaderAnnouncer
   /** The leader announcements received: leader, shard and term. */
   readonly announced: [NodeId, ShardId, number][] = []
   private readonly heartbeats: RaftHeartbeats<HeartbeatGroup>
@@ -85,7 +85,7 @@ export class HeartbeatNode {
     const announced = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
       shards.forEach((shard, at) => this.announced.push([by, shard, terms[at]!]))
     }
-    this.news = new LeaderAnnouncer({ bootId, onAnnouncement: announced })
+    this.announcer = new LeaderAnnouncer({ bootId, onAnnouncement: announced })
     const { groups, id: self } = this
     const ticker = {
       catchUp: () => undefined,
@@ -114,7 +114,7 @@ export class HeartbeatNode {
         }),
         receiveSample: () => undefined,
       },
-      announcements: this.news,
+      announcements: this.announcer,
       recoveryEpoch: () => 0,
     })
     this.peerHeartbeats = peerHeartbeats

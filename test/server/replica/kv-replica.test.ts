@@ -50,7 +50,7 @@ function summary({ onOutcome }: OpenCommand): string {
   if (!onOutcome.called) return 'open'
   sinon.assert.calledOnce(onOutcome)
   const [outcome] = onOutcome.firstCall.args
-  if (outcome.kind === 'refused') {
+  if (outcome.kind === 'rejected') {
     return `${outcome.code}${outcome.maybeLogged ? ', perhaps logged' : ''}`
   }
   const { reply } = outcome
@@ -107,7 +107,7 @@ describe('a replica of a shard', () => {
   function valueOf({ onReadOutcome }: OpenRead): unknown {
     sinon.assert.calledOnce(onReadOutcome)
     const [outcome] = onReadOutcome.firstCall.args
-    if (outcome.kind === 'refused') return outcome.code
+    if (outcome.kind === 'rejected') return outcome.code
     assert(outcome.reply.kind === 'rows')
     return outcome.reply.rows[0]?.value?.value
   }
@@ -129,7 +129,7 @@ describe('a replica of a shard', () => {
       const call = submit(putOf(1, 'k'), Infinity, other.node.store.replica(leader.shard))
       assert.equal(summary(call), 'NOT_LEADER')
       const [outcome] = call.onOutcome.firstCall.args
-      assert(outcome.kind === 'refused' && outcome.leader === node.id)
+      assert.equal(outcome.kind === 'rejected' ? outcome.leader : outcome.kind, node.id)
     }
   })
 

@@ -356,7 +356,7 @@ describe('reads on a leader', () => {
       led.commit()
       sinon.assert.notCalled(confirm)
       led.raft.lastIndex--
-      led.raft.propose(led.state.entry({ kind: 'raise-ceiling' }))
+      led.raft.propose(led.state.entry({ kind: 'raise-read-bound' }))
       led.commit()
       sinon.assert.calledOnce(confirm)
       assert(confirm.firstCall.args[3] >= at, 'expiry is evaluated again at that time or later')
@@ -454,6 +454,6 @@ describe('reads on a leader', () => {
     const call = led.read()
     led.depose()
     const [outcome] = call.onReadOutcome.firstCall.args
-    assert(outcome.kind === 'refused' && outcome.leader === nodeId(2))
+    assert(outcome.kind === 'rejected' && outcome.leader === nodeId(2))
   })
 })

@@ -52,7 +52,7 @@ describe('commands that wait for a lock', () => {
     waiting.tick(DEADLINE_MS)
     waiting.released(holder)
     assert.deepEqual(resumed, [copy])
-    assert(outcomes[0]?.kind === 'refused')
+    assert(outcomes[0]?.kind === 'rejected')
     assert.equal(outcomes[0].maybeLogged, true)
   })
 
@@ -63,7 +63,7 @@ describe('commands that wait for a lock', () => {
       waiting.wait(call, obstacle)
       waiting.tick(DEADLINE_MS)
       const [outcome] = outcomes
-      assert(outcome?.kind === 'refused' && outcome.code === 'DEADLINE')
+      assert(outcome?.kind === 'rejected' && outcome.code === 'DEADLINE')
       assert.equal(outcome.maybeLogged, isCopy)
     })
   }

@@ -247,7 +247,7 @@ describe('a leader’s proposals', () => {
     submit(commit(operationId(3), T0))
     proposals.closeBatch()
     const kinds = led.raft.batches[0]?.commands.map(({ kind }) => kind)
-    assert.deepEqual(kinds, ['raise-ceiling', 'commit'])
+    assert.deepEqual(kinds, ['raise-read-bound', 'commit'])
   })
 
   it('are rejected on a full disk unless they free space or finish transactions', () => {
@@ -255,7 +255,7 @@ describe('a leader’s proposals', () => {
     assert.equal(outcomeOf(submit()), 'DISK_FULL')
     submit(write(operationId(2), remove('k')))
     submit(commit(operationId(3), T0))
-    submit({ kind: 'raise-ceiling' })
+    submit({ kind: 'raise-read-bound' })
     proposals.closeBatch()
     assert.equal(led.raft.batches[0]?.commands.length, 3)
   })

@@ -230,7 +230,7 @@ export function outcomeOf(call: TestCall | TestRead): string {
   if (!onOutcome.called) return 'open'
   sinon.assert.calledOnce(onOutcome)
   const [outcome] = onOutcome.firstCall.args
-  if (outcome.kind === 'refused') return outcome.code
+  if (outcome.kind === 'rejected') return outcome.code
   const { reply } = outcome
   return reply.kind === 'participant' ? reply.response.kind : reply.kind
 }

@@ -68,7 +68,7 @@ const RECORDED: { readonly [Kind in CommandKind]: Recorded<Kind> } = {
     '05016303ac020104000000050100000005',
   ],
   forget: [{ kind: 'forget', ids: [id] }, '0601016303ac02'],
-  'raise-ceiling': [{ kind: 'raise-ceiling' }, '07'],
+  'raise-read-bound': [{ kind: 'raise-read-bound' }, '07'],
   collect: [{ kind: 'collect', keyspace, point: timestamp(13) }, '08010d'],
   'drop-keyspaces': [{ kind: 'drop-keyspaces', from: keyspace, to: keyspaceId(2) }, '090102'],
   'delete-range': [

@@ -109,7 +109,7 @@ describe('scan', () => {
     const shard = new TestShard({ descriptor: descriptorOf({ start: 100, end: 200 }) })
     assert.equal(shard.machine.planScan(scanOf({ token: 200 }), timestamp(T0)).kind, 'stale-epoch')
     assert.equal(shard.machine.planScan(scanOf({ token: 100 }), timestamp(T0)).kind, 'plan')
-    shard.one({ kind: 'raise-ceiling' })
+    shard.one({ kind: 'raise-read-bound' })
     shard.one({ kind: 'collect', keyspace: ORDERED, point: timestamp(T0) })
     assert.equal(shard.machine.planScan(scanOf(), timestamp(T0 - 1)).kind, 'too-old')
   })

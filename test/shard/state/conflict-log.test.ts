@@ -136,7 +136,7 @@ describe('the conflict log', () => {
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
     assert.equal(kindOf(shard.one(prepare(id, [put('n', int(12), { context })]))), 'prepared')
-    assert.equal(kindOf(shard.one(abort(id))), 'refused')
+    assert.equal(kindOf(shard.one(abort(id))), 'rejected')
     assert.deepEqual(conflictsOf(shard.replica, 'n').records, [])
   })
 
@@ -144,7 +144,7 @@ describe('the conflict log', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const edit = put('n', int(12), { context, policy: 'abort' })
-    assert.equal(kindOf(shard.one(prepare(operationId(7), [edit]))), 'refused')
+    assert.equal(kindOf(shard.one(prepare(operationId(7), [edit]))), 'rejected')
     assert.deepEqual(outcomes(conflictsOf(shard.replica, 'n')), [undefined])
   })
 

@@ -83,7 +83,7 @@ describe('a dropped keyspace', () => {
   it('stays dropped for a leader that does not know about the drop', () => {
     shard.one(DROP_ORDERED)
     const reply = shard.one(write(operationId(4), put('k', 'late', inOrdered)))
-    assert(reply.kind === 'refused' && reply.recorded)
+    assert(reply.kind === 'rejected' && reply.recorded)
     assert.equal(reply.rejection.code, 'KEYSPACE_UNKNOWN')
     shard.one({ kind: 'collect', keyspace: ORDERED, point: timestamp(shard.now) })
     assert.deepEqual(rowsOfOrdered(), [])
@@ -127,7 +127,7 @@ describe('a dropped keyspace', () => {
   it('accepts no new transactions', () => {
     shard.one(DROP_ORDERED)
     const reply = shard.one(prepare(operationId(5), [put('k', 'v', inOrdered)]))
-    assert.equal(kindOf(reply), 'refused')
+    assert.equal(kindOf(reply), 'rejected')
   })
 
   it('is not resurrected by an in-flight read', () => {

@@ -23,7 +23,7 @@ const committed: Outcome = {
   participants: PARTICIPANTS,
   outcomes: [],
 }
-const rejected: Outcome = { kind: 'refused', code: 'RETRY', message: 'lost' }
+const rejected: Outcome = { kind: 'rejected', code: 'RETRY', message: 'lost' }
 
 class Fixture {
   table = new OutcomeTable(SEGMENT, SHARD)
@@ -220,7 +220,7 @@ describe('outcome table', () => {
       lives: fc.integer({ min: 0, max: 30 }),
       lowWater: fc.nat(20),
       wait: fc.nat(10),
-      kind: fc.constantFrom('applied', 'committed', 'refused', 'forget', 'reload'),
+      kind: fc.constantFrom('applied', 'committed', 'rejected', 'forget', 'reload'),
     })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -234,7 +234,7 @@ describe('outcome table', () => {
             if (kind === 'forget') each.table.forget(id, timestamp(time))
             else if (kind === 'reload') each.stage()
             else if (each.find(id, time) === undefined) {
-              const outcome = { applied: applied(), committed, refused: rejected }[kind]
+              const outcome = { applied: applied(), committed, rejected }[kind]
               each.record([id], outcome, lowWater, time)
             }
           }

@@ -168,12 +168,12 @@ export class Twice implements Workload {
       this.gates[sent.set] = seen
     }
     if (done!.resultsForgotten) return
-    const answer = Buffer.from(encodeMessage(wire.TransactResponse, done!)).toString('hex')
+    const encoded = Buffer.from(encodeMessage(wire.TransactResponse, done!)).toString('hex')
     assert(
-      sent.response === undefined || sent.response === answer,
+      sent.response === undefined || sent.response === encoded,
       `${sent.name}: two different responses`,
     )
-    sent.response = answer
+    sent.response = encoded
   }
 
   private recordOutcome(sent: Sent, outcome: Sent['outcome']): void {
