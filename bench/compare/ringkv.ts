@@ -37,7 +37,9 @@ export async function startOtherBuild(checkout: string, pinLeaders = false): Pro
   return { ...system, name: 'other build', version: `in ${checkout}` }
 }
 
-/** Makes the first node lead every shard. Placement does not move leaders that were set this way. */
+/**
+ * Makes the first node lead every shard. Placement does not move leaders that were set this way.
+ */
 async function pinLeadersOf(cluster: Cluster): Promise<void> {
   const { admin, id } = cluster.nodes[0]!
   for (const { shard } of await admin.listShards()) {

@@ -257,7 +257,8 @@ class SdkWriter {
     }
     // These refer to a value or type that the reader cannot see, so print the resulting type.
     if (source.includes('typeof ') || ts.isIndexedAccessTypeNode(declaration.type)) {
-      const flags = ts.TypeFormatFlags.InTypeAlias | ts.TypeFormatFlags.NoTruncation
+      const flags: ts.TypeFormatFlags =
+        ts.TypeFormatFlags.InTypeAlias | ts.TypeFormatFlags.NoTruncation
       const type = this.checker.getTypeAtLocation(declaration)
       const expanded = this.checker.typeToString(type, undefined, flags).replaceAll('"', "'")
       text = `type ${name} = ${expanded}`

@@ -1,6 +1,6 @@
 /**
- * Locates kvd for `kvctl dev`. This file must stay next to main.ts: in the bundle, `import.meta.url`
- * is that of main.cjs, and the relative path must work in both cases.
+ * Locates kvd for `kvctl dev`. This file must stay next to main.ts: in the bundle,
+ * `import.meta.url` is that of main.cjs, and the relative path must work in both cases.
  */
 import { fileURLToPath } from 'node:url'
 

@@ -177,16 +177,11 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       callback: sendUnaryData<wire.MeetResponse.$Properties>,
     ) => {
       const { clusterId, contacts } = call.request
-      const rejection = rejectMisdirected(
-        options,
-        { clusterId, to: 0 },
-        call.getPeer(),
-        options.log,
-      )
+      const sender = { clusterId, to: 0 }
+      const rejection = rejectMisdirected(options, sender, call.getPeer(), options.log)
       if (rejection === undefined) {
-        callback(null, {
-          contacts: encodeContacts(handlers.exchangeContacts(decodeContacts(contacts))),
-        })
+        const known = handlers.exchangeContacts(decodeContacts(contacts))
+        callback(null, { contacts: encodeContacts(known) })
       } else callback(rejection)
     },
     DigestRange: (

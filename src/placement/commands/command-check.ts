@@ -83,12 +83,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     case 'release-hold':
       return timeProblem(command.at) ?? idProblem('hold', command.hold, 0)
     case 'judge-quota':
-      return (
-        idProblem('keyspace', command.keyspace, 1) ??
-        (isInteger(command.usedBytes, 0, Number.MAX_SAFE_INTEGER)
-          ? undefined
-          : `invalid byte count ${describeValue(command.usedBytes)}`)
-      )
+      return idProblem('keyspace', command.keyspace, 1) ?? byteCountProblem(command.usedBytes)
     case 'set-settings':
       return isRecord(command.changes) ? undefined : 'settings must be name-value pairs'
     case 'operator-add':
@@ -335,4 +330,9 @@ function textProblem(what: string, text: unknown): string | undefined {
 
 function isInteger(value: unknown, min: number, max: number): value is number {
   return Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max
+}
+
+function byteCountProblem(bytes: unknown): string | undefined {
+  if (isInteger(bytes, 0, Number.MAX_SAFE_INTEGER)) return undefined
+  return `invalid byte count ${describeValue(bytes)}`
 }

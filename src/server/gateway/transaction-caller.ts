@@ -12,8 +12,8 @@ export class TransactionCaller {
   private readonly writeIdentity: WriteIdentity | undefined
 
   /**
-   * @param writeIdentity undefined for a read-only request, which is idempotent and needs no operation
-   *   id
+   * @param writeIdentity undefined for a read-only request, which is idempotent and needs no
+   *   operation id
    */
   constructor(
     context: GatewayContext,

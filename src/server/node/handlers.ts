@@ -37,7 +37,7 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     snapshot: (request) => node.store.snapshots.send(request),
     statusReport: (report) => node.membership.placementService.handleStatusReport(report),
     watchMap: (since, push, cancelled) => {
-      return node.membership.placementService.watchMap(since, push, cancelled)
+      node.membership.placementService.watchMap(since, push, cancelled)
     },
     proposePlacement: (command) => node.membership.placementService.propose(command),
     reports: () => node.membership.placementService.reports(),

@@ -1,7 +1,7 @@
 /**
- * Sizes V8's heap for a server. With the defaults, which suit a browser, a process that was idle for
- * a few seconds has almost no headroom, and the next burst of load causes several full collections
- * per second.
+ * Sizes V8's heap for a server. With the defaults, which suit a browser, a process that was idle
+ * for a few seconds has almost no headroom, and the next burst of load causes several full
+ * collections per second.
  *
  * V8 reads the growth flag on each use, so it can be set at run time.
  */
