@@ -48,7 +48,7 @@ export function firstUse(findNode: () => string): void {
     })
     await child.waitForOutput('RingKV is running: 3 nodes')
     const readyMs = performance.now() - startedAt
-    await child.waitForOutput('Ctrl-C stops the cluster')
+    await child.waitForOutput('ctrl-C stops the cluster')
     console.log(`      ready after ${Math.round(readyMs)} ms`)
     return child
   }

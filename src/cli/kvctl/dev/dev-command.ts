@@ -258,7 +258,8 @@ class DevCluster {
     output.line('')
     const isAll = count === plan.endpoints.length
     const stops = isAll ? 'the cluster' : count === 1 ? 'this node' : 'these nodes'
-    output.line(output.paint('dim', `Ctrl-C stops ${stops}; the data is kept for the next start`))
+    // Scripts wait for "ctrl-C", in this spelling, to know that the cluster is ready.
+    output.line(output.paint('dim', `ctrl-C stops ${stops}; the data is kept for the next start`))
   }
 
   /** Whether kvctl finds this cluster without options when run in the same directory. */
