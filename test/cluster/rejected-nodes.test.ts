@@ -149,7 +149,7 @@ describe('the problem list of a cluster', () => {
       reports: silent,
     })
     assert.deepEqual(text, [
-      { kind: 'rejected', node: 1, text: 'node 1 is rejected by the cluster: there is no node 1' },
+      { kind: 'refused', node: 1, text: 'node 1 is rejected by the cluster: there is no node 1' },
     ])
   })
 })
