@@ -73,7 +73,8 @@ export class Authorizer {
     // keys.
     const isPrefixOnly = from.length === 0 && to.length === 0
     const end = isPrefixOnly ? Buffer.from(endOfPrefix(keyOfBytes(prefix)), 'latin1') : NO_BYTES
-    if (this.permissions.coversRange(permission, name, isPrefixOnly ? prefix : NO_BYTES, end)) return
+    if (this.permissions.coversRange(permission, name, isPrefixOnly ? prefix : NO_BYTES, end))
+      return
     throw this.permissionDenied(
       permission,
       `the keys ${quotedKey(prefix)}… of keyspace "${truncatedForMessage(name)}"`,
@@ -89,7 +90,8 @@ export class Authorizer {
   keyspace(name: Name): void {
     if (this.administers(name)) return
     const keyspace = name || EVERY_KEYSPACE
-    const which = keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${truncatedForMessage(keyspace)}"`
+    const which =
+      keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${truncatedForMessage(keyspace)}"`
     throw this.permissionDenied('admin', which)
   }
 

@@ -10,7 +10,10 @@ import type { ClusterClock } from '../peers/cluster-clock.ts'
 import type { Node } from '../node/node.ts'
 
 export function skewedClocks(time: ClusterClock): wire.ClockFinding.$Properties[] {
-  return [...time.skewedNodes()].map((node) => ({ node, aheadMs: microsToMs(time.aheadOf(node) ?? 0) }))
+  return [...time.skewedNodes()].map((node) => ({
+    node,
+    aheadMs: microsToMs(time.aheadOf(node) ?? 0),
+  }))
 }
 
 export function clockOf(

@@ -30,7 +30,10 @@ export interface ShardSettings {
  * The rejection for a request to a keyspace that has no rules here. The gateway may have learned of
  * the keyspace before this node did, in which case it retries shortly.
  */
-export function unknownKeyspaceRejection(settings: ShardSettings, keyspace: KeyspaceId): CallRejection {
+export function unknownKeyspaceRejection(
+  settings: ShardSettings,
+  keyspace: KeyspaceId,
+): CallRejection {
   return settings.wasDropped(keyspace)
     ? rejected('KEYSPACE_UNKNOWN', droppedMessage(keyspace))
     : rejected('STALE_EPOCH', `the shard's leader does not know keyspace ${keyspace} yet`)

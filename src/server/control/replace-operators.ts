@@ -63,7 +63,8 @@ export class ReplaceOperators {
       this.advance(replica, operator, action, descriptor)
     }
     const { placement, shards } = view
-    if (placement !== undefined && !shardsWithOperator.has(PLACEMENT_SHARD)) this.removeOrphanedLearner(placement)
+    if (placement !== undefined && !shardsWithOperator.has(PLACEMENT_SHARD))
+      this.removeOrphanedLearner(placement)
     for (const slot of shards.slots()) {
       if (!shards.hasLearnerAt(slot) || shardsWithOperator.has(shards.shardAt(slot))) continue
       this.removeOrphanedLearner(shards.descriptorAt(slot))
@@ -173,7 +174,8 @@ function nextAction(
     case 'swap': {
       if (isJointMembership(descriptor)) return { kind: 'wait' }
       if (add !== 0 && newReplica === undefined) return replicaMissing(add)
-      const isMember = (id: number): boolean => descriptor.replicas.some((member) => member.replica === id)
+      const isMember = (id: number): boolean =>
+        descriptor.replicas.some((member) => member.replica === id)
       const joining = newReplica?.role === 'learner' ? newReplica.replica : 0
       const leaving = remove !== 0 && isMember(remove) ? remove : 0
       if (joining === 0 && leaving === 0) return { kind: 'done' }

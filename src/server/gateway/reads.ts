@@ -33,7 +33,9 @@ export class GatewayReads {
     const read = decodeGet(context.cluster, body)
     context.checkReadTime(read.at)
     const token = context.tokenOf(read.keyspace, read.keys[0]!)
-    const routed = isStrict(body) ? read : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
+    const routed = isStrict(body)
+      ? read
+      : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
     context.router.send(new PointGet(context, from, request, routed, token))
   }
 

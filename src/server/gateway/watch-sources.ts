@@ -177,7 +177,11 @@ export class WatchSources {
     if (group.probe === undefined) this.startProbe(group)
   }
 
-  private assignSource(group: KeyspaceWatches, watch: ClientWatch, from: readonly ResolvedRange[]): void {
+  private assignSource(
+    group: KeyspaceWatches,
+    watch: ClientWatch,
+    from: readonly ResolvedRange[],
+  ): void {
     const avoidsFeed =
       isAtOrAfter(from, group.liveFrom) &&
       this.avoidsFeed(group) &&

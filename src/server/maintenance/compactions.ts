@@ -82,8 +82,11 @@ export class Compactions {
   private reclaimableBytes(machine: Machine): number {
     const { atLastCheck, atLastCompaction } = this.collected.get(machine) ?? NOTHING
     const { collectedBytes } = machine
-    if (collectedBytes !== atLastCheck) this.collected.set(machine, { atLastCheck: collectedBytes, atLastCompaction })
-    return collectedBytes === atLastCheck && !machine.garbage.isDue ? atLastCheck - atLastCompaction : 0
+    if (collectedBytes !== atLastCheck)
+      this.collected.set(machine, { atLastCheck: collectedBytes, atLastCompaction })
+    return collectedBytes === atLastCheck && !machine.garbage.isDue
+      ? atLastCheck - atLastCompaction
+      : 0
   }
 
   private async compact(machines: readonly Machine[]): Promise<void> {

@@ -129,7 +129,9 @@ export class ShardSizes {
   }
 
   /** Returns a function that estimates how many of the shard's bytes are below a token. */
-  private async sizeEstimatorOf({ machine }: KvReplica): Promise<(token: number) => Promise<number>> {
+  private async sizeEstimatorOf({
+    machine,
+  }: KvReplica): Promise<(token: number) => Promise<number>> {
     const { segment, descriptor } = machine.internals.meta()
     const { range } = descriptor
     const uses = [...machine.usage()]

@@ -202,7 +202,10 @@ export class StatusReporter {
       options.onResponse(response, this.elapsedMs() - sentAtMs)
     }
     const needsShortInterval =
-      this.confirmedLeaderId === 0 || this.needsFullReport || this.isUrgent || !options.isBootstrapped()
+      this.confirmedLeaderId === 0 ||
+      this.needsFullReport ||
+      this.isUrgent ||
+      !options.isBootstrapped()
     if (sequence === this.sent) this.schedule(needsShortInterval ? SHORT_INTERVAL_MS : INTERVAL_MS)
   }
 

@@ -284,7 +284,10 @@ export class ClusterClock implements Clock {
 
   /** Chooses a time for a node that has never seen a majority. */
   private guess(samples: readonly Reading[], peerTimes: readonly Reading[]): void {
-    const waitMs = Math.max(MAJORITY_WAIT_MS, samples.length > 1 ? 0 : this.options.ownClockAfterMs())
+    const waitMs = Math.max(
+      MAJORITY_WAIT_MS,
+      samples.length > 1 ? 0 : this.options.ownClockAfterMs(),
+    )
     if (peerTimes.length > 0) this.adopt(medianOf(peerTimes).base, 'adopted')
     else if (this.syncState === 'adopted') return
     else if (this.monotonicMs() - this.startedMs >= waitMs) {

@@ -49,7 +49,9 @@ export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined
     audit,
     setNodeId: (id) => (node = id),
     alarms: () =>
-      audit.hasWriteFailure ? [{ kind: 'audit', text: `its audit file cannot be written: ${reason}` }] : [],
+      audit.hasWriteFailure
+        ? [{ kind: 'audit', text: `its audit file cannot be written: ${reason}` }]
+        : [],
   }
 }
 

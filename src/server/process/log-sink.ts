@@ -110,7 +110,8 @@ export class LogSink {
   private pump(): void {
     if (this.isPumping) return
     this.isPumping = true
-    while (!this.isBusy && this.retryTimer === undefined && (!this.isIdle || this.onReopened)) this.start()
+    while (!this.isBusy && this.retryTimer === undefined && (!this.isIdle || this.onReopened))
+      this.start()
     this.isPumping = false
     if (this.isIdle) this.resolveWaiters()
   }

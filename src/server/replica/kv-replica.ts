@@ -252,7 +252,12 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   private reportLeadership(): void {
     const { serving, reportedLeadership } = this
     const { leader, term } = this.raft
-    if (leader === reportedLeadership.leader && term === reportedLeadership.term && serving === reportedLeadership.serving) return
+    if (
+      leader === reportedLeadership.leader &&
+      term === reportedLeadership.term &&
+      serving === reportedLeadership.serving
+    )
+      return
     this.reportedLeadership = { leader, term, serving }
     this.environment.emit({ kind: 'leader-changed', shard: this.shard })
   }

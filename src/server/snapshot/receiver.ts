@@ -35,7 +35,12 @@ import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
 import type { Replica } from '../multiraft/replica.ts'
-import { CHECK_INTERVAL_MS, IncomingSnapshot, type IncomingOptions, type Offer } from './incoming.ts'
+import {
+  CHECK_INTERVAL_MS,
+  IncomingSnapshot,
+  type IncomingOptions,
+  type Offer,
+} from './incoming.ts'
 import { discardSegment } from './segment-garbage.ts'
 
 /** The placement group stores no rows in a segment. */
@@ -232,7 +237,11 @@ export class SnapshotReceiver {
   }
 
   /** Writes the streamed rows to the segment, and returns the number of bytes received. */
-  private async writeRows(incoming: IncomingSnapshot, source: SnapshotSource, targetSegment: Segment) {
+  private async writeRows(
+    incoming: IncomingSnapshot,
+    source: SnapshotSource,
+    targetSegment: Segment,
+  ) {
     const { from, replica } = incoming.offer
     const { shard } = replica
     const { index, firstChunk } = source.header
@@ -241,7 +250,8 @@ export class SnapshotReceiver {
     try {
       for await (const chunk of incoming.read(source.chunks)) {
         const batch = new WriteBatch()
-        for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment)) batch.put(key, value)
+        for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment))
+          batch.put(key, value)
         await this.options.engine.write(batch)
         bytes += chunk.length
         chunks++

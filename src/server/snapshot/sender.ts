@@ -180,9 +180,11 @@ export class SnapshotSender {
     this.abortDeposedTransfers()
     for (const offer of this.sending) {
       const timeoutMs = offer.started ? STALL_TIMEOUT_MS : START_TIMEOUT_MS
-      if (this.isFollowerDown(offer) || now - offer.sinceMs > timeoutMs) void this.finish(offer, false)
+      if (this.isFollowerDown(offer) || now - offer.sinceMs > timeoutMs)
+        void this.finish(offer, false)
     }
-    for (const [key, { sinceMs }] of this.retained) if (now - sinceMs > RETAIN_MS) this.dropRetained(key)
+    for (const [key, { sinceMs }] of this.retained)
+      if (now - sinceMs > RETAIN_MS) this.dropRetained(key)
   }
 
   private abortDeposedTransfers(): void {

@@ -71,8 +71,8 @@ export const ACCESS_GROUP: MutantGroup = {
       name: 'token-signed-by-unpropagated-key',
       rule: 'access tokens are signed only with a key that all nodes know',
       where: 'src/server/access/access-control.ts',
-      find: "const propagatedBeforeMs = this.options.nowMs() - KEY_PROPAGATION_MS",
-      put: "const propagatedBeforeMs = this.options.nowMs() + KEY_PROPAGATION_MS",
+      find: 'const propagatedBeforeMs = this.options.nowMs() - KEY_PROPAGATION_MS',
+      put: 'const propagatedBeforeMs = this.options.nowMs() + KEY_PROPAGATION_MS',
       caughtBy: { tests: [CLUSTER] },
     },
     {

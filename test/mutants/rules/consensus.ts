@@ -110,7 +110,7 @@ export const CONSENSUS: MutantGroup = {
       name: 'append-acknowledged-before-durable',
       rule: 'an append is acknowledged only when its entries are durable',
       where: 'src/server/multiraft/log-writer.ts',
-      find: "this.pending.push({ group, responses, hasOwnWrite: true, snapshot })",
+      find: 'this.pending.push({ group, responses, hasOwnWrite: true, snapshot })',
       put: `const own = responses.filter(({ to }) => to === group.replica.id)
     for (const each of responses) if (!own.includes(each)) group.deliver([each])
     this.pending.push({ group, responses: own, hasOwnWrite: true, snapshot })`,
@@ -182,8 +182,8 @@ export const CONSENSUS: MutantGroup = {
       name: 'vote-right-after-restart',
       rule: 'a restarted node waits an election timeout before it votes or campaigns',
       where: 'src/server/store/raft-core.ts',
-      find: "voteAfterStartWait: mayHaveVoted,",
-      put: "voteAfterStartWait: false,",
+      find: 'voteAfterStartWait: mayHaveVoted,',
+      put: 'voteAfterStartWait: false,',
       caughtBy: { tests: ['test/cluster/restart-votes.test.ts'] },
     },
     {

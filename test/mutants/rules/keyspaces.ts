@@ -77,8 +77,8 @@ export const KEYSPACES: MutantGroup = {
       name: 'scan-parts-overlap',
       rule: 'each part of a scan ends where the next one starts',
       where: 'src/server/gateway/scan-coordinator.ts',
-      find: "const coveredEnd = Math.min(shardEnd, this.until)",
-      put: "const coveredEnd = shardEnd",
+      find: 'const coveredEnd = Math.min(shardEnd, this.until)',
+      put: 'const coveredEnd = shardEnd',
       caughtBy: { tests: ['test/server/gateway/scan-coordinator.test.ts'] },
     },
     {

@@ -169,7 +169,7 @@ export const READS_GROUP: MutantGroup = {
       where: 'src/server/replica/shard-read.ts',
       find: `    this.chooseScanTimestamp()
     this.isStable`,
-      put: "    this.isStable",
+      put: '    this.isStable',
       caughtBy: { tests: ['test/server/replica/newest-scans.test.ts'] },
     },
     {
@@ -192,8 +192,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'confirmation-at-an-older-time',
       rule: 'a confirmation carries the highest timestamp that was read',
       where: 'src/server/gateway/transaction-plan.ts',
-      find: "timestamp: latestTimestampOf(reads, ranges)",
-      put: "timestamp: timestamp(0 * latestTimestampOf(reads, ranges))",
+      find: 'timestamp: latestTimestampOf(reads, ranges)',
+      put: 'timestamp: timestamp(0 * latestTimestampOf(reads, ranges))',
       caughtBy: { tests: ['test/cluster/confirmation-time.test.ts'] },
     },
     {
@@ -251,8 +251,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'leader-closes-above-read-bound',
       rule: 'a leader closes no timestamp above its applied read-timestamp bound',
       where: 'src/server/replica/kv-replica.ts',
-      find: "const closed = this.maxClosableTimestamp\n",
-      put: "const closed = this.environment.clock.peek()\n",
+      find: 'const closed = this.maxClosableTimestamp\n',
+      put: 'const closed = this.environment.clock.peek()\n',
       caughtBy: { tests: [FOLLOWERS] },
     },
     {

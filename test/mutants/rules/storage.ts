@@ -128,14 +128,14 @@ export const STORAGE: MutantGroup = {
       where: 'src/server/snapshot/receiver.ts',
       find: `metaUnder(meta, targetSegment)))
       await engine.flush()`,
-      put: "metaUnder(meta, targetSegment)))",
+      put: 'metaUnder(meta, targetSegment)))',
       caughtBy: { tests: ['test/cluster/snapshots.test.ts'] },
     },
     {
       name: 'snapshot-acknowledged-before-installed',
       rule: 'snapshot install: the snapshot is acknowledged only when `meta` is durable',
       where: 'src/server/multiraft/log-writer.ts',
-      find: "else this.installer.install(group, snapshot, responses)",
+      find: 'else this.installer.install(group, snapshot, responses)',
       put: `else {
           this.installer.install(group, snapshot, [])
           group.deliver(responses)

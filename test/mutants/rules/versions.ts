@@ -13,8 +13,8 @@ export const VERSIONS: MutantGroup = {
       name: 'new-rules-at-once',
       rule: 'leaders propose entries only with evaluation rules that every node supports',
       where: 'src/server/cluster/cluster-state.ts',
-      find: "features.evaluation",
-      put: "featuresAt(this.release, this.release.supported.newest).evaluation",
+      find: 'features.evaluation',
+      put: 'featuresAt(this.release, this.release.supported.newest).evaluation',
       caughtBy: { tests: [CLUSTER] },
     },
     {

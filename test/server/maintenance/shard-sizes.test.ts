@@ -105,7 +105,10 @@ describe('shard sizes', () => {
     serving.set(1, true)
     ofRows.enqueue(replica(1))
     await ofRows.measureNext()
-    assert.deepEqual([ofRows.bytesOf(shardId(1)), ofRows.splitTokenOf(shardId(1))], [bytes, 2 ** 31])
+    assert.deepEqual(
+      [ofRows.bytesOf(shardId(1)), ofRows.splitTokenOf(shardId(1))],
+      [bytes, 2 ** 31],
+    )
     end = 2 ** 31
     ofRows.enqueue(replica(1))
     await ofRows.measureNext()
