@@ -28,7 +28,7 @@ describe('kvctl shard check', function () {
     const report = JSON.parse(stdout) as Report
     assert.equal(report.state, 'done')
     // Other tests may have written here, too.
-    assert.ok(report.versions >= 2 * KEYS)
+    assert.ok(report.versions >= 2 * KEYS, stdout)
     assert.deepEqual(report.differences, [])
     const states = report.replicas.map(({ state }) => state)
     assert.deepEqual(states, ['equal', 'equal', 'equal'])
