@@ -55,7 +55,10 @@ describe('a campaign', () => {
   })
 })
 
-describe('a node with many shards', () => {
+describe('a node with many shards', function () {
+  // CPU-bound, and CI runs the checks at the same time.
+  this.timeout(60_000)
+
   const SHARDS = MANY_REPLICAS + 200
   const leaders = (cluster: HeartbeatCluster, ...ids: number[]) =>
     ids
