@@ -57,6 +57,8 @@ export const RELEASE: Release = releaseOf([
   { software: '0.3.0', evaluation: 1, largeBytes: 65_536 },
   // Operation ids are bound to users, and a revocation can name one certificate exactly.
   { software: '0.4.0', evaluation: 1, largeBytes: 65_536 },
+  // The replication factor can be changed.
+  { software: '0.5.0', evaluation: 1, largeBytes: 65_536 },
 ])
 
 /**
