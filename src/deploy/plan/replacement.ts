@@ -1,4 +1,5 @@
 /** Determines which nodes are lost and which nodes join when a machine is replaced. */
+import { portOf } from '../topology/address.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import { PlanError } from './deploy-plan.ts'
 import { isRunning, type HostState } from './host-state.ts'
@@ -38,7 +39,7 @@ export function planReplacement<Known extends Member>(
   const dead = there.filter(({ id }) => !own.has(id))
   const same = hosts.filter(({ address }) => address === name)
   const idle = hostsWith(same, (address) => {
-    return !isRunning(state.nodes.get(Number(address.split(':')[1]))!)
+    return !isRunning(state.nodes.get(portOf(address))!)
   })
   if (dead.length === 0 && idle.length > 0) {
     throw new PlanError(
