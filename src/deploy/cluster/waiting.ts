@@ -18,6 +18,8 @@ export interface Waiter {
   readonly notify: (line: string) => void
   /** Throws if the command must stop waiting. */
   throwIfAborted(): void
+  /** Throws if waiting has become pointless, as after the crash of an awaited node. */
+  throwIfFailed?(): Promise<void>
 }
 
 /** Resolves when the task is done. Throws if it failed, or was cancelled. */
@@ -111,6 +113,7 @@ export async function until(waiter: Waiter, check: () => Promise<string>): Promi
     waiter.throwIfAborted()
     const missing = await check()
     if (missing === '') return
+    await waiter.throwIfFailed?.()
     const now = systemClock.monotonicMs()
     if (missing !== last && now - reportedAt >= PROGRESS_INTERVAL_MS) {
       waiter.notify(missing)

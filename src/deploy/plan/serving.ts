@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
 import { AdminClient } from '../../client/api/admin-client.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
+import type { Waiter } from '../cluster/waiting.ts'
 
 const POLL_INTERVAL_MS = 500
 
@@ -15,14 +16,17 @@ export async function awaitServing(
   nodes: number,
   timeoutMs: number,
   tls?: CredentialFiles,
+  waiter?: Waiter,
 ): Promise<void> {
   const giveUpAt = systemClock.monotonicMs() + timeoutMs
   const admin = new AdminClient(endpoints, { timeoutMs: 5000, tls })
   let missing = ''
   try {
     while (systemClock.monotonicMs() < giveUpAt) {
+      waiter?.throwIfAborted()
       missing = await whatIsMissing(admin, nodes)
       if (missing === '') return
+      await waiter?.throwIfFailed?.()
       await pause(POLL_INTERVAL_MS)
     }
   } finally {
