@@ -36,12 +36,23 @@ export class Administrator {
   /** Starts a `ringkv-deploy` command without waiting for it. */
   start(...args: readonly string[]): Child {
     const common = ['-f', this.topology, '--ssh-config', this.hosts.sshConfig]
-    return new Child(deployProgram(), [...args, ...common], { cwd: this.hosts.folder })
+    return new Child(deployProgram(), [...args, ...common], {
+      cwd: this.hosts.folder,
+      wrapper: this.hosts.enter,
+    })
   }
 
   /** Runs a command of `ringkv-deploy`, and returns what it prints. */
   async deploy(...args: readonly string[]): Promise<string> {
     return (await this.expectExit(EXIT_OK, ...args)).stdout
+  }
+
+  /** Remembers the variables that `deploy` has printed. */
+  exportFrom(printed: string): void {
+    const lines = [...printed.matchAll(/^export (\w+)=(.*)$/gm)]
+    this.environment = Object.fromEntries(
+      lines.map(([, name, value]) => [name!, value!.replace(/^'(.*)'$/, '$1')]),
+    )
   }
 
   /** Runs a `ringkv-deploy` command, and asserts that it exits with the given code. */
@@ -53,7 +64,10 @@ export class Administrator {
   }
 
   async kvctl(...args: readonly string[]): Promise<string> {
-    const child = new Child(kvctlProgram(), args, { environment: this.environment })
+    const child = new Child(kvctlProgram(), args, {
+      environment: this.environment,
+      wrapper: this.hosts.enter,
+    })
     assert.equal((await child.exit()).code, EXIT_OK, `${child.stdout}${child.stderr}`)
     return child.stdout
   }

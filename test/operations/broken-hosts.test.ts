@@ -4,17 +4,15 @@
  * when it is repeated after the repair. Needs root; skipped otherwise.
  */
 import assert from 'node:assert/strict'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { VERSION } from '../../src/base/version.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_UNHEALTHY } from '../../src/cli/kvctl/common/exit.ts'
-import { RingKv, type RingKvClient } from '../../src/client/index.ts'
 import type { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { Hosts, hostsAllowed } from '../e2e/harness/hosts.ts'
-import { hasNewestNode, newestNode } from '../e2e/harness/newest-node.ts'
-import { packProgram } from '../e2e/harness/program.ts'
-import { SteadyLoad } from '../e2e/harness/steady-load.ts'
+import { releasePackage } from '../e2e/harness/host-package.ts'
+import { HostLoad } from './host-load.ts'
 import { Administrator } from './administrator.ts'
 
 const PACKAGE = `ringkv-${VERSION}-linux-x64.tar.gz`
@@ -27,27 +25,25 @@ const LATE = '#!/bin/sh\nexec /run/date --date "10 seconds ago" "$@"\n'
 describe('a broken host', function () {
   let hosts: Hosts
   let administrator: Administrator
-  let kv: RingKvClient | undefined
-  let load: SteadyLoad | undefined
+  let load: HostLoad | undefined
   let address = ''
 
   before(async function () {
     if (!hostsAllowed()) this.skip()
-    hosts = new Hosts(4, hasNewestNode() ? newestNode() : undefined)
+    hosts = await Hosts.start(4)
     address = hosts.addressOf(BROKEN)
     administrator = new Administrator(
       hosts,
       `cluster: {name: broken, version: ${VERSION}, shards: 2}`,
     )
-    packProgram(join(hosts.folder, PACKAGE))
+    copyFileSync(releasePackage(), join(hosts.folder, PACKAGE))
     administrator.write([1, 2, 3])
     await hosts.ready()
   })
 
   after(async () => {
     await load?.stop()
-    await kv?.close()
-    ;(hosts as Hosts | undefined)?.destroy()
+    await (hosts as Hosts | undefined)?.destroy()
   })
 
   /** Asserts that the command has printed each of these texts to stderr. */
@@ -66,16 +62,15 @@ describe('a broken host', function () {
     hosts.kill(id)
     const { code } = await child.exit()
     assert([EXIT_FAILED, EXIT_UNHEALTHY].includes(code!), `${child.stdout}${child.stderr}`)
-    load?.assertHealthy()
+    await load?.assertHealthy()
     return child
   }
 
   /** Boots the host again, and asserts that the command now succeeds. */
   async function bootAndFinish(id: number, ...args: readonly string[]): Promise<void> {
-    hosts.boot(id)
-    await hosts.ready()
+    await hosts.boot(id)
     await administrator.deploy(...args)
-    load?.assertHealthy()
+    await load?.assertHealthy()
   }
 
   it('is named if it rejects the SSH key', async () => {
@@ -96,7 +91,7 @@ describe('a broken host', function () {
   })
 
   it('is rejected before any change if its port is in use or its clock is wrong', async () => {
-    hosts.run(1, 'sed -i "1i Port 22\\nPort 7400" /etc/ssh/sshd_config; kill -HUP 1')
+    hosts.run(1, 'sed -i "1i Port 22\\nPort 7400" /etc/ssh/sshd_config; systemctl reload ssh')
     hosts.run(3, `cp /bin/date /run; printf '%b' '${LATE}' >/run/late; chmod +x /run/late`)
     hosts.run(3, 'mount --bind /run/late /bin/date')
     await hosts.ready()
@@ -107,7 +102,7 @@ describe('a broken host', function () {
       'behind most hosts; synchronize it',
       'nothing was changed; fix these problems and run the command again',
     )
-    hosts.run(1, 'sed -i "/^Port 7400/d" /etc/ssh/sshd_config; kill -HUP 1')
+    hosts.run(1, 'sed -i "/^Port 7400/d" /etc/ssh/sshd_config; systemctl reload ssh')
     hosts.run(3, 'umount /bin/date')
     await hosts.ready()
   })
@@ -132,19 +127,9 @@ describe('a broken host', function () {
   it('fails during deploy, which can be repeated', async () => {
     const ended = await powerOffDuring(BROKEN, `: install ${VERSION}`, 'deploy')
     assertPrinted(ended, `${address}: `, 'run the command again')
-    await bootAndFinish(BROKEN, 'deploy', '-o', 'json')
-    const tls = join(hosts.folder, 'broken-tls', 'certs')
-    kv = await RingKv.connect(
-      [1, 2, 3].map((id) => `${hosts.addressOf(id)}:7400`),
-      {
-        tls: {
-          ca: join(tls, 'ca.crt'),
-          certificate: join(tls, 'client-admin.crt'),
-          key: join(tls, 'client-admin.key'),
-        },
-      },
-    )
-    load = new SteadyLoad(kv)
+    await hosts.boot(BROKEN)
+    administrator.exportFrom(await administrator.deploy('deploy'))
+    load = await HostLoad.start(hosts, administrator.environment)
   })
 
   it('fails during a configuration change, which can be resumed', async () => {

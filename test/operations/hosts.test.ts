@@ -12,11 +12,10 @@ import {
   EXIT_OK,
   EXIT_UNHEALTHY,
 } from '../../src/cli/kvctl/common/exit.ts'
-import { RingKv, type RingKvClient } from '../../src/client/index.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { Hosts, hostsAllowed } from '../e2e/harness/hosts.ts'
-import { packProgram } from '../e2e/harness/program.ts'
-import { SteadyLoad } from '../e2e/harness/steady-load.ts'
+import { releasePackage } from '../e2e/harness/host-package.ts'
+import { HostLoad } from './host-load.ts'
 import { Administrator } from './administrator.ts'
 
 /** The version to upgrade to. Its package is the same build under another name. */
@@ -27,24 +26,22 @@ const packageOf = (version: string): string => `ringkv-${version}-linux-x64.tar.
 describe('a cluster on hosts', function () {
   let hosts: Hosts
   let administrator: Administrator
-  let kv: RingKvClient
-  let load: SteadyLoad
+  let load: HostLoad
 
   before(async function () {
     if (!hostsAllowed()) this.skip()
-    hosts = new Hosts(5)
+    hosts = await Hosts.start(5)
     administrator = new Administrator(
       hosts,
       `cluster: {name: grown, version: ${VERSION}, shards: 2}`,
     )
-    packProgram(join(hosts.folder, packageOf(VERSION)))
+    copyFileSync(releasePackage(), join(hosts.folder, packageOf(VERSION)))
     await hosts.ready()
   })
 
   after(async () => {
-    await (load as SteadyLoad | undefined)?.stop()
-    await (kv as RingKvClient | undefined)?.close()
-    ;(hosts as Hosts | undefined)?.destroy()
+    await (load as HostLoad | undefined)?.stop()
+    await (hosts as Hosts | undefined)?.destroy()
   })
 
   function pidOn(id: number): string {
@@ -53,7 +50,7 @@ describe('a cluster on hosts', function () {
 
   it('fails the preflight check if a port is in use', async () => {
     administrator.write([1, 2, 3])
-    hosts.run(2, 'sed -i "1i Port 22\\nPort 7500" /etc/ssh/sshd_config; kill -HUP 1')
+    hosts.run(2, 'sed -i "1i Port 22\\nPort 7500" /etc/ssh/sshd_config; systemctl reload ssh')
     await hosts.ready()
     const { stdout } = await administrator.expectExit(EXIT_UNHEALTHY, 'check', '-o', 'json')
     const found = JSON.parse(stdout) as { host: string; check: string; verdict: string }[]
@@ -62,29 +59,20 @@ describe('a cluster on hosts', function () {
       failed.map(({ host, check }) => [host, check]),
       [[hosts.addressOf(2), 'port 7500']],
     )
-    hosts.run(2, 'sed -i "/^Port 7500/d" /etc/ssh/sshd_config; kill -HUP 1')
+    hosts.run(2, 'sed -i "/^Port 7500/d" /etc/ssh/sshd_config; systemctl reload ssh')
     await hosts.ready()
   })
 
   it('is deployed by one command, which prints a working environment for kvctl', async () => {
     const printed = await administrator.deploy('deploy')
-    const environment = Object.fromEntries(
-      [...printed.matchAll(/^export (\w+)=(.*)$/gm)].map(([, name, value]) => [name!, value!]),
-    )
-    administrator.environment = environment
+    administrator.exportFrom(printed)
     await administrator.kvctl('put', 'greeting', 'hello')
     assert.equal((await administrator.kvctl('get', 'greeting')).trim(), 'hello')
     assert.match(await administrator.kvctl('whoami'), /admin/)
     assert.equal(await administrator.deploy('plan', 'deploy', '-o', 'name'), '')
     const files = hosts.run(1, 'cd /etc/ringkv/7400.tls && stat -c "%n %a %U" *')
     assert.equal(files, 'ca.crt 600 ringkv\nnode.crt 600 ringkv\nnode.key 600 ringkv\n')
-    const tls = {
-      ca: environment['RINGKV_TLS_CA']!,
-      certificate: environment['RINGKV_TLS_CERT']!,
-      key: environment['RINGKV_TLS_KEY']!,
-    }
-    kv = await RingKv.connect(environment['RINGKV_ENDPOINTS']!.split(','), { tls })
-    load = new SteadyLoad(kv)
+    load = await HostLoad.start(hosts, administrator.environment)
   })
 
   it('shows the difference and applies a changed setting to one node', async () => {
@@ -98,7 +86,7 @@ describe('a cluster on hosts', function () {
     hosts.run(3, `rm ${quick}`)
     assert.notEqual(pidOn(3), before)
     assert.match(await administrator.deploy('logs', node, '-n', '1000'), /node started/)
-    load.assertHealthy()
+    await load.assertHealthy()
   })
 
   it('restarts a hung node', async () => {
@@ -108,7 +96,7 @@ describe('a cluster on hosts', function () {
     await eventually('it is ready again', () => {
       return hosts.run(3, 'systemctl is-active ringkv@7400') !== ''
     })
-    load.assertHealthy()
+    await load.assertHealthy()
   })
 
   it('prints JSON for scripts, and text by default', async () => {
@@ -129,13 +117,13 @@ describe('a cluster on hosts', function () {
     await eventually('all nodes are up again', async () => {
       return (await administrator.start('status').exit()).code === EXIT_OK
     })
-    load.assertHealthy()
+    await load.assertHealthy()
   })
 
   it('scales out to a host that was added to the topology file', async () => {
     administrator.write([1, 2, 3, 4])
     await administrator.deploy('scale-out')
-    load.assertHealthy()
+    await load.assertHealthy()
   })
 
   it('rotates its CA in three steps, without a restart', async () => {
@@ -143,7 +131,7 @@ describe('a cluster on hosts', function () {
       const output = await administrator.deploy('certs', 'rotate-ca')
       assert.match(output, new RegExp(`step ${step} of 3`))
     }
-    load.assertHealthy()
+    await load.assertHealthy()
   })
 
   it('replaces a dead host', async () => {
@@ -151,7 +139,7 @@ describe('a cluster on hosts', function () {
     assert.match((await administrator.expectExit(EXIT_UNHEALTHY, 'status')).stdout, /unreachable/)
     administrator.write([1, 3, 4, 5])
     await administrator.deploy('replace', hosts.addressOf(2))
-    load.assertHealthy()
+    await load.assertHealthy()
   })
 
   it('scales in, and leaves no files on the removed host', async () => {
@@ -195,7 +183,7 @@ describe('a cluster on hosts', function () {
     }
     assert(readFileSync(administrator.topology, 'utf8').includes(`version: ${NEWER},`))
     assert(!existsSync(`${administrator.topology}.rolling`))
-    load.assertHealthy()
+    await load.assertHealthy()
   })
 
   it('rolls back to the version that is still installed', async () => {

@@ -1,63 +1,63 @@
 /**
- * Simulated hosts for deployment tests. Each has its own network, PID and mount namespaces and its
- * own sshd. `/etc`, `/opt`, `/srv`, `/run` and `/var/tmp` are private; everything else is shared
- * with this machine. A stand-in for systemd (host-bin/systemctl) runs the services.
+ * Hosts for deployment tests, with real systemd and sshd; hosts.sh describes them. Their network is
+ * not reachable from this process: a program that connects to them needs the prefix `enter`.
  */
-import { execFileSync, spawn, type ChildProcessByStdio } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import type { Writable } from 'node:stream'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { eventually } from './eventually.ts'
-import { Namespaces, namespacesAllowed } from './namespaces.ts'
 
-const SSHD = '/usr/sbin/sshd'
-const PROGRAMS = fileURLToPath(new URL('host-bin', import.meta.url))
-const PRIVATE_DIRECTORIES = ['/etc', '/srv', '/var/tmp']
-/** A command prefix that kills the command when its parent exits, even by SIGKILL. */
-const WITH_PARENT = 'setpriv --pdeathsig KILL'
-/** The boot script of a host: it starts the enabled services, then sshd. */
-const START = `set -e
-mount -t tmpfs tmpfs /run
-mkdir /run/sshd
-for unit in /etc/systemd/system/multi-user.target.wants/ringkv@*; do
-  if [ -e "$unit" ]; then systemctl start "\${unit##*/}"; fi
-done
-exec ${SSHD} -D`
+const SCRIPT = fileURLToPath(new URL('hosts.sh', import.meta.url))
+const ENVIRONMENT = { ...process.env, NODE: process.execPath }
 
-/** Whether this machine can run such hosts, which needs namespaces and Debian's openssh-server. */
+/** Whether this machine can run hosts: it needs root, cgroup v2, systemd, D-Bus, sshd and sudo. */
 export function hostsAllowed(): boolean {
-  return existsSync(SSHD) && namespacesAllowed()
+  return process.getuid?.() === 0 && spawnSync(SCRIPT, ['allowed']).status === 0
 }
 
 export class Hosts {
   /** A directory for all files of the test, removed together with the hosts. */
   readonly folder = mkdtempSync(join(tmpdir(), 'ringkv-hosts-'))
   readonly sshConfig = join(this.folder, 'ssh_config')
-  private readonly networks: Namespaces
-  /** The PATH on the hosts. */
-  private readonly path: string
+  /** A command prefix that execs a program on the hosts' network, so that signals reach it. */
+  readonly enter: readonly string[] = [SCRIPT, this.folder, 'enter']
+  private readonly lab: ChildProcess
+  private readonly ended: Promise<unknown>
   private readonly running = new Set<number>()
-  private readonly machines = new Map<number, ChildProcessByStdio<Writable, null, null>>()
 
-  /**
-   * Creates hosts with ids from 1 to `count`. Call `destroy` even if they fail to start.
-   * @param node the Node.js executable that is installed on the hosts
-   */
-  constructor(count: number, node = process.execPath) {
-    this.path = [PROGRAMS, dirname(node), '/usr/local/bin', '/usr/bin', '/bin'].join(':')
-    this.networks = new Namespaces(count)
-    process.on('exit', this.destroy)
-    this.createKeys()
-    for (let id = 1; id <= count; id++) {
-      this.createHost(id)
-      this.boot(id)
+  private constructor(count: number) {
+    // The lab removes itself when its input ends, and so also when this process is killed.
+    this.lab = spawn(SCRIPT, [this.folder, 'up', `${count}`], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+      env: ENVIRONMENT,
+      detached: true,
+    })
+    this.ended = once(this.lab, 'exit')
+    for (let id = 1; id <= count; id++) this.running.add(id)
+  }
+
+  /** Boots hosts with ids from 1 to `count`, and waits until they are ready. */
+  static async start(count: number): Promise<Hosts> {
+    const hosts = new Hosts(count)
+    try {
+      await Promise.race([once(hosts.lab.stdout!, 'data'), hosts.ended])
+      await hosts.ready()
+      return hosts
+    } catch (error) {
+      await hosts.destroy()
+      throw error
     }
   }
 
   addressOf(id: number): string {
-    return this.networks.addressOf(id)
+    return `10.93.0.${id}`
+  }
+
+  ipv6AddressOf(id: number): string {
+    return `fd93::${id}`
   }
 
   /** Resolves when every running host accepts SSH connections. */
@@ -69,93 +69,45 @@ export class Hosts {
 
   /** Runs a shell command on a host, as root. */
   run(id: number, command: string): string {
-    const args = ['-F', this.sshConfig, this.addressOf(id), command]
-    return execFileSync('ssh', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
+    return this.call('run', `${id}`, command)
   }
 
-  /** The path on this machine of a file on a host. */
-  pathOn(id: number, path: string): string {
-    return join(this.folder, `${id}`, path)
+  /** Cuts the power: the host falls silent, and no connection is reset. Its disks are preserved. */
+  powerOff(id: number): void {
+    this.running.delete(id)
+    this.call('off', `${id}`)
   }
 
-  /** Kills every process of a host, like a power failure. Its disks are preserved. */
+  /** Like `powerOff`, but its connections are reset, so that callers need no timeout to notice. */
   kill(id: number): void {
-    if (!this.running.delete(id)) return
-    process.kill(Number(readFileSync(this.pathOn(id, 'pid'), 'utf8')), 'SIGKILL')
+    this.running.delete(id)
+    this.call('kill', `${id}`)
   }
 
-  /** Boots a host that is powered off. */
-  boot(id: number): void {
+  /** Cuts the power, and replaces all disks with those of a new host. */
+  wipe(id: number): void {
+    this.running.delete(id)
+    this.call('wipe', `${id}`)
+  }
+
+  /** Boots a host that is off, and waits until it accepts SSH connections. */
+  async boot(id: number): Promise<void> {
+    this.call('boot', `${id}`)
     this.running.add(id)
-    this.machines.get(id)!.stdin.write('\n')
+    await this.ready()
   }
 
-  readonly destroy = (): void => {
-    process.off('exit', this.destroy)
-    for (const machine of this.machines.values()) machine.kill('SIGKILL')
-    this.machines.clear()
-    this.networks.remove()
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 })
+  async destroy(): Promise<void> {
+    this.lab.stdin!.end()
+    await this.ended
   }
 
-  private createKeys(): void {
-    for (const name of ['host', 'user']) {
-      const file = join(this.folder, name)
-      execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file])
-    }
-    const hostKey = readFileSync(join(this.folder, 'host.pub'), 'utf8')
-    writeFileSync(join(this.folder, 'known_hosts'), `* ${hostKey}`)
-    const client = [
-      'User root',
-      `IdentityFile ${join(this.folder, 'user')}`,
-      'IdentitiesOnly yes',
-      `UserKnownHostsFile ${join(this.folder, 'known_hosts')}`,
-      'StrictHostKeyChecking yes',
-    ]
-    writeFileSync(this.sshConfig, `${client.join('\n')}\n`)
-  }
-
-  private createHost(id: number): void {
-    for (const path of PRIVATE_DIRECTORIES) mkdirSync(this.pathOn(id, path), { recursive: true })
-    execFileSync('cp', ['-a', '/etc/.', this.pathOn(id, '/etc')])
-    // Give root a plain shell: this machine's shell startup files may be slow or block.
-    const users = this.pathOn(id, '/etc/passwd')
-    const root = 'root:x:0:0:root:/:/bin/sh'
-    writeFileSync(users, readFileSync(users, 'utf8').replace(/^root:.*$/m, root))
-    const server = [
-      `HostKey ${join(this.folder, 'host')}`,
-      `AuthorizedKeysFile ${join(this.folder, 'user.pub')}`,
-      'StrictModes no',
-      'UsePAM no',
-      'PermitRootLogin prohibit-password',
-      'Subsystem sftp internal-sftp',
-      `SetEnv PATH=${this.path}`,
-    ]
-    const config = this.pathOn(id, '/etc/ssh/sshd_config')
-    writeFileSync(config, `${server.join('\n')}\n`)
-    // The mounts last as long as this outer process, which boots the host for each line it reads.
-    const disks = [
-      'set -e',
-      ...PRIVATE_DIRECTORIES.map((path) => `mount --bind '${this.pathOn(id, path)}' ${path}`),
-      // Hide this machine's shell configuration, which may be slow or wait for a lock.
-      'mount -t tmpfs tmpfs /root',
-      // An installation has thousands of small files, which are slow to delete from a disk.
-      'mount -t tmpfs tmpfs /opt',
-      'while read -r _; do',
-      `  ${WITH_PARENT} unshare --mount --pid --fork --kill-child --mount-proc sh -c "$0" </dev/null &`,
-      `  echo $! >'${this.pathOn(id, 'pid')}'`,
-      // Ignore the exit status: a host is powered off by killing it.
-      '  wait || true',
-      'done',
-    ]
-    const command = ['unshare', '--mount', 'sh', '-c', disks.join('\n'), START]
-    const [program, ...args] = [
-      ...this.networks.enter(id),
-      ...[...WITH_PARENT.split(' '), 'env', '-i', `PATH=${this.path}`],
-      ...command,
-    ]
-    const machine = spawn(program!, args, { stdio: ['pipe', 'ignore', 'ignore'] })
-    machine.stdin.on('error', () => undefined)
-    this.machines.set(id, machine)
+  private call(...args: readonly string[]): string {
+    return execFileSync(SCRIPT, [this.folder, ...args], {
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: ENVIRONMENT,
+      maxBuffer: Infinity,
+    })
   }
 }

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /** Benchmarks run compiled from their own directory; see scripts/run-compiled.mjs. */
@@ -39,21 +39,6 @@ export function kvbenchProgram(): string {
 export function deployProgram(): string {
   build()
   return DEPLOY
-}
-
-/** Packs `dist/` and its production dependencies in the layout that is installed on hosts. */
-export function packProgram(file: string): void {
-  build()
-  const list = ['ls', '--omit=dev', '--all', '--parseable']
-  const [, ...packages] = execFileSync('npm', list, { cwd: ROOT, encoding: 'utf8' })
-    .trim()
-    .split('\n')
-    .map((path) => relative(ROOT, path))
-  const others = ['android-*', 'darwin-*', 'ios-*', 'win32-*', 'linux-arm64*']
-  const excluded = ['*.map', ...others.map((name) => `*/prebuilds/${name}`)]
-  const parts = ['dist', 'deploy', 'proto', 'package.json', ...new Set(packages)]
-  const args = [...excluded.map((pattern) => `--exclude=${pattern}`), '-C', ROOT, ...parts]
-  execFileSync('tar', ['-I', 'gzip -1', '-cf', file, ...args])
 }
 
 function build(): void {

@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
+import { eventually } from './eventually.ts'
 
 const EVERY_MS = 20
 const KEYS = 50
@@ -26,6 +27,13 @@ export class SteadyLoad {
   assertHealthy(): void {
     assert.deepEqual(this.failures, [])
     assert(this.successes > 0, 'no request has succeeded')
+  }
+
+  /** Waits until a further request has succeeded, and asserts that none has failed. */
+  async assertProgress(): Promise<void> {
+    const before = this.successes
+    await eventually('a request ends', () => this.successes > before || this.failures.length > 0)
+    this.assertHealthy()
   }
 
   async stop(): Promise<void> {
