@@ -100,6 +100,14 @@ describe('the deployment lock', () => {
     await lock.release()
   })
 
+  it('is not granted by a response that is neither "held" nor "busy"', async () => {
+    const confused: Remote = { ...remote, run: () => Promise.resolve('Welcome\n') }
+    await assert.rejects(
+      HostLock.take({ ...options(), remote: confused }, ADA),
+      /too few hosts responded[^]*a: unexpected response "Welcome"/,
+    )
+  })
+
   it('is reused if a host was unreachable when the previous command ended', async () => {
     const ada = await HostLock.take(options(), ADA)
     dead.add('b')

@@ -157,8 +157,11 @@ export class HostLock {
       const { address } = hosts[index]!
       if (result.status === 'rejected') {
         failures.push(`${address}: ${(result.reason as Error).message}`)
-      } else if (result.value.startsWith('busy '))
+      } else if (result.value.startsWith('busy ')) {
         busy ??= describeHolder(result.value.slice(5), address)
+      } else if (result.value !== 'held') {
+        failures.push(`${address}: unexpected response ${JSON.stringify(result.value)}`)
+      }
     }
     return { busy, failures }
   }

@@ -1,15 +1,18 @@
 /**
- * Reaches hosts with the system's ssh and scp, so that all of `ssh_config` applies: keys, agents,
+ * Reaches hosts with the system's ssh, so that all of `ssh_config` applies: keys, agents,
  * jump hosts and ports. All calls to a host share one multiplexed connection.
  *
  * A script and its variables are sent on standard input, so that nothing appears on a command line,
  * where other users of the host could read it.
  */
-import { spawn } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { randomUUID } from 'node:crypto'
+import { createReadStream, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Readable } from 'node:stream'
 import type { Host } from '../topology/topology.ts'
+import { Delimited } from './delimited.ts'
+import { runProcess, type ProcessResult } from './process.ts'
 import { hostScript, type Script } from './script.ts'
 
 /** A call to a host failed. The message contains the error output of the host or of ssh. */
@@ -31,8 +34,17 @@ const AS_ROOT = `sh -c 'if [ "$(id -u)" = 0 ]; then exec sh -s; else exec sudo -
 /** The exit code for ssh's own failures. Scripts use lower codes. */
 const SSH_FAILED = 255
 
+/**
+ * A temporary directory that can hold the control sockets. The path of a socket has at most 103
+ * bytes on macOS, of which its subdirectory and ssh's names take 69. ssh would also interpret
+ * spaces and `%`.
+ */
+const FITS_SOCKETS = /^[\w./-]{1,34}$/
+
 export class Ssh implements Remote {
-  private readonly folder = mkdtempSync(join(tmpdir(), 'rkd-'))
+  private readonly folder = mkdtempSync(
+    join(FITS_SOCKETS.test(tmpdir()) ? tmpdir() : '/tmp', 'rkd-'),
+  )
   private readonly options: readonly string[]
   private readonly used = new Set<string>()
   /**
@@ -53,70 +65,58 @@ export class Ssh implements Remote {
     ]
   }
 
-  run(host: Host, script: Script): Promise<string> {
-    return this.call(
-      host,
-      ['ssh', '-T', ...this.options, '--', host.ssh, AS_ROOT],
-      hostScript(script),
+  async run(host: Host, script: Script): Promise<string> {
+    const delimited = new Delimited()
+    const whole = await this.call(host, AS_ROOT, delimited.wrap(hostScript(script)))
+    const result = delimited.unwrap(whole)
+    if (result.code !== 0) {
+      const isSudo = !delimited.isComplete(whole) && result.stderr.includes('sudo')
+      throw failure(
+        host,
+        result,
+        isSudo ? '; log in as root, or allow sudo without a password' : '',
+      )
+    }
+    if (delimited.isComplete(whole)) return result.stdout
+    throw new RemoteError(
+      `the login shell of ${host.ssh} did not run the command; its startup files must not exit or read input`,
     )
   }
 
+  /** Uses `cat`, because scp and sftp fail if the login shell prints anything. */
   async send(host: Host, file: string): Promise<string> {
-    const make = ['ssh', '-T', ...this.options, '--', host.ssh, 'mktemp /var/tmp/ringkv.XXXXXXXX']
-    const path = (await this.call(host, make)).trim()
-    try {
-      await this.call(host, ['scp', '-q', ...this.options, '--', file, `${host.ssh}:${path}`])
-    } catch (error) {
-      const remove = ['ssh', '-T', ...this.options, '--', host.ssh, `rm -f ${path}`]
-      await this.call(host, remove).catch(() => undefined)
-      const { message } = error as Error
-      throw new RemoteError(`${message}; is there free space in /var/tmp?`, { cause: error })
-    }
+    const path = `/var/tmp/ringkv.${randomUUID()}`
+    const write = `sh -c 'umask 077; set -C; cat >${path} || { rm -f ${path}; exit 1; }'`
+    const result = await this.call(host, write, createReadStream(file))
+    if (result.code !== 0) throw failure(host, result, '; is there free space in /var/tmp?')
     return path
   }
 
   /** Closes the connections. */
   async close(): Promise<void> {
     const ends = [...this.used].map((name) =>
-      execute(['ssh', ...this.options, '-O', 'exit', '--', name]),
+      runProcess(['ssh', ...this.options, '-O', 'exit', '--', name]),
     )
     await Promise.allSettled(ends)
     rmSync(this.folder, { recursive: true, force: true })
   }
 
-  private async call(host: Host, command: readonly string[], input = ''): Promise<string> {
+  private call(host: Host, command: string, input: string | Readable): Promise<ProcessResult> {
     this.used.add(host.ssh)
-    const { code, stdout, stderr } = await execute(command, input, this.isShielded)
-    if (code === 0) return stdout
-    // ssh ends its own lines with CR LF.
-    const text = (stderr.trim() || stdout.trim()).replaceAll('\r\n', '\n')
-    const output = text || `exit code ${code}`
-    const advice =
-      code === SSH_FAILED ? ` (does "ssh ${host.ssh} true" work without a prompt?)` : ''
-    throw new RemoteError(`${output}${advice}`)
+    return runProcess(
+      ['ssh', '-T', ...this.options, '--', host.ssh, command],
+      input,
+      this.isShielded,
+    )
   }
 }
 
-interface ProcessResult {
-  readonly code: number
-  readonly stdout: string
-  readonly stderr: string
-}
-
-function execute(
-  [program, ...args]: readonly string[],
-  input = '',
-  ownSession = false,
-): Promise<ProcessResult> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program!, args, { stdio: 'pipe', detached: ownSession })
-    let stdout = ''
-    let stderr = ''
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text))
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text))
-    child.on('error', reject)
-    child.on('close', (code) => resolve({ code: code ?? SSH_FAILED, stdout, stderr }))
-    // Ignore EPIPE: a command that exits early reports the reason through its exit code.
-    child.stdin.on('error', () => undefined).end(input)
-  })
+/** @param advice what to append if the command has failed, rather than ssh */
+function failure(host: Host, { code, stdout, stderr }: ProcessResult, advice: string): RemoteError {
+  // ssh ends its own lines with CR LF.
+  const text = (stderr.trim() || stdout.trim()).replaceAll('\r\n', '\n')
+  const exitCode = code ?? SSH_FAILED
+  const hint =
+    exitCode === SSH_FAILED ? ` (does "ssh ${host.ssh} true" work without a prompt?)` : advice
+  return new RemoteError(`${text || `exit code ${exitCode}`}${hint}`)
 }
