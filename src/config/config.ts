@@ -157,7 +157,11 @@ const shape = {
     value: '',
   }),
 
-  replicas: count('The number of replicas per shard. Fixed at bootstrap.', 3, [1, 7]),
+  replicas: count(
+    'The number of replicas per shard in a new cluster. Ignored after bootstrap: change it with `kvctl cluster replicas`.',
+    3,
+    [1, 7],
+  ),
   initialShards: derivedCount(
     'The initial number of shards. Defaults to four per initial member. Fixed at bootstrap.',
     [1, 65_536],

@@ -90,9 +90,10 @@ export interface Engine extends EngineReader {
   /**
    * Reclaims the space of deleted rows in [gte, lt), except rows visible to a snapshot. The engine
    * does this automatically only in ranges that receive enough writes. Reads and writes continue
-   * during the call, and `close` waits for it.
+   * during the call, and `close` waits for it. Resolves to false if the disk has too little space.
+   * @param liveShare the estimated fraction of the range's bytes that is not deleted; 1 by default
    */
-  compact(gte: Buffer, lt: Buffer): Promise<void>
+  compact(gte: Buffer, lt: Buffer, liveShare?: number): Promise<boolean>
   /** Returns the named engine statistic as text, or undefined if there is none. */
   property(name: string): Promise<string | undefined>
   /** Rejects new calls, waits for those in flight, and releases files and locks. Idempotent. */

@@ -9,41 +9,77 @@ import type { BlobDatabase, BlobFile } from './blob-gc.ts'
 import { nodeFileSystem } from './node-files.ts'
 import type { CallGate } from './rocks-call-gate.ts'
 
+const MIB = 2 ** 20
 /** Allowance for SSTables that a compaction reads in full although they extend beyond its range. */
-const COMPACTION_OVERLAP_BYTES = 256 * 2 ** 20
+const COMPACTION_OVERLAP_BYTES = 256 * MIB
 /** Allowance for the memtables, for which RocksDB reserves disk space during a compaction. */
-const COMPACTION_SPARE_BYTES = 256 * 2 ** 20
+const COMPACTION_SPARE_BYTES = 256 * MIB
+/** RocksDB's `max_compaction_bytes`: it frees the input of one such step before the next. */
+const STEP_BYTES_MAX = 1600 * MIB
+/** Rows outside the range that are rewritten with it: up to one SSTable at each end. */
+const NEIGHBOR_BYTES_MAX = 128 * MIB
+
+interface CompactionRange {
+  readonly gte: Buffer
+  readonly lt: Buffer
+  /** The estimated fraction of the range's bytes that the compaction keeps. */
+  readonly liveShare: number
+}
+
+export interface CompactionInput {
+  /** Bytes of all SSTables. */
+  readonly all: number
+  /** Bytes of SSTables within the range. */
+  readonly inRange: number
+  readonly liveShare: number
+  /** Whether a flush or compaction has failed since the database was opened. */
+  readonly hasFailed: boolean
+}
 
 /**
+ * Resolves to false, and does nothing, if the disk has too little free space.
+ *
  * Uses the binding's private `_state`, because its public method mistakes a `Buffer` end key for
  * the options and compacts up to the last key. test/storage/rocks-engine.test.ts fails if `_state`
  * changes.
  */
 export async function compactRange(
   database: RocksDB,
-  gte: Buffer,
-  lt: Buffer,
+  range: CompactionRange,
   options: CompactOptions,
-): Promise<void> {
-  if (await mayCompact(database, gte, lt)) {
-    await database._state.compactRange(database, gte, lt, options)
-  }
+): Promise<boolean> {
+  const needed = spaceToCompact(await inputOf(database, range))
+  if ((await nodeFileSystem.freeBytes(database.path)) < needed) return false
+  await database._state.compactRange(database, range.gte, range.lt, options)
+  return true
+}
+
+async function inputOf(
+  database: RocksDB,
+  { gte, lt, liveShare }: CompactionRange,
+): Promise<CompactionInput> {
+  const numericProperty = async (name: string): Promise<number> =>
+    Number(await database.getProperty(`rocksdb.${name}`))
+  const all = await numericProperty('live-sst-files-size')
+  const inRange = lt.length === 0 ? all : Math.min(all, await database.approximateSize(gte, lt))
+  return { all, inRange, liveShare, hasFailed: (await numericProperty('background-errors')) > 0 }
 }
 
 /**
+ * The free bytes that a compaction needs. It writes its output before it deletes its input, and
+ * stalls all writes if it fills the disk. The estimate has no margin, because compacting deleted
+ * rows is how a nearly full disk recovers.
+ *
  * Once RocksDB has run out of space, it rejects a compaction whose input is larger than the free
  * space. That status has no message, and the binding crashes the process on it. After any
- * background error, a range is therefore compacted only if its input is certain to fit.
+ * background error, the input must therefore be certain to fit.
  */
-async function mayCompact(database: RocksDB, gte: Buffer, lt: Buffer): Promise<boolean> {
-  const numericProperty = async (name: string): Promise<number> =>
-    Number(await database.getProperty(`rocksdb.${name}`))
-  if ((await numericProperty('background-errors')) === 0) return true
-  const all = await numericProperty('live-sst-files-size')
-  const inRange = lt.length === 0 ? all : await database.approximateSize(gte, lt)
-  // Doubled, because a background compaction may have reserved the same amount.
-  const input = 2 * Math.min(all, inRange + COMPACTION_OVERLAP_BYTES)
-  return (await nodeFileSystem.freeBytes(database.path)) >= input + COMPACTION_SPARE_BYTES
+export function spaceToCompact({ all, inRange, liveShare, hasFailed }: CompactionInput): number {
+  if (hasFailed) {
+    // Doubled, because a background compaction may have reserved the same amount.
+    return 2 * Math.min(all, inRange + COMPACTION_OVERLAP_BYTES) + COMPACTION_SPARE_BYTES
+  }
+  return Math.min(inRange * liveShare, STEP_BYTES_MAX) + Math.min(all - inRange, NEIGHBOR_BYTES_MAX)
 }
 
 export function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
@@ -60,14 +96,19 @@ export function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
     files: () => blobFilesIn(database.path),
     freeBytes: () => nodeFileSystem.freeBytes(database.path),
     tableBytes: (gte, lt) => gate.run('approximate size', () => database.approximateSize(gte, lt)),
-    moveValues: (gte, lt, share) =>
-      gate.run('compact', () =>
-        compactRange(database, gte, lt, {
-          blobGarbageCollectionPolicy: garbageCollectionPolicy.FORCE,
-          blobGarbageCollectionAgeCutoff: share,
-          bottommostLevelCompaction: bottommostLevelCompaction.FORCE,
-        }),
-      ),
+    moveValues: async (gte, lt, share) => {
+      await gate.run('compact', () =>
+        compactRange(
+          database,
+          { gte, lt, liveShare: 1 },
+          {
+            blobGarbageCollectionPolicy: garbageCollectionPolicy.FORCE,
+            blobGarbageCollectionAgeCutoff: share,
+            bottommostLevelCompaction: bottommostLevelCompaction.FORCE,
+          },
+        ),
+      )
+    },
   }
 }
 

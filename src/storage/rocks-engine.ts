@@ -10,8 +10,8 @@
  * `close` waits for calls in flight, but fails calls that arrive during it with a generic error, so
  * this class counts its own calls and closes once they are done.
  *
- * Memory is bounded by a 32 MiB block cache (RocksDB's default, which the binding cannot change),
- * which includes index and filter blocks, and two memtables.
+ * The engine's memory is two memtables, a 32 MiB block cache (RocksDB's default, which the binding
+ * cannot change), and the index and Bloom filter of each open SSTable.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import RocksDB from 'rocksdb-native'
@@ -24,6 +24,7 @@ import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
 import { isDiskFull } from './file-system.ts'
 import { CallGate, messageOf } from './rocks-call-gate.ts'
 import { blobsOf, compactRange } from './rocks-compaction.ts'
+import { InfoLog } from './rocks-info-log.ts'
 import { repairWriteAheadFiles } from './rocks-wal-repair.ts'
 import type { WriteBatch } from './write-batch.ts'
 
@@ -70,7 +71,10 @@ export async function openRocksEngine(options: RocksEngineOptions): Promise<Engi
   const { path } = options
   try {
     await repairWriteAheadFiles(path, () => assertUnlocked(path))
-    return new RocksEngine(await openDatabase(options))
+    const database = await openDatabase(options)
+    const infoLog = new InfoLog(path)
+    await infoLog.trim()
+    return new RocksEngine(database, infoLog)
   } catch (error) {
     throw openError(path, error)
   }
@@ -90,7 +94,6 @@ async function assertUnlocked(path: string): Promise<void> {
 }
 
 async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
-  const { pinningTier } = RocksDB.constants
   const database = new RocksDB(options.path, {
     createIfMissing: options.createIfMissing,
     maxBackgroundJobs: BACKGROUND_JOBS_MAX,
@@ -102,11 +105,9 @@ async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
     enableBlobGarbageCollection: false,
     writeBufferSize: options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
     maxWriteBufferNumber: WRITE_BUFFERS_MAX,
-    // By default the binding pins all index and filter blocks, which would outgrow the block cache
-    // on a large database.
-    topLevelIndexPinningTier: pinningTier.FLUSHED_AND_SIMILAR,
-    partitionPinningTier: pinningTier.NONE,
-    unpartitionedPinningTier: pinningTier.FLUSHED_AND_SIMILAR,
+    // The block cache has 64 shards of 512 KiB, and the filter of a table of small rows is larger
+    // than that: every get would read it from the file again. The binding cannot partition filters.
+    tableCacheIndexAndFilterBlocks: false,
   })
   await database.ready()
   return database
@@ -231,11 +232,13 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
 }
 
 class RocksEngine extends RocksReader implements Engine {
+  private readonly infoLog: InfoLog
   private freeing: Promise<void> | undefined
   private closed: Promise<void> | undefined
 
-  constructor(database: RocksDB) {
+  constructor(database: RocksDB, infoLog: InfoLog) {
     super(database, new CallGate())
+    this.infoLog = infoLog
   }
 
   write(batch: WriteBatch): Promise<void> {
@@ -277,17 +280,19 @@ class RocksEngine extends RocksReader implements Engine {
     })
   }
 
-  async compact(gte: Buffer, lt: Buffer): Promise<void> {
+  async compact(gte: Buffer, lt: Buffer, liveShare = 1): Promise<boolean> {
     try {
-      await this.gate.run('compact', () => compactRange(this.database, gte, lt, {}))
+      const run = () => compactRange(this.database, { gte, lt, liveShare }, {})
+      if (!(await this.gate.run('compact', run))) return false
     } catch (error) {
-      // Not repeated: each attempt would fill the disk again and stall all writes.
-      if (isDiskFull(error)) return
+      // Not repeated here: each attempt would fill the disk again and stall all writes.
+      if (isDiskFull(error)) return false
       throw error
     }
     // A GC run that is already in progress has not seen the garbage from this compaction.
     await this.freeing
     await this.freeSpace()
+    return true
   }
 
   /** Never rejects: the gate saves a RocksDB failure for the next call. `close` stops the work. */
@@ -303,7 +308,10 @@ class RocksEngine extends RocksReader implements Engine {
   }
 
   close(): Promise<void> {
-    this.closed ??= this.gate.drain().then(() => this.database.close())
+    this.closed ??= this.gate
+      .drain()
+      .then(() => this.database.close())
+      .finally(() => this.infoLog.close())
     return this.closed
   }
 }

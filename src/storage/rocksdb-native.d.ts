@@ -55,9 +55,7 @@ declare module 'rocksdb-native' {
     readonly enableBlobGarbageCollection?: boolean
     readonly writeBufferSize?: number
     readonly maxWriteBufferNumber?: number
-    readonly topLevelIndexPinningTier?: number
-    readonly partitionPinningTier?: number
-    readonly unpartitionedPinningTier?: number
+    readonly tableCacheIndexAndFilterBlocks?: boolean
   }
 
   export default class RocksDB {
@@ -85,11 +83,6 @@ declare module 'rocksdb-native' {
     static readonly constants: {
       readonly garbageCollectionPolicy: { readonly FORCE: number }
       readonly bottommostLevelCompaction: { readonly FORCE: number }
-      readonly pinningTier: {
-        readonly NONE: number
-        readonly FLUSHED_AND_SIMILAR: number
-        readonly ALL: number
-      }
     }
   }
 }

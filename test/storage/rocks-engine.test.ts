@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import sinon from 'sinon'
 import { FatalError } from '../../src/base/errors.ts'
+import { nodeFileSystem } from '../../src/storage/node-files.ts'
+import { spaceToCompact } from '../../src/storage/rocks-compaction.ts'
 import { openRocksEngine } from '../../src/storage/rocks-engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
@@ -28,7 +31,64 @@ function fatal(kind: string): (error: unknown) => boolean {
   return (error) => error instanceof FatalError && error.kind === kind
 }
 
+describe('the space that a compaction needs', () => {
+  const MIB = 2 ** 20
+  const needed = (all: number, inRange: number, liveShare: number, hasFailed = false): number =>
+    spaceToCompact({ all: all * MIB, inRange: inRange * MIB, liveShare, hasFailed }) / MIB
+
+  it('is its live rows and the neighboring tables, up to one step of RocksDB', () => {
+    assert.deepEqual(
+      [needed(100, 100, 0.5), needed(9000, 1000, 0), needed(9000, 8000, 1)],
+      [50, 128, 1728],
+    )
+  })
+
+  it('exceeds twice its whole input after a background error', () => {
+    assert.equal(needed(100, 100, 0, true), 456)
+  })
+})
+
 describe('rocks engine', () => {
+  afterEach(() => sinon.restore())
+
+  it('reads about one block per get from a table whose filter is too large to cache', async function () {
+    if (process.platform !== 'linux') this.skip()
+    // 10 bits per key exceed a shard of the block cache from 420,000 keys on.
+    const rows = 500_000
+    const key = (row: number): Buffer => bytes(row.toString(36).padStart(4, '0'))
+    const options = { path: directories.make(), createIfMissing: true, writeBufferBytes: 64 << 20 }
+    const engine = await openRocksEngine(options)
+    const value = bytes('v')
+    for (let row = 0; row < rows;) {
+      const batch = new WriteBatch()
+      while (batch.size < 5_000) batch.put(key(row++), value)
+      await engine.write(batch)
+    }
+    await engine.flush()
+    const bytesRead = () => Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))![1])
+    const before = bytesRead()
+    for (let get = 0; get < 100; get++) assert.deepEqual(await engine.get(key(get * 4_999)), value)
+    const perGet = (bytesRead() - before) / 100
+    await engine.close()
+    assert(perGet < 32_768, `a get read ${perGet} bytes`)
+  }).timeout(60_000)
+
+  it('compacts a range only if its live rows fit in the free space', async () => {
+    const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
+    const batch = new WriteBatch()
+    for (let i = 0; i < 1_000; i++) batch.put(bytes(`k${i}`), randomBytes(1_000))
+    await engine.write(batch)
+    await engine.flush()
+    sinon.stub(nodeFileSystem, 'freeBytes').resolves(500_000)
+    const compacted = async (liveShare: number) => [
+      await engine.compact(bytes('a'), bytes('z'), liveShare),
+      await engine.property('rocksdb.num-files-at-level0'),
+    ]
+    assert.deepEqual(await compacted(1), [false, '1'])
+    assert.deepEqual(await compacted(0.1), [true, '0'])
+    await engine.close()
+  })
+
   it('has all flushed data in its table files, without the unsynced write-ahead log', async () => {
     const path = directories.make()
     const engine = await openRocksEngine({ path, createIfMissing: true })

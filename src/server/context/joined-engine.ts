@@ -36,7 +36,7 @@ export function joinedEngine(engine: Engine): Engine {
     write: (batch) => engine.write(batch),
     flush: () => engine.flush(),
     approximateSize: (gte, lt) => engine.approximateSize(gte, lt),
-    compact: (gte, lt) => engine.compact(gte, lt),
+    compact: (gte, lt, liveShare) => engine.compact(gte, lt, liveShare),
     property: (name) => engine.property(name),
     close: () => engine.close(),
   }

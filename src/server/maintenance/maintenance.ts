@@ -49,7 +49,7 @@ export class Maintenance {
       protectedTimestamps: () => cluster.view.protectedTimestamps,
       markDirty: (shard) => driver.markDirty(shard),
     })
-    this.compactions = new Compactions({ clock, engine, replicas, fatal })
+    this.compactions = new Compactions({ clock, engine, replicas, log, fatal })
     this.purge = new KeyspacePurge(cluster.view, replicas)
     this.digests = new RangeDigests({ engine, clock, scheduler, fatal })
     this.checks = new ReplicaChecks({

@@ -296,8 +296,8 @@ class MemoryEngine extends MemoryReader implements Engine {
   }
 
   /** Does nothing, because deleted rows take no space here. */
-  compact(): Promise<void> {
-    return this.gate.run('compact', () => () => undefined)
+  compact(): Promise<boolean> {
+    return this.gate.run('compact', () => () => true)
   }
 
   property(name: string): Promise<string | undefined> {

@@ -24,21 +24,28 @@ describe('compactions', () => {
   let time: FakeTime
   let compactions: Compactions
   let compacted: number[]
+  let logged: string[]
+  /** The largest live share for which the disk has space. */
+  let fittingShare: number
   let shards: ReturnType<typeof shard>[]
 
   beforeEach(() => {
     time = new FakeTime()
     compacted = []
     shards = []
+    logged = []
+    fittingShare = 1
     compactions = new Compactions({
       clock: time,
       replicas: () => shards.map((machine) => ({ machine })),
       engine: {
-        compact: (gte) => {
-          compacted.push(gte.readUInt32BE(SEGMENT_OFFSET))
-          return Promise.resolve()
+        compact: (gte, _lt, liveShare) => {
+          const fits = liveShare! <= fittingShare
+          if (fits) compacted.push(gte.readUInt32BE(SEGMENT_OFFSET))
+          return Promise.resolve(fits)
         },
       },
+      log: (_level, message) => logged.push(message),
       fatal: assert.ifError,
     })
   })
@@ -62,6 +69,17 @@ describe('compactions', () => {
     shards[0]!.collectedBytes += 20 * MIB
     await minutes(5)
     assert.deepEqual(compacted, [7, 7, 7, 7, 7, 7])
+  })
+
+  it('retry a shard that did not fit on the disk, and warn once', async () => {
+    // Two shards share segment 7, so half of it is live.
+    shards = [shard(7, 20 * MIB, 0), shard(7, 0, 20 * MIB), shard(8, 20 * MIB, 0)]
+    fittingShare = 0.4
+    await minutes(5)
+    assert.deepEqual([compacted, logged.length], [[8, 8, 8], 1])
+    fittingShare = 0.5
+    await minutes(5)
+    assert.deepEqual([compacted, logged.length], [[8, 8, 8, 7, 7, 7], 1])
   })
 
   it('wait until the collected rows are deleted', async () => {

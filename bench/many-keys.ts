@@ -1,0 +1,187 @@
+/**
+ * Compares a node that holds 1 million small keys with one that holds 10 million. Each is a real
+ * kvd with one shard and `memory` at 512 MiB. The benchmark reports the bytes that the node reads
+ * per cold get, the rates of cold gets and puts, and its peak memory. It fails if the bytes per get
+ * grow by more than 2× or the memory exceeds the setting. Linux only.
+ *
+ * To save time, the keys are written straight into the engine of the stopped node, as copies of a
+ * head row that the node wrote. They go in random order through ordinary flushes and compactions.
+ * A key is *cold* because no operation has used it since the node started; its file may be in the
+ * page cache.
+ *
+ *   npm run bench:keys -- --keys 1000000,10000000 --against ../other-checkout
+ *
+ * `--against` also measures another build, on the same files.
+ */
+import { readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { keyOfText, segment } from '../src/base/ids.ts'
+import { tokenOf } from '../src/base/token.ts'
+import { partsOf } from '../src/config/memory.ts'
+import { decodeHeadKey, headKey, SEGMENT_OFFSET, tableBounds } from '../src/shard/rows/keys.ts'
+import { openRocksEngine } from '../src/storage/rocks-engine.ts'
+import { WriteBatch } from '../src/storage/write-batch.ts'
+import { eventually } from '../test/e2e/harness/eventually.ts'
+import { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { cpuSeconds, peakMib } from './process-usage.ts'
+
+const { values } = parseArgs({
+  options: {
+    keys: { type: 'string', default: '1000000,10000000' },
+    operations: { type: 'string', default: '20000' },
+    rounds: { type: 'string', default: '5' },
+    against: { type: 'string' },
+  },
+})
+const OPERATIONS = Number(values.operations)
+const MIB = 2 ** 20
+const MEMORY_MIB = 512
+const VALUE = Buffer.alloc(32, 'v')
+const IN_FLIGHT = 256
+const BATCH_ROWS = 2_000
+/** A prime, so that stepping by it visits every key once. */
+const KEY_STEP = 7_919
+const READ_GROWTH_MAX = 2
+const SETTLE_MS_MAX = 600_000
+const KVD = join('dist', 'cli', 'kvd.js')
+
+interface Subject {
+  readonly keys: number
+  readonly cluster: Cluster
+  /** The number of keys that operations have used. */
+  used: number
+}
+
+interface Cost {
+  readonly perSecond: number
+  readonly cpuMicros: number
+  readonly readKib: number
+}
+
+const WORKLOADS = ['get', 'put'] as const
+type Workload = (typeof WORKLOADS)[number]
+
+const keyOf = (row: number): string => `user:${String(row).padStart(9, '0')}`
+
+async function fill({ cluster, keys }: Subject): Promise<void> {
+  const node = cluster.node(1)
+  const kv = await cluster.connect()
+  await kv.put(keyOf(0), VALUE)
+  await kv.close()
+  await node.stop()
+  const engine = await openRocksEngine({
+    path: join(node.data, 'kv'),
+    createIfMissing: false,
+    writeBufferBytes: partsOf(MEMORY_MIB * MIB).writeBuffer,
+  })
+  const [model] = await engine.iterate(tableBounds('heads'))
+  if (model === undefined) throw new Error('the node stopped without writing its head row')
+  const place = segment(model.key.readUInt32BE(SEGMENT_OFFSET))
+  const { keyspace } = decodeHeadKey(model.key)
+  for (let row = 1; row < keys;) {
+    const batch = new WriteBatch()
+    while (row < keys && batch.size < BATCH_ROWS) {
+      const key = keyOfText(keyOf(row++))
+      const token = tokenOf(keyspace, key, { kind: 'key' })
+      batch.put(headKey(place, keyspace, token, key), model.value)
+    }
+    await engine.write(batch)
+  }
+  await engine.flush()
+  const property = async (name: string) => Number(await engine.property(`rocksdb.${name}`))
+  const isSettled = async () =>
+    (await property('compaction-pending')) + (await property('num-running-compactions')) === 0
+  await eventually('compactions have finished', isSettled, SETTLE_MS_MAX)
+  const tables = ((await property('live-sst-files-size')) / MIB).toFixed(0)
+  const indexes = ((await property('estimate-table-readers-mem')) / MIB).toFixed(1)
+  console.log(`${keys} keys: ${tables} MiB of tables, ${indexes} MiB of indexes and filters`)
+  await engine.close()
+}
+
+function bytesRead(pid: number): number {
+  return Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1])
+}
+
+async function measure(subject: Subject, workload: Workload): Promise<Cost> {
+  const pid = subject.cluster.node(1).process!.pid
+  const kv = await subject.cluster.connect({ timeoutMs: 120_000 })
+  const end = subject.used + OPERATIONS
+  const work = async (): Promise<void> => {
+    while (subject.used < end) {
+      const key = keyOf((subject.used++ * KEY_STEP) % subject.keys)
+      if (workload === 'put') await kv.put(key, VALUE)
+      else if ((await kv.get(key)) === undefined) throw new Error(`${key} is missing`)
+    }
+  }
+  const [read, cpu, fromMs] = [bytesRead(pid), cpuSeconds(pid), performance.now()]
+  await Promise.all(Array.from({ length: IN_FLIGHT }, work))
+  const cost = {
+    perSecond: (OPERATIONS * 1000) / (performance.now() - fromMs),
+    cpuMicros: ((cpuSeconds(pid) - cpu) * 1e6) / OPERATIONS,
+    readKib: (bytesRead(pid) - read) / 1024 / OPERATIONS,
+  }
+  await kv.close()
+  return cost
+}
+
+function median(costs: readonly Cost[], field: keyof Cost): number {
+  return costs.map((cost) => cost[field]).sort((a, b) => a - b)[costs.length >> 1]!
+}
+
+/** Alternates between the nodes. The first round only warms up the code. */
+async function alternate(subjects: readonly Subject[], workload: Workload): Promise<Cost[][]> {
+  const costs = subjects.map((): Cost[] => [])
+  for (let round = 0; round <= Number(values.rounds); round++) {
+    for (const [at, subject] of subjects.entries()) {
+      const cost = await measure(subject, workload)
+      if (round > 0) costs[at]!.push(cost)
+    }
+  }
+  return costs
+}
+
+/** Prints the results of one build, and returns whether they are within the limits. */
+async function report(subjects: readonly Subject[], checkout: string): Promise<boolean> {
+  console.log(`\n${resolve(checkout)}`)
+  for (const { cluster } of subjects) {
+    cluster.node(1).program = resolve(checkout, KVD)
+    await cluster.revive()
+  }
+  let isWithinLimits = true
+  for (const workload of WORKLOADS) {
+    const costs = await alternate(subjects, workload)
+    for (const [at, own] of costs.entries()) {
+      const ratio = (field: keyof Cost): number => median(own, field) / median(costs[0]!, field)
+      const shown = (field: keyof Cost, unit: string): string =>
+        `${median(own, field).toFixed(1)} ${unit} (${ratio(field).toFixed(2)}×)`
+      const figures = [shown('perSecond', '/s'), shown('cpuMicros', 'µs'), shown('readKib', 'KiB')]
+      console.log(`cold ${workload}, ${subjects[at]!.keys} keys: ${figures.join(', ')} read`)
+      if (workload === 'get' && ratio('readKib') > READ_GROWTH_MAX) isWithinLimits = false
+    }
+  }
+  for (const { cluster, keys } of subjects) {
+    const peak = peakMib(cluster.node(1).process!.pid)
+    console.log(`peak memory, ${keys} keys: ${peak.toFixed(0)} of ${MEMORY_MIB} MiB`)
+    if (peak > MEMORY_MIB) isWithinLimits = false
+    await cluster.node(1).stop()
+  }
+  return isWithinLimits
+}
+
+const subjects: Subject[] = []
+try {
+  for (const keys of values.keys.split(',').map(Number)) {
+    const flags = ['--memory', `${MEMORY_MIB}MiB`]
+    const cluster = await Cluster.start({ nodes: 1, shards: 1, flags, program: resolve(KVD) })
+    subjects.push({ keys, cluster, used: 0 })
+    await fill(subjects.at(-1)!)
+  }
+  if (!(await report(subjects, '.'))) {
+    console.error('the bytes per get or the memory exceed their limit')
+    process.exitCode = 1
+  }
+  if (values.against !== undefined) await report(subjects, values.against)
+} finally {
+  for (const { cluster } of subjects) await cluster.destroy()
+}
