@@ -6,7 +6,8 @@
 #   DATA    the data directories of the nodes
 #   PEERS   HOST:PORT of the nodes on other hosts
 #   WRITES  the number of synchronous writes to time
-set -u
+# -f: an IPv6 address in brackets is not a file name pattern.
+set -fu
 : "${NODES:?}" "${DATA:?}" "${PEERS=}" "${WRITES:?}"
 export LC_ALL=C
 
@@ -26,7 +27,8 @@ if has timedatectl; then
 else
   echo "synchronised - unknown"
 fi
-if has systemctl; then
+# The directory exists only if systemd is the running init system.
+if has systemctl && [ -d /run/systemd/system ]; then
   echo "systemd - $(systemctl --version | awk 'NR == 1 { print $2 }')"
 else
   echo "systemd - none"
@@ -56,8 +58,9 @@ done
 
 # A refused connection also proves that the host is reachable: its node is not running yet.
 reach() {
+  host=$(echo "${1%:*}" | tr -d '[]')
   # shellcheck disable=SC2016 # expanded by the inner bash
-  output=$(timeout 3 bash --norc -c 'exec 3<>"/dev/tcp/$1/$2"' reach "${1%:*}" "${1##*:}" 2>&1)
+  output=$(timeout 3 bash --norc -c 'exec 3<>"/dev/tcp/$1/$2"' reach "$host" "${1##*:}" 2>&1)
   case $?:$output in
     0:* | *'Connection refused'*) echo "reach $1 yes" ;;
     *) echo "reach $1 no" ;;
@@ -83,7 +86,7 @@ for data in $DATA; do
   if [ -f "$data/node.json" ]; then
     cluster=$(sed -n 's/.*"clusterId": *"\([^"]*\)".*/\1/p' "$data/node.json")
     echo "data $data ringkv ${cluster:-none}"
-  elif [ -n "$(ls -A "$data" 2>/dev/null)" ]; then
+  elif [ -n "$(find "$data/" -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null)" ]; then
     echo "data $data other"
   else
     echo "data $data empty"

@@ -1,13 +1,28 @@
 #!/bin/sh
 # Unpacks a release next to the installed ones. It is unpacked into a temporary directory and then
-# renamed, so a partial installation is never used.
+# renamed, so a partial installation, or one that cannot run on this host, is never used.
 #
-#   PACKAGE  the path of the uploaded archive
+#   PACKAGE  the path of the uploaded archive; if unset, only tests the installed version
 #   SHA256   its checksum
 #   VERSION  its version
 set -eu
-: "${PACKAGE:?}" "${SHA256:?}" "${VERSION:?}"
+: "${VERSION:?}"
 
+# Starts kvd of the installation in $1, which loads the storage engine. The PATH is systemd's.
+try_kvd() {
+  output=$(env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+    NODE_DISABLE_COMPILE_CACHE=1 "$1/deploy/host/run.sh" kvd --version 2>&1) || {
+    echo "kvd $VERSION does not run on this host; no node was changed" >&2
+    echo "$output" | head -n 10 >&2
+    exit 1
+  }
+}
+if [ -z "${PACKAGE-}" ]; then
+  try_kvd "/opt/ringkv/$VERSION"
+  exit
+fi
+
+: "${SHA256:?}"
 trap 'rm -f "$PACKAGE"' EXIT
 echo "$SHA256  $PACKAGE" | sha256sum -c --status || {
   echo "the package was corrupted during the upload; try again" >&2
@@ -34,6 +49,7 @@ if [ -f "$top/MANIFEST" ] && ! (cd "$top" && sha256sum --check --strict --quiet 
   echo "the package is damaged; download or build it again" >&2
   exit 1
 fi
+try_kvd "$top"
 chmod 755 "$top"
 rm -rf "/opt/ringkv/$VERSION"
 mv "$top" "/opt/ringkv/$VERSION"

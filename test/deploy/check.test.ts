@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { Facts } from '../../src/deploy/check/facts.ts'
 import { evaluateHost, evaluateReachability } from '../../src/deploy/check/evaluate.ts'
+import { engineGlibc, glibcNeededBy } from '../../src/deploy/check/glibc.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
 
 const TOPOLOGY = readTopology(
@@ -42,6 +43,8 @@ describe('the preflight check of a host', () => {
     ['x86_64', 'aarch64', 'machine: fail'],
     ['6.1.0', '4.4.0', 'kernel: fail'],
     ['glibc 2.36', 'unknown', 'libc: fail'],
+    ['glibc 2.36', 'glibc 2.28', 'libc: fail'],
+    ['glibc 2.36', 'glibc 2.4', 'libc: fail'],
     ['libatomic - yes', 'libatomic - no', 'libatomic: fail'],
     ['systemd - 252', 'systemd - none', 'systemd: fail'],
     ['synchronised - yes', 'synchronised - unknown', 'clock: warn'],
@@ -59,6 +62,17 @@ describe('the preflight check of a host', () => {
     it(`reports "${finding}" for "${to}" instead of "${from}"`, () =>
       assert.deepEqual(verdicts(HEALTHY.replace(from, to)), [finding]))
   }
+
+  it('passes the glibc that the engine needs, and fails the one before it', () => {
+    const minor = Number(engineGlibc().split('.')[1])
+    assert.deepEqual(verdicts(HEALTHY.replace('2.36', `2.${minor}`)), [])
+    assert.deepEqual(verdicts(HEALTHY.replace('2.36', `2.${minor - 1}`)), ['libc: fail'])
+  })
+
+  it('takes the newest glibc version among the symbols of a binary', () => {
+    const symbols = ['GLIBC_2.2.5', 'GLIBC_2.40', 'GLIBC_2.9', 'GLIBCXX_3.4.50', 'GLIBC_PRIVATE']
+    assert.equal(glibcNeededBy(Buffer.from(`\0${symbols.join('\0')}\0`)), '2.40')
+  })
 
   it('warns of a clock that is 0.3 s off, and fails one that is 10 s off', () => {
     assert.deepEqual(verdicts(HEALTHY, 300), ['clock: warn'])

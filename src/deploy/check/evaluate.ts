@@ -1,5 +1,6 @@
 /** The preflight rules: evaluates each fact about a host as pass, warn or fail, with a remedy. */
 import type { Host, Node, Topology } from '../topology/topology.ts'
+import { engineGlibc } from './glibc.ts'
 import type { Facts } from './facts.ts'
 
 export type Verdict = 'pass' | 'warn' | 'fail'
@@ -15,9 +16,8 @@ export interface Finding {
 }
 
 const KIB_PER_GIB = 2 ** 20
-/** The minimum versions that Node.js and the storage engine are built for. */
-const KERNEL_MIN = 4.18
-const LIBC_MIN = 2.28
+/** The oldest kernel that Node.js supports. */
+const KERNEL_MIN = '4.18'
 const FILES_MIN = 1_048_576
 /** Clock offset thresholds. Beyond the second, nodes reject each other's timestamps. */
 const OFFSET_WARNS_MS = 250
@@ -41,7 +41,7 @@ export function evaluateHost(
   const checks: (readonly [string, Evaluation])[] = [
     ['machine', machine(facts)],
     ['kernel', minimumVersion(facts.of('kernel')[0], KERNEL_MIN, 'kernel')],
-    ['libc', minimumVersion(facts.of('libc')[1], LIBC_MIN, 'glibc')],
+    ['libc', minimumVersion(facts.of('libc')[1], engineGlibc(), 'glibc')],
     ['libatomic', libatomic(facts)],
     ['systemd', systemd(facts)],
     ['clock', clock(facts, offsetMs)],
@@ -61,7 +61,7 @@ function machine(facts: Facts): Evaluation {
   return found === 'Linux x86_64' ? ['pass', found] : ['fail', `${found}; needs Linux on x86_64`]
 }
 
-function minimumVersion(version: string | undefined, wanted: number, name: string): Evaluation {
+function minimumVersion(version: string | undefined, wanted: string, name: string): Evaluation {
   const [major, minor] =
     /^(\d+)\.(\d+)/
       .exec(version ?? '')
@@ -69,7 +69,7 @@ function minimumVersion(version: string | undefined, wanted: number, name: strin
       .map(Number) ?? []
   if (major === undefined || minor === undefined)
     return ['fail', `cannot determine the ${name} version`]
-  const [wantedMajor, wantedMinor] = String(wanted).split('.').map(Number)
+  const [wantedMajor, wantedMinor] = wanted.split('.').map(Number)
   const isEnough = major > wantedMajor! || (major === wantedMajor && minor >= wantedMinor!)
   return isEnough ? ['pass', version!] : ['fail', `${version!}; needs ${name} ${wanted} or newer`]
 }
@@ -82,7 +82,7 @@ function libatomic(facts: Facts): Evaluation {
 function systemd(facts: Facts): Evaluation {
   const found = facts.number('systemd')
   return found === undefined
-    ? ['fail', 'not found; it is required to run the nodes']
+    ? ['fail', 'not running; it is required to run the nodes']
     : ['pass', `${found}`]
 }
 
@@ -167,7 +167,7 @@ function disk(facts: Facts, data: string): Evaluation {
   if (free < 1) return ['fail', `${text}; at least 1 GiB is required`]
   if (type === 'tmpfs') return ['warn', `${text}; all data is lost when the host restarts`]
   return free < 10
-    ? ['warn', `${text}; for disk sizing, see docs/operations/deploy.md`]
+    ? ['warn', `${text}; for disk sizing, see docs/operations/sizing.md`]
     : ['pass', text]
 }
 
