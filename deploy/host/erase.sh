@@ -14,6 +14,8 @@ for node in $NODES; do
     exit 1
   fi
   systemctl disable --quiet "ringkv@$port" 2>/dev/null || true
+  # A removed node exits with an error code, which leaves its unit failed.
+  systemctl reset-failed "ringkv@$port" 2>/dev/null || true
   if [ -f "$data/node.json" ]; then
     cluster=$(sed -n 's/.*"clusterId": *"\([^"]*\)".*/\1/p' "$data/node.json")
     if [ "${cluster:-$CLUSTER}" != "$CLUSTER" ]; then
@@ -30,7 +32,8 @@ for node in $NODES; do
 done
 # Uninstall RingKV when the host has no nodes left.
 if ! ls /etc/ringkv/*.yaml >/dev/null 2>&1; then
-  rm -rf /opt/ringkv /etc/systemd/system/ringkv@.service
+  rm -rf /opt/ringkv /etc/systemd/system/ringkv@.service /etc/systemd/system/ringkv@.service.d
+  rm -rf /etc/systemd/system/system-ringkv.slice.d
   rmdir /etc/ringkv 2>/dev/null || true
 fi
 systemctl daemon-reload

@@ -24,6 +24,7 @@ for node in $NODES; do
   port=${node%%:*}
   echo "running $port $(running "$port")"
   echo "state $port $(systemctl is-active "ringkv@$port" 2>/dev/null || true)"
+  echo "substate $port $(systemctl show --property SubState --value "ringkv@$port" 2>/dev/null)"
   echo "config $port $(file "/etc/ringkv/$port.yaml")"
   echo "unit $port $(file "/etc/systemd/system/ringkv@$port.service.d/node.conf")"
   echo "identity $port $(file "${node#*:}/node.json")"

@@ -1,25 +1,30 @@
 #!/bin/sh
-# Restarts a node, optionally with another version. The whole restart is one script that ignores
-# hangups, so the node starts again even if the SSH connection is lost.
+# Restarts nodes together, optionally with another version. The whole restart is one script that
+# ignores hangups, so the nodes start again even if the SSH connection is lost.
 #
-#   PORT       the node's gRPC port
+#   PORTS      the gRPC ports of the nodes
 #   VERSION    the version to switch to; empty keeps the current one
 #   USER_NAME  the system user that runs the nodes
 set -u
-: "${PORT:?}" "${VERSION=}" "${USER_NAME:?}"
+: "${PORTS:?}" "${VERSION=}" "${USER_NAME:?}"
 trap '' HUP PIPE
 
+set --
+for port in $PORTS; do set -- "$@" "ringkv@$port"; done
+
 status=0
-systemctl stop "ringkv@$PORT" || status=1
+systemctl stop "$@" || status=1
 if [ -n "$VERSION" ]; then
   export VERSION USER_NAME
   sh "/opt/ringkv/$VERSION/deploy/host/use.sh" || status=1
 fi
-# Re-enable a node that an administrator had stopped, so that it also starts at boot.
-systemctl enable --quiet "ringkv@$PORT"
-systemctl start --no-block "ringkv@$PORT" || status=1
-# The node has reread its configuration: clear the marker that configure.sh set.
-rm -f "/etc/ringkv/$PORT.changed"
+# Re-enable nodes that an administrator had stopped, so that they also start at boot.
+systemctl enable --quiet "$@"
+# Forget earlier crashes. This fails for a unit that systemd has unloaded, which has none.
+systemctl reset-failed "$@" 2>/dev/null
+systemctl start --no-block "$@" || status=1
+# The nodes have reread their configuration: clear the markers that configure.sh set.
+for port in $PORTS; do rm -f "/etc/ringkv/$port.changed"; done
 
 # Delete old versions. Keep the current one, the previous one for rollback, and any still in use.
 cd /opt/ringkv || exit

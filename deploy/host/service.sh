@@ -1,44 +1,35 @@
 #!/bin/sh
-# Starts, stops or restarts nodes. On failure, prints the node's last log lines.
+# Starts, stops or restarts nodes, all at once. Does not wait for readiness, which depends on the
+# other nodes.
 #
 #   ACTION  start, stop or restart
 #   PORTS   the gRPC ports of the nodes
-set -u
+set -eu
 : "${ACTION:?}" "${PORTS:?}"
+# A restart must not end halfway if the SSH connection is lost.
+trap '' HUP PIPE
 
-explain() {
-  journalctl --unit "$1" --lines 10 --no-pager --output cat >&2
-  exit 1
-}
+set --
+for port in $PORTS; do set -- "$@" "ringkv@$port"; done
 
-for port in $PORTS; do
-  unit=ringkv@$port
-  # A node starts at boot unless an administrator has stopped it.
-  if [ "$ACTION" = stop ]; then
-    systemctl disable --quiet "$unit"
-    systemctl stop "$unit" || explain "$unit"
-  else
-    systemctl enable --quiet "$unit"
-    # Do not wait for readiness, which depends on the other nodes.
-    systemctl "$ACTION" --no-block "$unit" || explain "$unit"
-    # The node has reread its configuration: clear the marker that configure.sh set.
-    rm -f "/etc/ringkv/$port.changed"
-  fi
-done
-[ "$ACTION" != stop ] || exit 0
-
-# A node that cannot start usually exits immediately, so poll for about three seconds.
-polls=0
-while [ "$polls" -lt 15 ]; do
-  waiting=
-  for port in $PORTS; do
-    case $(systemctl is-active "ringkv@$port") in
-      active) ;;
-      failed) explain "ringkv@$port" ;;
-      *) waiting=yes ;;
+# A node starts at boot unless an administrator has stopped it.
+if [ "$ACTION" = stop ]; then systemctl disable --quiet "$@"; else systemctl enable --quiet "$@"; fi
+if [ "$ACTION" = start ]; then
+  # A start would wait for the delay that follows a crash.
+  for unit; do
+    case $(systemctl show --property SubState --value "$unit") in
+      auto-restart*) systemctl stop "$unit" ;;
     esac
   done
-  [ -n "$waiting" ] || break
-  sleep 0.2
-  polls=$((polls + 1))
+else
+  systemctl stop "$@"
+fi
+# Forget earlier crashes. This fails for a unit that systemd has unloaded, which has none.
+systemctl reset-failed "$@" 2>/dev/null || true
+[ "$ACTION" != stop ] || exit 0
+
+for port in $PORTS; do
+  # A node that starts rereads its configuration: clear the marker that configure.sh set.
+  systemctl is-active --quiet "ringkv@$port" || rm -f "/etc/ringkv/$port.changed"
 done
+systemctl start --no-block "$@"

@@ -1,187 +1,19 @@
 /** Rolling restarts against an in-memory cluster that checks the safety invariants. */
 import assert from 'node:assert/strict'
-import type { Cluster, ClusterView, Member } from '../../src/deploy/rolling/cluster.ts'
-import { supersede, type Progress } from '../../src/deploy/rolling/progress.ts'
-import { roll, type RollOptions, type UnitState } from '../../src/deploy/rolling/roll.ts'
-import { FakeTime } from '../client/fake-time.ts'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { ProgressFile, supersede } from '../../src/deploy/rolling/progress.ts'
+import { World } from './rolling-world.ts'
 
-const SHARDS = [1, 2, 3, 4, 5, 6]
-const NODES = [1, 2, 3]
-const ALL = ['n1', 'n2', 'n3']
-const BOOT_MS = 2_000
-const CATCH_UP_MS = 3_000
-
-interface Unit {
-  state: UnitState
-  /** The time from which the node has all entries. */
-  caughtUpMs: number
-  version: string
-  evictions: boolean
-}
-
-/** Simulates a crash of the administrator's machine: no further action takes effect. */
-class Crash extends Error {}
-
-class World {
-  readonly time = new FakeTime()
-  readonly units = new Map<string, Unit>()
-  readonly leaders = new Map(SHARDS.map((shard) => [shard, (shard % 3) + 1]))
-  /** The restarted nodes, in order. */
-  readonly restarted: string[] = []
-  placementLeader = 1
-  voters = NODES
-  tasks: string[] = []
-  /** Nodes that crash right after they start. */
-  readonly broken = new Set<string>()
-  /** Hosts that do not respond. */
-  readonly gone = new Set<string>()
-  saved: Progress | undefined
-  printed: string[] = []
-  /** Whether the administrator has pressed Ctrl-C. */
-  isInterrupted = (): boolean => false
-  /** The number of actions until the administrator's machine crashes. */
-  steps = Infinity
-
-  constructor() {
-    for (const address of ALL) {
-      this.units.set(address, { state: 'ready', caughtUpMs: 0, version: '1', evictions: false })
-    }
-  }
-
-  /** Runs the rolling restart until it succeeds or fails. */
-  async run(progress: Progress): Promise<unknown> {
-    const stopped = ALL.filter((address) => this.units.get(address)!.state === 'stopped')
-    let ended: unknown
-    const running = roll(this.options, progress, new Set(stopped)).then(
-      () => (ended = true),
-      (error: unknown) => (ended = error),
-    )
-    while (ended === undefined) await this.time.pass(250)
-    await running
-    return ended
-  }
-
-  begin(more: Partial<Progress> = {}): Promise<unknown> {
-    this.saved = { command: 'rolling-restart', since: 'now', left: ALL, ...more }
-    return this.run(this.saved)
-  }
-
-  resume(): Promise<unknown> {
-    return this.run(this.saved!)
-  }
-
-  private step(): void {
-    if (this.steps-- <= 0) throw new Crash()
-  }
-
-  private lead(): void {
-    for (const [shard, leader] of this.leaders) {
-      if (this.mayLead(leader)) continue
-      this.leaders.set(shard, NODES.find((id) => this.mayLead(id)) ?? 0)
-    }
-  }
-
-  private mayLead(id: number): boolean {
-    const unit = this.units.get(`n${id}`)
-    return unit?.state === 'ready' && !unit.evictions
-  }
-
-  private readonly cluster: Cluster = {
-    view: () => this.acting(() => this.view),
-    evictLeaders: (node, forMs) =>
-      this.acting(() => {
-        this.units.get(`n${node}`)!.evictions = forMs > 0
-        this.lead()
-      }),
-    transferLeader: (node, shard) =>
-      this.acting(() => {
-        assert(this.mayLead(node))
-        this.leaders.set(shard, node)
-      }),
-    applied: ({ address }) =>
-      this.acting(() => {
-        const { state, caughtUpMs } = this.units.get(address)!
-        if (state !== 'ready') throw new Error('no response')
-        const index = this.time.monotonicMs() >= caughtUpMs ? 100 : 7
-        return new Map(SHARDS.map((shard) => [shard, index]))
-      }),
-  }
-
-  private acting<Result>(act: () => Result): Promise<Result> {
-    return Promise.resolve().then(() => {
-      this.step()
-      return act()
-    })
-  }
-
-  private get view(): ClusterView {
-    const members = NODES.map((id): Member => {
-      const leaders = [...this.leaders.values()].filter((leader) => leader === id).length
-      const liveness = this.units.get(`n${id}`)!.state === 'ready' ? 'up' : 'suspect'
-      return { id, address: `n${id}`, liveness, leaders }
-    })
-    const shards = [...this.leaders].map(([id, leader]) => ({ id, leader, voters: this.voters }))
-    const { placementLeader, tasks, voters } = this
-    return { members, shards, replicasWanted: voters.length, placementLeader, tasks }
-  }
-
-  private restart(address: string, version: string | undefined): void {
-    const unit = this.units.get(address)!
-    const id = Number(address.slice(1))
-    if (unit.state !== 'stopped') {
-      for (const other of ALL.filter((each) => each !== address)) {
-        const { state, caughtUpMs } = this.units.get(other)!
-        assert.equal(state, 'ready', `${address} stops while ${other} is down`)
-        assert(this.time.monotonicMs() >= caughtUpMs, `${address} stops while ${other} is behind`)
-      }
-      assert(![...this.leaders.values()].includes(id), `${address} stops while it leads`)
-    }
-    this.restarted.push(address)
-    unit.version = version ?? unit.version
-    unit.state = 'running'
-    unit.caughtUpMs = this.time.monotonicMs() + CATCH_UP_MS
-    this.time.after(BOOT_MS, () => (unit.state = this.broken.has(address) ? 'stopped' : 'ready'))
-  }
-
-  private get options(): RollOptions {
-    const onHost = <Result>(address: string, act: () => Result): Promise<Result> =>
-      this.acting(() => {
-        if (this.gone.has(address)) throw new Error('no route to host')
-        return act()
-      })
-    return {
-      cluster: this.cluster,
-      time: this.time,
-      recoveryTimeoutMs: 30_000,
-      restart: (address, version) => onHost(address, () => this.restart(address, version)),
-      unitState: (address) => onHost(address, () => this.units.get(address)!.state),
-      logTail: (address) => onHost(address, () => 'the disk is full'),
-      save: (progress) => {
-        this.step()
-        this.saved = progress
-      },
-      notify: (line) => this.printed.push(line),
-      throwIfAborted: () => {
-        if (this.isInterrupted()) throw new Error('interrupted')
-      },
-    }
-  }
-
-  assertHealthy(): void {
-    for (const [address, { state, evictions }] of this.units) {
-      assert.equal(state, 'ready', address)
-      assert(!evictions, `${address} still evicts leaders`)
-    }
-    assert.deepEqual(new Set(this.leaders.values()), new Set(NODES), 'all lead again')
-  }
-}
+const versionsIn = ({ nodes }: World): string => nodes.map(({ version }) => version).join('')
 
 describe('a rolling restart', () => {
-  it('restarts nodes one at a time, the placement leader last, and restores their leaders', async () => {
+  it('restarts hosts one at a time, the placement leader last, and restores their leaders', async () => {
     const world = new World()
-    const before = new Map(world.leaders)
+    const before = world.leaders
     assert.equal(await world.begin(), true)
-    assert.deepEqual(world.restarted, ['n2', 'n3', 'n1'])
+    assert.deepEqual(world.restarted, ['b:1', 'c:1', 'a:1'])
     assert.deepEqual(world.leaders, before)
     assert.deepEqual(world.saved!.left, [])
     world.assertHealthy()
@@ -189,80 +21,92 @@ describe('a rolling restart', () => {
 
   it('does not start while another node is down or a task is running', async () => {
     const world = new World()
-    world.units.get('n3')!.state = 'running'
+    world.node('c:1').state = 'starting'
     world.tasks = ['4: drain node 2']
-    const ended = await world.begin({ left: ['n1'] })
-    assert.match(String(ended), /n1: not safe to stop: node 3 \(n3\) is suspect/)
+    const ended = await world.begin({ left: ['a:1'] })
+    assert.match(String(ended), /a:1: not safe to stop: node 3 \(c:1\) is suspect/)
     assert.match(
       String(ended),
       /shards with fewer than 3 live replicas: 1, 2, 3, 4, 5 and 1 more; running task 4/,
     )
     assert.deepEqual(world.restarted, [])
-    assert(!world.units.get('n1')!.evictions)
+    assert.equal(world.node('a:1').evictions, false)
   })
 
   it('does not start if a shard needs all of its replicas for a quorum', async () => {
     const world = new World()
-    world.voters = [1, 2]
-    assert.match(String(await world.begin()), /n2 .*shards that would lose their quorum: 1, 2, 3/)
+    for (const shard of world.shards) Object.assign(shard, { voters: [1, 2], leader: 1 })
+    assert.match(String(await world.begin()), /b:1 .*shards that would lose their quorum: 1, 2, 3/)
     assert.deepEqual(world.restarted, [])
   })
 
-  it('starts an already stopped node first', async () => {
-    const world = new World()
-    world.units.get('n3')!.state = 'stopped'
+  it('stops no node if another one fails while the leaders are transferred', async () => {
+    const world = new World([2, 2, 2])
+    world.onEviction = () => void (world.node('c:2').state = 'stopped')
+    assert.match(String(await world.begin()), /not safe to stop: node 6 \(c:2\) is suspect/)
+    assert.deepEqual(world.restarted, [])
+  })
+
+  it('starts nodes that are already down first', async () => {
+    const world = new World([2, 2, 2])
+    world.node('c:2').state = 'stopped'
+    world.node('a:1').state = 'crashed'
     assert.equal(await world.begin(), true)
-    assert.deepEqual(world.restarted, ['n3', 'n2', 'n1'])
+    assert.deepEqual(world.restarted.slice(0, 2).sort(), ['a:1', 'c:2'])
     world.assertHealthy()
   })
 
-  it('aborts at a node that does not recover, and resumes there once it is fixed', async () => {
-    const world = new World()
-    world.broken.add('n3')
-    const ended = await world.begin({ version: '2' })
-    assert.match(
-      String(ended),
-      /n3 \(1 more not restarted\): the node failed to start; .*:\n.*full/,
-    )
-    assert.deepEqual(world.restarted, ['n2', 'n3'])
-    assert.equal(world.units.get('n1')!.version, '1')
-    assert(!world.units.get('n3')!.evictions)
-    world.broken.clear()
-    assert.equal(await world.resume(), true)
-    assert.deepEqual(world.restarted, ['n2', 'n3', 'n3', 'n1'])
-    assert.deepEqual(
-      [...world.units.values()].map(({ version }) => version),
-      ['2', '2', '2'],
-    )
-    world.assertHealthy()
-  })
+  for (const restartDelayMs of [3_000, 0]) {
+    it(`aborts at once at a node that systemd restarts after ${restartDelayMs} ms, and resumes there`, async () => {
+      const world = new World([2, 2, 2])
+      world.restartDelayMs = restartDelayMs
+      world.broken.add('b:2')
+      const startMs = world.time.monotonicMs()
+      const ended = await world.begin({ version: '2' })
+      assert.match(
+        String(ended),
+        /b \(ports 1, 2\) \(4 more not restarted\): b:2 failed: kvd: the disk is full \(exit code 69\)$/,
+      )
+      assert.ok(world.time.monotonicMs() - startMs < 5_000, 'it does not wait for the timeout')
+      assert.equal(versionsIn(world), '112211')
+      assert.equal(world.node('b:2').evictions, false)
+      world.broken.clear()
+      assert.equal(await world.resume(), true)
+      assert.deepEqual(world.restarted, ['b:1 b:2', 'b:2', 'c:1 c:2', 'a:1 a:2'])
+      assert.equal(versionsIn(world), '222222')
+      world.assertHealthy()
+    })
+  }
 
-  it('rolls back to the previous version after the new one breaks a node', async () => {
-    const world = new World()
-    world.broken.add('n2')
+  it('rolls a host back in one step after the new version breaks one of its nodes', async () => {
+    const world = new World([2, 2, 2])
+    const before = world.leaders
+    world.broken.add('b:2')
     await world.begin({ version: '2' })
     world.broken.clear()
-    const back = { command: 'upgrade 1', since: 'later', version: '1', left: ['n2'] }
+    const back = { command: 'upgrade 1', since: 'later', version: '1', left: ['b:1', 'b:2'] }
     assert.equal(await world.run(supersede(back, world.saved)), true)
-    assert.equal(world.units.get('n2')!.version, '1')
+    assert.deepEqual(world.restarted, ['b:1 b:2', 'b:1 b:2'])
+    assert.equal(versionsIn(world), '111111')
+    assert.deepEqual(world.leaders, before)
     world.assertHealthy()
   })
 
-  it('ends the leader eviction if the host becomes unreachable before the node stops', async () => {
+  it('ends the leader eviction if the host becomes unreachable before its nodes stop', async () => {
     const world = new World()
-    world.gone.add('n2')
-    const ended = await world.begin()
-    assert.match(String(ended), /n2 \(2 more not restarted\): no route to host/)
+    world.onEviction = () => void world.gone.add('b:1')
+    assert.match(String(await world.begin()), /b:1 \(2 more not restarted\): no route to host/)
     world.assertHealthy()
+    world.onEviction = () => undefined
     world.gone.clear()
     assert.equal(await world.resume(), true)
     world.assertHealthy()
   })
 
   it('ends the leader eviction when the command is interrupted', async () => {
-    const world = new World()
-    world.isInterrupted = () => world.units.get('n2')!.evictions
-    assert.match(String(await world.begin()), /n2 .*: interrupted/)
+    const world = new World([2, 2, 2])
+    world.isInterrupted = () => world.node('b:1').evictions
+    assert.match(String(await world.begin()), /b \(ports 1, 2\) .*: interrupted/)
     world.assertHealthy()
     assert.deepEqual(world.restarted, [])
     world.isInterrupted = () => false
@@ -272,17 +116,103 @@ describe('a rolling restart', () => {
   it("resumes after the administrator's machine crashes at any step", async () => {
     let interruptions = 0
     for (let steps = 0; ; steps++) {
-      const world = new World()
+      const world = new World([2, 2, 1])
+      const before = world.leaders
       world.steps = steps
       const ended = await world.begin({ version: '2' })
       if (ended === true) break
       interruptions++
       world.steps = Infinity
-      await world.time.pass(10_000)
       assert.equal(await world.resume(), true, `died after ${steps} steps`)
-      for (const [address, { version }] of world.units) assert.equal(version, '2', address)
+      assert.equal(versionsIn(world), '22222')
+      assert.deepEqual(world.leaders, before, `died after ${steps} steps`)
       world.assertHealthy()
     }
-    assert(interruptions > 30)
+    assert.ok(interruptions > 30, `only ${interruptions} interruptions`)
+  })
+
+  for (const isRestarted of [false, true]) {
+    it(`resumes an upgrade that release 0.4.0 left ${isRestarted ? 'after' : 'before'} a restart`, async () => {
+      const world = new World([3, 3, 3])
+      const folder = mkdtempSync(join(tmpdir(), 'rolling-'))
+      const file = new ProgressFile(join(folder, 'cluster.yaml'))
+      const left = world.nodes.map(({ address }) => address).slice(3)
+      const begun = { node: 'b:2', led: [1], isRestarted }
+      const stored = { command: 'upgrade 2', version: '2', since: 'then', left, begun }
+      writeFileSync(file.path, JSON.stringify(stored))
+      const progress = file.read()!
+      rmSync(folder, { recursive: true })
+      world.node('b:2').evictions = true
+      world.shards[0]!.leader = 2
+      assert.equal(await world.run(progress), true)
+      const rest = ['b:1 b:3', 'c:1 c:2 c:3']
+      assert.deepEqual(world.restarted, isRestarted ? rest : ['b:2', ...rest])
+      assert.equal(world.shards[0]!.leader, world.node('b:2').id)
+      world.assertHealthy()
+    })
+  }
+})
+
+describe('the steps of a rolling restart', () => {
+  const explanations = ({ printed }: World) => printed.filter((line) => line.includes('several'))
+
+  it('are three for three hosts with 16 nodes each', async () => {
+    const world = new World([16, 16, 16])
+    const before = world.leaders
+    assert.equal(await world.begin({ version: '2' }), true)
+    assert.deepEqual(
+      world.printed.filter((line) => line.includes('healthy')),
+      ['b', 'c', 'a'].map((host, index) => {
+        return `${host} (16 nodes): restarted and healthy (${index + 1} of 3)`
+      }),
+    )
+    assert.equal(versionsIn(world), '2'.repeat(48))
+    assert.deepEqual(world.leaders, before)
+    assert.deepEqual(explanations(world), [])
+  })
+
+  it('are single nodes if three share one machine, with the reason', async () => {
+    const world = new World([3])
+    assert.equal(await world.begin(), true)
+    assert.deepEqual(world.restarted, ['a:2', 'a:3', 'a:1'])
+    assert.equal(explanations(world).length, 1)
+    assert.match(explanations(world)[0]!, /^a: .*shards that would lose their quorum: 1, 2, 3/)
+  })
+
+  it('separate only the two nodes of a host that share a shard', async () => {
+    const world = new World([3, 3, 3])
+    Object.assign(world.shards[4]!, { voters: [4, 5, 7], leader: 4 })
+    assert.equal(await world.begin(), true)
+    assert.deepEqual(world.restarted, ['b:1 b:3', 'b:2', 'c:1 c:2 c:3', 'a:1 a:2 a:3'])
+    assert.match(explanations(world).join(), /^b: .*\(shards that would lose their quorum: 5\)$/)
+  })
+
+  it('separate two members of the placement group on one host', async () => {
+    const world = new World([2, 2, 2])
+    world.placement.voters = [1, 3, 4]
+    assert.equal(await world.begin(), true)
+    assert.deepEqual(world.restarted.slice(0, 2), ['b:1', 'b:2'])
+    assert.match(explanations(world).join(), /\(the placement group would lose its quorum\)$/)
+  })
+
+  it('leave a majority of all nodes running', async () => {
+    const world = new World([1, 4, 1])
+    assert.equal(await world.begin(), true)
+    assert.deepEqual(world.restarted, ['b:1 b:2', 'b:3 b:4', 'c:1', 'a:1'])
+    assert.match(explanations(world).join(), /\(no majority of the nodes would be left\)$/)
+  })
+
+  it('are whole hosts for five replicas on three hosts', async () => {
+    const world = new World([2, 2, 2])
+    for (const shard of world.shards) Object.assign(shard, { voters: [1, 2, 3, 4, 5], leader: 3 })
+    assert.equal(await world.begin(), true)
+    assert.deepEqual(world.restarted, ['b:1 b:2', 'c:1 c:2', 'a:1 a:2'])
+  })
+
+  it('move the placement leader off a host that leads no shard', async () => {
+    const world = new World([2, 2, 2])
+    for (const shard of world.shards) shard.leader = shard.voters[1]!
+    assert.equal(await world.begin({ left: ['a:1', 'a:2'] }), true)
+    assert.equal(world.placement.leader, world.node('b:1').id)
   })
 })

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { readHostState } from '../../src/deploy/plan/host-state.ts'
 import { installPlan, nodesWithout, restartStep } from '../../src/deploy/rolling/hosts.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
+import { titles } from './support.ts'
 
 const TOPOLOGY = readTopology(
   `cluster: {name: test, version: 1.0.0, replicas: 1}
@@ -43,12 +44,20 @@ describe('the plan of an upgrade', () => {
       plan.map((stage) => stage.map(({ host, title }) => `${host.address}: ${title}`)),
       [['b: install 2.0.0']],
     )
-    assert.deepEqual(installPlan(TOPOLOGY.hosts, STATES, '1.0.0', program), [])
   })
 
-  it('restarts a single node of a host', () => {
-    const { host, title, script } = restartStep(TOPOLOGY, A!.nodes[1]!, '2.0.0')
-    assert.equal(`${host.address}: ${title}`, 'a: restart a:7401 with 2.0.0')
-    assert.deepEqual(script.variables, { PORT: '7401', VERSION: '2.0.0', USER_NAME: 'ringkv' })
+  it('tests an installed version on the hosts that have yet to switch to it', () => {
+    const plan = installPlan(TOPOLOGY.hosts, STATES, '1.0.0', undefined)
+    assert.deepEqual(titles(plan), [['a: test 1.0.0']])
+  })
+
+  it('restarts the nodes of a host with one script', () => {
+    const { host, title, script } = restartStep(TOPOLOGY, A!, '2.0.0')
+    assert.equal(`${host.address}: ${title}`, 'a: restart a (ports 7400, 7401) with 2.0.0')
+    assert.deepEqual(script.variables, {
+      PORTS: '7400 7401',
+      VERSION: '2.0.0',
+      USER_NAME: 'ringkv',
+    })
   })
 })

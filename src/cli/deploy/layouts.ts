@@ -2,6 +2,7 @@
 import type { Finding } from '../../deploy/check/evaluate.ts'
 import type { Difference } from '../../deploy/plan/differences.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
+import { countsText } from '../kvctl/layouts/host.ts'
 import type { Layout } from '../kvctl/output/output.ts'
 
 export const FINDINGS: Layout<Finding> = {
@@ -64,6 +65,7 @@ function shown(value: unknown): string {
 /** The state of a node as reported by its host and by the cluster. */
 export interface NodeStatus {
   readonly node: string
+  readonly host: string
   /**
    * The systemd unit state (`active`, `failed`, …), or `unreachable` if the host does not respond.
    */
@@ -72,6 +74,14 @@ export interface NodeStatus {
   readonly cluster: string
   readonly id: number | undefined
   readonly version: string
+  /** Number of automatic restarts since the last manual start; undefined if unknown. */
+  readonly restarts: number | undefined
+  /** Why the node is failing or not ready, and whether data is missing. */
+  readonly problems: readonly string[]
+}
+
+export function isHealthy({ unit, cluster, problems }: NodeStatus): boolean {
+  return unit === 'active' && cluster === 'up' && problems.length === 0
 }
 
 export const NODE_STATES: Layout<NodeStatus> = {
@@ -81,8 +91,26 @@ export const NODE_STATES: Layout<NodeStatus> = {
     { title: 'unit', text: ({ unit }) => unit },
     { title: 'cluster', text: ({ cluster }) => cluster },
     { title: 'installed', text: ({ version }) => version },
+    { title: 'restarts', text: ({ restarts }) => `${restarts ?? ''}`, right: true },
   ],
   data: (status) => status,
   name: ({ node }) => node,
   empty: 'no nodes',
+}
+
+/** A row holds the nodes of one host. */
+export const HOST_STATES: Layout<readonly NodeStatus[]> = {
+  columns: [
+    { title: 'host', text: ([first]) => first!.host },
+    { title: 'nodes', text: ({ length }) => `${length}`, right: true },
+    { title: 'units', text: (nodes) => countsText(nodes.map(({ unit }) => unit)) },
+    { title: 'cluster', text: (nodes) => countsText(nodes.map(({ cluster }) => cluster)) },
+    { title: 'installed', text: ([first]) => first!.version },
+  ],
+  data: (nodes) => {
+    const { host, version } = nodes[0]!
+    return { host, version, healthy: nodes.every(isHealthy), nodes }
+  },
+  name: ([first]) => first!.host,
+  empty: 'no hosts',
 }

@@ -1,5 +1,5 @@
 /**
- * `ringkv-deploy rolling-restart`: restarts nodes one at a time while the cluster stays available.
+ * `ringkv-deploy rolling-restart`: restarts one host at a time while the cluster stays available.
  */
 import type { Command } from 'commander'
 import { parseDuration } from '../kvctl/syntax/units.ts'
@@ -8,22 +8,23 @@ import { withChanges, withSession, type Environment } from './session.ts'
 
 export const RESTART_WAIT_OPTION = [
   '--wait <duration>',
-  'maximum time to wait for each node to become healthy after its restart',
+  'maximum time to wait for the nodes of a host to become healthy after their restart',
   '5m',
 ] as const
 
 export function addRollingRestartCommand(program: Command, environment: Environment): void {
   const command = withChanges(program.command('rolling-restart [node...]'))
     .description(
-      'restart nodes one at a time while the cluster stays available (default: all nodes)',
+      'restart nodes host by host while the cluster stays available (default: all nodes)',
     )
     .option(...RESTART_WAIT_OPTION)
     .addHelpText(
       'after',
       `
-A node is stopped only when all other nodes are healthy and have taken over its leaders. The
-command stops at the first node that does not recover. Run "ringkv-deploy resume" to continue
-after a failure or an interruption.`,
+The nodes of a host are stopped together, and only when all other nodes are healthy and have taken
+over their leaders. A host whose absence would cost a quorum takes several steps. The command stops
+at the first node that does not recover. Run "ringkv-deploy resume" to continue after a failure or
+an interruption.`,
     )
   command.action((names: readonly string[]) =>
     withSession(command, environment, async (session) => {

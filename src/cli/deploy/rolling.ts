@@ -2,17 +2,21 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
+import { isDown, journalOf, unitsOn, type Units } from '../../deploy/cluster/units.ts'
 import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type HostState } from '../../deploy/plan/host-state.ts'
+import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
+import { inParallel } from '../../deploy/remote/parallel.ts'
 import { clusterBy, type Cluster } from '../../deploy/rolling/cluster.ts'
-import { orderOf, reasonsAgainst } from '../../deploy/rolling/decide.ts'
-import { installPlan, logTailOf, restartStep, unitStateOf } from '../../deploy/rolling/hosts.ts'
+import { reasonsAgainst } from '../../deploy/rolling/decide.ts'
+import { installPlan, restartStep } from '../../deploy/rolling/hosts.ts'
 import { supersede, ProgressFile, type Progress } from '../../deploy/rolling/progress.ts'
 import { roll, RollError } from '../../deploy/rolling/roll.ts'
+import { limitText, stepsOf } from '../../deploy/rolling/steps.ts'
 import { fileWithVersion } from '../../deploy/topology/edit.ts'
-import { nodesOf, type Host, type Node } from '../../deploy/topology/topology.ts'
+import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
 import { endUpgrade, pinVersion } from './cluster-version.ts'
 import { packageIn, packageName } from './package-file.ts'
@@ -30,14 +34,12 @@ export async function runRollingRestart(
   preparation: Plan = [],
 ): Promise<void> {
   const { topology, remote, parallel } = session
-  const nodes = nodesOf(topology).filter(({ address }) => progress.left.includes(address))
-  const hosts = topology.hosts.filter((host) => nodes.some((node) => node.host === host.address))
+  const hosts = hostsWith(topology.hosts, (address) => progress.left.includes(address))
   const states = await inspectHosts(remote, hosts, parallel)
-  const idle = nodes.filter(({ host, port }) => !isRunning(states.get(host)!.nodes.get(port)!))
-  const stopped = new Set(idle.map(({ address }) => address))
+  const units = await unitsOf(session, hosts)
   const before = [...preparation, ...(await installation(hosts, states, progress))]
   if (session.isDryRun) {
-    const restarts = await restartsInOrder(session, progress, stopped)
+    const restarts = await restartsInOrder(session, progress, units)
     session.showPlan([...before, ...restarts.map((step) => [step])])
     return
   }
@@ -52,7 +54,7 @@ export async function runRollingRestart(
     file.write(now)
     await session.execute(before)
     if (progress.version !== undefined) await pinVersion(session)
-    await rollThrough(session, now, stopped, recoveryTimeoutMs)
+    await rollThrough(session, now, units, recoveryTimeoutMs)
     if (progress.version !== undefined && (await recordVersion(session, progress.version))) {
       await endUpgrade(session, progress.finalize === true)
     }
@@ -68,39 +70,55 @@ export function printRestarted(
   if (output.structured && !isDryRun) output.data({ restarted: left })
 }
 
-/** Returns the step that writes the topology's settings to a node. */
-async function configuring(session: DeploySession, host: Host, node: Node): Promise<Step> {
-  const { topology, remote, parallel } = session
-  const states = await inspectHosts(remote, [host], parallel)
-  const state = states.get(host.address)!.nodes.get(node.port)!
-  const startMode = startModeOf({ topology, isBootstrapped: true }, state)
-  return configureStep(topology, host, node, startMode, isRunning(state))
+async function unitsOf(
+  { remote, parallel }: DeploySession,
+  hosts: readonly Host[],
+): Promise<Units> {
+  const results = await inParallel(hosts, parallel, (host) => unitsOn(remote, host))
+  return new Map(
+    results.flatMap((result) => {
+      if (result.status === 'rejected') throw result.reason
+      return [...result.value]
+    }),
+  )
 }
 
-/** Plans the installation of the new version. The plan is empty if all hosts have it. */
+/** The host of these nodes, without its other nodes. */
+function hostWith({ topology }: DeploySession, addresses: readonly string[]): Host {
+  return hostsWith(topology.hosts, (address) => addresses.includes(address))[0]!
+}
+
+/** Returns the steps that write the topology's settings to the host's nodes. */
+async function configuring(session: DeploySession, host: Host): Promise<readonly Step[]> {
+  const { topology, remote, parallel } = session
+  const { nodes } = (await inspectHosts(remote, [host], parallel)).get(host.address)!
+  return host.nodes.map((node) => {
+    const state = nodes.get(node.port)!
+    const startMode = startModeOf({ topology, isBootstrapped: true }, state)
+    return configureStep(topology, host, node, startMode, isRunning(state))
+  })
+}
+
+/** Plans the installation of the new version. Needs no package if all hosts have it. */
 async function installation(
   hosts: readonly Host[],
   states: ReadonlyMap<string, HostState>,
   { version, package: file }: Progress,
 ): Promise<Plan> {
   if (version === undefined) return []
-  if ([...states.values()].every(({ versions }) => versions.includes(version))) return []
-  return installPlan(hosts, states, version, await packageIn(file ?? packageName(version)))
+  const isInstalled = [...states.values()].every(({ versions }) => versions.includes(version))
+  const program = isInstalled ? undefined : await packageIn(file ?? packageName(version))
+  return installPlan(hosts, states, version, program)
 }
 
 async function rollThrough(
   session: DeploySession,
   progress: Progress,
-  stopped: ReadonlySet<string>,
+  units: Units,
   recoveryTimeoutMs: number,
 ): Promise<void> {
   const { topology, remote, notify } = session
   const file = new ProgressFile(session.file)
-  const all = nodesOf(topology)
-  const placeOf = (address: string): readonly [Host, Node] => {
-    const node = all.find((each) => each.address === address)!
-    return [topology.hosts.find((host) => host.address === node.host)!, node]
-  }
   const admin = session.admin()
   try {
     await roll(
@@ -108,21 +126,23 @@ async function rollThrough(
         cluster: clusterOf(session, admin),
         time: { ...systemClock, ...systemScheduler },
         recoveryTimeoutMs,
-        restart: async (address, version) => {
-          const [host, node] = placeOf(address)
-          // Write the settings just before the restart, so that bad settings affect only this node.
-          const configure =
-            progress.settings === true ? [await configuring(session, host, node)] : []
-          await session.execute([configure, [restartStep(topology, node, version)]])
+        restart: async (addresses, version) => {
+          const host = hostWith(session, addresses)
+          // Write the settings just before the restart, so that bad settings affect only this step.
+          const configure = progress.settings === true ? await configuring(session, host) : []
+          await session.execute([configure, [restartStep(topology, host, version)]])
         },
-        unitState: (address) => unitStateOf(remote, ...placeOf(address)),
-        logTail: (address) => logTailOf(remote, ...placeOf(address)),
+        units: (addresses) => unitsOn(remote, hostWith(session, addresses)),
+        journal: (address) => {
+          const host = hostWith(session, [address])
+          return journalOf(remote, host, host.nodes[0]!)
+        },
         save: (now) => file.write(now),
         notify,
         throwIfAborted: () => session.throwIfAborted(),
       },
       progress,
-      stopped,
+      units,
     )
   } catch (error) {
     if (!(error instanceof RollError)) throw error
@@ -138,31 +158,33 @@ function clusterOf(session: DeploySession, admin: AdminClient): Cluster {
   return clusterBy(admin, (address) => session.admin([address]))
 }
 
-/** Returns the restart steps in order, and prints what would block the first restart. */
+/** Returns the restart steps in order, and prints what would block or divide them. */
 async function restartsInOrder(
   session: DeploySession,
-  { left, version }: Progress,
-  stopped: ReadonlySet<string>,
+  progress: Progress,
+  units: Units,
 ): Promise<readonly Step[]> {
-  const nodes = nodesOf(session.topology)
+  const { topology, notify } = session
   const admin = session.admin()
-  let order: readonly string[] = left
+  let hosts = hostsWith(topology.hosts, (address) => progress.left.includes(address))
   try {
     const view = await clusterOf(session, admin).view()
-    order = orderOf(left, stopped, view)
-    const first = view.members.find(({ address }) => address === order[0])
-    const reasons =
-      first === undefined || stopped.has(first.address) ? [] : reasonsAgainst(view, first)
-    for (const reason of reasons) session.notify(`the restart would not start now: ${reason}`)
+    const steps = stepsOf(progress, units, view)
+    hosts = steps.map(({ nodes }) => hostWith(session, nodes))
+    const divided = steps.filter(({ limits }) => limits.length > 0).map(limitText)
+    for (const line of new Set(divided)) notify(line)
+    const first = view.members.filter(({ address }) => steps[0]?.nodes.includes(address))
+    const stopsAny = first.some(({ address }) => !isDown(units.get(address)!))
+    const ids = first.map(({ id }) => id)
+    for (const reason of stopsAny ? reasonsAgainst(view, ids) : []) {
+      notify(`the restart would not start now: ${reason}`)
+    }
   } catch (error) {
-    session.notify(`the restart would not start now: ${(error as Error).message}`)
+    notify(`the restart would not start now: ${(error as Error).message}`)
   } finally {
     admin.close()
   }
-  return order.map((name) => {
-    const node = nodes.find(({ address }) => address === name)!
-    return restartStep(session.topology, node, version)
-  })
+  return hosts.map((host) => restartStep(topology, host, progress.version))
 }
 
 /** Writes the version to the topology file if all hosts run it. Returns whether they do. */

@@ -2,10 +2,15 @@
  * `ringkv-deploy start`, `stop`, `restart`, `logs` and `exec`: manage nodes as systemd services.
  */
 import type { Command } from 'commander'
+import { systemClock } from '../../base/clock.ts'
 import { printableLines } from '../../base/printable.ts'
+import { CrashWatch } from '../../deploy/cluster/crashes.ts'
+import { until } from '../../deploy/cluster/waiting.ts'
 import { serviceStep } from '../../deploy/plan/deploy-plan.ts'
+import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Script } from '../../deploy/remote/script.ts'
+import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_FAILED } from '../kvctl/common/exit.ts'
 import { parseCount } from '../kvctl/syntax/units.ts'
 import { logLineText, readLogLine } from './log-line.ts'
@@ -16,6 +21,9 @@ import {
   type DeploySession,
   type Environment,
 } from './session.ts'
+
+/** Time for which started nodes are watched for crashes, unless all become ready earlier. */
+const START_WATCH_MS = 10_000
 
 const ACTIONS = {
   start: 'start nodes',
@@ -34,20 +42,35 @@ export function addServiceCommands(program: Command, environment: Environment): 
     command.action((names: readonly string[]) =>
       withSession(command, environment, async (session) => {
         const nodes = session.nodesNamed(names)
-        const steps = session.hosts.flatMap((host) => {
-          const here = nodes.filter((node) => node.host === host.address)
-          return here.length === 0 ? [] : [serviceStep(host, action, here)]
-        })
+        const addresses = nodes.map(({ address }) => address)
+        const hosts = hostsWith(session.hosts, (address) => addresses.includes(address))
+        const steps = hosts.map((host) => serviceStep(host, action, host.nodes))
         if (session.isDryRun) {
           session.showPlan([steps])
           return
         }
-        await session.audited(action, () => session.execute([steps]))
-        const addresses = nodes.map(({ address }) => address)
+        await session.audited(action, async () => {
+          await session.execute([steps])
+          if (action !== 'stop') await awaitStart(session, hosts)
+        })
         if (session.output.structured) session.output.data({ [DONE[action]]: addresses })
       }),
     )
   }
+}
+
+/** Fails if a node crashes. A node that is only waiting, as for its peers, is reported instead. */
+async function awaitStart(session: DeploySession, hosts: readonly Host[]): Promise<void> {
+  const watch = new CrashWatch(session, hosts)
+  const giveUpAt = systemClock.monotonicMs() + START_WATCH_MS
+  await until(session, async () => {
+    const unready = [...(await watch.check())].filter(([, { state }]) => state !== 'ready')
+    if (unready.length === 0) return ''
+    if (systemClock.monotonicMs() < giveUpAt) return `${unready.length} nodes are starting`
+    for (const [address] of unready) session.notify(`${address} is running but not ready yet`)
+    session.notify('run "ringkv-deploy status" to follow the start')
+    return ''
+  })
 }
 
 export function addLogsCommand(program: Command, environment: Environment): void {

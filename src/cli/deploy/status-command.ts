@@ -1,50 +1,96 @@
 /** `ringkv-deploy status`: the state of each node according to systemd and to the cluster. */
 import type { Command } from 'commander'
-import { inspectScript, readHostState } from '../../deploy/plan/host-state.ts'
+import { identityOf } from '../../deploy/cluster/status.ts'
+import { journalOf, lastFailureIn, unitsOn, type Unit } from '../../deploy/cluster/units.ts'
+import { inspectScript, readHostState, type HostState } from '../../deploy/plan/host-state.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
+import type { Remote } from '../../deploy/remote/ssh.ts'
+import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
 import { stateText, type Node } from '../kvctl/layouts/node.ts'
-import { NODE_STATES, type NodeStatus } from './layouts.ts'
+import { HOST_STATES, isHealthy, NODE_STATES, type NodeStatus } from './layouts.ts'
 import { withHosts, withSession, type DeploySession, type Environment } from './session.ts'
 
+interface HostReport {
+  readonly state: HostState
+  readonly units: ReadonlyMap<string, Unit>
+  /** The last failure of each node that has not recovered from it, by address. */
+  readonly failures: ReadonlyMap<string, string>
+}
+
 export function addStatusCommand(program: Command, environment: Environment): void {
-  const status = withHosts(program.command('status')).description(
-    `show each node's systemd and cluster state (exit code ${EXIT_UNHEALTHY} unless all are up)`,
-  )
+  const status = withHosts(program.command('status'))
+    .description(
+      `show each node's systemd and cluster state (exit code ${EXIT_UNHEALTHY} unless all are up)`,
+    )
+    .option('--by-host', 'show one row for each host')
   status.action(() =>
     withSession(status, environment, async (session) => {
-      const rows = await statusOf(session)
-      session.output.list({ ...NODE_STATES, rows })
-      if (rows.some((row) => row.unit !== 'active' || row.cluster !== 'up')) {
-        throw new CliError(EXIT_UNHEALTHY, '')
-      }
+      const { output, notify } = session
+      const hosts = await statusOf(session)
+      const rows = hosts.flat()
+      if (status.opts<{ byHost?: boolean }>().byHost === true) {
+        output.list({ ...HOST_STATES, rows: hosts })
+      } else output.list({ ...NODE_STATES, rows })
+      for (const { node, problems } of rows) for (const text of problems) notify(`${node}: ${text}`)
+      if (!rows.every(isHealthy)) throw new CliError(EXIT_UNHEALTHY, '')
     }),
   )
 }
 
-async function statusOf(session: DeploySession): Promise<readonly NodeStatus[]> {
+/** Returns the rows of each host. */
+async function statusOf(session: DeploySession): Promise<readonly (readonly NodeStatus[])[]> {
   const { hosts, parallel, remote, notify } = session
-  const [results, members] = await Promise.all([
-    inParallel(hosts, parallel, async (host) =>
-      readHostState(await remote.run(host, inspectScript(host)), host),
-    ),
-    membersOf(session),
-  ])
-  return hosts.flatMap((host, index) => {
+  // Ask the cluster first: a node that joins in between would seem to have lost its data.
+  const members = await membersOf(session)
+  const results = await inParallel(hosts, parallel, (host) => reportOf(remote, host))
+  return hosts.map((host, index) => {
     const result = results[index]!
-    const state = result.status === 'fulfilled' ? result.value : undefined
-    if (result.status === 'rejected') notify(`${host.address}: ${(result.reason as Error).message}`)
-    return host.nodes.map(({ address, port }): NodeStatus => {
-      const member = members.find((each) => each.address === address)
-      return {
-        node: address,
-        unit: state?.nodes.get(port)?.unitState ?? 'unreachable',
-        cluster: member === undefined ? '' : stateText(member),
-        id: member?.id ?? undefined,
-        version: state?.current ?? '',
-      }
-    })
+    if (result.status === 'fulfilled') return rowsOf(host, result.value, members)
+    notify(`${host.address}: ${(result.reason as Error).message}`)
+    return rowsOf(host, undefined, members)
   })
+}
+
+function rowsOf(
+  host: Host,
+  report: HostReport | undefined,
+  members: readonly Node[],
+): NodeStatus[] {
+  return host.nodes.map((node) => {
+    const state = report?.state.nodes.get(node.port)
+    const unit = report?.units.get(node.address)
+    const failure = report?.failures.get(node.address)
+    const { member, problem } = identityOf(node, state, members)
+    const isWaiting = unit?.state === 'starting' && unit.status !== '' && failure === undefined
+    return {
+      node: node.address,
+      host: host.address,
+      unit: state?.unitState ?? 'unreachable',
+      cluster: member === undefined ? '' : stateText(member),
+      id: member?.id ?? undefined,
+      version: report?.state.current ?? '',
+      restarts: unit?.restarts,
+      problems: [
+        ...(failure === undefined ? [] : [`failed: ${failure}`]),
+        ...(isWaiting ? [`not ready: ${unit.status}`] : []),
+        ...(problem === undefined ? [] : [problem]),
+      ],
+    }
+  })
+}
+
+async function reportOf(remote: Remote, host: Host): Promise<HostReport> {
+  const state = readHostState(await remote.run(host, inspectScript(host)), host)
+  const units = await unitsOn(remote, host)
+  const failures = new Map<string, string>()
+  for (const node of host.nodes) {
+    const unit = units.get(node.address)!
+    const isRetrying = unit.restarts > 0 && (unit.state === 'starting' || unit.state === 'stopping')
+    if (unit.state !== 'crashed' && !isRetrying) continue
+    failures.set(node.address, lastFailureIn(await journalOf(remote, host, node).catch(() => '')))
+  }
+  return { state, units, failures }
 }
 
 async function membersOf(session: DeploySession): Promise<readonly Node[]> {

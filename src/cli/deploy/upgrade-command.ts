@@ -19,7 +19,7 @@ interface Flags extends PackageFlags {
 
 export function addUpgradeCommand(program: Command, environment: Environment): void {
   const command = withPackage(withChanges(program.command('upgrade <version>')))
-    .description('install a release and restart the nodes with it, one at a time')
+    .description('install a release and restart the nodes with it, one host at a time')
     .option(
       '--finalize',
       'finalize the cluster version afterwards; rollback is then no longer possible',

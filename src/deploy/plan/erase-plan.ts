@@ -19,7 +19,7 @@ export function planErasure({ cluster }: Topology, hosts: readonly Host[], state
   const stop = left.flatMap((host) => {
     const { nodes } = states.get(host.address)!
     const running = host.nodes.filter(
-      ({ port }) => !['inactive', ''].includes(nodes.get(port)!.unitState),
+      ({ port }) => !['inactive', 'failed', ''].includes(nodes.get(port)!.unitState),
     )
     return running.length === 0 ? [] : [serviceStep(host, 'stop', running)]
   })
@@ -35,6 +35,8 @@ export function planErasure({ cluster }: Topology, hosts: readonly Host[], state
   return [stop, erase].filter((stage) => stage.length > 0)
 }
 
-function isAbsent({ config, unit, clusterId, ca }: NodeState): boolean {
-  return config === '' && unit === '' && clusterId === undefined && ca === ''
+function isAbsent({ config, unit, clusterId, ca, unitState }: NodeState): boolean {
+  return (
+    unitState !== 'failed' && config === '' && unit === '' && clusterId === undefined && ca === ''
+  )
 }

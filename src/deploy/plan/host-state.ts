@@ -21,6 +21,8 @@ export type States = ReadonlyMap<string, HostState>
 export interface NodeState {
   /** The systemd unit state: `active`, `inactive`, `failed`, … */
   readonly unitState: string
+  /** Whether its process has failed, and systemd is waiting to start it again. */
+  readonly awaitsRestart: boolean
   /**
    * The version of the running process, which may differ from the active one; undefined if stopped.
    */
@@ -38,9 +40,9 @@ export interface NodeState {
   readonly needsRestart: boolean
 }
 
-/** A failed node that systemd is restarting counts as running, since it was not stopped. */
-export function isRunning({ unitState }: NodeState): boolean {
-  return ['active', 'activating', 'reloading'].includes(unitState)
+/** Whether the node has a process, ready or not. */
+export function isRunning({ unitState, awaitsRestart }: NodeState): boolean {
+  return !awaitsRestart && ['active', 'activating', 'reloading'].includes(unitState)
 }
 
 export function inspectScript({ nodes }: Host): Script {
@@ -64,6 +66,7 @@ export function readHostState(text: string, { nodes }: Host): HostState {
         port,
         {
           unitState: valueOf('state', `${port}`),
+          awaitsRestart: valueOf('substate', `${port}`).startsWith('auto-restart'),
           version: valueOf('running', `${port}`) || undefined,
           config: fileOf('config', port),
           unit: fileOf('unit', port),

@@ -6,8 +6,6 @@ export interface Member {
   readonly address: string
   /** `up`, `suspect`, `down` or `unknown`. */
   readonly liveness: string
-  /** The number of shards that it leads. */
-  readonly leaders: number
 }
 
 export interface Shard {
@@ -25,6 +23,8 @@ export interface ClusterView {
   readonly replicasWanted: number
   /** The node that leads the placement group; 0 if unknown. */
   readonly placementLeader: number
+  /** The nodes that have a replica of the placement group. */
+  readonly placementNodes: readonly number[]
   /** Descriptions of the running tasks. */
   readonly tasks: readonly string[]
 }
@@ -77,11 +77,10 @@ async function viewBy(admin: AdminClient): Promise<ClusterView> {
   return {
     members: nodes
       .filter(({ intent }) => intent !== 'removed')
-      .map(({ id, address, liveness, leaders }) => ({
+      .map(({ id, address, liveness }) => ({
         id: id ?? 0,
         address: address ?? '',
         liveness: liveness ?? '',
-        leaders: leaders ?? 0,
       })),
     shards: shards.map(({ shard, leader, replicas }) => ({
       id: shard ?? 0,
@@ -92,6 +91,7 @@ async function viewBy(admin: AdminClient): Promise<ClusterView> {
     })),
     replicasWanted: status.replicasWanted,
     placementLeader: status.placementLeader,
+    placementNodes: status.placementNodes,
     tasks: tasks.filter(({ state }) => state === 'running').map(({ id, text }) => `${id}: ${text}`),
   }
 }

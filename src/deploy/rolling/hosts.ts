@@ -1,46 +1,48 @@
 /** The host-side steps of a rolling restart. */
-import type { Remote } from '../remote/ssh.ts'
 import type { Package } from '../plan/deploy-plan.ts'
 import type { HostState } from '../plan/host-state.ts'
 import type { Plan, Step } from '../plan/step.ts'
 import type { Host, Node, Topology } from '../topology/topology.ts'
-import type { UnitState } from './roll.ts'
+import { nodesText } from './steps.ts'
 
-const LOG_TAIL_LINES = 10
-
-/** Installs a version on the hosts that lack it, without affecting running nodes. */
+/**
+ * Installs a version on the hosts that lack it, and checks that it runs on those that have yet to
+ * switch to it. Running nodes are not affected.
+ * @param program required if a host lacks the version
+ */
 export function installPlan(
   hosts: readonly Host[],
   states: ReadonlyMap<string, HostState>,
   version: string,
-  program: Package,
+  program: Package | undefined,
 ): Plan {
-  const steps = hosts
-    .filter(({ address }) => !states.get(address)!.versions.includes(version))
-    .map((host): Step => {
-      const variables = { VERSION: version, SHA256: program.sha256 }
-      return {
-        host,
-        title: `install ${version}`,
-        script: { name: 'install', variables },
-        file: program.file,
-      }
-    })
+  const steps = hosts.flatMap((host): Step[] => {
+    const { versions, current } = states.get(host.address)!
+    const variables = { VERSION: version }
+    if (versions.includes(version)) {
+      const script = { name: 'install', variables } as const
+      return current === version ? [] : [{ host, title: `test ${version}`, script }]
+    }
+    const { file, sha256 } = program!
+    const script = { name: 'install', variables: { ...variables, SHA256: sha256 } } as const
+    return [{ host, title: `install ${version}`, script, file }]
+  })
   return steps.length === 0 ? [] : [steps]
 }
 
-/** Restarts the node, with `version` if one is given. */
-export function restartStep(
-  { cluster, hosts }: Topology,
-  { address, host, port }: Node,
-  version: string | undefined,
-): Step {
+/**
+ * Restarts nodes together, with `version` if one is given.
+ * @param host the host, with only the nodes to restart
+ */
+export function restartStep({ cluster }: Topology, host: Host, version: string | undefined): Step {
+  const name = nodesText(host.nodes.map(({ address }) => address))
+  const ports = host.nodes.map(({ port }) => port).join(' ')
   return {
-    host: hosts.find((each) => each.address === host)!,
-    title: `restart ${address}${version === undefined ? '' : ` with ${version}`}`,
+    host,
+    title: `restart ${name}${version === undefined ? '' : ` with ${version}`}`,
     script: {
       name: 'roll',
-      variables: { PORT: `${port}`, VERSION: version ?? '', USER_NAME: cluster.user },
+      variables: { PORTS: ports, VERSION: version ?? '', USER_NAME: cluster.user },
     },
   }
 }
@@ -57,17 +59,4 @@ export function nodesWithout(
       ({ port }) => current !== version || nodes.get(port)!.version !== version,
     )
   })
-}
-
-export async function unitStateOf(remote: Remote, host: Host, node: Node): Promise<UnitState> {
-  const command = `systemctl is-active ringkv@${node.port} || true`
-  const state = (await remote.run(host, { name: { command }, variables: {} })).trim()
-  if (state === 'active') return 'ready'
-  return ['activating', 'reloading', 'deactivating'].includes(state) ? 'running' : 'stopped'
-}
-
-/** The last lines of the node's log. */
-export function logTailOf(remote: Remote, host: Host, node: Node): Promise<string> {
-  const command = `journalctl --unit ringkv@${node.port} --lines ${LOG_TAIL_LINES} --no-pager --output cat`
-  return remote.run(host, { name: { command }, variables: {} })
 }

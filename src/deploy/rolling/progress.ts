@@ -13,6 +13,12 @@ import {
 } from 'node:fs'
 import { z } from 'zod'
 
+const begunNodeSchema = z.object({
+  node: z.string(),
+  /** The shards that it led, whose leadership is transferred back afterwards. */
+  led: z.array(z.number()),
+})
+
 const progressSchema = z.object({
   /** `rolling-restart` or `upgrade VERSION`, for messages. */
   command: z.string(),
@@ -26,28 +32,25 @@ const progressSchema = z.object({
   settings: z.boolean().optional(),
   /** ISO 8601. */
   since: z.string(),
-  /** Addresses of the nodes still to restart, including the one in progress. */
+  /** Addresses of the nodes still to restart, including those in progress. */
   left: z.array(z.string()),
-  /** The node in progress. */
-  begun: z
-    .object({
-      node: z.string(),
-      /** The shards that it led, whose leadership is transferred back afterwards. */
-      led: z.array(z.number()),
-      isRestarted: z.boolean(),
-    })
-    .optional(),
+  /** The nodes in progress, which are on one host. */
+  step: z.object({ nodes: z.array(begunNodeSchema), isRestarted: z.boolean() }).optional(),
+})
+
+/** Up to release 0.4.0, a step had a single node and was stored as `begun`. */
+const storedSchema = progressSchema.extend({
+  begun: begunNodeSchema.extend({ isRestarted: z.boolean() }).optional(),
 })
 
 export type Progress = z.output<typeof progressSchema>
 
 /**
- * Starts a new run that supersedes an interrupted one. The node that was in progress comes first.
+ * Starts a new run that supersedes an interrupted one. The nodes that were in progress come first.
  */
 export function supersede(next: Progress, interrupted: Progress | undefined): Progress {
-  const begun = interrupted?.begun
-  if (begun === undefined || !next.left.includes(begun.node)) return next
-  return { ...next, begun: { ...begun, isRestarted: false } }
+  const nodes = (interrupted?.step?.nodes ?? []).filter(({ node }) => next.left.includes(node))
+  return nodes.length === 0 ? next : { ...next, step: { nodes, isRestarted: false } }
 }
 
 export class ProgressFile {
@@ -70,7 +73,10 @@ export class ProgressFile {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
       throw error
     }
-    return progressSchema.parse(JSON.parse(text))
+    const { begun, ...progress } = storedSchema.parse(JSON.parse(text))
+    if (begun === undefined) return progress
+    const { isRestarted, ...node } = begun
+    return { ...progress, step: { nodes: [node], isRestarted } }
   }
 
   /** Replaces the file atomically. */
