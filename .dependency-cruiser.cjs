@@ -84,6 +84,7 @@ const LAYERS = {
     certificates: ['topology'],
     check: ['topology', 'remote'],
     plan: ['topology', 'remote', 'certificates', 'check'],
+    layout: ['topology', 'remote', 'plan'],
     cluster: ['topology'],
     rolling: ['topology', 'remote', 'plan'],
   },

@@ -107,7 +107,8 @@ function topologyRows(page: PageBuilder, schema: z.ZodObject, prefix: string): s
     const inner = isWrapped ? field.unwrap() : field
     if (inner instanceof z.ZodObject) return topologyRows(page, inner, `${path}.`)
     const description = page.required(`topology key ${path}`, field.description)
-    const item: unknown = inner instanceof z.ZodArray ? inner.element : undefined
+    const list: unknown = inner instanceof z.ZodUnion ? inner.options[0] : inner
+    const item: unknown = list instanceof z.ZodArray ? list.element : undefined
     const itemRows = item instanceof z.ZodObject ? topologyRows(page, item, `${path}[].`) : []
     return [[code(path), defaultOf(field), description], ...itemRows]
   })

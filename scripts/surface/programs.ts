@@ -66,7 +66,12 @@ export function configuration(): string[] {
 }
 
 function pathsOf(schema: unknown): string[] {
-  const { properties = {}, items } = schema as { properties?: object; items?: unknown }
+  const {
+    properties = {},
+    items,
+    anyOf,
+  } = schema as { properties?: object; items?: unknown; anyOf?: unknown[] }
+  if (anyOf !== undefined) return anyOf.flatMap(pathsOf)
   if (items !== undefined) return pathsOf(items)
   return Object.entries(properties).flatMap(([key, inner]) => {
     return [key, ...pathsOf(inner).map((path) => `${key}.${path}`)]

@@ -49,7 +49,10 @@ describe('changes to a deployed cluster', () => {
       })
     hosts.failing.add('d service')
     await assert.rejects(hosts.carryOut(plan()))
-    assert.deepEqual(titles(plan()), [['d: start d:7400']])
+    assert.deepEqual(titles(plan()), [
+      ['d: configure d:7400 to join the cluster'],
+      ['d: start d:7400'],
+    ])
     await hosts.carryOut(plan())
     assert.deepEqual(hosts.config('d')['join'], ['a:7400', 'b:7400', 'c:7400'])
     assert.equal(hosts.config('d')['members'], undefined)

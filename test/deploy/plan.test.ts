@@ -54,6 +54,16 @@ describe('the plan of a deployment', () => {
     assert.deepEqual(hosts.config('b')['join'], ['a:7400', 'c:7400'])
   })
 
+  it('creates the data directory again after a disk was wiped', async () => {
+    const hosts = await deployed()
+    hosts.of('b').delete('identity 7400')
+    hosts.of('b').set('state 7400', 'failed')
+    assert.deepEqual(titles(hosts.planDeploy(TOPOLOGY)), [
+      ['b: configure b:7400 to join the cluster'],
+      ['b: start b:7400'],
+    ])
+  })
+
   it('makes a host with a new machine join', async () => {
     const hosts = await deployed()
     hosts.files.delete('b')

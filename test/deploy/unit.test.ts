@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
-import { unitOf } from '../../src/deploy/plan/node-files.ts'
+import { configOf, unitOf } from '../../src/deploy/plan/node-files.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
 
 const UNIT = readFileSync(new URL('../../deploy/host/ringkv@.service', import.meta.url), 'utf8')
@@ -19,6 +19,13 @@ hosts: [{address: a, nodes: [{data: /data, cores: 0-3}]}]
 /** On a scale up to 10, which means no protection. */
 const EXPOSURE_MOST = 2
 
+function filesOf(node: string): { readonly unit: string; readonly config: string } {
+  const text = `cluster: {name: test, version: 1.0.0, replicas: 1}\nhosts: [{address: a, nodes: [${node}]}]`
+  const topology = readTopology(text, 'cluster.yaml')
+  const only = topology.hosts[0]!.nodes[0]!
+  return { unit: unitOf(topology, only), config: configOf(topology, only, { how: 'join' }) }
+}
+
 describe('the systemd unit', () => {
   it('does not restart after failures that a restart cannot fix', () => {
     const codes = /^RestartPreventExitStatus=(.*)$/m.exec(UNIT)![1]!.split(' ').map(Number)
@@ -31,10 +38,30 @@ describe('the systemd unit', () => {
     )
   })
 
-  it('has the cores, the memory and the audit file of the topology', () => {
+  it('has the cores and the audit directory of the topology', () => {
     const own = unitOf(TOPOLOGY, TOPOLOGY.hosts[0]!.nodes[0]!)
-    assert.match(own, /^ReadWritePaths=-\/var\/log\/ringkv$/m)
-    assert.match(own, /^CPUAffinity=0-3\nMemoryHigh=6442450944\nMemoryMax=8589934592$/m)
+    assert.match(own, /^ReadWritePaths=\/data -\/var\/log\/ringkv$/m)
+    assert.match(own, /^CPUAffinity=0-3$/m)
+  })
+
+  it('has no memory limit, which would also limit the page cache', () => {
+    assert.doesNotMatch(UNIT + unitOf(TOPOLOGY, TOPOLOGY.hosts[0]!.nodes[0]!), /^Memory/m)
+  })
+
+  it('exposes a data or audit directory that its sandbox would hide, and nothing else', () => {
+    const home = filesOf('{data: /home/kv/data, settings: {auditFile: /var/tmp/kv/audit}}').unit
+    assert.match(home, /^ProtectHome=tmpfs\nBindPaths=\/home\/kv\/data -\/var\/tmp\/kv$/m)
+    assert.match(filesOf('{data: /root/data}').unit, /^BindPaths=\/root\/data$/m)
+    assert.doesNotMatch(filesOf('{data: /homes/data}').unit, /ProtectHome|BindPaths/)
+  })
+
+  it('gives each secure node an audit log in a directory that systemd makes writable', () => {
+    const { unit, config } = filesOf('{data: /data, port: 7411}')
+    assert.match(config, /^auditFile: \/var\/log\/ringkv\/7411\/audit.log$/m)
+    assert.match(unit, /^LogsDirectory=ringkv\/7411$/m)
+    const disabled = filesOf('{data: /data, settings: {auditFile: ""}}')
+    assert.match(disabled.config, /^auditFile: ""$/m)
+    assert.doesNotMatch(disabled.unit, /LogsDirectory/)
   })
 
   it('is valid for systemd, and confines the node', function () {

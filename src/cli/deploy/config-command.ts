@@ -1,12 +1,13 @@
 /** `ringkv-deploy config`: applies the topology's node settings with a rolling restart. */
 import type { Command } from 'commander'
-import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
+import { configureStep, PlanError, startModeOf } from '../../deploy/plan/deploy-plan.ts'
 import { differences } from '../../deploy/plan/differences.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import { isRunning } from '../../deploy/plan/host-state.ts'
+import { isRunning, type States } from '../../deploy/plan/host-state.ts'
 import type { Step } from '../../deploy/plan/step.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
 import { CHANGED_SETTINGS, type ChangedSetting } from './layouts.ts'
+import { replicasMismatch } from './replication-factor.ts'
 import { runRollingRestart } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
@@ -14,15 +15,17 @@ import { withChanges, withSession, type DeploySession, type Environment } from '
 export function addConfigCommand(program: Command, environment: Environment): void {
   const config = withChanges(program.command('config'))
     .description(
-      'show node settings that differ from the topology and apply them one node at a time',
+      'show node settings that differ from the topology and apply them one host at a time',
     )
     .option(...RESTART_WAIT_OPTION)
+    .option('--refresh-facts', "divide the hosts' current CPUs and memory among derived nodes")
     .addHelpText(
       'after',
       `
 Nodes read their settings at startup, so this command restarts them like "rolling-restart" and
-writes each node's settings just before its restart. With --dry-run it only shows the
-differences. To change cluster-wide settings, use "kvctl config set".`,
+writes the settings of a host's nodes just before their restart. With --dry-run it only shows the
+differences. To change cluster-wide settings, use "kvctl config set", and to change the
+replication factor, "kvctl cluster replicas".`,
     )
   config.action(() =>
     withSession(config, environment, (session) =>
@@ -32,8 +35,34 @@ differences. To change cluster-wide settings, use "kvctl config set".`,
 }
 
 async function run(session: DeploySession, backWithinMs: number): Promise<void> {
-  const { topology, hosts, remote, parallel, output } = session
+  const { hosts, remote, parallel, output } = session
+  const recording = session.layout.planRecording(hosts)
   const states = await inspectHosts(remote, hosts, parallel)
+  const mismatch = await replicasMismatch(session)
+  if (mismatch !== undefined) throw new PlanError(mismatch)
+  session.showLayout()
+  const { changed, idle, running } = changesOf(session, states)
+  output.list({ ...CHANGED_SETTINGS, rows: changed })
+  if (session.isDryRun) return
+  if (changed.length === 0) {
+    if (recording.length > 0) await session.audited('config', () => session.execute(recording))
+    return
+  }
+  const since = new Date().toISOString()
+  const progress = { command: 'config', settings: true, since, left: [...running] }
+  const preparation = [...recording, idle].filter((stage) => stage.length > 0)
+  await runRollingRestart(session, progress, backWithinMs, preparation)
+}
+
+interface Changes {
+  readonly changed: readonly ChangedSetting[]
+  /** The steps that configure the changed nodes that are not running. */
+  readonly idle: readonly Step[]
+  /** The addresses of the changed nodes that need a restart. */
+  readonly running: readonly string[]
+}
+
+function changesOf({ topology, hosts }: DeploySession, states: States): Changes {
   const changed: ChangedSetting[] = []
   const idle: Step[] = []
   const running: string[] = []
@@ -63,9 +92,5 @@ async function run(session: DeploySession, backWithinMs: number): Promise<void> 
         )
     }
   }
-  output.list({ ...CHANGED_SETTINGS, rows: changed })
-  if (session.isDryRun || changed.length === 0) return
-  const since = new Date().toISOString()
-  const progress = { command: 'config', settings: true, since, left: running }
-  await runRollingRestart(session, progress, backWithinMs, idle.length === 0 ? [] : [idle])
+  return { changed, idle, running }
 }

@@ -1,5 +1,6 @@
 /** `ringkv-deploy deploy`: installs and bootstraps a cluster. The command is idempotent. */
 import type { Command } from 'commander'
+import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import {
   isBootstrapped,
   planDeploy,
@@ -11,7 +12,9 @@ import { awaitServing } from '../../deploy/plan/serving.ts'
 import { usageError } from '../kvctl/common/exit.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
 import { printEnvironment } from './environment.ts'
+import { reportOutdated } from './joining.ts'
 import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
+import { replicasMismatch } from './replication-factor.ts'
 import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
@@ -30,7 +33,7 @@ The cluster uses mTLS unless the topology disables it. The CA, the host certific
 certificate of the user "admin" are created in the directory NAME-tls next to the topology file.
 Completed steps are skipped, so the command can be run again after an interruption. Changed
 settings of a running node take effect at its next start; "ringkv-deploy config" restarts such
-nodes one at a time.`,
+nodes one host at a time.`,
     )
   deploy.action(() =>
     withSession(deploy, environment, async (session) => {
@@ -49,6 +52,7 @@ async function run(
 ): Promise<void> {
   const { topology, hosts, remote, parallel, certificates, endpoints } = session
   const inspect = () => inspectHosts(remote, topology.hosts, parallel)
+  const recording = session.layout.planRecording(hosts)
   const states = await inspect()
   if (session.isLimited && !isBootstrapped(states)) {
     throw usageError('--limit cannot be used: the first deployment needs all hosts of the topology')
@@ -58,27 +62,22 @@ async function run(
   const plan = () => planDeploy({ ...deployment, isBootstrapped: isBootstrapped(states) })
   // Plan first: planning rejects unsafe deployments before anything is changed.
   const first = plan()
+  session.showLayout()
   if (session.isDryRun) {
-    session.showPlan(first)
+    session.showPlan([...recording, ...first])
     return
   }
   await runPreflight(session, hosts, flags)
   await session.audited('deploy', async () => {
     if (session.isSecure) await certificates.createMissing(topology)
-    await session.execute(plan())
+    await session.execute([...recording, ...plan()])
     session.notify('waiting for the cluster to become available')
     const wanted = session.isLimited ? 0 : endpoints.length
-    await awaitServing(endpoints, wanted, waitMs, session.tls)
+    await awaitServing(endpoints, wanted, waitMs, session.tls, watchingCrashes(session, hosts))
     await session.execute(planJoinConfiguration(topology, hosts, await inspect()))
   })
-  const waiting = [...(await inspect()).values()].flatMap(({ nodes }) => {
-    return [...nodes.values()].filter(({ needsRestart }) => needsRestart)
-  })
-  if (waiting.length > 0) {
-    session.notify(
-      `${waiting.length} nodes are running with outdated settings; ` +
-        'run "ringkv-deploy config" to restart them one at a time',
-    )
-  }
+  reportOutdated(session, await inspect())
+  const mismatch = await replicasMismatch(session)
+  if (mismatch !== undefined) session.notify(mismatch)
   printEnvironment(session)
 }

@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
+import { nodesOf } from '../../deploy/topology/topology.ts'
 import { prompt } from '../kvctl/common/prompt.ts'
 import { CliError, EXIT_CONFLICT } from '../kvctl/common/exit.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
@@ -23,7 +24,8 @@ async function run(session: DeploySession, yes: string | undefined): Promise<voi
   const { topology, hosts, remote, parallel, certificates, output } = session
   const { name } = topology.cluster
   const states = await inspectHosts(remote, hosts, parallel)
-  const plan = planErasure(topology, hosts, states)
+  const forgetting = session.layout.planForgetting(nodesOf(session))
+  const plan = [...planErasure(topology, hosts, states), ...forgetting]
   if (session.isDryRun) {
     session.showPlan(plan)
     return

@@ -1,5 +1,6 @@
 /** Adds nodes to a running cluster. Shared by `scale-out` and `replace`. */
 import type { ClusterAdmin } from '../../deploy/cluster/admin.ts'
+import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { awaitUp } from '../../deploy/cluster/waiting.ts'
 import { membersOf, type Member } from '../../deploy/cluster/members.ts'
 import {
@@ -10,7 +11,12 @@ import {
   type Package,
 } from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import { inspectScript, readHostState, type HostState } from '../../deploy/plan/host-state.ts'
+import {
+  inspectScript,
+  readHostState,
+  type HostState,
+  type States,
+} from '../../deploy/plan/host-state.ts'
 import type { Plan } from '../../deploy/plan/step.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
@@ -47,7 +53,7 @@ export async function planJoining(
     states: await inspectHosts(remote, whole, parallel),
     certificateOf: certificates.of.bind(certificates),
   }
-  return planDeploy(deployment)
+  return [...session.layout.planRecording(hosts), ...planDeploy(deployment)]
 }
 
 /**
@@ -69,7 +75,7 @@ export async function join(
   await session.execute(await planJoining(session, hosts, program))
   const addresses = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
   session.notify(`waiting for nodes to join: ${addresses.join(', ')}`)
-  await awaitUp(admin, addresses, gone, session, waitMs)
+  await awaitUp(admin, addresses, gone, watchingCrashes(session, hosts), waitMs)
 }
 
 /**
@@ -85,6 +91,25 @@ export async function updateJoinAddresses(session: DeploySession): Promise<void>
   for (const [index, result] of results.entries()) {
     if (result.status === 'fulfilled') states.set(topology.hosts[index]!.address, result.value)
   }
-  const hosts = topology.hosts.filter(({ address }) => states.has(address))
-  await session.execute(planJoinConfiguration(topology, hosts, states))
+  const hosts = topology.hosts.filter(
+    (host) => states.has(host.address) && session.layout.obstaclesTo(host).length === 0,
+  )
+  const plan = planJoinConfiguration(topology, hosts, states)
+  await session.execute(plan)
+  const changed = plan.flat().filter(({ script }) => script.variables['CHANGED'] !== '')
+  adviseRestart(session, changed.length)
+}
+
+/** Reports the running nodes that have not yet read their changed settings. */
+export function reportOutdated(session: DeploySession, states: States): void {
+  const nodes = [...states.values()].flatMap((state) => [...state.nodes.values()])
+  adviseRestart(session, nodes.filter(({ needsRestart }) => needsRestart).length)
+}
+
+function adviseRestart({ notify }: DeploySession, count: number): void {
+  if (count === 0) return
+  notify(
+    `${count} nodes are running with outdated settings; ` +
+      'run "ringkv-deploy config" to restart them one host at a time',
+  )
 }

@@ -5,6 +5,7 @@ import { PlanError } from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
+import { addressOf } from '../../deploy/topology/address.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import type { DeploySession } from './session.ts'
 
@@ -34,7 +35,7 @@ export async function runPreflight(
 ): Promise<void> {
   if (!flags.check || hosts.length === 0) return
   const states = [...(await inspectHosts(remote, hosts, parallel))].flatMap(([host, { nodes }]) =>
-    [...nodes].map(([port, state]) => [`${host}:${port}`, state] as const),
+    [...nodes].map(([port, state]) => [addressOf(host, port), state] as const),
   )
   const running = new Set<string>(states.flatMap(([node, state]) => (isRunning(state) ? node : [])))
   const fresh = hostsWith(hosts, (address) => !running.has(address))

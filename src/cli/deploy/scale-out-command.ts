@@ -1,5 +1,6 @@
 /** `ringkv-deploy scale-out`: joins the nodes that were added to the topology file. */
 import type { Command } from 'commander'
+import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { awaitBalance } from '../../deploy/cluster/waiting.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
@@ -19,7 +20,8 @@ export function addScaleOutCommand(program: Command, environment: Environment): 
     .addHelpText(
       'after',
       `
-Add the new hosts to the topology file first. The cluster stays available. Examples:
+First add hosts or nodes to the topology file, or raise a host's number of "nodes". The cluster
+stays available. Examples:
   ringkv-deploy scale-out
   ringkv-deploy scale-out cluster.yaml --dry-run`,
     )
@@ -31,6 +33,8 @@ Add the new hosts to the topology file first. The cluster stays available. Examp
 
 async function run(session: DeploySession, flags: Flags): Promise<void> {
   const waitMs = parseDuration(flags.wait)
+  const recording = session.layout.planRecording(session.hosts)
+  session.showLayout()
   const admin = session.admin()
   try {
     const members = new Set((await servingMembers(session, admin)).map(({ address }) => address))
@@ -38,14 +42,17 @@ async function run(session: DeploySession, flags: Flags): Promise<void> {
     const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
     const program = added.length === 0 ? undefined : await packageOf(session, flags)
     if (session.isDryRun) {
-      session.showPlan(program === undefined ? [] : await planJoining(session, hosts, program))
+      session.showPlan(
+        program === undefined ? recording : await planJoining(session, hosts, program),
+      )
       return
     }
     await runPreflight(session, hosts, flags)
     await session.audited('scale-out', async () => {
+      await session.execute(recording)
       if (program !== undefined) await join(session, admin, hosts, program, [], waitMs)
       session.notify('waiting for replicas to be balanced')
-      await awaitBalance(admin, session.user, session)
+      await awaitBalance(admin, session.user, watchingCrashes(session, hosts))
       await updateJoinAddresses(session)
     })
     const { output, endpoints } = session

@@ -11,9 +11,10 @@ import { quoted } from '../../base/printable.ts'
 import { decodeText } from '../../base/text-encoding.ts'
 import { AdminClient } from '../../client/api/admin-client.ts'
 import { CertificateFolder } from '../../deploy/certificates/folder.ts'
+import { ClusterLayout, surveyHosts } from '../../deploy/layout/cluster-layout.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
 import { ExecutionError, execute } from '../../deploy/plan/execute.ts'
-import type { Plan } from '../../deploy/plan/step.ts'
+import type { Plan, Step } from '../../deploy/plan/step.ts'
 import { LockError, HostLock } from '../../deploy/remote/lock.ts'
 import { Ssh, type Remote } from '../../deploy/remote/ssh.ts'
 import { readTopology, TopologyError } from '../../deploy/topology/read.ts'
@@ -31,6 +32,7 @@ import { FORMATS, Output, parseFormat, type Write } from '../kvctl/output/output
 import { parseCount } from '../kvctl/syntax/units.ts'
 import { Audit } from './audit.ts'
 import { STEPS, type ShownStep } from './layouts.ts'
+import { NODE_LAYOUT } from './node-layout.ts'
 import { SavedLockToken } from './saved-lock-token.ts'
 
 /** Every step is idempotent, and therefore every command. */
@@ -61,6 +63,7 @@ interface Options {
   readonly sshConfig?: string
   readonly dryRun?: boolean
   readonly takeOver?: boolean
+  readonly refreshFacts?: boolean
 }
 
 /** Adds the options common to all commands that connect to hosts. */
@@ -92,9 +95,10 @@ export function deployHints({ file, sshConfig }: Partial<Options>): Hints {
 export class DeploySession {
   /** The topology file. */
   readonly file: string
-  readonly topology: Topology
+  /** Complete once `survey` has resolved, as are `topology` and `hosts`. */
+  layout: ClusterLayout
   /** The hosts selected by `--limit`; all hosts by default. */
-  readonly hosts: readonly Host[]
+  hosts: readonly Host[]
   readonly isLimited: boolean
   readonly isDryRun: boolean
   readonly parallel: number
@@ -117,7 +121,7 @@ export class DeploySession {
     const hints = deployHints(options)
     this.output = new Output(parseFormat(options.output), isTerminal, write, isColored, hints)
     this.file = options.file
-    this.topology = topologyIn(options.file)
+    this.layout = new ClusterLayout(topologyIn(options.file))
     this.hosts = limited(this.topology, options.limit)
     this.isLimited = options.limit !== undefined
     this.isDryRun = options.dryRun === true
@@ -140,6 +144,17 @@ export class DeploySession {
         return await ssh.send(host, file)
       },
     }
+  }
+
+  get topology(): Topology {
+    return this.layout.topology
+  }
+
+  /** Completes the topology with the facts of its hosts, if it depends on any. */
+  async survey({ limit, refreshFacts }: Options): Promise<void> {
+    const facts = await surveyHosts(this.remote, this.topology, this.parallel)
+    this.layout = new ClusterLayout(this.topology, facts, refreshFacts)
+    this.hosts = limited(this.topology, limit)
   }
 
   get isSecure(): boolean {
@@ -183,17 +198,42 @@ export class DeploySession {
     return all.filter(({ address, host }) => names.includes(address) || names.includes(host))
   }
 
-  showPlan(plan: readonly (readonly ShownStep[])[]): void {
+  /** Prints the notes on the derived nodes and, in a dry run, a table of those nodes. */
+  showLayout(): void {
+    const { hosts, output } = this
+    for (const note of this.layout.notesOn(hosts)) this.notify(note)
+    const rows = nodesOf({ hosts: hosts.filter(({ automatic }) => automatic !== undefined) })
+    if (!this.isDryRun || rows.length === 0 || output.structured || output.format === 'name') return
+    output.list({ ...NODE_LAYOUT, rows })
+    output.line('')
+  }
+
+  showPlan(plan: readonly (readonly (ShownStep & Pick<Step, 'node'>)[])[]): void {
     const rows = plan.flatMap((stage, index) => stage.map((step) => ({ stage: index + 1, step })))
-    this.output.list({ ...STEPS, rows })
+    const data = (row: (typeof rows)[number]): object => {
+      const { node } = row.step
+      return { ...(STEPS.data(row) as object), ...(node && { node: NODE_LAYOUT.data(node) }) }
+    }
+    this.output.list({ ...STEPS, data, rows })
   }
 
   /** Executes the plan and reports each completed step. */
-  execute(plan: Plan): Promise<void> {
-    return execute(this.remote, plan, this.parallel, ({ host, title }) => {
+  async execute(plan: Plan): Promise<void> {
+    const configured = plan.flat().filter(({ node }) => node !== undefined)
+    const obstacles = new Set(configured.flatMap(({ host }) => this.layout.obstaclesTo(host)))
+    if (obstacles.size > 0) throw new PlanError([...obstacles].join('\n'))
+    await execute(this.remote, plan, this.parallel, (step) => {
+      const { host, title } = step
+      this.layout.stepDone(step)
       this.audit.record({ host: host.address, done: title })
       this.notify(`${host.address}: ${title}`)
     })
+  }
+
+  /** Removes nodes that have left the cluster from the layout record. Call it under the lock. */
+  forgetNodes(addresses: readonly string[]): Promise<void> {
+    const nodes = nodesOf(this.topology).filter(({ address }) => addresses.includes(address))
+    return this.execute(this.layout.planForgetting(nodes))
   }
 
   /**
@@ -268,6 +308,7 @@ export async function withSession(
 ): Promise<void> {
   const session = new DeploySession(command, environment)
   try {
+    await session.survey(command.opts<Options>())
     await work(session)
   } catch (error) {
     if (error instanceof Error) {

@@ -11,7 +11,7 @@ import type { Host, Node, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
 import { differences } from './differences.ts'
 import { initialMembersIn, isRunning, type NodeState, type States } from './host-state.ts'
-import { configOf, initialMembers, unitOf, type StartMode } from './node-files.ts'
+import { auditDirectoryOf, configOf, initialMembers, unitOf, type StartMode } from './node-files.ts'
 import type { Plan, Step } from './step.ts'
 
 /** The state of the hosts conflicts with the topology. The message gives the remedy. */
@@ -113,7 +113,10 @@ function planConfiguration(deployment: Deployment): readonly Step[] {
       const isSame =
         state.config === configOf(topology, node, startMode) &&
         state.unit === unitOf(topology, node)
-      if (isSame) return []
+      // A wiped disk has lost the data directory, which this step creates.
+      const isWiped =
+        deployment.isBootstrapped && state.clusterId === undefined && !isRunning(state)
+      if (isSame && !isWiped) return []
       const needsRestart = isRunning(state) && differences(topology, node, state).length > 0
       return [configureStep(topology, host, node, startMode, needsRestart)]
     }),
@@ -148,13 +151,14 @@ export function configureStep(
   const variables = {
     PORT: `${node.port}`,
     DATA: node.data,
+    AUDIT: auditDirectoryOf(node) ?? '',
     USER_NAME: topology.cluster.user,
     CONFIG: configOf(topology, node, startMode),
     UNIT: unitOf(topology, node),
     CHANGED: needsRestart ? 'yes' : '',
   }
   const title = `configure ${node.address} to ${startMode.how} the cluster`
-  return { host, title, script: { name: 'configure', variables } }
+  return { host, node, title, script: { name: 'configure', variables } }
 }
 
 function checkStates({ topology, hosts, states, certificateOf }: Deployment): void {

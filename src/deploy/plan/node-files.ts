@@ -1,7 +1,7 @@
 /** Generates a node's configuration file and systemd drop-in from the topology. */
-import { dirname } from 'node:path'
+import { posix } from 'node:path'
 import { stringify } from 'yaml'
-import { bytes } from '../../config/units.ts'
+import { addressOf } from '../topology/address.ts'
 import { nodesOf, type Node, type Topology } from '../topology/topology.ts'
 
 /** Whether a node bootstraps the cluster or joins it. */
@@ -12,15 +12,22 @@ export type StartMode =
    */
   | { readonly how: 'join' }
 
-/** All nodes of the topology as initial members, such as `1=10.0.0.1:7400`. */
-export function initialMembers(topology: Topology): readonly string[] {
-  return nodesOf(topology).map(({ address }, index) => `${index + 1}=${address}`)
+/**
+ * All nodes of the topology as initial members, such as `1=10.0.0.1:7400`. The hosts take turns,
+ * because the first members form the placement group, which must survive the loss of a host.
+ */
+export function initialMembers({ hosts }: Topology): readonly string[] {
+  return hosts
+    .flatMap(({ nodes }) => nodes.map(({ address }, turn) => ({ address, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ address }, index) => `${index + 1}=${address}`)
 }
 
 /** The configuration of `kvd`, as YAML. */
 export function configOf(topology: Topology, node: Node, startMode: StartMode): string {
   const { cluster } = topology
   const others = nodesOf(topology).filter(({ address }) => address !== node.address)
+  const { listen = node.host } = topology.hosts.find(({ address }) => address === node.host)!
   const settings = {
     clusterId: cluster.name,
     ...(startMode.how === 'bootstrap'
@@ -33,12 +40,14 @@ export function configOf(topology: Topology, node: Node, startMode: StartMode): 
           initialShards: cluster.shards,
         }
       : { join: others.map(({ address }) => address) }),
-    listen: node.address,
-    http: `${cluster.httpOn === 'address' ? node.host : '127.0.0.1'}:${node.http}`,
+    listen: addressOf(listen, node.port),
+    ...(listen === node.host ? {} : { advertise: node.address }),
+    http: addressOf(cluster.httpOn === 'address' ? listen : '127.0.0.1', node.http),
     data: node.data,
     labels: node.labels,
     capacity: node.capacity,
     ...securityOf(topology, node),
+    ...(hasDefaultAudit(topology, node) ? { auditFile: `/var/log/${logsOf(node)}/audit.log` } : {}),
     ...node.settings,
   }
   return `# Written by ringkv-deploy from the topology file. Change that, not this.\n${stringify(settings)}`
@@ -52,30 +61,51 @@ function securityOf({ cluster }: Topology, { port }: Node): object {
   return Object.fromEntries(Object.entries(files).map(([key, file]) => [key, `${place}/${file}`]))
 }
 
-/**
- * Multiples of the `memory` setting at which systemd throttles and kills the node, to protect other
- * programs on the host. A node normally stays near its budget by itself.
- */
-const MEMORY_HIGH = 1.5
-const MEMORY_MAX = 2
+function hasDefaultAudit({ cluster }: Topology, { settings }: Node): boolean {
+  return cluster.security === 'secure' && settings['auditFile'] === undefined
+}
+
+/** The node's directory below /var/log, which systemd creates and makes writable. */
+function logsOf({ port }: Node): string {
+  return `ringkv/${port}`
+}
+
 /** An absolute path that needs no escaping in a unit file. */
 const ABSOLUTE = /^(\/[\w.-]+)+$/
+/** The directories that `ProtectHome` hides. */
+const HOME = /^\/(home|root)(\/|$)/
+/** The directories that `PrivateTmp` replaces. */
+const TEMPORARY = /^(\/var)?\/tmp(\/|$)/
 
-/** The node's drop-in for the shared systemd unit. */
-export function unitOf({ cluster }: Topology, { data, cores, settings }: Node): string {
-  const memory = bytes.safeParse(settings['memory']).data
-  const { auditFile } = settings
-  const lines = [
-    '[Service]',
-    `User=${cluster.user}`,
-    `ReadWritePaths=${data}`,
-    ...(typeof auditFile === 'string' && ABSOLUTE.test(auditFile)
-      ? [`ReadWritePaths=-${dirname(auditFile)}`]
-      : []),
-    ...(cores === undefined ? [] : [`CPUAffinity=${cores}`]),
-    ...(memory === undefined
-      ? []
-      : [`MemoryHigh=${memory * MEMORY_HIGH}`, `MemoryMax=${memory * MEMORY_MAX}`]),
-  ]
-  return `${lines.join('\n')}\n`
+/** The directory of an audit log that the topology names. */
+export function auditDirectoryOf({ settings: { auditFile } }: Node): string | undefined {
+  const isPath = typeof auditFile === 'string' && ABSOLUTE.test(auditFile)
+  return isPath ? posix.dirname(auditFile) : undefined
+}
+
+/**
+ * The node's drop-in for the shared systemd unit. It sets no memory limit, which would also limit
+ * the page cache; configure.sh sets one for all nodes of the host together.
+ */
+export function unitOf(topology: Topology, node: Node): string {
+  const { data, cores } = node
+  const audit = auditDirectoryOf(node)
+  const writable = [data, ...(audit === undefined ? [] : [audit])]
+  // A missing audit directory raises an alarm, but must not keep the node from starting.
+  const listed = (paths: readonly string[]): string =>
+    paths.map((path) => (path === data ? path : `-${path}`)).join(' ')
+  const isHidden = (path: string): boolean => HOME.test(path) || TEMPORARY.test(path)
+  const service = {
+    User: topology.cluster.user,
+    ReadWritePaths: listed(writable.filter((path) => !isHidden(path))),
+    // Unlike "yes", "tmpfs" allows bind mounts below the home directories.
+    ProtectHome: writable.some((path) => HOME.test(path)) ? 'tmpfs' : '',
+    BindPaths: listed(writable.filter(isHidden)),
+    LogsDirectory: hasDefaultAudit(topology, node) ? logsOf(node) : '',
+    CPUAffinity: cores ?? '',
+  }
+  const lines = Object.entries(service)
+    .filter(([, value]) => value !== '')
+    .map(([key, value]) => `${key}=${value}`)
+  return ['[Unit]', `RequiresMountsFor=${data}`, '[Service]', ...lines, ''].join('\n')
 }

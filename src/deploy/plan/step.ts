@@ -1,9 +1,11 @@
 /** Plans are plain data, so that they can be shown before they are executed. */
 import type { Script } from '../remote/script.ts'
-import type { Host } from '../topology/topology.ts'
+import type { Host, Node } from '../topology/topology.ts'
 
 export interface Step {
   readonly host: Host
+  /** The node that the step configures. */
+  readonly node?: Node
   /** A description for the user, such as `install 0.2.0`. */
   readonly title: string
   readonly script: Script

@@ -35,7 +35,7 @@ export function readTopology(text: string, file: string): Topology {
   if (!result.success) {
     // Report unknown keys first: they are often misspellings of keys reported as missing.
     const isUnknown = ({ code }: z.core.$ZodIssue) => code === 'unrecognized_keys'
-    const { issues } = result.error
+    const issues = result.error.issues.flatMap((issue) => withinList(issue, input))
     const sorted = [...issues.filter(isUnknown), ...issues.filter((issue) => !isUnknown(issue))]
     fail(sorted.flatMap((issue) => problemsOf(issue, input)).map(explained))
   }
@@ -47,6 +47,13 @@ export function readTopology(text: string, file: string): Topology {
 
 function fail(problems: readonly string[]): never {
   throw new TopologyError(problems.join('\n'))
+}
+
+/** Where a list is one of several forms and was given, the errors of its items are more precise. */
+function withinList(issue: z.core.$ZodIssue, input: unknown): readonly z.core.$ZodIssue[] {
+  if (issue.code !== 'invalid_union' || !Array.isArray(valueAt(input, issue.path))) return [issue]
+  const [ofList = []] = issue.errors
+  return ofList.map((inner) => ({ ...inner, path: [...issue.path, ...inner.path] }))
 }
 
 function problemsOf(issue: z.core.$ZodIssue, input: unknown): readonly Problem[] {
@@ -77,9 +84,12 @@ function knownKeys(path: readonly PropertyKey[]): readonly string[] {
   return Object.keys(def.shape ?? {})
 }
 
-/** A schema without its default. */
+/** A schema without its default. Of several forms, only the first has keys. */
 function bare(schema: z.core.$ZodType): z.core.$ZodType {
-  const { def } = schema._zod as { def: { type: string; innerType?: z.core.$ZodType } }
+  const { def } = schema._zod as {
+    def: { type: string; innerType?: z.core.$ZodType; options?: readonly z.core.$ZodType[] }
+  }
+  if (def.type === 'union') return def.options![0]!
   return def.type === 'default' ? bare(def.innerType!) : schema
 }
 

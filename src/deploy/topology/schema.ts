@@ -3,6 +3,7 @@
  * units and file names on the hosts, so only safe characters are accepted. Cross-field constraints
  * are checked in relations.ts. The descriptions appear in the configuration reference.
  */
+import { isIP, isIPv6 } from 'node:net'
 import { z } from 'zod'
 import { configSchema } from '../../config/config.ts'
 import { numeric, oneOf } from '../../config/value-schemas.ts'
@@ -12,6 +13,9 @@ const DERIVED: ReadonlySet<string> = new Set([
   ...['nodeId', 'clusterId', 'members', 'join', 'listen', 'advertise', 'http', 'data', 'labels'],
   ...['capacity', 'replicas', 'initialShards', 'logFile', 'insecure', 'tlsCa', 'tlsCert', 'tlsKey'],
 ])
+
+/** The most nodes that are derived for one host. */
+export const AUTOMATIC_NODES_MAX = 64
 
 const KVD_SETTINGS = configSchema.def.in.def.shape
 
@@ -28,7 +32,7 @@ const whole = (least: number, most: number) => {
 
 const port = whole(1, 65_535)
 
-const directory = text(
+export const directory = text(
   /^(\/[\w.-]+)+$/,
   'an absolute path of letters, digits, ".", "-" and "_", without a "/" at its end',
 ).refine((path) => !/\/\.\.?(\/|$)/.test(path), 'must not contain "." or ".." as a part')
@@ -85,39 +89,96 @@ const nodeSchema = z.strictObject(
       .describe(
         "The HTTP port. If not set, `cluster.ports.http` plus the node's index on its host.",
       ),
-    capacity: capacity.optional().describe('Overrides `defaults.capacity` for this node.'),
-    cores: cores.optional().describe('Overrides `defaults.cores` for this node.'),
+    capacity: capacity.optional().describe('Overrides the capacity of the host for this node.'),
+    cores: cores.optional().describe('Overrides the cores of the host for this node.'),
     settings: checkedSettings
       .default({})
-      .describe('Overrides individual `defaults.settings` for this node.'),
+      .describe('Overrides individual settings of the host for this node.'),
   },
   'expected a node, such as {data: /var/lib/ringkv/1}',
 )
 
-const hostName = text(/^[A-Za-z\d]([\w.-]*[A-Za-z\d])?$/, 'a host name or an IPv4 address')
+/** Without a zone, as in `fe80::1%eth0`, which has a meaning on one host only. */
+const isPlainIp = (input: string): boolean => isIP(input) !== 0 && !input.includes('%')
 
-const hostSchema = z.strictObject(
-  {
-    address: hostName.describe(
-      'The host name or IPv4 address at which clients and other nodes reach the host.',
-    ),
-    names: z
-      .array(hostName, 'expected a list of host names')
-      .default([])
-      .describe('Additional names by which clients reach the host, for its certificate.'),
-    ssh: text(/^[A-Za-z\d_][\w.@-]*$/, 'an SSH destination: NAME or USER@NAME')
-      .optional()
-      .describe('The SSH destination, `NAME` or `USER@NAME`. If not set, the address.'),
-    labels: labels
-      .default({})
-      .describe('Failure domains, such as `{ zone: a }`. The `host` label is set automatically.'),
-    nodes: z
-      .array(nodeSchema, 'expected a list of nodes')
-      .min(1, 'has no nodes; remove the host')
-      .describe('The nodes of the host, at least one. Each is a separate `kvd` process.'),
-  },
-  'expected a host with its address and nodes',
+const HOST_WANTED = 'expected a host name or an IP address, without brackets or a port'
+const hostName = z
+  .string(HOST_WANTED)
+  .refine(
+    (input) =>
+      /^[A-Za-z\d]([\w.-]*[A-Za-z\d])?$/.test(input) || (isPlainIp(input) && /[^0:]/.test(input)),
+    HOST_WANTED,
+  )
+
+const LISTEN_WANTED = 'expected an IP address without a port, such as 0.0.0.0 or "::"'
+const listen = z.string(LISTEN_WANTED).refine(isPlainIp, LISTEN_WANTED)
+
+const SSH_WANTED = 'expected an SSH destination: NAME or USER@NAME'
+const sshDestination = z.string(SSH_WANTED).refine((input) => {
+  const host = input.replace(/^\w[\w.@-]*@/, '')
+  return /^\w[\w.@-]*$/.test(input) || (isIPv6(host) && isPlainIp(host))
+}, SSH_WANTED)
+
+const nodes = z.union(
+  [
+    z.array(nodeSchema).min(1, 'has no nodes; remove the host'),
+    z.literal('auto'),
+    whole(1, AUTOMATIC_NODES_MAX),
+  ],
+  `expected auto, a number from 1 to ${AUTOMATIC_NODES_MAX}, or a list of nodes`,
 )
+
+const hostSchema = z
+  .strictObject(
+    {
+      address: hostName.describe(
+        'The host name, IPv4 or IPv6 address at which clients and other nodes reach the host. ' +
+          'Its nodes advertise it, and its certificate contains it.',
+      ),
+      listen: listen
+        .optional()
+        .describe(
+          'The IP address on which the nodes listen, such as `0.0.0.0` behind NAT. If not set, ' +
+            'the address, or all interfaces if the host resolves that name to loopback or not at all.',
+        ),
+      names: z
+        .array(hostName, 'expected a list of host names')
+        .default([])
+        .describe('Additional names by which clients reach the host, for its certificate.'),
+      ssh: sshDestination
+        .optional()
+        .describe('The SSH destination, `NAME` or `USER@NAME`. If not set, the address.'),
+      labels: labels
+        .default({})
+        .describe('Failure domains, such as `{ zone: a }`. The `host` label is set automatically.'),
+      capacity: capacity.optional().describe('Overrides `defaults.capacity` for its nodes.'),
+      cores: cores.optional().describe('Overrides `defaults.cores` for its nodes.'),
+      settings: checkedSettings
+        .default({})
+        .describe('Overrides individual `defaults.settings` for its nodes.'),
+      disks: z
+        .array(directory, 'expected a list of directories, such as [/mnt/disk1, /mnt/disk2]')
+        .min(1, 'expected at least one directory')
+        .optional()
+        .describe(
+          'An existing directory on each data disk, usually its mount point. Required if `nodes` ' +
+            'is `auto` or a number.',
+        ),
+      nodes: nodes.describe(
+        'The nodes of the host, each a separate `kvd` process: a list, or `auto` or a number up ' +
+          `to ${AUTOMATIC_NODES_MAX} to [derive them](../operations/sizing.md#nodes-per-host) from the hardware.`,
+      ),
+    },
+    'expected a host with its address and nodes',
+  )
+  .superRefine((host, context) => {
+    if (Array.isArray(host.nodes) === (host.disks === undefined)) return
+    const message =
+      host.disks === undefined
+        ? 'expected the directories of the data disks, such as [/mnt/disk1]'
+        : 'has no effect on a list of nodes; remove it, or set "nodes: auto"'
+    context.addIssue({ code: 'custom', path: ['disks'], message })
+  })
 
 const version = text(/^\d+\.\d+\.\d+(-[\w.]+)?$/, 'a version, such as 0.2.0')
 
@@ -134,7 +195,9 @@ const clusterSchema = z.strictObject(
     version: version.describe('The RingKV release to run. `ringkv-deploy upgrade` changes it.'),
     replicas: whole(1, 7)
       .default(3)
-      .describe('The replication factor, 1 to 7. It cannot be changed after the first deployment.'),
+      .describe(
+        'The replication factor, 1 to 7. On a running cluster, change it with `kvctl` and then here.',
+      ),
     shards: whole(1, 65_536)
       .optional()
       .describe('The initial number of shards, 1 to 65536. If not set, 4 per node.'),
@@ -151,7 +214,7 @@ const clusterSchema = z.strictObject(
       .default('loopback')
       .describe(
         'Where nodes serve metrics and health checks, in plaintext: on `loopback`, or on the ' +
-          "host's `address`.",
+          'same `address` as gRPC.',
       ),
     user: text(/^[a-z_][a-z\d_-]{0,30}$/, 'the name of a system user')
       .default('ringkv')
@@ -170,7 +233,9 @@ export const topologySchema = z.strictObject(
           .describe("A node's share of replicas relative to other nodes, 0.001 to 1000."),
         cores: cores
           .optional()
-          .describe('The CPUs that a node may use, such as `0-3` or `0,2`. If not set, all.'),
+          .describe(
+            'The CPUs that a node may use, such as `0-3` or `0,2`. If not set, all. Derived nodes divide them among themselves.',
+          ),
         settings: checkedSettings
           .default({})
           .describe(
