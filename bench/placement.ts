@@ -137,7 +137,7 @@ const rounds = Array.from({ length: RUNS }, (_, at) => at + 1).map((second) =>
   decide(deciding, second * 1e6),
 )
 
-const hosts = new ReplicaHosts(machine.view.nodes(), observations, REPLICAS)
+const hosts = new ReplicaHosts(machine.view.nodes(), observations, REPLICAS, undefined)
 const input = { shards, running: [], hosts, replicas: REPLICAS, observed: reports }
 // Repeats the slices and takes the minimum of each, to filter out noise from other processes.
 const plans = Array.from({ length: RUNS }, () => {

@@ -128,6 +128,9 @@ export namespace ringkv {
             /** StatusResponse problems. */
             problems: ringkv.v1.Problem.$Properties[];
 
+            /** StatusResponse domains. */
+            domains?: (ringkv.v1.DomainStatus.$Properties|null);
+
             /**
              * Encodes the specified StatusResponse message. Does not implicitly {@link ringkv.v1.StatusResponse.verify|verify} messages.
              * @param message StatusResponse message or plain object to encode
@@ -212,10 +215,141 @@ export namespace ringkv {
                 /** StatusResponse problems */
                 problems?: (ringkv.v1.Problem.$Properties[]|null);
 
+                /** StatusResponse domains */
+                domains?: (ringkv.v1.DomainStatus.$Properties|null);
+
             }
 
             /** Shape of a StatusResponse. */
             type $Shape = ringkv.v1.StatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DomainStatus.
+         * @deprecated Use ringkv.v1.DomainStatus.$Properties instead.
+         */
+        interface IDomainStatus extends ringkv.v1.DomainStatus.$Properties {
+        }
+
+        /** Represents a DomainStatus. */
+        class DomainStatus {
+
+            /**
+             * Constructs a new DomainStatus.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.DomainStatus.$Properties);
+
+            /** DomainStatus sharingAllowed. */
+            sharingAllowed: boolean;
+
+            /** DomainStatus shared. */
+            shared: ringkv.v1.DomainFinding.$Properties[];
+
+            /** DomainStatus blocked. */
+            blocked: ringkv.v1.DomainFinding.$Properties[];
+
+            /**
+             * Encodes the specified DomainStatus message. Does not implicitly {@link ringkv.v1.DomainStatus.verify|verify} messages.
+             * @param message DomainStatus message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.DomainStatus.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DomainStatus message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.DomainStatus & ringkv.v1.DomainStatus.$Shape} DomainStatus
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.DomainStatus & ringkv.v1.DomainStatus.$Shape;
+        }
+
+        namespace DomainStatus {
+
+            /** Properties of a DomainStatus. */
+            interface $Properties {
+
+                /** DomainStatus sharingAllowed */
+                sharingAllowed?: (boolean|null);
+
+                /** DomainStatus shared */
+                shared?: (ringkv.v1.DomainFinding.$Properties[]|null);
+
+                /** DomainStatus blocked */
+                blocked?: (ringkv.v1.DomainFinding.$Properties[]|null);
+
+            }
+
+            /** Shape of a DomainStatus. */
+            type $Shape = ringkv.v1.DomainStatus.$Properties;
+        }
+
+        /**
+         * Properties of a DomainFinding.
+         * @deprecated Use ringkv.v1.DomainFinding.$Properties instead.
+         */
+        interface IDomainFinding extends ringkv.v1.DomainFinding.$Properties {
+        }
+
+        /** Represents a DomainFinding. */
+        class DomainFinding {
+
+            /**
+             * Constructs a new DomainFinding.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.DomainFinding.$Properties);
+
+            /** DomainFinding label. */
+            label: string;
+
+            /** DomainFinding count. */
+            count: number;
+
+            /** DomainFinding shards. */
+            shards: number[];
+
+            /**
+             * Encodes the specified DomainFinding message. Does not implicitly {@link ringkv.v1.DomainFinding.verify|verify} messages.
+             * @param message DomainFinding message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.DomainFinding.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DomainFinding message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.DomainFinding & ringkv.v1.DomainFinding.$Shape} DomainFinding
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.DomainFinding & ringkv.v1.DomainFinding.$Shape;
+        }
+
+        namespace DomainFinding {
+
+            /** Properties of a DomainFinding. */
+            interface $Properties {
+
+                /** DomainFinding label */
+                label?: (string|null);
+
+                /** DomainFinding count */
+                count?: (number|null);
+
+                /** DomainFinding shards */
+                shards?: (number[]|null);
+
+            }
+
+            /** Shape of a DomainFinding. */
+            type $Shape = ringkv.v1.DomainFinding.$Properties;
         }
 
         /**
@@ -3606,6 +3740,9 @@ export namespace ringkv {
             /** DrainNodeRequest by. */
             by: string;
 
+            /** DrainNodeRequest together. */
+            together: number[];
+
             /**
              * Encodes the specified DrainNodeRequest message. Does not implicitly {@link ringkv.v1.DrainNodeRequest.verify|verify} messages.
              * @param message DrainNodeRequest message or plain object to encode
@@ -3644,6 +3781,9 @@ export namespace ringkv {
 
                 /** DrainNodeRequest by */
                 by?: (string|null);
+
+                /** DrainNodeRequest together */
+                together?: (number[]|null);
 
             }
 
@@ -3696,6 +3836,9 @@ export namespace ringkv {
 
             /** PlannedTask seconds. */
             seconds: number;
+
+            /** PlannedTask warnings. */
+            warnings: string[];
 
             /**
              * Encodes the specified PlannedTask message. Does not implicitly {@link ringkv.v1.PlannedTask.verify|verify} messages.
@@ -3751,6 +3894,9 @@ export namespace ringkv {
                 /** PlannedTask seconds */
                 seconds?: (number|null);
 
+                /** PlannedTask warnings */
+                warnings?: (string[]|null);
+
             }
 
             /** Shape of a PlannedTask. */
@@ -3784,6 +3930,9 @@ export namespace ringkv {
 
             /** PlannedMove bytes. */
             bytes: number;
+
+            /** PlannedMove removes. */
+            removes: boolean;
 
             /**
              * Encodes the specified PlannedMove message. Does not implicitly {@link ringkv.v1.PlannedMove.verify|verify} messages.
@@ -3820,6 +3969,9 @@ export namespace ringkv {
 
                 /** PlannedMove bytes */
                 bytes?: (number|null);
+
+                /** PlannedMove removes */
+                removes?: (boolean|null);
 
             }
 
@@ -4301,6 +4453,76 @@ export namespace ringkv {
 
             /** Shape of a MoveReplicaRequest. */
             type $Shape = ringkv.v1.MoveReplicaRequest.$Properties;
+        }
+
+        /**
+         * Properties of a SetReplicasRequest.
+         * @deprecated Use ringkv.v1.SetReplicasRequest.$Properties instead.
+         */
+        interface ISetReplicasRequest extends ringkv.v1.SetReplicasRequest.$Properties {
+        }
+
+        /** Represents a SetReplicasRequest. */
+        class SetReplicasRequest {
+
+            /**
+             * Constructs a new SetReplicasRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.SetReplicasRequest.$Properties);
+
+            /** SetReplicasRequest replicas. */
+            replicas: number;
+
+            /** SetReplicasRequest lower. */
+            lower: boolean;
+
+            /** SetReplicasRequest plan. */
+            plan: boolean;
+
+            /** SetReplicasRequest by. */
+            by: string;
+
+            /**
+             * Encodes the specified SetReplicasRequest message. Does not implicitly {@link ringkv.v1.SetReplicasRequest.verify|verify} messages.
+             * @param message SetReplicasRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.SetReplicasRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SetReplicasRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.SetReplicasRequest & ringkv.v1.SetReplicasRequest.$Shape} SetReplicasRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.SetReplicasRequest & ringkv.v1.SetReplicasRequest.$Shape;
+        }
+
+        namespace SetReplicasRequest {
+
+            /** Properties of a SetReplicasRequest. */
+            interface $Properties {
+
+                /** SetReplicasRequest replicas */
+                replicas?: (number|null);
+
+                /** SetReplicasRequest lower */
+                lower?: (boolean|null);
+
+                /** SetReplicasRequest plan */
+                plan?: (boolean|null);
+
+                /** SetReplicasRequest by */
+                by?: (string|null);
+
+            }
+
+            /** Shape of a SetReplicasRequest. */
+            type $Shape = ringkv.v1.SetReplicasRequest.$Properties;
         }
 
         /**

@@ -111,6 +111,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.shardAheadMs = 0;
                 this.clockShiftMs = 0;
                 this.problems = $util.emptyArray;
+                this.domains = null;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -166,6 +167,8 @@ export const ringkv = $root.ringkv = (() => {
                 if (message.problems != null && message.problems.length)
                     for (let i = 0; i < message.problems.length; ++i)
                         $root.ringkv.v1.Problem.encode(message.problems[i], writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
+                if (message.domains != null)
+                    $root.ringkv.v1.DomainStatus.encode(message.domains, writer.uint32(/* id 41, wireType 2 =*/330).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -327,6 +330,12 @@ export const ringkv = $root.ringkv = (() => {
                             message.problems.push($root.ringkv.v1.Problem.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 41: {
+                            if (wireType !== 2)
+                                break;
+                            message.domains = $root.ringkv.v1.DomainStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.domains);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -341,6 +350,196 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return StatusResponse;
+        })();
+
+        v1.DomainStatus = (function() {
+
+            const DomainStatus = function (properties) {
+                this.sharingAllowed = false;
+                this.shared = $util.emptyArray;
+                this.blocked = $util.emptyArray;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            DomainStatus.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.sharingAllowed != null && message.sharingAllowed !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.sharingAllowed);
+                if (message.shared != null && message.shared.length)
+                    for (let i = 0; i < message.shared.length; ++i)
+                        $root.ringkv.v1.DomainFinding.encode(message.shared[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.blocked != null && message.blocked.length)
+                    for (let i = 0; i < message.blocked.length; ++i)
+                        $root.ringkv.v1.DomainFinding.encode(message.blocked[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                return writer;
+            };
+
+            DomainStatus.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.DomainStatus();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.sharingAllowed = reader.bool();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.shared && message.shared.length))
+                                message.shared = [];
+                            message.shared.push($root.ringkv.v1.DomainFinding.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.blocked && message.blocked.length))
+                                message.blocked = [];
+                            message.blocked.push($root.ringkv.v1.DomainFinding.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return DomainStatus;
+        })();
+
+        v1.DomainFinding = (function() {
+
+            const DomainFinding = function (properties) {
+                this.label = "";
+                this.count = 0;
+                this.shards = $util.emptyArray;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            DomainFinding.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.label != null && message.label !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.label);
+                if (message.count != null && message.count !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.count);
+                if (message.shards != null && message.shards.length)
+                    writer.uint32(/* id 3, wireType 2 =*/26).uint32s(message.shards);
+                return writer;
+            };
+
+            DomainFinding.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.DomainFinding();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.label = reader.stringVerify();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.count = reader.uint32();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType === 2) {
+                                if (!(message.shards && message.shards.length))
+                                    message.shards = [];
+                                reader.uint32s(message.shards);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.shards && message.shards.length))
+                                message.shards = [];
+                            message.shards.push(reader.uint32());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return DomainFinding;
         })();
 
         v1.AdoptClockRequest = (function() {
@@ -5082,6 +5281,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.lost = false;
                 this.plan = false;
                 this.by = "";
+                this.together = $util.emptyArray;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -5105,6 +5305,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.plan);
                 if (message.by != null && message.by !== "")
                     writer.uint32(/* id 5, wireType 2 =*/42).string(message.by);
+                if (message.together != null && message.together.length)
+                    writer.uint32(/* id 6, wireType 2 =*/50).uint32s(message.together);
                 return writer;
             };
 
@@ -5164,6 +5366,20 @@ export const ringkv = $root.ringkv = (() => {
                             message.by = reader.stringVerify();
                             continue;
                         }
+                    case 6: {
+                            if (wireType === 2) {
+                                if (!(message.together && message.together.length))
+                                    message.together = [];
+                                reader.uint32s(message.together);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.together && message.together.length))
+                                message.together = [];
+                            message.together.push(reader.uint32());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -5193,6 +5409,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.failuresDuring = 0;
                 this.failuresAfter = 0;
                 this.seconds = 0;
+                this.warnings = $util.emptyArray;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -5227,6 +5444,9 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.failuresAfter);
                 if (message.seconds != null && message.seconds !== 0)
                     writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.seconds);
+                if (message.warnings != null && message.warnings.length)
+                    for (let i = 0; i < message.warnings.length; ++i)
+                        writer.uint32(/* id 11, wireType 2 =*/90).string(message.warnings[i]);
                 return writer;
             };
 
@@ -5318,6 +5538,14 @@ export const ringkv = $root.ringkv = (() => {
                             message.seconds = reader.uint32();
                             continue;
                         }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.warnings && message.warnings.length))
+                                message.warnings = [];
+                            message.warnings.push(reader.stringVerify());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -5341,6 +5569,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.from = 0;
                 this.to = 0;
                 this.bytes = 0;
+                this.removes = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -5362,6 +5591,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.to);
                 if (message.bytes != null && message.bytes !== 0)
                     writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.bytes);
+                if (message.removes != null && message.removes !== false)
+                    writer.uint32(/* id 5, wireType 0 =*/40).bool(message.removes);
                 return writer;
             };
 
@@ -5413,6 +5644,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.bytes = reader.uint64();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.removes = reader.bool();
                             continue;
                         }
                     }
@@ -6090,6 +6327,103 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return MoveReplicaRequest;
+        })();
+
+        v1.SetReplicasRequest = (function() {
+
+            const SetReplicasRequest = function (properties) {
+                this.replicas = 0;
+                this.lower = false;
+                this.plan = false;
+                this.by = "";
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            SetReplicasRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.replicas != null && message.replicas !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.replicas);
+                if (message.lower != null && message.lower !== false)
+                    writer.uint32(/* id 2, wireType 0 =*/16).bool(message.lower);
+                if (message.plan != null && message.plan !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.plan);
+                if (message.by != null && message.by !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.by);
+                return writer;
+            };
+
+            SetReplicasRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.SetReplicasRequest();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.replicas = reader.uint32();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.lower = reader.bool();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.plan = reader.bool();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.by = reader.stringVerify();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return SetReplicasRequest;
         })();
 
         v1.RebalanceRequest = (function() {

@@ -58,7 +58,7 @@ export const MESSAGES = {
  ],
  "KeyOfKeyspace": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ]
  ],
- "DrainNodeRequest": [ [ 1, "node", "node", "uint32" ], [ 2, "remove", "remove", "bool" ], [ 3, "lost", "lost", "bool" ], [ 4, "plan", "plan", "bool" ], [ 5, "by", "by", "string" ]
+ "DrainNodeRequest": [ [ 1, "node", "node", "uint32" ], [ 2, "remove", "remove", "bool" ], [ 3, "lost", "lost", "bool" ], [ 4, "plan", "plan", "bool" ], [ 5, "by", "by", "string" ], [ 6, "together", "together", "uint32" ]
  ],
  "RestNodeRequest": [ [ 1, "node", "node", "uint32" ], [ 2, "for_ms", "forMs", "uint64" ], [ 3, "plan", "plan", "bool" ]
  ],
@@ -69,6 +69,8 @@ export const MESSAGES = {
  "MoveReplicaRequest": [ [ 1, "shard", "shard", "uint32" ], [ 2, "from", "from", "uint32" ], [ 3, "to", "to", "uint32" ], [ 4, "plan", "plan", "bool" ], [ 5, "by", "by", "string" ]
  ],
  "RebalanceRequest": [ [ 1, "apply", "apply", "string" ], [ 2, "by", "by", "string" ]
+ ],
+ "SetReplicasRequest": [ [ 1, "replicas", "replicas", "uint32" ], [ 2, "lower", "lower", "bool" ], [ 3, "plan", "plan", "bool" ], [ 4, "by", "by", "string" ]
  ],
  "TransferLeaderRequest": [ [ 1, "shard", "shard", "uint32" ], [ 2, "to", "to", "uint32" ], [ 3, "plan", "plan", "bool" ]
  ],
@@ -194,6 +196,7 @@ export const REQUESTS = {
  "/ringkv.v1.Admin/CheckRemoval": "CheckRemovalRequest",
  "/ringkv.v1.Admin/MoveReplica": "MoveReplicaRequest",
  "/ringkv.v1.Admin/Rebalance": "RebalanceRequest",
+ "/ringkv.v1.Admin/SetReplicas": "SetReplicasRequest",
  "/ringkv.v1.Admin/TransferLeader": "TransferLeaderRequest",
  "/ringkv.v1.Admin/ListTasks": "ListTasksRequest",
  "/ringkv.v1.Admin/CancelTask": "CancelTaskRequest",

@@ -37,6 +37,7 @@ import {
   type RegisterNode,
 } from './commands/apply-nodes.ts'
 import { addOperator, advance, cancel, updateDescriptors } from './commands/apply-shards.ts'
+import { setReplicas } from './commands/apply-replicas.ts'
 import { addTask, endTask } from './commands/apply-tasks.ts'
 import { ChangeLog } from './map/change-log.ts'
 import { setClusterVersion } from './commands/cluster-version.ts'
@@ -291,6 +292,8 @@ export class PlacementMachine {
         return cancel(state, command)
       case 'task-add':
         return addTask(state, command)
+      case 'set-replicas':
+        return setReplicas(state, state.cluster, command)
       case 'task-end':
         return endTask(state, command)
       case 'settle-placement':

@@ -52,7 +52,7 @@ export function repaired(
       ...node,
     }
   })
-  const hosts = new ReplicaHosts(records, NOTHING_OBSERVED, replicas)
+  const hosts = new ReplicaHosts(records, NOTHING_OBSERVED, replicas, undefined)
   const loads = Int32Array.from(loadsOf(shards, hosts.list).slice(0, hosts.list.length))
   const targets = new TargetSelector(hosts, loads, shards.length, replicas, () => true)
   return shards.map((shard) => {

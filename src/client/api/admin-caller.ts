@@ -74,8 +74,8 @@ export class AdminCaller {
       options,
       this.pinnedId,
     ))
-    connections.contact(this.seeds)
-    const addresses = [...new Set([...this.seeds, ...this.discovered])]
+    connections.contact(alternatingHosts(this.seeds))
+    const addresses = alternatingHosts([...this.seeds, ...this.discovered])
     const isRead = READS.test(name)
     const failures: string[] = []
     let rejection: RingKvError | undefined
@@ -171,4 +171,19 @@ function isTransient(error: unknown): error is RingKvError {
 /** Whether a retry would be rejected because the first attempt succeeded. */
 function isNotIdempotent(name: AdminMethod, request: object): boolean {
   return name === 'SetPassword' && 'oldPassword' in request && request.oldPassword !== ''
+}
+
+/**
+ * The distinct addresses, ordered so that neighbors are on different hosts. The many nodes of one
+ * dead host would otherwise use up the timeout.
+ */
+function alternatingHosts(addresses: readonly string[]): string[] {
+  const counts = new Map<string, number>()
+  const ranked = [...new Set(addresses)].map((address) => {
+    const host = address.replace(/:\d+$/, '')
+    const rank = counts.get(host) ?? 0
+    counts.set(host, rank + 1)
+    return { address, rank }
+  })
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ address }) => address)
 }

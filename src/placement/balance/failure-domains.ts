@@ -5,7 +5,8 @@
  *
  * - **Limits.** At most `limit` replicas of a shard may be in one domain of a level. `limit` is the
  *   smallest number that still allows full replication: 1 if there are at least as many domains as
- *   replicas, 2 for three replicas in two zones, and unlimited if no node has the label.
+ *   replicas, 2 for three replicas in two zones, and unlimited if no node has the label. Where the
+ *   failure-domain rule is enforced (domain-rule.ts), its limits apply instead.
  * - **Targets.** The number of replicas that each node should hold: proportional to capacity, as
  *   far as the limits allow. With equal domains that is the mean. With unequal ones (three zones,
  *   one of them a single node) the limits take precedence and the targets differ accordingly, so
@@ -13,9 +14,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-
-/** The labels that define failure domains, widest first. Other labels do not affect placement. */
-export const FAILURE_DOMAIN_LABELS: readonly string[] = ['zone', 'rack', 'host']
+import { FAILURE_DOMAIN_LABELS, type DomainRule } from './domain-rule.ts'
 
 /** The attributes of a node that determine replica placement. */
 export interface PlacementNode {
@@ -34,8 +33,16 @@ export class FailureDomains {
   private readonly capacities: readonly number[]
 
   /** @param replicas the replication factor; with fewer nodes, each node holds one replica */
-  constructor(nodes: readonly PlacementNode[], replicas: number) {
+  constructor(nodes: readonly PlacementNode[], replicas: number, rule?: DomainRule) {
     this.capacities = nodes.map(({ capacity }) => capacity)
+    if (rule !== undefined) {
+      const { levels } = rule
+      this.domains = levels.map(({ domains }) =>
+        Int32Array.from(nodes, ({ id }) => domains.get(id)!),
+      )
+      this.limits = levels.map(({ limit }) => limit)
+      return
+    }
     const used = FAILURE_DOMAIN_LABELS.filter((label) =>
       nodes.some(({ labels }) => label in labels),
     )

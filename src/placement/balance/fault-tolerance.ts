@@ -33,6 +33,32 @@ export function faultTolerance(
   return { before, during: Math.min(before, after), after }
 }
 
+/**
+ * The minimum tolerance over all shards while they are brought to `replicas` voters, one at a time.
+ * New replicas are assumed to be live, and unavailable ones to be removed first.
+ */
+export function resizeTolerance(
+  descriptors: readonly Descriptor[],
+  replicas: number,
+  isLive: (node: NodeId) => boolean,
+): FaultTolerance {
+  if (descriptors.length === 0) return { before: 0, during: 0, after: 0 }
+  const least = { before: Infinity, during: Infinity, after: Infinity }
+  for (const descriptor of descriptors) {
+    const voters = descriptor.replicas.filter(({ role }) => isVoting(role))
+    const unavailable = voters.filter(({ node }) => !isLive(node)).length
+    const at = (size: number): number =>
+      spare(size - Math.max(0, unavailable - Math.max(0, voters.length - size)), size)
+    least.before = Math.min(least.before, at(voters.length))
+    least.after = Math.min(least.after, at(replicas))
+    const largest = Math.max(voters.length, replicas)
+    for (let size = Math.min(voters.length, replicas); size <= largest; size++) {
+      least.during = Math.min(least.during, at(size))
+    }
+  }
+  return least
+}
+
 function spare(live: number, voters: number): number {
   return Math.max(0, live - (Math.floor(voters / 2) + 1))
 }

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import { balance } from './balance.ts'
+import type { DomainRule } from './domain-rule.ts'
 import type { PlacementNode } from './failure-domains.ts'
 import { Layout } from './layout.ts'
 import { Ring } from '../map/ring.ts'
@@ -22,16 +23,18 @@ const LEADER_PASSES = 4
  * there are fewer), with the intended leader first. The result does not depend on the order of
  * `nodes`.
  * @param starts range starts, ascending
+ * @param rule the failure-domain rule, if it is enforced; it may permit fewer replicas
  */
 export function initialPlacement(
   starts: readonly number[],
   nodes: readonly PlacementNode[],
   replicas: number,
+  rule?: DomainRule,
 ): readonly (readonly NodeId[])[] {
   const ring = new Ring(nodes)
   const members = starts.map(() => [])
-  const layout = new Layout(ring, starts, members, replicas, TOLERANCE)
-  const wanted = Math.min(replicas, nodes.length)
+  const layout = new Layout(ring, starts, members, replicas, TOLERANCE, () => true, rule)
+  const wanted = rule?.spread(nodes.map(({ id }) => id)) ?? Math.min(replicas, nodes.length)
   for (let shard = 0; shard < starts.length; shard++) {
     for (let count = 0; count < wanted; count++) layout.add(shard, layout.choose(shard)!)
   }

@@ -9,6 +9,7 @@
  * existing replica moves only if a node deviates from its target by more than the tolerance. The
  * gap between the two bounds is the hysteresis that makes balancing converge.
  */
+import type { DomainRule } from './domain-rule.ts'
 import { FailureDomains } from './failure-domains.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Ring } from '../map/ring.ts'
@@ -43,6 +44,7 @@ export class Layout {
    * @param members nodes of each shard; the layout takes ownership and mutates them
    * @param tolerance allowed deviation from a node's target, as a fraction
    * @param acceptsReplicas whether a node accepts new replicas
+   * @param rule the failure-domain rule, if it is enforced
    */
   constructor(
     ring: Ring,
@@ -51,11 +53,12 @@ export class Layout {
     replicas: number,
     tolerance: number,
     acceptsReplicas: (node: NodeId) => boolean = () => true,
+    rule?: DomainRule,
   ) {
     this.ring = ring
     this.starts = starts
     this.members = members
-    this.domains = new FailureDomains(ring.nodes, replicas)
+    this.domains = new FailureDomains(ring.nodes, replicas, rule)
     this.targets = this.domains.targets(starts.length, replicas)
     this.loads = new Int32Array(ring.nodes.length)
     for (const nodes of members) for (const node of nodes) this.loads[node]!++

@@ -10,6 +10,7 @@ import { assert } from '../../base/assert.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { balanceBytes } from './balance-bytes.ts'
 import { balance } from './balance.ts'
+import type { DomainRule } from './domain-rule.ts'
 import type { PlacementNode } from './failure-domains.ts'
 import { Layout } from './layout.ts'
 import { Ring } from '../map/ring.ts'
@@ -40,12 +41,14 @@ export interface ReplicaMove {
  * the failure-domain limits.
  * @param nodes the nodes eligible to hold replicas; at least one
  * @param takes whether a node accepts new replicas
+ * @param rule the failure-domain rule, if it is enforced
  */
 export function* planSlices(
   shards: readonly PlanShard[],
   nodes: readonly PlacementNode[],
   replicas: number,
   takes: (node: NodeId) => boolean = () => true,
+  rule?: DomainRule,
 ): Slices<readonly ReplicaMove[]> {
   const ring = new Ring(nodes)
   yield
@@ -58,7 +61,7 @@ export function* planSlices(
   }
   const starts = ordered.map(({ start }) => start)
   yield
-  const layout = new Layout(ring, starts, members, replicas, TOLERANCE, takes)
+  const layout = new Layout(ring, starts, members, replicas, TOLERANCE, takes, rule)
   yield
   yield* balance(layout)
   const sizes = ordered.map(({ bytes }) => bytes)

@@ -2,6 +2,8 @@
 import { replicaId, shardId, TOKEN_END } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { InitialMember, PlacementCommand } from './command.ts'
+import { DOMAIN_RULE_SINCE } from './feature-gates.ts'
+import { enforcedRule } from '../state/enforced-rule.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../state/keyspaces.ts'
 import { newKeyspace } from './apply-keyspaces.ts'
 import { initialVotersOf, initialGroup } from '../state/initial-group.ts'
@@ -58,7 +60,10 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
   const starts = Array.from({ length: initialShards }, (_, index) =>
     Math.floor((index * TOKEN_END) / initialShards),
   )
-  const placement = initialPlacement(starts, nodes, cluster.replicas)
+  // A log written at an earlier version must produce the same shards when it is replayed.
+  const knowsRule = view.clusterVersion.number >= DOMAIN_RULE_SINCE
+  const rule = knowsRule ? enforcedRule(view, cluster.replicas) : undefined
+  const placement = initialPlacement(starts, nodes, cluster.replicas, rule)
   const first = state.next.shard
   const descriptors = placement.map((preferred, index): Descriptor => ({
     shard: shardId(first + index),
@@ -74,11 +79,18 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
     settled: true,
   }))
   state.next.shard = first + initialShards
-  const replicas = Math.min(cluster.replicas, nodes.length)
+  const replicas = placement[0]!.length
   return { reply: { kind: 'shards', shards: initialShards, replicas }, changes: { descriptors } }
 }
 
 export function setSettings(state: PlacementState, command: Command<'set-settings'>): Outcome {
+  // An older leader logs the command unchecked, and older members reject it.
+  if (
+    'allowSharedDomains' in command.changes &&
+    state.view.clusterVersion.number < DOMAIN_RULE_SINCE
+  ) {
+    return reject('INVALID_ARGUMENT', 'there is no setting allowSharedDomains')
+  }
   const problem = settingsProblem(command.changes)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   const settings: Settings = { ...state.view.settings, ...command.changes }

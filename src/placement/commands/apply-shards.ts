@@ -6,7 +6,9 @@ import { PLACEMENT_SHARD, timestamp, shardId } from '../../base/ids.ts'
 import type { Descriptor, TokenRange } from '../../shard/descriptor.ts'
 import { epochSupersedes, isVoting, rangesOverlap } from '../../shard/descriptor.ts'
 import type { PlacementCommand } from './command.ts'
-import { groupSize } from '../state/group-size.ts'
+import { DOMAIN_RULE_SINCE } from './feature-gates.ts'
+import { enforcedRule } from '../state/enforced-rule.ts'
+import { groupRule, groupSize } from '../state/group-size.ts'
 import { countsAsLive, votersWanted } from '../state/live-voters.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
 import type {
@@ -156,11 +158,13 @@ function underReplicationProblem(
   reason: OperatorReason,
 ): string | undefined {
   if (request.kind !== 'replace' || request.add !== 0) return undefined
-  const nodes = view.nodes()
-  const size = shard === PLACEMENT_SHARD ? groupSize(nodes) : (cluster?.replicas ?? 0)
+  const isGroup = shard === PLACEMENT_SHARD
+  const factor = cluster?.replicas ?? 0
+  const size = isGroup ? groupSize(view, factor) : factor
+  const rule = view.clusterVersion.number < DOMAIN_RULE_SINCE ? undefined : enforcedRule(view, size)
   const leaving = replicas.find(({ replica }) => replica === request.remove)
   const lost = reason === 'repair' && leaving !== undefined ? leaving.node : 0
-  const wanted = votersWanted(nodes, size, lost)
+  const wanted = votersWanted(view.nodes(), size, lost, isGroup ? groupRule(rule) : rule)
   const left = replicas.filter(({ replica, role, node }) => {
     const record = view.node(node)
     return (

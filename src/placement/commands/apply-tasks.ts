@@ -9,7 +9,7 @@ import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
 import { cancelOperator, mayCancel, requestProblem } from '../state/operator.ts'
 import type { EntityChanges, Outcome, PlacementState } from '../state/placement-state.ts'
 import { reject } from '../state/placement-state.ts'
-import type { Task, TaskRequest } from '../state/task.ts'
+import type { NodeOrShardRequest, Task, TaskRequest } from '../state/task.ts'
 import { moveProblem } from '../state/task.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 
@@ -69,7 +69,8 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
 
 /**
  * Completing a removal marks the node as removed; cancelling it makes the node a member again.
- * Cancelling a move task also cancels its operators, where that is still possible.
+ * Cancelling a move task also cancels its operators, where that is still possible. Cancelling a
+ * change of the replication factor restores the previous factor.
  */
 export function endTask(state: PlacementState, command: Command<'task-end'>): Outcome {
   const { at, state: end, note } = command
@@ -89,6 +90,9 @@ export function endTask(state: PlacementState, command: Command<'task-end'>): Ou
       : setNodeIntent(state, { kind: 'set-node-intent', node, to })
   if (intent?.reply.kind === 'error') return intent
   if (end === 'cancelled') cancelMoves(state, task.request, note, at)
+  if (end === 'cancelled' && task.request.kind === 'replicas') {
+    state.cluster = { ...state.cluster!, replicas: task.request.from }
+  }
   return storeTask(state, { ...task, state: end, note, endedAt: at }, intent?.changes)
 }
 
@@ -122,7 +126,7 @@ function intentAfter(
 }
 
 /** Stores the task. This mutates the state, so call it only after all checks have passed. */
-function storeTask(state: PlacementState, task: Task, changes?: EntityChanges): Outcome {
+export function storeTask(state: PlacementState, task: Task, changes?: EntityChanges): Outcome {
   state.tasks.set(task.id, task)
   state.next.task = Math.max(state.next.task, task.id + 1)
   const ended = [...state.tasks.values()]
@@ -162,7 +166,7 @@ function problemOf(
 /**
  * Copies field by field, so that unknown fields of the request do not enter the replicated state.
  */
-function requestOf(request: TaskRequest): TaskRequest {
+function requestOf(request: NodeOrShardRequest): NodeOrShardRequest {
   switch (request.kind) {
     case 'drain':
     case 'remove':

@@ -110,6 +110,13 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       return (
         timeProblem(command.at) ?? textProblem('name', command.by) ?? taskProblem(command.request)
       )
+    case 'set-replicas':
+      return (
+        timeProblem(command.at) ??
+        textProblem('name', command.by) ??
+        replicasProblem(command.from) ??
+        replicasProblem(command.to)
+      )
     case 'task-end':
       return (
         timeProblem(command.at) ??
@@ -162,7 +169,7 @@ function bootstrapProblem(
   if (typeof clusterId !== 'string' || !CLUSTER_ID.test(clusterId)) {
     return 'a cluster id must be 1 to 64 printable characters without spaces'
   }
-  if (!isInteger(replicas, 1, REPLICAS_MAX)) return `replicas must be 1 to ${REPLICAS_MAX}`
+  if (!isInteger(replicas, 1, REPLICAS_MAX)) return replicasProblem(replicas)
   if (!isInteger(initialShards, 1, INITIAL_SHARDS_MAX)) {
     return `initial shards must be 1 to ${INITIAL_SHARDS_MAX}`
   }
@@ -178,6 +185,10 @@ function bootstrapProblem(
     ids.add(member['id'])
   }
   return timeProblem(at)
+}
+
+function replicasProblem(replicas: unknown): string | undefined {
+  return isInteger(replicas, 1, REPLICAS_MAX) ? undefined : `replicas must be 1 to ${REPLICAS_MAX}`
 }
 
 function livenessProblem({ from, to }: { from: unknown; to: unknown }): string | undefined {

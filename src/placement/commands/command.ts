@@ -29,7 +29,7 @@ import type {
   OperatorRequest,
 } from '../state/operator.ts'
 import type { Settings } from '../state/settings.ts'
-import type { Task, TaskRequest, TaskState } from '../state/task.ts'
+import type { NodeOrShardRequest, Task, TaskState } from '../state/task.ts'
 
 /**
  * Version of the command encoding. For a change that older replicas cannot apply, raise it behind a
@@ -161,7 +161,16 @@ export type PlacementCommand =
       readonly kind: 'task-add'
       readonly at: Timestamp
       readonly by: string
-      readonly request: TaskRequest
+      readonly request: NodeOrShardRequest
+    }
+  | {
+      /** Changes the replication factor, and starts the task that tracks the change. */
+      readonly kind: 'set-replicas'
+      readonly at: Timestamp
+      readonly by: string
+      /** Compare-and-swap: the factor for which the administrator's request was checked. */
+      readonly from: number
+      readonly to: number
     }
   | {
       /** An administrator cancelled the task, or the placement leader found it finished. */

@@ -33,10 +33,17 @@ const SINCE = {
   'set-cluster-version': 2,
   'change-access': 2,
   'bind-operation-ids': 4,
+  'set-replicas': 5,
 } as const
 
 /** The cluster version from which placement members store the fingerprint of a revocation. */
 export const FINGERPRINTS_SINCE = 4
+
+/**
+ * The cluster version from which apply knows the failure-domain rule and its setting. The scheduler
+ * obeys the rule at any version, since only its results are logged.
+ */
+export const DOMAIN_RULE_SINCE = 5
 
 export type CommandKind = keyof typeof SINCE
 
@@ -50,7 +57,11 @@ export function isKnownTo(newest: number, kind: string): kind is CommandKind {
  * @param reached the cluster version once the command is applied
  */
 export function gateProblem(kind: CommandKind, reached: number): string | undefined {
-  const needed = SINCE[kind]
+  return versionProblem(SINCE[kind], reached)
+}
+
+/** Why a feature of cluster version `needed` is not available yet; undefined if it is. */
+export function versionProblem(needed: number, reached: number): string | undefined {
   return reached >= needed
     ? undefined
     : `this requires cluster version ${needed}, but the cluster is at version ${reached}: ` +

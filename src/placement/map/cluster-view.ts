@@ -15,7 +15,7 @@ import type { LostShard } from '../state/lost-shards.ts'
 import { ShardMap } from './shard-map.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import type { Settings } from '../state/settings.ts'
-import { DEFAULT_SETTINGS } from '../state/settings.ts'
+import { DEFAULT_SETTINGS, storedSettings } from '../state/settings.ts'
 
 /** The changes in the versions after `since`, up to and including `version`. Serialized as JSON. */
 export interface MapDelta {
@@ -29,8 +29,8 @@ export interface MapDelta {
   readonly keyspaces: readonly Keyspace[]
   /** Sorted by id. */
   readonly droppedKeyspaces: readonly DroppedKeyspace[]
-  /** Undefined when unchanged. */
-  readonly settings: Settings | undefined
+  /** Undefined when unchanged. A missing setting has its default. */
+  readonly settings: Partial<Settings> | undefined
   /** All protected timestamps; undefined if unchanged. */
   readonly holds: readonly ProtectedTimestamp[] | undefined
   /** The placement group's descriptor; undefined if unchanged. */
@@ -191,7 +191,7 @@ export class ClusterView {
       nodes: this.nodes(),
       keyspaces: this.keyspaces(),
       droppedKeyspaces: this.droppedKeyspaces(),
-      settings: this.currentSettings,
+      settings: storedSettings(this.currentSettings),
       holds: this.currentProtectedTimestamps,
       placement: this.currentPlacement,
       lostShards: this.currentLostShards,

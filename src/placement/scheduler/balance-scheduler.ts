@@ -104,18 +104,22 @@ export class BalanceScheduler {
 /** Computes the moves that balance replicas, and no others. */
 export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[]> {
   const { hosts, replicas } = input
-  const shards = (yield* planShards(input)).filter(({ nodes }) => isWellPlaced(nodes, hosts))
-  return yield* planSlices(shards, hosts.list, replicas, (node) => hosts.acceptsReplicas(node))
+  const { list, rule } = hosts
+  const count = Math.min(hosts.wanted, rule?.capacity ?? Infinity)
+  const shards = (yield* planShards(input)).filter(({ nodes }) => {
+    return nodes.length === count && isWellPlaced(nodes, hosts)
+  })
+  return yield* planSlices(shards, list, replicas, (node) => hosts.acceptsReplicas(node), rule)
 }
 
 /**
- * Whether the shard is fully replicated, on eligible nodes, within the failure-domain limits. Other
+ * Whether the shard is on eligible nodes, within the failure-domain limits. Other
  * queues fix shards that are not. A plan that included them would assume a load that never
  * materializes, and the next plan would undo its moves.
  */
 function isWellPlaced(nodes: readonly NodeId[], hosts: ReplicaHosts): boolean {
   const places = nodes.map((node) => hosts.indexOf(node) ?? -1)
-  return places.length === hosts.wanted && !places.includes(-1) && !isCrowded(hosts, places)
+  return !places.includes(-1) && !isCrowded(hosts, places)
 }
 
 /**

@@ -1,37 +1,48 @@
 /**
- * Finds obsolete operators that can still be cancelled: the target node is no longer eligible, or
- * the node whose replica is being replaced has returned. Continuing would copy data needlessly or
+ * Finds obsolete operators that can still be cancelled: the target node is no longer eligible or would
+ * violate the failure-domain rule, or the node whose replica is being replaced has returned. Continuing would copy data needlessly or
  * never finish. The same applies to a shard that has lost its quorum, whose operator also occupies
  * a snapshot slot that other shards need.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { mayCancel, type Operator } from '../state/operator.ts'
-import type { ShardMap } from '../map/shard-map.ts'
+import type { Descriptor } from '../../shard/descriptor.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 import type { Observations } from './observations.ts'
 
 /**
  * Why the operator should be cancelled; undefined if it should continue.
+ * @param replicas the replication factor
  * @param broken the broken replicas; undefined until every live node has reported
  */
 export function cancellationReason(
   operator: Operator,
-  shards: ShardMap,
+  descriptor: Descriptor | undefined,
   hosts: ReplicaHosts,
+  replicas: number,
   broken: Observations['broken'] | undefined,
 ): string | undefined {
   const { action, reason, shard } = operator
-  const descriptor = shards.byShard(shard)
   if (action.kind !== 'replace' || !mayCancel(operator, descriptor)) return undefined
   const { add, remove } = action
   if (add !== 0 && hosts.indexOf(add) === undefined) return `node ${add} is not accepting replicas`
   const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === 'voter')
+  // An older placement leader started the operator, or labels or settings have changed since.
+  const staying = voters.filter(({ replica }) => replica !== remove).map(({ node }) => node)
+  const shared = add === 0 ? undefined : hosts.rule?.conflict(staying, add)
+  if (shared !== undefined) return `node ${add} would share a ${shared.label} with another replica`
   const lost = voters.filter(({ node }) => hosts.hasLost(node))
   if (lost.length > 0 && lost.length * 2 >= voters.length) return 'the shard has lost its quorum'
   // The enlarged shard may need the lost replica for a quorum, in which case this operator could
   // only time out.
   if (lost.length > 0 && reason === 'repair' && remove === 0)
     return 'a lost replica must be replaced first'
+  const isUnwantedGrowth = reason === 'repair' && remove === 0 && voters.length >= replicas
+  const isUnwantedShrink = reason === 'domains' && add === 0 && voters.length <= replicas
+  // A removal that the map already shows only has to be finalized.
+  const isPending = remove === 0 || staying.length < voters.length
+  if (descriptor !== undefined && (isUnwantedGrowth || isUnwantedShrink) && isPending)
+    return 'the replication factor has changed'
   const leaving = descriptor?.replicas.find(({ replica }) => replica === remove)
   if (leaving === undefined || broken?.get(shard)?.includes(leaving.replica) === true) {
     return undefined

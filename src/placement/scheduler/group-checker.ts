@@ -4,16 +4,18 @@
  * change at a time, and the group is checked again after that change.
  */
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
-import { groupSize } from '../state/group-size.ts'
+import type { ClusterView } from '../map/cluster-view.ts'
+import { enforcedRule } from '../state/enforced-rule.ts'
+import { groupRule, groupSize } from '../state/group-size.ts'
 import { votersWanted } from '../state/live-voters.ts'
-import type { NodeRecord } from '../state/nodes.ts'
 import type { Operator, OperatorReason, OperatorRequest } from '../state/operator.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
-import { neededFix } from './replica-checker.ts'
+import { blockingLabel, neededFix } from './replica-checker.ts'
 import { NOTHING_OBSERVED } from './observations.ts'
 import { TargetSelector } from './target-selector.ts'
 import type { Waiting, WaitingCode } from './waiting.ts'
+
+export type GroupView = Pick<ClusterView, 'placement' | 'nodes' | 'settings' | 'clusterVersion'>
 
 export interface GroupChange {
   readonly reason: OperatorReason
@@ -32,19 +34,22 @@ export function blocksRepair({ action }: Operator, { reason, request }: GroupCha
 /**
  * The next membership change, or the reason it is blocked. Undefined if the group is healthy or its
  * last change is not finalized yet.
+ * @param replicas the replication factor of data shards
  * @param departing nodes whose removal is blocked only by their placement replica
  */
 export function groupChange(
-  group: Descriptor,
-  nodes: readonly NodeRecord[],
+  view: GroupView,
+  replicas: number,
   departing: readonly NodeId[] = [],
 ): GroupChange | Waiting | undefined {
-  if (!group.settled) return undefined
-  const wanted = groupSize(nodes)
+  const group = view.placement
+  if (group?.settled !== true) return undefined
+  const nodes = view.nodes()
+  const wanted = groupSize(view, replicas)
   // With fewer than three nodes the group keeps the replicas it has.
   const size = wanted === 1 ? group.replicas.length : wanted
   // Disk state is ignored, because the placement state is small.
-  const hosts = new ReplicaHosts(nodes, NOTHING_OBSERVED, size)
+  const hosts = new ReplicaHosts(nodes, NOTHING_OBSERVED, size, groupRule(enforcedRule(view, size)))
   const fix = neededFix(group, hosts, size)
   if (fix === undefined) return undefined
   const { reason, leaving, adds, left, missing } = fix
@@ -70,15 +75,23 @@ export function groupChange(
     }
     // A node that is down may return, and a drained node votes until it is removed. Dropping either
     // without a replacement would reduce the group's fault tolerance.
+    const label = blockingLabel(fix, group, hosts)
     const domain = target.kind === 'none' ? target.domain : ''
-    if (leaving === undefined || reason === 'domains') return waits('NO_TARGET', domain)
+    const blocked = label === undefined ? waits('NO_TARGET', domain) : waits('SHARED_DOMAIN', label)
+    if (leaving === undefined || reason === 'domains') return blocked
     const record = nodes.find(({ id }) => id === leaving.node)
     const isRemoved = record === undefined || record.intent === 'removed'
-    if (!isRemoved && !isDeparting) return waits('NO_TARGET', domain)
+    if (!isRemoved && !isDeparting) return blocked
   }
   // Dropping a departing node counts as a repair, which excludes that node from the required number
   // of voters.
-  return left > 0 && left >= votersWanted(nodes, wanted, isDeparting ? leaving.node : 0)
+  return left > 0 && left >= votersWanted(nodes, wanted, isDeparting ? leaving.node : 0, hosts.rule)
     ? { reason: isDeparting ? 'repair' : reason, request: { kind: 'replace', add: 0, remove } }
     : waits('NO_TARGET')
+}
+
+/** Whether a membership change of the group is in progress, or can start now. */
+export function isGroupChanging(view: GroupView, replicas: number): boolean {
+  const change = groupChange(view, replicas)
+  return view.placement?.settled === false || (change !== undefined && 'request' in change)
 }

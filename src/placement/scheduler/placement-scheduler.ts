@@ -9,6 +9,7 @@
  */
 import type { Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from '../commands/command.ts'
+import { enforcedRule } from '../state/enforced-rule.ts'
 import { countsAsLive } from '../state/live-voters.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator, OperatorReason } from '../state/operator.ts'
@@ -93,7 +94,7 @@ export class PlacementScheduler {
     const { view, replicas, operators, observations, now } = input
     const { shards } = view
     const nodes = view.nodes()
-    const hosts = new ReplicaHosts(nodes, observations, replicas)
+    const hosts = new ReplicaHosts(nodes, observations, replicas, enforcedRule(view, replicas))
     const running = operators.filter(({ state }) => state === 'running')
     this.backoff.observe(operators)
     const { fixes, loads } = scanShards(shards, hosts, replicas, observations.broken)
@@ -115,7 +116,13 @@ export class PlacementScheduler {
     })
     const broken = haveAllReported ? observations.broken : undefined
     for (const operator of running) {
-      const reason = cancellationReason(operator, shards, hosts, broken)
+      const reason = cancellationReason(
+        operator,
+        shards.byShard(operator.shard),
+        hosts,
+        replicas,
+        broken,
+      )
       if (reason !== undefined) round.cancel(operator, reason)
     }
     const context = { round, hosts, nodes, replicas, observations }

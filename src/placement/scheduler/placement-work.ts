@@ -8,6 +8,7 @@ import type { ShardId, Timestamp } from '../../base/ids.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import { parseRecord, requireVersion } from '../commands/command.ts'
 import type { Maintenance } from './observations.ts'
+import { shardsToResize } from './replica-count.ts'
 import { isSplit, progressOf } from './task-progress.ts'
 import type { Waiting } from './waiting.ts'
 import type { ShardMap } from '../map/shard-map.ts'
@@ -82,10 +83,14 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
   const left = shardsLeft(task, input)
   const isOfTask = new Set(left)
   const { done, dropped } = progressOf(task, input.shards)
-  const bytes = request.kind === 'split' ? 0 : bytesOf(left, input)
+  const bytes = copiesData(request) ? bytesOf(left, input) : 0
   const waiting = input.waiting.filter(({ shard }) => isOfTask.has(shard)).slice(0, WAITING_SHOWN)
   const lately = recentlyDone(task, input)
   return { task: shown, left: { count: left.length, bytes }, done, dropped, lately, waiting }
+}
+
+function copiesData(request: Task['request']): boolean {
+  return request.kind === 'replicas' ? request.to > request.from : request.kind !== 'split'
 }
 
 /** The shard of each replica that still has to move, or the shard that still has to split. */
@@ -106,6 +111,8 @@ function shardsLeft(
       return request.moves
         .filter((move) => moveState(move, shards) === 'left')
         .map(({ shard }) => shard)
+    case 'replicas':
+      return shardsToResize(shards, request.to)
     case 'split':
       return isSplit(request, shards) ? [] : [request.shard]
   }
@@ -126,10 +133,11 @@ function recentlyDone({ request }: Task, input: WorkInput): Amount {
       if (request.kind === 'move') {
         return request.moves.some((move) => move.shard === shard && move.to === action.add)
       }
+      if (request.kind === 'replicas') return action.add === 0 || action.remove === 0
       return drains.length === 1 && (reason === 'vacate' || reason === 'repair')
     })
     .map(({ shard }) => shard)
-  return { count: shards.length, bytes: bytesOf(shards, input) }
+  return { count: shards.length, bytes: copiesData(request) ? bytesOf(shards, input) : 0 }
 }
 
 function bytesOf(shards: readonly ShardId[], { bytes }: WorkInput): number {

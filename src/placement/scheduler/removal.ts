@@ -5,8 +5,10 @@
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import { isVoting } from '../../shard/descriptor.ts'
+import { clusterRule } from '../state/enforced-rule.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
+import { nextVoters, recordShard, type ShardsByLabel } from './domain-report.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
 import type { Observations } from './observations.ts'
 import { domainOf } from './target-selector.ts'
@@ -39,7 +41,7 @@ export function removalProblems(
   input: RemovalInput,
 ): readonly RemovalProblem[] {
   const { view, replicas, observations } = input
-  const hosts = new ReplicaHosts(view.nodes(), observations, replicas)
+  const hosts = new ReplicaHosts(view.nodes(), observations, replicas, undefined)
   const problems: RemovalProblem[] = []
   for (const descriptor of affected(nodes, input)) {
     const broken = observations.broken.get(descriptor.shard) ?? []
@@ -68,7 +70,7 @@ export function drainProblems(
   const { view, replicas, observations } = input
   const records = new Map<NodeId, NodeRecord>(view.nodes().map((node) => [node.id, node]))
   const staying = view.nodes().filter(({ id }) => !nodes.includes(id))
-  const hosts = new ReplicaHosts(staying, observations, replicas)
+  const hosts = new ReplicaHosts(staying, observations, replicas, undefined)
   const problems: RemovalProblem[] = []
   for (const { shard, replicas: places } of affected(nodes, input)) {
     const voters = places.filter(({ role }) => isVoting(role))
@@ -78,6 +80,38 @@ export function drainProblems(
     problems.push({ code: 'NO_TARGET', shard, domain: domainOf(labels) })
   }
   return problems
+}
+
+/**
+ * The data shards whose replicas on these nodes can only move to a node that the failure-domain rule
+ * forbids, by label. Without these nodes, such a shard cannot be spread as widely as it is now.
+ */
+export function drainSharing(nodes: readonly NodeId[], input: RemovalInput): ShardsByLabel {
+  const { view, replicas, observations } = input
+  const found = new Map<string, ShardId[]>()
+  const rule = clusterRule(view, replicas)
+  if (rule === undefined) return found
+  const remaining = view.nodes().filter(({ id }) => !nodes.includes(id))
+  const hosts = new ReplicaHosts(remaining, observations, replicas, rule)
+  for (const descriptor of affected(nodes, input)) {
+    if (descriptor === view.placement) continue
+    const voters = nextVoters(descriptor)
+    const members = voters.filter((node) => !nodes.includes(node))
+    const isComplete = (): boolean =>
+      members.length >= Math.min(voters.length, replicas) &&
+      rule.spread(members) >= rule.spread(voters)
+    while (!isComplete()) {
+      const label = hosts.blockingLabel(members)
+      recordShard(found, label, descriptor.shard)
+      if (label !== undefined) break
+      const target = hosts.list.find(
+        ({ id }) => !members.includes(id) && !rule.conflict(members, id),
+      )
+      if (target === undefined) break
+      members.push(target.id)
+    }
+  }
+  return found
 }
 
 /** The descriptors with a replica on one of the nodes, the placement group's first. */

@@ -34,8 +34,8 @@ export type Fullness = (node: NodeId) => number
 /**
  * The fix that the shard needs; undefined if it is healthy or in a joint configuration.
  * @param broken the shard's replicas whose state is missing or inconsistent
- * @param fullness among replicas that violate a failure-domain limit, the one on the fullest host
- *   is removed
+ * @param fullness among replicas that are surplus or violate a failure-domain limit, the one on the
+ *   fullest host is removed
  */
 export function neededFix(
   descriptor: Descriptor,
@@ -68,35 +68,73 @@ export function neededFix(
     }
   }
   const isSurplus = voters.length > replicas
+  const nodes = voters.map(({ node }) => node)
+  // A surplus replica still needs a successor if its failure domain would be left without one.
+  const isSpare = ({ node }: ReplicaPlace): boolean =>
+    isSurplus && hosts.rule?.canSpare(nodes, node) !== false
+  const vacate = (leaving: ReplicaPlace): ReplicaFix => {
+    const others = voters.filter((place) => place !== leaving)
+    const staysCrowded = hosts.rule === undefined && crowdedOf(others, hosts).length > 0
+    return fix('vacate', leaving, !isSpare(leaving) || staysCrowded)
+  }
+  const vacates = voters.filter(({ node }) => hosts.isDraining(node)).map(vacate)
+  // A fix that the failure-domain rule blocks must not hold up one that can proceed.
+  const unlessBlocked = (first: ReplicaFix, others: readonly ReplicaFix[]): ReplicaFix => {
+    if (blockingLabel(first, descriptor, hosts) === undefined) return first
+    const canProceed = (other: ReplicaFix): boolean =>
+      other.missing === undefined && blockingLabel(other, descriptor, hosts) === undefined
+    return others.find(canProceed) ?? first
+  }
   // Repair of a lost replica may wait a long time for its node, so a broken replica has priority.
   // But a broken replica still votes: if the others lack a quorum without it, the lost replica is
   // replaced first.
-  const repairs = [voters.find(isBroken), voters.find(isLost)]
-    .filter((place) => place !== undefined)
-    .map((place) => fix('repair', place, !isSurplus))
-  const repair = repairs.find(({ missing }) => missing === undefined) ?? repairs.at(-1)
-  if (repair !== undefined) return repair
-  if (voters.length < hosts.wanted) return fix('repair', undefined, true)
-  const draining = voters.find(({ node }) => hosts.isDraining(node))
-  if (draining !== undefined) {
-    const others = voters.filter((place) => place !== draining)
-    return fix('vacate', draining, !isSurplus || crowdedOf(others, hosts, fullness) !== undefined)
+  const replace = (place: ReplicaPlace): ReplicaFix => fix('repair', place, !isSpare(place))
+  const [ofBroken] = voters.filter(isBroken).map(replace)
+  const [ofLost, ...otherLost] = voters.filter(isLost).map(replace)
+  if (ofBroken !== undefined && (ofBroken.missing === undefined || ofLost === undefined)) {
+    return ofBroken
   }
-  const crowded = crowdedOf(voters, hosts, fullness)
-  if (isSurplus) return fix('domains', crowded ?? voters.at(-1), false)
-  return crowded && fix('domains', crowded, true)
+  if (ofLost !== undefined) return unlessBlocked(ofLost, [...otherLost, ...vacates])
+  if (voters.length < hosts.wanted) return unlessBlocked(fix('repair', undefined, true), vacates)
+  if (vacates[0] !== undefined) return unlessBlocked(vacates[0], vacates.slice(1))
+  const crowded = crowdedOf(voters, hosts)
+  if (isSurplus) {
+    const candidates = (crowded.length > 0 ? crowded : voters).filter(isSpare)
+    return fix('domains', leastUseful(candidates, hosts, fullness), false)
+  }
+  return crowded.length > 0
+    ? fix('domains', leastUseful(crowded, hosts, fullness), true)
+    : undefined
 }
 
-/** A replica whose failure domain holds too many replicas of the shard. */
-function crowdedOf(
-  voters: readonly ReplicaPlace[],
+/** The label at which the failure-domain rule forbids every target of the fix; undefined if none. */
+export function blockingLabel(
+  { adds, leaving }: ReplicaFix,
+  { replicas }: Descriptor,
+  hosts: ReplicaHosts,
+): string | undefined {
+  if (!adds || hosts.rule === undefined) return undefined
+  const staying = replicas.filter((place) => place.role === 'voter' && place.node !== leaving?.node)
+  return hosts.blockingLabel(staying.map(({ node }) => node))
+}
+
+/** The replicas whose failure domain holds too many replicas of the shard. */
+function crowdedOf(voters: readonly ReplicaPlace[], hosts: ReplicaHosts): ReplicaPlace[] {
+  const staying = voters.filter(({ node }) => hosts.indexOf(node) !== undefined)
+  const places = staying.map(({ node }) => hosts.indexOf(node)!)
+  return staying.filter((_, at) => !hosts.domains.allows(places, at, places[at]!))
+}
+
+/** The replica to remove: one on an unresponsive node, or else the one on the fullest host. */
+function leastUseful(
+  candidates: readonly ReplicaPlace[],
   hosts: ReplicaHosts,
   fullness: Fullness,
 ): ReplicaPlace | undefined {
-  const staying = voters.filter(({ node }) => hosts.indexOf(node) !== undefined)
-  const places = staying.map(({ node }) => hosts.indexOf(node)!)
-  const crowded = staying.filter((_, at) => !hosts.domains.allows(places, at, places[at]!))
-  const most = Math.max(...crowded.map(({ node }) => fullness(node)))
+  const most = Math.max(...candidates.map(({ node }) => fullness(node)))
   // On a tie choose the last, because the first replica is the intended leader.
-  return crowded.findLast(({ node }) => fullness(node) === most)
+  return (
+    candidates.findLast(({ node }) => !hosts.isLive(node)) ??
+    candidates.findLast(({ node }) => fullness(node) === most)
+  )
 }

@@ -1,10 +1,11 @@
 /**
  * Classifies the nodes for one scheduling round: whether a node's replicas are lost, must move or
  * may stay, and whether it accepts new ones. A _host_ here is a node that is eligible to hold
- * replicas. Failure-domain limits (failure-domains.ts) are computed from all hosts, including those
- * that temporarily accept no new replicas.
+ * replicas. Unless the failure-domain rule is enforced, the limits (failure-domains.ts) are
+ * computed from all hosts, including those that temporarily accept no new replicas.
  */
 import type { NodeId, Timestamp } from '../../base/ids.ts'
+import { DomainRoom, type DomainRule } from '../balance/domain-rule.ts'
 import { FailureDomains } from '../balance/failure-domains.ts'
 import { isLost } from '../state/lost-shards.ts'
 import { hasLabels, mayHoldReplicas, type NodeRecord } from '../state/nodes.ts'
@@ -19,6 +20,9 @@ export class ReplicaHosts {
   readonly domains: FailureDomains
   /** Achievable replication factor: at most one replica per host. */
   readonly wanted: number
+  /** The enforced failure-domain rule; undefined = distinct domains are only preferred. */
+  readonly rule: DomainRule | undefined
+  private readonly room: DomainRoom | undefined
   private readonly indexes = new Map<NodeId, number>()
   private readonly records: ReadonlyMap<NodeId, NodeRecord>
   private readonly observations: Pick<Observations, 'nodes' | 'maintenance'>
@@ -28,18 +32,26 @@ export class ReplicaHosts {
     nodes: readonly NodeRecord[],
     observations: Pick<Observations, 'nodes' | 'maintenance'>,
     replicas: number,
+    rule: DomainRule | undefined,
   ) {
     this.records = new Map(nodes.map((node) => [node.id, node]))
     this.observations = observations
     this.list = nodes.filter((node) => mayHoldReplicas(node) && !this.hasDeadDisk(node.id))
     this.list.forEach(({ id }, index) => this.indexes.set(id, index))
-    this.domains = new FailureDomains(this.list, replicas)
+    this.domains = new FailureDomains(this.list, replicas, rule)
+    this.rule = rule
+    this.room = rule && new DomainRoom(rule, [...this.indexes.keys()])
     this.wanted = Math.min(replicas, this.list.length)
   }
 
   /** The node's index in `list`; undefined if it is not a host. */
   indexOf(node: NodeId): number | undefined {
     return this.indexes.get(node)
+  }
+
+  /** See `DomainRoom.blockingLabel`. */
+  blockingLabel(members: readonly NodeId[]): string | undefined {
+    return this.room?.blockingLabel(members)
   }
 
   /** Whether the node's replicas count as lost. */
@@ -77,12 +89,14 @@ export class ReplicaHosts {
   }
 
   /**
-   * A string that changes when the hosts, their capacities or their acceptance of replicas change.
+   * A string that changes when the hosts, their capacities, their acceptance of replicas or the
+   * limits change.
    */
   fingerprint(): string {
-    return this.list
-      .map(({ id, capacity }) => `${id}${this.acceptsReplicas(id) ? '+' : '-'}${capacity}`)
-      .join(' ')
+    const hosts = this.list.map(
+      ({ id, capacity }) => `${id}${this.acceptsReplicas(id) ? '+' : '-'}${capacity}`,
+    )
+    return [...hosts, this.wanted, ...this.domains.limits].join(' ')
   }
 
   private hasDeadDisk(node: NodeId): boolean {

@@ -7,7 +7,7 @@ import type { Descriptor, ReplicaPlace } from '../../shard/descriptor.ts'
 import { votersWanted } from '../state/live-voters.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
-import type { ReplicaFix } from './replica-checker.ts'
+import { blockingLabel, type ReplicaFix } from './replica-checker.ts'
 import type { Observations } from './observations.ts'
 import type { Round } from './round.ts'
 import type { Target } from './target-selector.ts'
@@ -53,6 +53,12 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     return
   }
   const isBroken = reason === 'repair' && leaving !== undefined && hosts.isLive(leaving.node)
+  const isDroppable = isBroken || (leaving !== undefined && hosts.isRemoved(leaving.node))
+  const label = isDroppable ? undefined : blockingLabel(fix, descriptor, hosts)
+  if (label !== undefined) {
+    round.wait(reason, shard, 'SHARED_DOMAIN', label)
+    return
+  }
   const { limiter, targets } = round.context
   if (!limiter.maySend(shard)) {
     round.wait(reason, shard, 'THROTTLED')
@@ -77,7 +83,7 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     // The running operator's learner occupies the only available node, and may be waiting for the
     // very node that is lost.
     round.cancel(running, 'a more urgent change needs its target node')
-  } else if (isBroken || (leaving !== undefined && hosts.isRemoved(leaving.node))) {
+  } else if (isDroppable) {
     // Once the broken replica is removed, its node can accept a new one.
     removeOnly(fix, context)
   } else round.wait(reason, shard, 'NO_TARGET', target.domain)
@@ -87,11 +93,11 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
  * Removes a replica without replacing it: it is surplus, its node has been removed, or it is broken
  * and no other node can accept a new one.
  */
-function removeOnly(fix: ReplicaFix, { round, nodes, replicas }: FixContext): void {
+function removeOnly(fix: ReplicaFix, { round, hosts, nodes, replicas }: FixContext): void {
   const { shard, reason, leaving, left } = fix
   if (
     leaving === undefined ||
-    left < votersWanted(nodes, replicas, reason === 'repair' ? leaving.node : 0)
+    left < votersWanted(nodes, replicas, reason === 'repair' ? leaving.node : 0, hosts.rule)
   ) {
     round.wait(reason, shard, 'NO_TARGET')
   } else round.propose(reason, shard, { kind: 'replace', add: 0, remove: leaving.replica })

@@ -1,12 +1,12 @@
 /**
  * Selects the node for a new replica: the least loaded host, relative to its share, that the
- * failure domains allow. A failure-domain level is relaxed, narrowest first, only if no host at all
- * satisfies it. It is never relaxed because the suitable hosts are full or busy, since a misplaced
+ * failure domains allow. The enforced rule is never relaxed. Without one, a level is relaxed,
+ * narrowest first, only if no host at all satisfies it. It is never relaxed because the suitable hosts are full or busy, since a misplaced
  * replica would have to move again.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { FAILURE_DOMAIN_LABELS } from '../balance/failure-domains.ts'
+import { FAILURE_DOMAIN_LABELS } from '../balance/domain-rule.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator } from '../state/operator.ts'
@@ -27,7 +27,7 @@ export type Target =
 
 /** Why a specific node cannot accept a replica. */
 interface Obstacle {
-  readonly code: 'NODE_DOWN' | 'NO_TARGET'
+  readonly code: 'NODE_DOWN' | 'NO_TARGET' | 'SHARED_DOMAIN'
   readonly detail: string
 }
 
@@ -66,9 +66,9 @@ export class TargetSelector {
     excluded: readonly NodeId[],
     policy: { readonly strict: boolean; readonly preferWaiting: boolean },
   ): Target {
-    const { list, domains } = this.hosts
+    const { list, domains, rule } = this.hosts
     const indexes = this.indexesOf(staying)
-    const least = policy.strict ? domains.limits.length : 0
+    const least = policy.strict || rule !== undefined ? domains.limits.length : 0
     for (let levels = domains.limits.length; levels >= least; levels--) {
       let best = -1
       let closed = -1
@@ -76,6 +76,8 @@ export class TargetSelector {
       for (let index = 0; index < list.length; index++) {
         const { id } = list[index]!
         if (excluded.includes(id) || !domains.allows(indexes, -1, index, levels)) continue
+        // Unlike `domains`, the rule also counts replicas on nodes that are down or draining.
+        if (rule?.conflict(staying, id) !== undefined) continue
         if (!this.hosts.acceptsReplicas(id)) closed = index
         else if (!this.mayReceive(id)) isBusy = true
         else if (best < 0 || this.pressure(index) < this.pressure(best)) best = index
@@ -91,10 +93,14 @@ export class TargetSelector {
 
   /** Why `node` cannot hold a replica alongside those on `staying`; undefined if it can. */
   obstacle(staying: readonly NodeId[], node: NodeId): Obstacle | undefined {
-    const { domains, list } = this.hosts
+    const { domains, list, rule } = this.hosts
     const index = this.hosts.indexOf(node)
     if (index === undefined || !this.hosts.acceptsReplicas(node))
       return { code: 'NODE_DOWN', detail: `${node}` }
+    if (rule !== undefined) {
+      const level = rule.conflict(staying, node)
+      return level && { code: 'SHARED_DOMAIN', detail: level.label }
+    }
     const indexes = this.indexesOf(staying)
     for (let levels = domains.limits.length; levels >= 0; levels--) {
       if (domains.allows(indexes, -1, index, levels)) return undefined

@@ -9,6 +9,7 @@ import type { Operator } from '../state/operator.ts'
 import type { MoveState, Task, TaskMove } from '../state/task.ts'
 import { moveState } from '../state/task.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
+import { shardsToResize } from './replica-count.ts'
 
 export interface TaskProgress {
   /** Completed and total replica moves or splits. */
@@ -49,6 +50,12 @@ export function progressOf({ request }: Task, shards: ShardMap): TaskProgress {
     case 'drain':
     case 'remove':
       return { done: 0, total: replicasOn(shards, request.node), dropped: 0 }
+    case 'replicas': {
+      // Splits add work, and a superseded change may have done some of it.
+      const left = shardsToResize(shards, request.to).length
+      const total = Math.max(left, shards.size * Math.abs(request.to - request.from))
+      return { done: total - left, total, dropped: 0 }
+    }
     case 'split':
       return { done: Number(isSplit(request, shards)), total: 1, dropped: 0 }
     case 'move': {
@@ -73,18 +80,22 @@ export function emptiedNodes(tasks: readonly Task[], shards: ShardMap): readonly
 /**
  * The commands that end finished tasks. A task succeeds only if all of its moves were made.
  * @param operators running operators and the history
+ * @param isGroupBusy whether the placement group is changing its members (`isGroupChanging`)
  */
 export function endedTasks(
   tasks: readonly Task[],
   view: Pick<ClusterView, 'node' | 'shards' | 'placement'>,
   operators: readonly Operator[],
   now: Timestamp,
+  isGroupBusy = false,
 ): readonly Extract<PlacementCommand, { kind: 'task-end' }>[] {
   // The cluster rejects a removed node's messages, so the node must leave the placement group
-  // first.
-  const isNeeded = ({ request }: Task): boolean =>
-    request.kind === 'remove' &&
-    view.placement?.replicas.some(({ node }) => node === request.node) === true
+  // first. A drain waits for that only if another node can take over.
+  const isNeeded = ({ request }: Task): boolean => {
+    if (request.kind === 'replicas') return isGroupBusy
+    const leaves = request.kind === 'remove' || (request.kind === 'drain' && isGroupBusy)
+    return leaves && view.placement?.replicas.some(({ node }) => node === request.node) === true
+  }
   return tasks
     .filter((task) => task.state === 'running' && !isNeeded(task))
     .flatMap((task) => {

@@ -10,6 +10,8 @@ export type WaitingCode =
   | 'THROTTLED'
   /** No node can accept the replica. Detail: the failure domain that lacks one. */
   | 'NO_TARGET'
+  /** The failure-domain rule forbids every free node. Detail: the label, such as `host`. */
+  | 'SHARED_DOMAIN'
   /** Another operator is running on the shard. Detail: its id. */
   | 'SHARD_BUSY'
   /** Too few replicas are available to change the membership. */

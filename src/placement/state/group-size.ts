@@ -1,19 +1,38 @@
-/** The target number of voters in the placement group. */
-import { FAILURE_DOMAIN_LABELS } from '../balance/failure-domains.ts'
+/** The target number of voters in the placement group, and the rule for where they may be. */
+import { DomainRule, FAILURE_DOMAIN_LABELS } from '../balance/domain-rule.ts'
+import { DOMAIN_RULE_SINCE } from '../commands/feature-gates.ts'
+import type { ClusterView } from '../map/cluster-view.ts'
 import type { NodeRecord } from './nodes.ts'
 
 const FIVE = 5
 const THREE = 3
 
 /**
- * Five if there are at least five failure domains, otherwise three, or one if there are fewer than
+ * Five if there are five failure domains, or five hosts and at least five replicas per shard, so
+ * that placement survives what the shards survive. Otherwise three, or one if there are fewer than
  * three nodes. Nodes that are down still count, so that the group does not resize with every
  * outage.
+ * @param replicas the replication factor
  */
-export function groupSize(nodes: readonly Pick<NodeRecord, 'intent' | 'labels'>[]): number {
-  const members = nodes.filter(({ intent }) => intent === 'member')
-  const domains = domainCount(members)
-  return domains >= FIVE ? FIVE : members.length >= THREE ? THREE : 1
+export function groupSize(
+  view: Pick<ClusterView, 'nodes' | 'clusterVersion'>,
+  replicas: number,
+): number {
+  const members = view.nodes().filter(({ intent }) => intent === 'member')
+  if (domainCount(members) >= FIVE) return FIVE
+  if (replicas >= FIVE && view.clusterVersion.number >= DOMAIN_RULE_SINCE) {
+    const hosts = DomainRule.of(members, FIVE)?.capacity ?? members.length
+    if (hosts >= FIVE) return FIVE
+  }
+  return members.length >= THREE ? THREE : 1
+}
+
+/**
+ * The part of a rule for `groupSize` replicas that binds the placement group. An administrator does
+ * not choose the group's size, so on two hosts its three members may share.
+ */
+export function groupRule(rule: DomainRule | undefined): DomainRule | undefined {
+  return rule !== undefined && rule.capacity >= THREE ? rule : undefined
 }
 
 /**

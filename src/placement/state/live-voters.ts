@@ -3,6 +3,7 @@
  * replacement.
  */
 import type { NodeId } from '../../base/ids.ts'
+import type { DomainRule } from '../balance/domain-rule.ts'
 import type { NodeRecord } from './nodes.ts'
 
 /**
@@ -21,12 +22,16 @@ export function countsAsLive({
  * fewer nodes.
  * @param replicas the replication factor
  * @param lost the node whose replica is being removed because it is lost or broken; 0 = none
+ * @param rule the enforced failure-domain rule. Nodes that it forbids cannot replace the replica on
+ *   `lost`, so they do not count.
  */
 export function votersWanted(
   nodes: readonly NodeRecord[],
   replicas: number,
   lost: NodeId | 0 = 0,
+  rule?: DomainRule,
 ): number {
   const available = nodes.filter((node) => node.id !== lost && countsAsLive(node))
+  if (lost !== 0 && rule !== undefined) return rule.spread(available.map(({ id }) => id))
   return Math.min(replicas, available.length)
 }

@@ -15,7 +15,7 @@ import type { Operator } from './operator.ts'
 import type { Task } from './task.ts'
 import type { ClusterView, MapDelta } from '../map/cluster-view.ts'
 
-/** The cluster's immutable parameters, set by the bootstrap command. */
+/** The cluster's parameters, set by the bootstrap command. Only `replicas` can change. */
 export interface ClusterRecord {
   readonly id: string
   /** Replication factor. */

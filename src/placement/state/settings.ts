@@ -29,6 +29,11 @@ export interface Settings {
   readonly clockShiftMs: number
   /** 1 = rebalance replicas automatically; 0 = only on request. */
   readonly balance: number
+  /**
+   * 1 = if no other node is available, a replica may go to a host, rack or zone that already has its
+   * share of the shard's replicas; 0 = repair waits instead. Requires cluster version 5.
+   */
+  readonly allowSharedDomains: number
 }
 
 export const DEFAULT_SETTINGS: Settings = Object.freeze({
@@ -42,6 +47,7 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   clockMaxAheadMs: 500,
   clockShiftMs: 0,
   balance: 1,
+  allowSharedDomains: 0,
 })
 
 /** The supported minimum and maximum of each setting. */
@@ -57,6 +63,7 @@ const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest:
   // A hundred years.
   clockShiftMs: [0, 3_155_760_000_000],
   balance: [0, 1],
+  allowSharedDomains: [0, 1],
 }
 
 /**
@@ -88,6 +95,15 @@ export function lifetimeProblem(
     `transactionLifetimeMs ${transactionLifetimeMs} exceeds the retention of keyspace ` +
       `${short.name}, ${short.retentionMs} ms: raise that first`
   )
+}
+
+/**
+ * The settings as a snapshot stores them. One that release 0.4.0 lacks is omitted while it has its
+ * default, so that the members of a mixed placement group write the same bytes.
+ */
+export function storedSettings(settings: Settings): Partial<Settings> {
+  const { allowSharedDomains, ...older } = settings
+  return allowSharedDomains === DEFAULT_SETTINGS.allowSharedDomains ? older : settings
 }
 
 /** Every setting with its minimum and maximum. */

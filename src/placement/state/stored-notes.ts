@@ -9,6 +9,7 @@ export const STORED_NOTES = {
   shardAbandoned: 'the shard was given up',
   groupRecovered: 'placement was begun anew',
   preemptedBy: (operator: number) => `operator ${operator} is more urgent`,
+  supersededBy: (task: number) => `superseded by task ${task}`,
   alreadyRemoved: (node: NodeId) => `node ${node} was gone`,
 } as const
 

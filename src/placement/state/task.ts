@@ -15,7 +15,7 @@ export interface TaskMove {
   readonly to: NodeId
 }
 
-export type TaskRequest =
+export type NodeOrShardRequest =
   /** Moves all replicas off the node, which stays in the cluster. */
   | { readonly kind: 'drain'; readonly node: NodeId }
   /** Drains the node, then removes it permanently. */
@@ -26,6 +26,11 @@ export type TaskRequest =
    */
   | { readonly kind: 'move'; readonly plan: string; readonly moves: readonly TaskMove[] }
   | { readonly kind: 'split'; readonly shard: ShardId; readonly token: number }
+
+export type TaskRequest =
+  | NodeOrShardRequest
+  /** Brings every shard to the replication factor `to`. Only `set-replicas` starts such a task. */
+  | { readonly kind: 'replicas'; readonly from: number; readonly to: number }
 
 export type TaskState = 'running' | 'done' | 'failed' | 'cancelled'
 

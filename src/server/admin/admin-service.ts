@@ -24,6 +24,7 @@ import {
   renewProtectedTimestamp,
   protectTimestamp,
 } from './protected-timestamps.ts'
+import { domainStatus } from './failure-domains.ts'
 import { Invitations } from './invitations.ts'
 import {
   alterKeyspace,
@@ -248,6 +249,13 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     const lacksVoters = replicas.filter(({ role }) => isVoting(role)).length < votersWanted
     if (lacksVoters || replicas.some((replica) => !isUp.has(replica.node))) underReplicated++
   }
+  const { domains, problems: domainProblems } = domainStatus(view, reports.replicasWanted)
+  const problems = clusterProblems({
+    self: node.self,
+    rejection: node.membership.registration.rejection,
+    knowsMap: view.shards.size > 0,
+    reports,
+  })
   return {
     clusterId: node.config.clusterId,
     nodeId: node.self,
@@ -258,12 +266,8 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     shardsWithLeader: led,
     shardsLeaderUnknown: unknown,
     replicasWanted: reports.replicasWanted,
-    problems: clusterProblems({
-      self: node.self,
-      rejection: node.membership.registration.rejection,
-      knowsMap: view.shards.size > 0,
-      reports,
-    }),
+    problems: [...problems, ...domainProblems],
+    domains,
     underReplicated,
     placementLeader: node.membership.placement.leader ?? 0,
     placementNodes: [...view.placementNodes],

@@ -21,6 +21,8 @@ type ProblemKind =
   | 'stopping'
   | 'stranger'
   | 'replicas-differ'
+  | 'shared-domain'
+  | 'repair-blocked'
   | AlarmKind
 
 export interface ClusterProblem {

@@ -7,6 +7,7 @@ import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
 import type { RemovalInput } from '../../placement/scheduler/removal.ts'
 import { scanShards } from '../../placement/scheduler/scan-shards.ts'
 import { TargetSelector } from '../../placement/scheduler/target-selector.ts'
+import { enforcedRule } from '../../placement/state/enforced-rule.ts'
 import { moveProblem, moveState, type TaskMove } from '../../placement/state/task.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
@@ -62,7 +63,8 @@ function destinationProblem(
   { replicas: members }: Descriptor,
   { view, replicas: replicationFactor, observations }: RemovalInput,
 ): string | undefined {
-  const hosts = new ReplicaHosts(view.nodes(), observations, replicationFactor)
+  const rule = enforcedRule(view, replicationFactor)
+  const hosts = new ReplicaHosts(view.nodes(), observations, replicationFactor, rule)
   const { loads } = scanShards(view.shards, hosts, replicationFactor, observations.broken)
   const targets = new TargetSelector(hosts, loads, view.shards.size, replicationFactor, () => true)
   const remainingNodes = members
@@ -70,6 +72,10 @@ function destinationProblem(
     .filter((node) => node !== from && node !== to)
   const obstacle = targets.obstacle(remainingNodes, to)
   if (obstacle === undefined) return undefined
+  if (obstacle.code === 'SHARED_DOMAIN') {
+    const label = obstacle.detail
+    return `shard ${shard} has another replica in the same failure domain: choose a node in another ${label}`
+  }
   return obstacle.code === 'NO_TARGET'
     ? `shard ${shard} has another replica in the same failure domain: choose a node in ${obstacle.detail}`
     : `node ${to} is not accepting replicas`

@@ -7,13 +7,17 @@ import { nodeId, type NodeId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import {
   drainProblems,
+  drainSharing,
   removalProblems,
   type RemovalInput,
   type RemovalProblem,
 } from '../../placement/scheduler/removal.ts'
+import { sharedDomains } from '../../placement/scheduler/domain-report.ts'
 import { isEvictingLeaders, type NodeIntent } from '../../placement/state/nodes.ts'
+import { shardsText } from '../../placement/state/shard-name.ts'
 import { isVoting, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
+import { ALLOW_SHARING, sharingTexts } from './failure-domains.ts'
 import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './preflight.ts'
 import { proposeWithRetry, proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
@@ -30,7 +34,7 @@ const PROPAGATION_TIMEOUT_MS = 1000
  */
 export async function drainNode(
   node: Node,
-  { node: id, remove, lost, plan, by }: wire.DrainNodeRequest,
+  { node: id, remove, lost, plan, by, together }: wire.DrainNodeRequest,
 ): Promise<wire.PlannedTask.$Properties> {
   const target = nodeId(id)
   const { intent, liveness } = requireNode(node.cluster, target)
@@ -47,9 +51,16 @@ export async function drainNode(
   if (lost && liveness === 'up' && !node.peers.isUnresponsive(target)) {
     throw new RingKvError('CONFLICT', `node ${id} is up, so its data is not lost: stop it first`)
   }
-  checkDrainable(target, descriptors, input)
-  const moves = descriptors.map(({ shard }) => ({ shard, from: target, to: 0 as const }))
-  const planned = estimateMoves(moves, input)
+  const leaving = [target, ...together.map((other) => requireNode(node.cluster, nodeId(other)).id)]
+  const warnings = checkDrainable(target, leaving, descriptors, input)
+  const { placement } = input.view
+  const group = placement !== undefined && replicaOn(placement, target) ? [placement] : []
+  const moves = [...group, ...descriptors].map(({ shard }) => ({
+    shard,
+    from: target,
+    to: 0 as const,
+  }))
+  const planned = { ...estimateMoves(moves, input), warnings }
   if (plan) return planned
   if (lost && liveness !== 'down') {
     const markDown = {
@@ -139,16 +150,29 @@ export async function checkRemoval(
   return { problems: [...removalProblems(targets, await loadPlanningInput(node))] }
 }
 
-/** Rejects a drain that could never finish. */
+/**
+ * Rejects a drain that could never finish. Returns warnings about the violations of the
+ * failure-domain rule that exist, or that the drain would cause because sharing is allowed.
+ * @param leaving `target`, and the nodes that are drained with it
+ */
 function checkDrainable(
   target: NodeId,
+  leaving: readonly NodeId[],
   descriptors: readonly Descriptor[],
   input: RemovalInput,
-): void {
-  const problems = [...withoutMajority(descriptors, input), ...drainProblems([target], input)]
-  if (problems.length === 0) return
-  const what = `node ${target} cannot be drained: ${problemsText(problems)}`
-  throw new RingKvError('CONFLICT', what)
+): string[] {
+  const { view, replicas } = input
+  const refuse = (why: string): never => {
+    throw new RingKvError('CONFLICT', `node ${target} cannot be drained: ${why}`)
+  }
+  const problems = [...withoutMajority(descriptors, input), ...drainProblems(leaving, input)]
+  if (problems.length > 0) refuse(problemsText(problems))
+  const caused = [...drainSharing(leaving, input)].map(([label, shards]) => {
+    const text = `${shardsText(shards)} would have too many replicas in one ${label}`
+    if (view.settings.allowSharedDomains === 1) return text
+    return refuse(`${text}: add a node in another ${label} first, or ${ALLOW_SHARING}`)
+  })
+  return [...sharingTexts(sharedDomains(view, replicas)), ...caused]
 }
 
 /** The shards that currently lack the quorum for a membership change. */

@@ -8,6 +8,7 @@ import { balanceMoves } from '../../placement/scheduler/balance-scheduler.ts'
 import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
 import { planDifference, planId } from '../../placement/scheduler/plan-id.ts'
 import type { RemovalInput } from '../../placement/scheduler/removal.ts'
+import { enforcedRule } from '../../placement/state/enforced-rule.ts'
 import { TASK_MOVES_MAX, type TaskMove } from '../../placement/state/task.ts'
 import type { PlacementWork } from '../../placement/scheduler/placement-work.ts'
 import type { Node } from '../node/node.ts'
@@ -70,7 +71,7 @@ export class Rebalancing {
     const slices = balanceMoves({
       shards: view.shards,
       running: operators.filter(({ state }) => state === 'running'),
-      hosts: new ReplicaHosts(view.nodes(), observations, replicas),
+      hosts: new ReplicaHosts(view.nodes(), observations, replicas, enforcedRule(view, replicas)),
       replicas,
       observed: observations.shards,
       version: view.version,

@@ -78,6 +78,8 @@ function taskText(request: TaskRequest): string {
       return `remove node ${request.node}`
     case 'split':
       return `split shard ${request.shard}`
+    case 'replicas':
+      return `change the replication factor from ${request.from} to ${request.to}`
     case 'move': {
       const [move, ...more] = request.moves
       if (request.plan !== '') return `rebalance by plan ${request.plan}`

@@ -42,7 +42,7 @@ export class GroupReconciler {
     // Until the initial shards exist, an initial member may not have registered yet.
     if (placement === undefined || shards.size === 0 || this.isProposing) return
     const departing = emptiedNodes(machine.tasks(), shards)
-    const change = groupChange(placement, machine.view.nodes(), departing)
+    const change = groupChange(machine.view, machine.cluster!.replicas, departing)
     const now = this.clock.now()
     this.blocked = change !== undefined && 'code' in change ? change : undefined
     if (change === undefined || 'code' in change) return

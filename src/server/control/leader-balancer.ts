@@ -40,7 +40,7 @@ export class LeaderBalancer {
     this.lastMs ??= nowMs
     if (cluster === undefined || nowMs - this.lastMs < INTERVAL_MS) return
     this.lastMs = nowMs
-    const hosts = new ReplicaHosts(view.nodes(), observations, cluster.replicas)
+    const hosts = new ReplicaHosts(view.nodes(), observations, cluster.replicas, undefined)
     const { shards } = view
     const operators = machine.operators()
     for (const [shard, atMs] of this.requestedAtMs) {

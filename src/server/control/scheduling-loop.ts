@@ -17,6 +17,7 @@ import {
   type Observations,
   type ShardReport,
 } from '../../placement/scheduler/observations.ts'
+import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
@@ -107,7 +108,15 @@ export class SchedulingLoop {
         if (command.kind === 'operator-add') scheduler.rejected(command, clock.peek(), reason)
       })
     }
-    for (const command of endedTasks(machine.tasks(), machine.view, machine.operators(), now)) {
+    const { view } = machine
+    const isGroupBusy = isGroupChanging(view, cluster.replicas)
+    for (const command of endedTasks(
+      machine.tasks(),
+      view,
+      machine.operators(),
+      now,
+      isGroupBusy,
+    )) {
       this.propose(replica, command, () => undefined)
     }
     this.leaderBalancer.tick(machine, observations, nowMs)

@@ -1,9 +1,11 @@
 /** The membership changes that are chosen for the placement group, given the node registry. */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId, timestamp } from '../../../src/base/ids.ts'
-import { groupChange } from '../../../src/placement/scheduler/group-checker.ts'
+import { FIRST_VERSION } from '../../../src/base/release.ts'
+import { groupChange, type GroupView } from '../../../src/placement/scheduler/group-checker.ts'
 import { initialGroup } from '../../../src/placement/state/initial-group.ts'
 import type { NodeRecord } from '../../../src/placement/state/nodes.ts'
+import { DEFAULT_SETTINGS } from '../../../src/placement/state/settings.ts'
 import { profile } from '../sample-commands.ts'
 
 type Changes = Partial<Pick<NodeRecord, 'liveness' | 'intent' | 'labels'>>
@@ -22,6 +24,11 @@ function nodesOf(count: number, changes: Readonly<Record<number, Changes>> = {})
   }))
 }
 
+function viewOf(placement: GroupView['placement'], nodes: readonly NodeRecord[]): GroupView {
+  const clusterVersion = { ...FIRST_VERSION, number: 5 }
+  return { placement, nodes: () => nodes, settings: DEFAULT_SETTINGS, clusterVersion }
+}
+
 /** Formats the next change as `reason: +node −replica`, or the reason it is blocked. */
 function changeOf(
   members: readonly number[],
@@ -29,7 +36,7 @@ function changeOf(
   departing: readonly number[] = [],
 ): string | undefined {
   const group = initialGroup('c', members.map(nodeId))
-  const change = groupChange(group, nodes, departing.map(nodeId))
+  const change = groupChange(viewOf(group, nodes), 3, departing.map(nodeId))
   if (change === undefined) return undefined
   return 'code' in change
     ? `${change.reason}: ${change.code}${change.detail && ` ${change.detail}`}`
@@ -80,7 +87,7 @@ describe('the placement group', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(5, { 2: down, 3: down })), 'repair: NO_QUORUM')
     const group = initialGroup('c', [nodeId(1), nodeId(2), nodeId(3)])
     const nodes = nodesOf(4, { 2: down })
-    assert.equal(groupChange({ ...group, settled: false }, nodes), undefined)
+    assert.equal(groupChange(viewOf({ ...group, settled: false }, nodes), 3), undefined)
   })
 
   it('grows to three voters, and to five if there are five failure domains', () => {
@@ -94,7 +101,7 @@ describe('the placement group', () => {
 
   it('prefers an unused failure domain for a new member', () => {
     const nodes = nodesOf(5, { 3: down, 4: { labels: { zone: 'zone-0' } } })
-    const change = groupChange(initialGroup('c', [1, 2, 3].map(nodeId)), nodes)
+    const change = groupChange(viewOf(initialGroup('c', [1, 2, 3].map(nodeId)), nodes), 3)
     assert(change !== undefined && 'request' in change)
     assert.deepEqual(change.request, { kind: 'replace', add: 5, remove: replicaId(3) })
   })

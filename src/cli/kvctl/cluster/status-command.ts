@@ -19,8 +19,8 @@ export function addStatusCommand(program: Command, run: RunCommand): void {
       'after',
       `
 Exits with code ${EXIT_UNHEALTHY} if the cluster is degraded: a node is down, rejected by the cluster, slow, low on
-disk space or memory, or has a wrong clock; or a shard has no leader or is under-replicated. Run
-"kvctl doctor" for remedies.
+disk space or memory, or has a wrong clock; or a shard has no leader or is under-replicated, or
+has too many replicas in one host, rack or zone. Run "kvctl doctor" for remedies.
 
 Examples:
   kvctl status
@@ -54,11 +54,12 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
   const replicas = status.replicasWanted ? ` (${status.replicasWanted} replicas each)` : ''
   const rows: [string, string][] = [
     ['cluster', `${status.clusterId ?? ''}  ${health}`],
-    ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up`],
+    ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up${hostsText(nodes)}`],
     [
       'shards',
       `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader, ${status.underReplicated ?? 0} under-replicated${replicas}`,
     ],
+    ...sharingRows(status),
     ['placement', status.placementLeader ? `led by node ${status.placementLeader}` : 'no leader'],
     [
       'stale reads',
@@ -70,6 +71,25 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
   if (first !== undefined) rows.splice(1, 0, ['problems', first], ...others.map(unnamed))
   for (const [name, text] of rows) output.line(`${output.paint('dim', name.padEnd(11))} ${text}`)
   output.list({ ...NODES, rows: nodes })
+}
+
+/** A host is up if any of its nodes is. Empty unless some host has several nodes. */
+function hostsText(nodes: readonly Node[]): string {
+  const labeled = nodes.filter(({ labels, intent }) => labels?.['host'] && intent !== 'removed')
+  const count = (some: readonly Node[]): number =>
+    new Set(some.map(({ labels }) => `${labels?.['zone']} ${labels?.['rack']} ${labels?.['host']}`))
+      .size
+  if (count(labeled) === labeled.length) return ''
+  return `, on ${count(labeled.filter(({ liveness }) => liveness === 'up'))} of ${count(labeled)} hosts`
+}
+
+/** Sharing that an administrator has allowed is not among the problems, so it gets its own row. */
+function sharingRows({ domains }: Status): [string, string][] {
+  if (domains?.sharingAllowed !== true) return []
+  const shared = (domains.shared ?? []).map(({ label, count }) => {
+    return `${count} ${count === 1 ? 'shard has' : 'shards have'} too many replicas in one ${label}`
+  })
+  return [['domains', ['sharing is allowed', ...shared].join('; ')]]
 }
 
 function unnamed(text: string): [string, string] {
@@ -89,10 +109,16 @@ function statusData(status: Status): object {
     shardsLeaderUnknown: status.shardsLeaderUnknown,
     underReplicated: status.underReplicated,
     replicasWanted: status.replicasWanted,
+    sharedDomains: (status.domains?.shared ?? []).map(findingData),
+    blockedRepairs: (status.domains?.blocked ?? []).map(findingData),
     placementLeader: status.placementLeader,
     answeredBy: status.nodeId,
     version: status.version,
     clock: status.clock,
     closedLagMs: status.closedLagMs,
   }
+}
+
+function findingData({ label, count, shards }: wire.DomainFinding.$Properties): object {
+  return { label, count, shards }
 }

@@ -1,5 +1,5 @@
 /** `kvctl doctor` rules for the placement of replicas and leaders. */
-import { DOMAINS, type Node } from '../layouts/node.ts'
+import type { Node } from '../layouts/node.ts'
 import type { Shard } from '../layouts/shard.ts'
 import {
   finding,
@@ -9,13 +9,14 @@ import {
   type Cluster,
   type Finding,
 } from './finding.ts'
+import { domainFindings } from './domain-findings.ts'
 import { hasMajority, liveNodeIds } from './recovery-findings.ts'
 
 export function placementFindings(cluster: Cluster): Finding[] {
   return [
     ...leaderlessShards(cluster),
     ...underReplicatedShards(cluster),
-    ...sharedDomains(cluster),
+    ...domainFindings(cluster),
     ...unbalancedLeaders(cluster),
     ...emptyNodes(cluster),
   ]
@@ -72,30 +73,11 @@ function underReplicatedShards(cluster: Cluster): Finding[] {
         finding('warning', 'few-replicas', {
           shards: ids,
           problem: `${listed(ids, 'have')} fewer than the configured ${wanted} replicas`,
-          advice: 'Each replica needs a separate node. Add a node if there are too few.',
+          advice: 'Each replica needs a separate node and host. Add one if there are too few.',
           next: 'kvctl placement show',
         }),
     ),
   ]
-}
-
-function sharedDomains({ nodes, shards }: Cluster): Finding[] {
-  return DOMAINS.flatMap((domain) => {
-    const places = new Map(nodes.map(({ id, labels }) => [id ?? 0, labels?.[domain]]))
-    const values = new Set([...places.values()].filter((value) => value !== undefined))
-    const isShared = (shard: Shard): boolean => {
-      const used = votersOf(shard).flatMap((node) => places.get(node) ?? [])
-      return new Set(used).size < Math.min(used.length, values.size)
-    }
-    return findingForShards(shards.filter(isShared), (ids) =>
-      finding('warning', `${domain}-shared`, {
-        shards: ids,
-        problem: `${listed(ids, 'have')} several replicas in one ${domain}, although another ${domain} is available`,
-        advice: `Losing one ${domain} may make them unavailable.`,
-        next: `kvctl shard show ${ids[0]!}`,
-      }),
-    )
-  })
 }
 
 /** Whether the node is up and eligible to host replicas. */

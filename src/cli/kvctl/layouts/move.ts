@@ -8,11 +8,25 @@ export type Move = wire.PlannedMove.$Properties
 export const MOVES: Layout<Move> = {
   columns: [
     { title: 'shard', text: shardText, right: true },
-    { title: 'from node', text: ({ from }) => (from ? String(from) : ''), right: true },
-    { title: 'to node', text: ({ to }) => (to ? String(to) : 'any'), right: true },
+    {
+      title: 'from node',
+      text: ({ from, removes }) => (from ? String(from) : removes ? 'any' : ''),
+      right: true,
+    },
+    {
+      title: 'to node',
+      text: ({ to, removes }) => (to ? String(to) : removes ? 'removed' : 'any'),
+      right: true,
+    },
     { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },
   ],
-  data: ({ shard, from, to, bytes }) => ({ shard, from, to, bytes }),
+  data: ({ shard, from, to, bytes, removes }) => ({
+    shard,
+    from,
+    to,
+    bytes,
+    ...(removes ? { removes } : {}),
+  }),
   name: ({ shard }) => String(shard),
   empty: 'no replicas need to move',
 }

@@ -53,6 +53,9 @@ export function printPlanned(
     const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
     output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
   }
+  for (const warning of planned.warnings ?? []) {
+    output.line(`${output.paint('yellow', 'warning')} ${output.hints.within(warning)}`)
+  }
   if (plan) output.line(nextText(planned, output))
   else if (task != null)
     output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone, output)}`)
@@ -86,5 +89,6 @@ function plannedData(planned: Planned, isDone: boolean): object {
     ...{ existed, done: isDone, nothing, plan, bytes, seconds: planned.seconds },
     ...{ failuresBefore, failuresDuring, failuresAfter },
     moves: (moves ?? []).map(MOVES.data),
+    warnings: planned.warnings ?? [],
   }
 }

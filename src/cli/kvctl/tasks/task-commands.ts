@@ -97,7 +97,10 @@ function addTaskCancel(task: Command, run: RunCommand): void {
       'after',
       `
 A replica move that is about to complete is not interrupted. Example:
-  kvctl task cancel 3`,
+  kvctl task cancel 3
+
+Cancelling a change of the replication factor restores the previous factor, so replicas that the
+task has added are removed again.`,
     )
     .action((id: string, _flags: object, self: Command) =>
       run(self, async (session) => {

@@ -1,0 +1,74 @@
+/** `kvctl doctor` rules for failure domains. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { DOMAINS } from '../layouts/node.ts'
+import type { Shard } from '../layouts/shard.ts'
+import {
+  counted,
+  finding,
+  findingForShards,
+  listed,
+  votersOf,
+  type Cluster,
+  type Finding,
+} from './finding.ts'
+
+type Reported = wire.DomainFinding.$Properties
+
+export function domainFindings(cluster: Cluster): Finding[] {
+  const { domains } = cluster.status
+  if (domains == null) return sharedDomains(cluster)
+  return [
+    ...(domains.shared ?? []).map((each) => violation(each, domains.sharingAllowed === true)),
+    ...(domains.blocked ?? []).map(blockedRepair),
+  ]
+}
+
+function violation(reported: Reported, isAllowed: boolean): Finding {
+  const { label, count } = reported
+  const remedy = `Placement separates them as soon as a node in another ${label} is available.`
+  return finding('warning', `${label}-shared`, {
+    shards: reported.shards ?? [],
+    problem: `${subjectOf(reported)} ${count === 1 ? 'has' : 'have'} several replicas in one ${label}${isAllowed ? ', which allowSharedDomains permits' : ''}`,
+    advice: `Losing one ${label} may make them unavailable. ${remedy}`,
+    next: 'kvctl placement show',
+  })
+}
+
+function blockedRepair(reported: Reported): Finding {
+  const { label } = reported
+  return finding('warning', 'repair-blocked', {
+    shards: reported.shards ?? [],
+    problem: `repair of ${subjectOf(reported)} is waiting for a node in another ${label}`,
+    advice:
+      `Restore the missing ${label} or add one. To repair on the remaining nodes instead, run ` +
+      `"kvctl config set allowSharedDomains=1"; losing one ${label} may then cost a quorum.`,
+    next: 'kvctl node list',
+  })
+}
+
+/** For example `8 shards and the placement group`. */
+function subjectOf({ count, shards }: Reported): string {
+  const group = shards?.includes(0) === true ? ['the placement group'] : []
+  const others = (count ?? 0) - group.length
+  return [...(others > 0 ? [counted(others, 'shard')] : []), ...group].join(' and ')
+}
+
+/** Derives violations from the listings, if the status does not report them. */
+function sharedDomains({ nodes, shards }: Cluster): Finding[] {
+  return DOMAINS.flatMap((domain) => {
+    const places = new Map(nodes.map(({ id, labels }) => [id ?? 0, labels?.[domain]]))
+    const values = new Set([...places.values()].filter((value) => value !== undefined))
+    const isShared = (shard: Shard): boolean => {
+      const used = votersOf(shard).flatMap((node) => places.get(node) ?? [])
+      return new Set(used).size < Math.min(used.length, values.size)
+    }
+    return findingForShards(shards.filter(isShared), (ids) =>
+      finding('warning', `${domain}-shared`, {
+        shards: ids,
+        problem: `${listed(ids, 'have')} several replicas in one ${domain}, although another ${domain} is available`,
+        advice: `Losing one ${domain} may make them unavailable.`,
+        next: `kvctl shard show ${ids[0]!}`,
+      }),
+    )
+  })
+}

@@ -1,0 +1,51 @@
+/**
+ * Applies a change of the replication factor. The factor changes at once, in the same entry that
+ * starts the task; the scheduler then adds or removes replicas as it does for any shard with the
+ * wrong number.
+ */
+import { timestamp } from '../../base/ids.ts'
+import {
+  DONE,
+  reject,
+  type ClusterRecord,
+  type Outcome,
+  type PlacementState,
+} from '../state/placement-state.ts'
+import { STORED_NOTES } from '../state/stored-notes.ts'
+import type { Task } from '../state/task.ts'
+import { storeTask } from './apply-tasks.ts'
+import type { PlacementCommand } from './command.ts'
+
+/** Idempotent: a repeated command returns the running task, and changes nothing once that is done. */
+export function setReplicas(
+  state: PlacementState,
+  cluster: ClusterRecord,
+  { at, by, from, to }: Extract<PlacementCommand, { kind: 'set-replicas' }>,
+): Outcome {
+  const running = [...state.tasks.values()].find((task) => {
+    return task.state === 'running' && task.request.kind === 'replicas'
+  })
+  if (cluster.replicas === to) {
+    return running === undefined ? DONE : { reply: { kind: 'task', task: running } }
+  }
+  if (cluster.replicas !== from) {
+    return reject('CONFLICT', `the replication factor has changed to ${cluster.replicas} meanwhile`)
+  }
+  const id = state.next.task
+  if (running !== undefined) {
+    const note = STORED_NOTES.supersededBy(id)
+    storeTask(state, { ...running, state: 'cancelled', note, endedAt: at })
+  }
+  state.cluster = { ...cluster, replicas: to }
+  const request = { kind: 'replicas', from, to } as const
+  const task: Task = {
+    id,
+    request,
+    by,
+    state: 'running',
+    note: '',
+    createdAt: at,
+    endedAt: timestamp(0),
+  }
+  return storeTask(state, task)
+}
