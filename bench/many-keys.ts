@@ -15,6 +15,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { keyOfText, segment } from '../src/base/ids.ts'
 import { tokenOf } from '../src/base/token.ts'
@@ -44,6 +45,7 @@ const BATCH_ROWS = 2_000
 const KEY_STEP = 7_919
 const READ_GROWTH_MAX = 2
 const SETTLE_MS_MAX = 600_000
+const QUIET_BYTES = 64 * 1024
 const KVD = join('dist', 'cli', 'kvd.js')
 
 interface Subject {
@@ -103,9 +105,20 @@ function bytesRead(pid: number): number {
   return Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1])
 }
 
+/** Waits for a second without background reads, such as those of a compaction. */
+async function untilQuiet(pid: number): Promise<void> {
+  const isQuiet = async (): Promise<boolean> => {
+    const before = bytesRead(pid)
+    await pause(1000)
+    return bytesRead(pid) - before < QUIET_BYTES
+  }
+  await eventually('the node is quiet', isQuiet, SETTLE_MS_MAX)
+}
+
 async function measure(subject: Subject, workload: Workload): Promise<Cost> {
   const pid = subject.cluster.node(1).process!.pid
   const kv = await subject.cluster.connect({ timeoutMs: 120_000 })
+  await untilQuiet(pid)
   const end = subject.used + OPERATIONS
   const work = async (): Promise<void> => {
     while (subject.used < end) {

@@ -3,7 +3,15 @@
 // modules would take much of their startup time. kvctl starts once per command, so it is a single
 // file that includes its dependencies, except those that are rarely needed or not JavaScript.
 import { execFileSync } from 'node:child_process'
-import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
 import { build } from 'esbuild'
 import { CLIENT_BUNDLE } from './client-bundle.mjs'
@@ -55,5 +63,33 @@ await build({
     js: "'use strict';const importMeta={url:require('node:url').pathToFileURL(__filename).href};",
   },
 })
-for (const name of ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy'])
-  chmodSync(`dist/cli/${name}.js`, 0o755)
+
+// Each program starts from dist/cli/NAME.js, which imports NAME.mjs.
+//
+// These files are CommonJS because of kvd. libuv sizes its thread pool on first use, and Node.js 20
+// uses the pool to load an ES module, so no ES module runs early enough to set the size. A
+// package.json selects the module type of a whole directory, so all four entries are alike.
+const NODE_HEADER = '#!/usr/bin/env node'
+// Both a shell script and JavaScript: when executed, kvd starts through its launcher, which sizes
+// the heap. Log writes must not queue behind engine reads, and libuv's default of four threads is
+// too few for both.
+const KVD_HEADER = `#!/bin/sh
+':' //; exec sh "$(dirname "$(readlink -f "$0")")/../../deploy/host/run.sh" kvd "$@"
+process.env.UV_THREADPOOL_SIZE ??= '8'`
+
+// Like an ES module entry, exit with 13 if the program's top-level await never settles.
+const importOf = (name) => `const unsettled = () => (process.exitCode ??= 13)
+process.once('beforeExit', unsettled)
+import('./${name}.mjs').then(() => process.off('beforeExit', unsettled))`
+
+const setType = (path, type) => writeFileSync(`${path}/package.json`, `{ "type": "${type}" }\n`)
+setType('dist/cli', 'commonjs')
+for (const entry of readdirSync('dist/cli', { withFileTypes: true })) {
+  if (entry.isDirectory()) setType(`dist/cli/${entry.name}`, 'module')
+}
+for (const name of ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy']) {
+  const path = `dist/cli/${name}`
+  renameSync(`${path}.js`, `${path}.mjs`)
+  const header = name === 'kvd' ? KVD_HEADER : NODE_HEADER
+  writeFileSync(`${path}.js`, `${header}\n${importOf(name)}\n`, { mode: 0o755 })
+}

@@ -1,9 +1,29 @@
 #!/bin/sh
 # Runs a program of this installation, such as kvd, with the bundled Node.js or else the system's.
+# The program takes over this process, and with it the process id and the signals.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd -P)
 program=$1
 shift
-node=$root/node/bin/node
+script=$root/dist/cli/$program.js
+node=${KVD_NODE:-$root/node/bin/node}
 [ -x "$node" ] || node=node
-exec "$node" "$root/dist/cli/$program.js" "$@"
+[ "$program" = kvd ] || exec "$node" "$script" "$@"
+
+# kvd reopens its files on SIGHUP, which must not end it while it starts.
+trap '' HUP
+# V8's heap limit cannot change in a running process, so kvd first computes it from its settings.
+if ! option=$(
+  unset NODE_OPTIONS NODE_CHANNEL_FD
+  KVD_PRINT_NODE_OPTIONS=1 "$node" "$script" "$@" 2>/dev/null </dev/null
+); then
+  option=
+  if ! said=$("$node" --version 2>&1); then
+    cause=$(printf '%s\n' "$said" | head -n 1)
+    echo "kvd: unsupported system: Node.js does not start ($cause); kvd needs Linux on x86-64 or arm64, with glibc 2.34 or later and libatomic" >&2
+    exit 77
+  fi
+fi
+# An administrator's own limit takes precedence.
+case ${NODE_OPTIONS:-} in *max?old?space?size*) option= ;; esac
+exec "$node" ${option:+"$option"} "$script" "$@"

@@ -45,6 +45,7 @@ const FATAL_MEANINGS: Readonly<Record<FatalKind, string>> = {
   'node-removed': 'The node has been removed from the cluster.',
   'data-directory-copied': "The data directory is a copy, or an outdated state, of a node's data.",
   'version-refused': 'This release is incompatible with the cluster version.',
+  'system-unsupported': 'Node.js or the storage engine cannot run on this system.',
 }
 
 export const EXIT_CODE_TABLES: readonly string[] = [

@@ -318,6 +318,7 @@ export const FATAL_EXIT_CODES = {
   'node-removed': 74,
   'data-directory-copied': 75,
   'version-refused': 76,
+  'system-unsupported': 77,
 } as const
 
 export type FatalKind = keyof typeof FATAL_EXIT_CODES

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 /** kvbench: generates load on a cluster and reports throughput and latency. */
 import { fileURLToPath } from 'node:url'
 import { planOf, workersOf, type Flags } from './kvbench/flags.ts'

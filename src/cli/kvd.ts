@@ -1,12 +1,20 @@
-#!/usr/bin/env node
-/**
- * kvd: the RingKV server. This file does the setup that must precede loading other modules: it
- * enables the compile cache where Node.js has one (22.1 and later).
- */
-import * as module from 'node:module'
+/** kvd: the RingKV server. This file does the setup that must precede loading other modules. */
+import { FATAL_EXIT_CODES } from '../base/errors.ts'
+import { unsupportedBecause } from './kvd/system-support.ts'
+import { enablePrivateCompileCache } from './startup/compile-cache.ts'
 
 // SIGHUP reloads or reopens files. Without a handler it would terminate the process.
 process.on('SIGHUP', () => undefined)
-const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }
-enableCompileCache?.()
-await import('./kvd/main.ts')
+enablePrivateCompileCache()
+if (process.env['KVD_PRINT_NODE_OPTIONS'] === '1') {
+  // deploy/host/run.sh asks this before it starts the node.
+  const { nodeOptionsFor } = await import('./kvd/node-options.ts')
+  process.stdout.write(await nodeOptionsFor(process.argv))
+} else {
+  const problem = unsupportedBecause()
+  if (problem === undefined) await import('./kvd/main.ts')
+  else {
+    process.stderr.write(`kvd: ${problem}\n`)
+    process.exitCode = FATAL_EXIT_CODES['system-unsupported']
+  }
+}

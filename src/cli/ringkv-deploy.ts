@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 /** `ringkv-deploy`: installs and manages a cluster over SSH. */
 import { userInfo } from 'node:os'
 import { buildProgram } from './deploy/program.ts'

@@ -220,7 +220,7 @@ const shape = {
     [0, 16 * GIB],
   ),
   memory: derivedSize(
-    "The memory budget of this process, shared by caches, tables, requests and the storage engine. Defaults to a quarter of the machine's memory, at most 512MiB.",
+    "The memory budget of this process, shared by caches, tables, requests and the storage engine. It also raises V8's heap limit. Defaults to a quarter of the machine's memory, at most 512MiB.",
     [MEMORY_MIN_BYTES, 1024 * GIB],
   ),
   logCache: derivedSize(

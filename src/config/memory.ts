@@ -28,17 +28,26 @@ const WRITE_BUFFER_PART = 0.15
 const WRITE_BUFFERS = 2
 const WRITE_BUFFER_BYTES_MAX = 64 * MIB
 
+/**
+ * The indexes and Bloom filters of the engine's tables grow with the data. They may use the first
+ * amount within the base and the headroom, and this share of the memory above the default.
+ */
+const TABLE_INDEX_BYTES_MIN = 32 * MIB
+const TABLE_INDEX_PART = 0.25
+
 export interface MemoryParts {
   readonly cacheHeads: number
   readonly logCache: number
   readonly outcomesMax: number
   readonly requestsMax: number
+  readonly tableIndexes: number
   readonly writeBuffer: number
 }
 
 /** The size in bytes of each share for a budget of `memory` bytes. */
 export function partsOf(memory: number): MemoryParts {
-  const shared = Math.max(MEMORY_MIN_BYTES, memory) - BASE_BYTES
+  const forIndexes = Math.floor(Math.max(0, memory - DEFAULT_BYTES_MAX) * TABLE_INDEX_PART)
+  const shared = Math.max(MEMORY_MIN_BYTES, memory) - BASE_BYTES - forIndexes
   const writeBuffer = Math.min(WRITE_BUFFER_BYTES_MAX, Math.floor(shared * WRITE_BUFFER_PART))
   const left = shared - WRITE_BUFFERS * writeBuffer
   return {
@@ -46,6 +55,7 @@ export function partsOf(memory: number): MemoryParts {
     logCache: Math.floor(left * 0.13),
     outcomesMax: Math.floor(left * 0.24),
     requestsMax: Math.floor(left * 0.24),
+    tableIndexes: TABLE_INDEX_BYTES_MIN + forIndexes,
     writeBuffer,
   }
 }

@@ -11,6 +11,7 @@ import {
   settingsOfFlags,
   type Settings,
 } from '../../src/config/load.ts'
+import { partsOf } from '../../src/config/memory.ts'
 import { flagOfKey, SETTINGS } from '../../src/config/names.ts'
 
 const LEAST = {
@@ -206,7 +207,9 @@ describe('memory', () => {
     for (const memory of [256 * MIB, 512 * MIB, 8192 * MIB]) {
       const config = resolve({ ...LEAST, memory })
       const { cacheHeads, logCache, outcomesMax, requestsMax, writeBuffer } = config
-      const sum = cacheHeads + logCache + outcomesMax + requestsMax + 2 * writeBuffer
+      // The first 32 MiB of the engine's indexes are part of the base.
+      const engine = 2 * writeBuffer + partsOf(memory).tableIndexes - 32 * MIB
+      const sum = cacheHeads + logCache + outcomesMax + requestsMax + engine
       assert(sum + 192 * MIB <= memory, `${sum} of ${memory}`)
       assert(sum > 0.8 * (memory - 192 * MIB), `${sum} of ${memory}`)
       assert(writeBuffer <= 64 * MIB, `${writeBuffer} of ${memory}`)

@@ -79,6 +79,16 @@ describe('data directory', () => {
     })
   })
 
+  it('is created at the root of a fresh file system, beside lost+found', async () => {
+    const path = directories.make()
+    mkdirSync(join(path, 'lost+found'), { mode: 0 })
+    for (const bootCounter of [1, 2]) {
+      const directory = await open(path)
+      assert.equal(directory.bootCounter, bootCounter)
+      await directory.close()
+    }
+  })
+
   it('keeps the log and rows across restarts', async () => {
     const directory = await open(await made())
     assert.equal(directory.raftLog.shard(S1).lastIndex(), 2)

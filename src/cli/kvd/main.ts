@@ -3,18 +3,11 @@ import { systemScheduler } from '../../base/clock.ts'
 import { FATAL_EXIT_CODES, FatalError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
 import type { Config } from '../../config/config.ts'
-import {
-  resolveConfig,
-  settingsOfEnvironment,
-  settingsOfFile,
-  settingsOfFlags,
-  type Source,
-} from '../../config/load.ts'
-import { SETTINGS } from '../../config/names.ts'
+import { resolveConfig, type Source } from '../../config/load.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { StartCancelled } from '../../server/membership/join.ts'
-import { startHeapTuning } from '../../server/process/heap-tuning.ts'
+import { fitToHeap, startHeapTuning } from '../../server/process/heap-tuning.ts'
 import { FORMATS } from '../../server/process/formats.ts'
 import { standardErrorOutput } from '../../server/process/log-output.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
@@ -22,6 +15,8 @@ import { ProcessLog, writeBeforeExit } from '../../server/process/process-log.ts
 import { offlineConfig, placementRecover, type RecoverFlags } from './placement-recover.ts'
 import { buildProgram } from './program.ts'
 import { notifyServiceManager } from './service-manager.ts'
+import { givenSources } from './sources.ts'
+import { developmentOnlyBecause } from './system-support.ts'
 
 /** Without notifications, systemd times out and kills the node. */
 const NOTIFY_FAILED =
@@ -30,10 +25,6 @@ const NOTIFY_FAILED =
 
 /** Exit code for an internal error. Failures of the environment have other codes. */
 const EXIT_BUG = 99
-
-// Log writes must not queue behind engine reads, and libuv's default of four threads is too few for
-// both. libuv reads this variable later, when it starts its first thread.
-process.env.UV_THREADPOOL_SIZE ??= '8'
 
 const standardError = standardErrorOutput()
 
@@ -89,14 +80,7 @@ async function recover(flags: Flags, how: RecoverFlags): Promise<void> {
 
 /** The configuration sources, highest precedence first. */
 function sourcesOf(flags: Flags): readonly Source[] {
-  const all = flags as unknown as Readonly<Record<string, unknown>>
-  const settings: Record<string, unknown> = {}
-  for (const { key } of SETTINGS) if (all[key] !== undefined) settings[key] = all[key]
-  const given = [
-    settingsOfFlags(settings),
-    settingsOfEnvironment(process.env),
-    ...(flags.config === undefined ? [] : [settingsOfFile(flags.config)]),
-  ]
+  const given = givenSources(flags)
   const own = settingsOfDirectory(given)
   return own === undefined ? given : [...given, own]
 }
@@ -111,9 +95,11 @@ async function serve(config: Config): Promise<void> {
   process.on('SIGHUP', () => processLog.reopen())
   process.on('uncaughtException', fatal)
   process.on('unhandledRejection', fatal)
+  const caution = developmentOnlyBecause(process.platform)
+  if (caution !== undefined) log('warn', caution)
   startHeapTuning(systemScheduler, config.memory)
   const cancelled = new AbortController()
-  const running = startNode(config, processLog, fatal, cancelled.signal)
+  const running = startNode(fitToHeap(config, log), processLog, fatal, cancelled.signal)
   let node: RunningNode | undefined
   const manager = notifyServiceManager(
     process.env,

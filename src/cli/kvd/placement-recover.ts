@@ -4,9 +4,10 @@
 import { systemClock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
-import { resolveConfig, settingsOfFlags, type Source } from '../../config/load.ts'
+import type { Source } from '../../config/load.ts'
 import type { SurvivingPlacement } from '../../server/store/placement-recovery.ts'
 import { recoverPlacement } from '../../server/process/placement-recovery.ts'
+import { partialConfig } from './sources.ts'
 
 export interface RecoverFlags {
   readonly apply?: boolean
@@ -31,11 +32,7 @@ const STORAGE_SETTINGS: ReadonlySet<string> = new Set<keyof Config>([
  * @throws FatalError `bad-configuration`
  */
 export function offlineConfig(sources: readonly Source[]): Config {
-  const storage = sources.map((source) => {
-    const entries = Object.entries(source.settings).filter(([key]) => STORAGE_SETTINGS.has(key))
-    return { ...source, settings: Object.fromEntries(entries) }
-  })
-  return resolveConfig(...storage, settingsOfFlags({ insecure: true }))
+  return partialConfig(sources, STORAGE_SETTINGS)
 }
 
 /** @throws FatalError */

@@ -43,8 +43,7 @@ export const SERVER_OPTIONS: ChannelOptions = {
 
 /**
  * Creates a dedicated connection to `address`. `windowBytes` is the HTTP/2 receive window per
- * stream. It is large for bulk data, which flows as responses because a server's window is fixed at
- * 64 KiB.
+ * stream. It is large for bulk data. A server sizes its own windows (receive-windows.ts).
  */
 export function dial(
   address: string,

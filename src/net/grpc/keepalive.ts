@@ -40,8 +40,8 @@ export class KeepaliveMonitor {
   private timer: Timer | undefined
 
   /**
-   * A server's receive window is small, so a client gets window updates throughout an upload. A
-   * client's window can be large, so a server may receive nothing during a download: on that `side`
+   * A server sends window updates throughout an upload (receive-windows.ts). A client's
+   * window can be large, so a server may receive nothing during a download: on that `side`
    * silence only counts once the written bytes have had time to arrive.
    */
   constructor(side: 'client' | 'server', scheduler: Pick<Scheduler, 'every'>) {

@@ -111,7 +111,7 @@ const UNSENT_BYTES_MAX = 64 << 20
 /** Largest single request, in bytes. The rest of its frame must fit into the same message. */
 const ONE_REQUEST_BYTES_MAX = REQUEST_BYTES_MAX - 2 * FRAME_BYTES
 /** The HTTP/2 receive window, in bytes. */
-const WINDOW_BYTES = 1 << 20
+const WINDOW_BYTES = 4 << 20
 
 const CLIENT_FRAME_HELLO = 1
 const CLIENT_FRAME_REQUESTS = 2

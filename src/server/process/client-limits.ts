@@ -3,7 +3,7 @@
  * configuration, so that clients cannot exhaust its memory or file descriptors.
  */
 import type { ServerOptions } from '@grpc/grpc-js'
-import { systemScheduler } from '../../base/clock.ts'
+import { everyInBackground, systemScheduler } from '../../base/clock.ts'
 import { EvictingBudget } from '../../base/evicting-budget.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import { REQUEST_BYTES_MAX, SERVER_OPTIONS } from '../../net/grpc/channel.ts'
@@ -11,6 +11,7 @@ import { clusterIdInterceptor } from '../../net/grpc/cluster-id.ts'
 import { ConnectionGuard } from '../../net/grpc/connection-guard.ts'
 import { ConnectionLimiter } from '../../net/grpc/connection-limiter.ts'
 import type { NetLog } from '../../net/grpc/net-log.ts'
+import { ReceiveWindows } from '../../net/grpc/receive-windows.ts'
 import type { Reader } from '../../net/session/open-requests.ts'
 import type { SessionLimits } from '../../net/session/session-server.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
@@ -21,6 +22,7 @@ export interface ClientLimits {
   readonly serverOptions: ServerOptions
   readonly guard: ConnectionGuard
   readonly limiter: ConnectionLimiter
+  readonly windows: ReceiveWindows
   readonly limits: SessionLimits
   readonly unsentResponses: EvictingBudget<Reader>
 }
@@ -50,6 +52,11 @@ export function clientLimitsOf(
   return {
     guard,
     limiter,
+    windows: new ReceiveWindows({
+      bytesMax: bytesMax / 2,
+      isNode: (name) => guard.isNode(name),
+      scheduler: { every: everyInBackground },
+    }),
     serverOptions: {
       ...SERVER_OPTIONS,
       'grpc.max_concurrent_streams': config.connectionMaxStreams,

@@ -8,6 +8,9 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory } from 'node:vm'
 import type { Scheduler } from '../../base/clock.ts'
+import type { Config } from '../../config/config.ts'
+import { heapLimitFor, heapOption, partsWithinHeap } from '../../config/heap.ts'
+import type { NodeLog } from '../context/environment.ts'
 import { IdleHeapShrinker } from './idle-heap-shrinker.ts'
 
 /**
@@ -19,6 +22,19 @@ const GARBAGE_SHARE = 0.2
 const PERCENT_MIN = 30
 const PERCENT_MAX = 200
 const CHECK_INTERVAL_MS = 5_000
+
+/**
+ * Reduces the caches and tables if they would not fit in the heap. That happens only if Node.js was
+ * started without kvd's launcher, or with a limit of the administrator's.
+ */
+export function fitToHeap(config: Config, log: NodeLog): Config {
+  const heapLimit = getHeapStatistics().heap_size_limit
+  const parts = partsWithinHeap(config, heapLimit)
+  if (parts === undefined) return config
+  const advice = `start the kvd command itself, or give Node.js ${heapOption(heapLimitFor(config))}`
+  log('warn', `the caches are reduced to fit V8's heap limit: ${advice}`, { heapLimit, ...parts })
+  return Object.freeze({ ...config, ...parts })
+}
 
 /**
  * Periodically adjusts the heap growth factor and shrinks an idle heap, until the process exits.

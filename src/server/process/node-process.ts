@@ -4,6 +4,7 @@
  * port, then the node. They are closed in reverse order.
  */
 import { randomBytes } from 'node:crypto'
+import { getHeapStatistics } from 'node:v8'
 import { logVerbosity, setLogVerbosity, type Server, type ServerCredentials } from '@grpc/grpc-js'
 import { ByteBudget } from '../../base/byte-budget.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
@@ -12,6 +13,7 @@ import { nodeId } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
 import { RELEASE } from '../../base/release.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
+import { partsOf } from '../../config/memory.ts'
 import { IsolatingServer } from '../../net/grpc/isolating-server.ts'
 import { monitorConnections } from '../../net/grpc/keepalive.ts'
 import { acceptLongDeadlines } from '../../net/grpc/grpc-internals.ts'
@@ -43,9 +45,11 @@ import { acceptInvitation, needsInvitation } from './invitation.ts'
 import { openTransportSecurity, type TransportSecurity } from './transport-security.ts'
 import { MemoryLimiter } from './memory-limiter.ts'
 import { openFilesLimit, planOpenFiles, type OpenFilesPlan } from './open-files.ts'
+import { checkOwnAddress } from './own-address.ts'
 import type { ProcessLog } from './process-log.ts'
 import { ResourceMonitor } from './resource-monitor.ts'
 import { readRevoked, RevokedFile } from './revoked-file.ts'
+import { TABLE_CHECK_INTERVAL_MS, TableMemory } from './table-memory.ts'
 
 const READY_POLL_MS = 50
 /**
@@ -93,6 +97,7 @@ export async function startNode(
 ): Promise<RunningNode> {
   const { log } = processLog
   const descriptors = fileDescriptorsOf(initialConfig, log)
+  await checkOwnAddress(initialConfig, log)
   const fileSystem = descriptors.shortage.retrying(nodeFileSystem, systemScheduler)
   const auditLog = openAuditLog(initialConfig, log)
   // Invalid certificate files are detected before anything is written.
@@ -285,6 +290,7 @@ async function createAndStartNode(
   acceptLongDeadlines(server)
   clientLimits.guard.watch(server)
   clientLimits.limiter.watch(server)
+  clientLimits.windows.watch(server)
   monitorConnections(server)
   const counters = () => ({
     logLinesDropped: processLog.droppedLines,
@@ -293,15 +299,18 @@ async function createAndStartNode(
   })
   const http = await startServing(node, server, { security, descriptors, counters })
   const readiness = watchReadiness(node, (isReady) => health.setServing(isReady))
+  const tableCheck = watchTables(directory, config, plan, log)
   log('info', 'node started', {
     node: config.nodeId,
     listen: config.listen,
     http: config.http,
+    heapLimit: getHeapStatistics().heap_size_limit,
     openFilesLimit: plan.limit,
     clientConnectionsMax: plan.clientConnections,
   })
   const shutDown = async (): Promise<void> => {
     readiness.cancel()
+    tableCheck.cancel()
     health.setServing(false)
     await node.prepareShutdown(
       config.stopGrace,
@@ -314,6 +323,7 @@ async function createAndStartNode(
     await node.stop()
     node.disconnect()
     server.forceShutdown()
+    clientLimits.windows.close()
     security.close()
     await revoked.close()
     await directory.close()
@@ -330,6 +340,20 @@ async function createAndStartNode(
       return stopped
     },
   }
+}
+
+function watchTables(
+  { engine }: DataDirectory,
+  config: Config,
+  plan: OpenFilesPlan,
+  log: NodeLog,
+): Timer {
+  const limits = { indexBytes: partsOf(config.memory).tableIndexes, openFiles: plan.engineFiles }
+  const tables = new TableMemory(engine, limits, log)
+  // The node learns of an engine failure from its own calls.
+  const check = (): void => void tables.check().catch(() => undefined)
+  check()
+  return systemScheduler.every(TABLE_CHECK_INTERVAL_MS, check)
 }
 
 function watchReadiness(node: Node, notify: (isReady: boolean) => void): Timer {

@@ -24,8 +24,12 @@ export interface OpenFilesPlan {
 export const OPEN_FILES_MIN = 192
 /** Node.js itself, listening sockets, the log, and files that are open only briefly. */
 const PROCESS_FILES = 40
-/** RocksDB has no use for a larger table cache here. */
-const ENGINE_FILES_MAX = 512
+/**
+ * An open table holds its index and filter in memory: about this many bytes if its rows are small.
+ * The number of open tables is therefore limited by `memory`, but not below `ENGINE_FILES_BASE`.
+ */
+const MEMORY_PER_ENGINE_FILE = 2 ** 20
+const ENGINE_FILES_BASE = 512
 /** RocksDB's limit is soft: compactions and iterators keep files open beyond it. */
 const ENGINE_EXTRA_FILES = 16
 /** Raft log files beyond `logMax`: the current one, the next, and those about to be freed. */
@@ -34,7 +38,7 @@ const LOG_EXTRA_FILES = 4
 /** @throws FatalError `bad-configuration` if the limit is too low to run */
 export function planOpenFiles(
   limit: number,
-  { logMax, logFileSize }: Pick<Config, 'logMax' | 'logFileSize'>,
+  { logMax, logFileSize, memory }: Pick<Config, 'logMax' | 'logFileSize' | 'memory'>,
 ): OpenFilesPlan {
   if (limit < OPEN_FILES_MIN) {
     throw new FatalError(
@@ -46,7 +50,7 @@ export function planOpenFiles(
     Math.min(Math.floor(limit / divisor), max)
   const logFiles = share(8, Math.ceil(logMax / logFileSize))
   const shares = {
-    engineFiles: share(8, ENGINE_FILES_MAX),
+    engineFiles: share(8, Math.max(ENGINE_FILES_BASE, Math.floor(memory / MEMORY_PER_ENGINE_FILE))),
     httpConnections: share(32, 256),
     peerConnections: share(8, 4096),
     pendingConnections: share(16, 1024),

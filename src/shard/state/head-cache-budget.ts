@@ -15,6 +15,13 @@ interface Evictable {
 const RETRY_GROWTH_SHARE = 0.02
 /** Fraction of the budget that the pages of the version buffers may occupy. */
 const VERSION_BUFFER_SHARE = 0.5
+/**
+ * The most bytes for the cache of one shard: about two million entries. A `Map` stops the event
+ * loop while it rehashes, and throws at 2^24 entries.
+ */
+export const SHARD_CACHE_BYTES_MAX = 512 * 2 ** 20
+/** Growth of all caches, in bytes, after which each is compared with that maximum. */
+const SHARD_CHECK_BYTES = 16 * 2 ** 20
 
 export class HeadCacheBudget {
   /**
@@ -26,6 +33,7 @@ export class HeadCacheBudget {
   private limitBytes: number
   private readonly caches = new Set<Evictable>()
   private used = 0
+  private grownSinceShardCheck = 0
   /**
    * Eviction is skipped up to this usage, in bytes. While most entries are dirty, a full pass frees
    * little.
@@ -54,6 +62,7 @@ export class HeadCacheBudget {
   /** Called by caches only. */
   add(bytes: number): void {
     this.used += bytes
+    if (bytes > 0) this.grownSinceShardCheck += bytes
   }
 
   /** Called by caches only, when entries have become evictable. */
@@ -73,6 +82,7 @@ export class HeadCacheBudget {
 
   /** Evicts until usage is within the budget, or until most of what remains is dirty or pinned. */
   enforce(): void {
+    if (this.grownSinceShardCheck >= SHARD_CHECK_BYTES) this.limitEachShard()
     if (this.used <= this.retryAboveBytes) return
     while (this.used > this.limitBytes) {
       const before = this.used
@@ -85,6 +95,14 @@ export class HeadCacheBudget {
         this.retryAboveBytes = this.used + RETRY_GROWTH_SHARE * this.limitBytes
         return
       }
+    }
+  }
+
+  private limitEachShard(): void {
+    this.grownSinceShardCheck = 0
+    for (const cache of this.caches) {
+      const excess = cache.usedBytes - SHARD_CACHE_BYTES_MAX
+      if (excess > 0) cache.evict(excess)
     }
   }
 }

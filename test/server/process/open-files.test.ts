@@ -10,7 +10,7 @@ import { nodeFileSystem } from '../../../src/storage/node-files.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 
 const MIB = 2 ** 20
-const DEFAULTS = { logMax: 512 * MIB, logFileSize: 64 * MIB }
+const DEFAULTS = { logMax: 512 * MIB, logFileSize: 64 * MIB, memory: 512 * MIB }
 
 function systemError(code: string): Error {
   return Object.assign(new Error(code), { code })
@@ -39,6 +39,15 @@ describe('the plan of open files', () => {
   it('takes nothing from storage under an ordinary limit', () => {
     const { engineFiles, logMax } = planOpenFiles(4096, DEFAULTS)
     assert.deepEqual([engineFiles, logMax], [512, DEFAULTS.logMax])
+  })
+
+  it('lets the engine open more tables with more memory', () => {
+    const files = (limit: number, mebibytes: number): number =>
+      planOpenFiles(limit, { ...DEFAULTS, memory: mebibytes * MIB }).engineFiles
+    assert.deepEqual(
+      [files(2 ** 20, 256), files(2 ** 20, 8192), files(8192, 8192)],
+      [512, 8192, 1024],
+    )
   })
 
   it('rejects a limit that is too low, and names the minimum', () => {

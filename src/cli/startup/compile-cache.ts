@@ -1,0 +1,39 @@
+/**
+ * Enables the cache of compiled code that Node.js 22.1 and later offer. Its default directory is
+ * shared by all users of a machine, and whoever can write to it can run code as any of them.
+ */
+import { lstatSync, mkdirSync, statSync } from 'node:fs'
+import * as module from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+const OTHERS_ANY = 0o077
+const OTHERS_WRITE = 0o022
+const STICKY = 0o1000
+
+/** Without a private directory, the program runs without a cache. */
+export function enablePrivateCompileCache(): void {
+  const { enableCompileCache } = module as { readonly enableCompileCache?: (at: string) => unknown }
+  if (enableCompileCache === undefined) return
+  // systemd sets this variable for a unit with CacheDirectory=.
+  const directory = privateDirectoryIn(process.env['CACHE_DIRECTORY']?.split(':')[0] ?? tmpdir())
+  if (directory !== undefined) enableCompileCache(directory)
+}
+
+/** Creates this user's directory; undefined if another user could change or replace it. */
+export function privateDirectoryIn(parent: string): string | undefined {
+  const user = process.geteuid?.()
+  const directory = join(parent, `ringkv-compile-cache-${user}`)
+  try {
+    const { uid: owner, mode } = statSync(parent)
+    if (owner !== 0 && owner !== user) return undefined
+    if ((mode & OTHERS_WRITE) !== 0 && (mode & STICKY) === 0) return undefined
+    mkdirSync(directory, { mode: 0o700, recursive: true })
+    const found = lstatSync(directory)
+    const isPrivate = found.isDirectory() && found.uid === user && (found.mode & OTHERS_ANY) === 0
+    return isPrivate ? directory : undefined
+  } catch {
+    // For example, the file system is read-only.
+    return undefined
+  }
+}
