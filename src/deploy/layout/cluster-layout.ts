@@ -138,7 +138,7 @@ export class ClusterLayout {
       const wanted = isLeaving(host) ? '' : text
       if (expected === undefined || expected === wanted) return []
       const entry = record.get(host.address)
-      const own = entry && `: ${entry.slots.length} nodes on ${hardwareText(entry.hardware)}`
+      const own = entry && `: ${counted(entry.slots.length)} on ${hardwareText(entry.hardware)}`
       const title = wanted === '' ? 'delete the layout record' : `record the layout${own ?? ''}`
       const variables = { CLUSTER: cluster.name, EXPECTED: expected, RECORD: wanted }
       return [{ host, title, script: { name: 'layout', variables } }]
@@ -176,4 +176,8 @@ export class ClusterLayout {
     const facts = this.survey.get(address)
     return facts instanceof Error ? undefined : facts
   }
+}
+
+function counted(nodes: number): string {
+  return nodes === 1 ? '1 node' : `${nodes} nodes`
 }
