@@ -14,3 +14,8 @@ export function addressProblem(address: string): string | undefined {
   if (Number(port) > 65_535) return 'the port must be at most 65535'
   return Number(port) === 0 ? 'the port must be at least 1' : undefined
 }
+
+/** The host of a valid address, without the brackets of an IPv6 address. */
+export function hostOfAddress(address: string): string {
+  return address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
+}

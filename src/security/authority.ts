@@ -1,13 +1,14 @@
 /**
- * Creates X.509 certificate authorities and issues node and client certificates. Keys are ECDSA
+ * Creates X.509 certificate authorities and issues node and client certificates. New keys are ECDSA
  * P-256, which is small and fast in a handshake.
  */
 import 'reflect-metadata'
 import { isIP } from 'node:net'
-import { webcrypto, X509Certificate as ParsedCertificate } from 'node:crypto'
+import { createPrivateKey, webcrypto, X509Certificate as ParsedCertificate } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
 import { RingKvError } from '../base/errors.ts'
 import { NODE_NAME } from '../base/user-name.ts'
+import { importSigningKey } from './signing-key.ts'
 import { checkUser } from './subject.ts'
 
 /** A certificate and its private key, as PEM. */
@@ -55,7 +56,7 @@ export async function createAuthority(name: string, period: ValidityPeriod): Pro
 
 /**
  * Creates a key and a certificate signed by `authority`, which expires no later than the CA. Throws
- * `INVALID_ARGUMENT` for an invalid name.
+ * `INVALID_ARGUMENT` for an invalid name or an unsupported CA key.
  */
 export async function issue(
   authority: Pair,
@@ -71,13 +72,12 @@ export async function issue(
     notBefore,
     notAfter: notAfter > issuer.notAfter ? issuer.notAfter : notAfter,
     publicKey: keys.publicKey,
-    signingKey: await importKey(authority.key),
-    signingAlgorithm: ALGORITHM,
+    ...(await importSigningKey(createPrivateKey(authority.key))),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-      await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      ...authorityKeyIdentifier(issuer),
       ...purposes(subject),
     ],
   })
@@ -96,7 +96,14 @@ export function subjectOf(certificate: ParsedCertificate): Subject {
   const names = new x509.X509Certificate(certificate.raw).getExtension(
     x509.SubjectAlternativeNameExtension,
   )
-  return { hosts: names?.names.items.map(({ value }) => value) ?? [] }
+  const hosts = names?.names.items.filter(({ type }) => type === 'dns' || type === 'ip') ?? []
+  return { hosts: hosts.map(({ value }) => value) }
+}
+
+/** Copied from the CA, because tools derive the identifier from the key in different ways. */
+function authorityKeyIdentifier(issuer: x509.X509Certificate): x509.Extension[] {
+  const identifier = issuer.getExtension(x509.SubjectKeyIdentifierExtension)
+  return identifier === null ? [] : [new x509.AuthorityKeyIdentifierExtension(identifier.keyId)]
 }
 
 function commonName(subject: Subject): string {
@@ -132,11 +139,6 @@ function validity({ nowMs, forMs }: ValidityPeriod): { notBefore: Date; notAfter
 
 function newKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
-}
-
-async function importKey(pem: string): Promise<webcrypto.CryptoKey> {
-  const [der] = x509.PemConverter.decode(pem)
-  return webcrypto.subtle.importKey('pkcs8', der!, ALGORITHM, false, ['sign'])
 }
 
 async function pemOfKey(key: webcrypto.CryptoKey): Promise<string> {

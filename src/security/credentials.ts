@@ -1,26 +1,29 @@
 /**
- * Loads mTLS credentials: a certificate, its key and the trusted CAs. They are validated together
- * before use, because a failed handshake says little about its cause.
+ * Loads mTLS credentials: a certificate with its chain, its key and the trusted CAs. They are
+ * validated together before use, because a failed handshake says little about its cause.
  */
-import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
-import { RingKvError } from '../base/errors.ts'
-import { certificateIdOf } from './certificate-id.ts'
-import { readPrivate, readPublic } from './private-file.ts'
+import type { X509Certificate } from 'node:crypto'
+import { checkServerIdentity, createSecureContext } from 'node:tls'
 import { NODE_NAME } from '../base/user-name.ts'
+import { certificateIdOf } from './certificate-id.ts'
+import { issuersOf } from './chain.ts'
+import { lifetimeOf, type Lifetime } from './lifetime.ts'
+import { certificatesIn, commonNameOf, commonNamesOf, invalid, parseKey } from './pem.ts'
+import { readPrivate, readPublic } from './private-file.ts'
+import { CLIENT_PURPOSE, SERVER_PURPOSE } from './subject.ts'
+import type { TlsMaterial } from './tls-options.ts'
 
 /** The paths of the three files. */
 export interface CredentialFiles {
   /** The trusted CAs, one or more certificates. */
   readonly ca: string
+  /** The certificate, followed by any intermediate CAs. */
   readonly certificate: string
   readonly key: string
 }
 
 /** A validated set of credentials, as PEM. */
-export interface Credentials {
-  readonly ca: string
-  readonly certificate: string
-  readonly key: string
+export interface Credentials extends TlsMaterial {
   /** `node`, or the user name. */
   readonly name: string
   /** The certificate's serial number, in uppercase hexadecimal. */
@@ -30,17 +33,14 @@ export interface Credentials {
   readonly expiresMs: number
   /** `expiresMs` as an ISO 8601 date. */
   readonly expires: string
-  /** The expiry of this certificate and of each trusted CA. */
+  /** The lifetime of this certificate, of its intermediate CAs and of each trusted CA. */
   readonly expiries: readonly Expiry[]
 }
 
-export interface Expiry {
+export interface Expiry extends Lifetime {
   /** `certificate`, or `ca` with its name: `ca: RingKV CA`. */
   readonly of: string
-  readonly expiresMs: number
 }
-
-const BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 /**
  * Reads and validates the files. Throws `NOT_FOUND`, `PERMISSION_DENIED` or `INVALID_ARGUMENT`,
@@ -51,84 +51,131 @@ export function readCredentials(files: CredentialFiles, nowMs: number): Credenti
   const certificate = readPublic(files.certificate, 'the certificate')
   const key = readPrivate(files.key, 'the private key')
   const trusted = certificatesIn(ca, files.ca)
-  const [own] = certificatesIn(certificate, files.certificate)
-  if (!own!.checkPrivateKey(parseKey(key, files.key))) {
-    throw invalid(`${files.key} is not the key of the certificate ${files.certificate}`)
-  }
-  checkTime(own!, files.certificate, nowMs)
-  const issuer = trusted.find((each) => isIssuedBy(own!, each))
-  if (issuer === undefined) {
-    throw invalid(`the certificate ${files.certificate} is not signed by a CA in ${files.ca}`)
-  }
-  checkTime(issuer, files.ca, nowMs)
-  const expiry = new Date(own!.validTo)
+  const chain = certificatesIn(certificate, files.certificate)
+  const own = chain[0]!
+  checkKey(chain, { certificate, key }, files)
+  checkTime(own, `the certificate ${files.certificate}`, nowMs)
+  const intermediates = checkChain(chain, trusted, files, nowMs)
+  checkPurpose(own, files.certificate)
+  const { expiresMs } = lifetimeOf(own)
   return {
-    ...{ ca, certificate, key, name: commonNameOf(own!), ...certificateIdOf(own!) },
-    ...{ expiresMs: expiry.getTime(), expires: expiry.toISOString() },
+    ...{ ca, certificate, key, name: commonNameOf(own), ...certificateIdOf(own) },
+    ...{ expiresMs, expires: new Date(expiresMs).toISOString() },
     expiries: [
-      { of: 'certificate', expiresMs: expiry.getTime() },
-      ...trusted.map((each) => ({
+      { of: 'certificate', ...lifetimeOf(own) },
+      ...[...intermediates, ...trusted].map((each) => ({
         of: `ca: ${commonNameOf(each)}`,
-        expiresMs: Date.parse(each.validTo),
+        ...lifetimeOf(each),
       })),
     ],
   }
 }
 
-/** Like `readCredentials`, but also throws `INVALID_ARGUMENT` if it is not a node certificate. */
-export function readNodeCredentials(files: CredentialFiles, nowMs: number): Credentials {
-  const credentials = readCredentials(files, nowMs)
-  if (credentials.name === NODE_NAME) return credentials
-  throw invalid(
-    `the certificate ${files.certificate} belongs to the user "${credentials.name}"; ` +
-      'a node needs one from kvctl cert create-node',
-  )
-}
-
 /**
- * Parses all certificates of a PEM file. Throws `INVALID_ARGUMENT` if there is none or one is
- * corrupt.
+ * Like `readCredentials`, but also throws `INVALID_ARGUMENT` if other nodes would not accept the
+ * certificate as that of a node.
+ * @param hosts the names and addresses that the certificate must cover
  */
-export function certificatesIn(pem: string, path: string): X509Certificate[] {
-  const blocks = pem.match(BLOCK) ?? []
-  if (blocks.length === 0) throw invalid(`${path} contains no certificate (PEM is expected)`)
-  try {
-    return blocks.map((block) => new X509Certificate(block))
-  } catch {
-    throw invalid(`${path} contains a corrupt certificate`)
-  }
-}
-
-export function isIssuedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
-  return (
-    authority.ca && certificate.checkIssued(authority) && certificate.verify(authority.publicKey)
-  )
-}
-
-export function commonNameOf({ subject }: X509Certificate): string {
-  return /^CN=(.*)$/m.exec(subject)?.[1] ?? ''
-}
-
-/** Throws `INVALID_ARGUMENT`. */
-export function parseKey(pem: string, path: string): KeyObject {
-  try {
-    return createPrivateKey(pem)
-  } catch {
-    throw invalid(`${path} contains no readable private key (unencrypted PEM is expected)`)
-  }
-}
-
-function checkTime({ validFrom, validTo }: X509Certificate, path: string, nowMs: number): void {
-  if (Date.parse(validTo) <= nowMs) {
-    throw invalid(`the certificate ${path} expired on ${validTo}; renew it with kvctl cert renew`)
-  }
-  if (Date.parse(validFrom) > nowMs) {
+export function readNodeCredentials(
+  files: CredentialFiles,
+  nowMs: number,
+  hosts: readonly string[] = [],
+): Credentials {
+  const credentials = readCredentials(files, nowMs)
+  const what = `the certificate ${files.certificate}`
+  if (credentials.name !== NODE_NAME) {
     throw invalid(
-      `the certificate ${path} is not valid before ${validFrom}; check this machine's clock`,
+      `${what} belongs to the user "${credentials.name}"; a node needs one with the common name ` +
+        `"${NODE_NAME}", such as from kvctl cert create-node`,
+    )
+  }
+  const own = certificatesIn(credentials.certificate, files.certificate)[0]!
+  if (purposesOf(own)?.includes(SERVER_PURPOSE) !== true) {
+    throw invalid(`${what} lacks the extended key usage serverAuth, which identifies a node`)
+  }
+  const missing = hosts.find((host) => checkServerIdentity(host, own.toLegacyObject()))
+  if (missing !== undefined) {
+    const names = own.subjectAltName?.replaceAll(/DNS:|IP Address:/g, '') ?? 'none'
+    throw invalid(
+      `${what} is not valid for ${missing}, so clients and other nodes would reject it; ` +
+        `its subject alternative names are: ${names}`,
+    )
+  }
+  return credentials
+}
+
+function checkKey(
+  chain: readonly X509Certificate[],
+  { certificate, key }: Omit<TlsMaterial, 'ca'>,
+  files: CredentialFiles,
+): void {
+  const parsed = parseKey(key, files.key)
+  const position = chain.findIndex((each) => each.checkPrivateKey(parsed))
+  if (position < 0) {
+    throw invalid(`${files.key} is not the key of the certificate ${files.certificate}`)
+  }
+  if (position > 0) {
+    throw invalid(`${files.certificate} must start with the certificate, followed by its CAs`)
+  }
+  try {
+    createSecureContext({ cert: certificate, key })
+  } catch (error) {
+    const { reason, message } = error as Error & { readonly reason?: string }
+    throw invalid(`OpenSSL rejects the certificate ${files.certificate}: ${reason ?? message}`)
+  }
+}
+
+/** Returns the CAs of the chain that are only in the certificate file. */
+function checkChain(
+  [own, ...supplied]: readonly X509Certificate[],
+  trusted: readonly X509Certificate[],
+  files: CredentialFiles,
+  nowMs: number,
+): readonly X509Certificate[] {
+  const issuers = issuersOf(own!, [...trusted, ...supplied], nowMs)
+  const anchor = issuers.findLastIndex((each) => trusted.includes(each))
+  // A trusted self-signed certificate is its own CA.
+  const isOwnAnchor = own!.ca && trusted.some(({ raw }) => raw.equals(own!.raw))
+  if (anchor < 0 && !isOwnAnchor) {
+    const { issuer } = issuers.at(-1) ?? own!
+    throw invalid(
+      `the certificate ${files.certificate} is not signed by a CA in ${files.ca}: its issuer ` +
+        `${JSON.stringify(issuer.replaceAll('\n', ', '))} is missing or is not marked as a CA. ` +
+        'Intermediate CAs go into either file',
+    )
+  }
+  const used = issuers.slice(0, anchor + 1)
+  for (const each of used) {
+    const path = trusted.includes(each) ? files.ca : files.certificate
+    checkTime(each, `the CA "${commonNameOf(each)}" in ${path}`, nowMs)
+  }
+  return used.filter((each) => !trusted.includes(each))
+}
+
+function checkPurpose(own: X509Certificate, path: string): void {
+  if (purposesOf(own)?.includes(CLIENT_PURPOSE) === false) {
+    throw invalid(
+      `the certificate ${path} lacks the extended key usage clientAuth, which it needs to connect to nodes`,
+    )
+  }
+  const names = commonNamesOf(own).length
+  if (names !== 1) {
+    throw invalid(
+      `the certificate ${path} has ${names} common names; it needs one: "${NODE_NAME}" or a user name`,
     )
   }
 }
 
-function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
+/** The OIDs of the extended key usage, which Node.js calls `keyUsage`; undefined = unrestricted. */
+function purposesOf({ keyUsage }: Partial<X509Certificate>): readonly string[] | undefined {
+  return keyUsage
+}
+
+function checkTime({ validFrom, validTo }: X509Certificate, what: string, nowMs: number): void {
+  if (Date.parse(validTo) <= nowMs) {
+    throw invalid(`${what} expired on ${validTo}; renew it with kvctl cert renew, or at your CA`)
+  }
+  if (Date.parse(validFrom) > nowMs) {
+    throw invalid(`${what} is not valid before ${validFrom}; check this machine's clock`)
+  }
 }

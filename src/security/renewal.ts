@@ -11,6 +11,8 @@ export interface RenewalOptions {
   readonly files: CredentialFiles
   /** Reads the files, and throws if they are inconsistent. */
   readonly read: (files: CredentialFiles) => Credentials
+  /** A further check of changed files. They are used once it resolves, and rejected otherwise. */
+  readonly verify?: (credentials: Credentials) => Promise<void>
   readonly onRenewed: (credentials: Credentials) => void
   /** Called when the changed files are invalid. The last valid credentials stay in use. */
   readonly onRejected: (reason: string) => void
@@ -23,6 +25,8 @@ export class RenewedCredentials {
   private readonly options: RenewalOptions
   private latest: Credentials
   private lastRejection = ''
+  /** The credentials being verified. A later reload supersedes them. */
+  private candidate: Credentials | undefined
   private readonly changed = (): void => this.reload()
 
   /** Throws like `read` if the initial files are invalid. */
@@ -36,6 +40,11 @@ export class RenewedCredentials {
     return this.latest
   }
 
+  /** Why the files were rejected at the last reload; empty if they were not. */
+  get rejection(): string {
+    return this.lastRejection
+  }
+
   /** Starts polling the files. Does not keep the process alive. */
   watch(): void {
     for (const path of this.paths) {
@@ -45,24 +54,44 @@ export class RenewedCredentials {
 
   /** Reads the files again, whether or not they have changed. */
   reload(): void {
+    this.candidate = undefined
     let read: Credentials
     try {
       read = this.options.read(this.options.files)
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
-      if (reason !== this.lastRejection) this.options.onRejected(reason)
-      this.lastRejection = reason
+      this.reject(error)
       return
     }
-    this.lastRejection = ''
     const { ca, certificate, key } = this.latest
-    if (read.ca === ca && read.certificate === certificate && read.key === key) return
-    this.latest = read
-    this.options.onRenewed(read)
+    const { verify } = this.options
+    if (read.ca === ca && read.certificate === certificate && read.key === key) {
+      this.lastRejection = ''
+    } else if (verify === undefined) {
+      this.accept(read)
+    } else {
+      this.candidate = read
+      verify(read).then(
+        () => this.candidate === read && this.accept(read),
+        (error: unknown) => this.candidate === read && this.reject(error),
+      )
+    }
   }
 
   close(): void {
+    this.candidate = undefined
     for (const path of this.paths) unwatchFile(path, this.changed)
+  }
+
+  private accept(credentials: Credentials): void {
+    this.lastRejection = ''
+    this.latest = credentials
+    this.options.onRenewed(credentials)
+  }
+
+  private reject(error: unknown): void {
+    const reason = error instanceof Error ? error.message : String(error)
+    if (reason !== this.lastRejection) this.options.onRejected(reason)
+    this.lastRejection = reason
   }
 
   private get paths(): readonly string[] {

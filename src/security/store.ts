@@ -4,12 +4,17 @@
  * accident.
  */
 import type { X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { RingKvError } from '../base/errors.ts'
-import { createAuthority, issue, subjectOf, type Pair, type Subject } from './authority.ts'
-import { certificatesIn, parseKey } from './credentials.ts'
-import { PRIVATE_MODE, readPrivate, readPublic } from './private-file.ts'
+import { createAuthority, subjectOf, type Pair, type Subject } from './authority.ts'
+import { isIssuedBy } from './chain.ts'
+import { AUTHORITY_FILE, fileOf, keyFileOf } from './file-names.ts'
+import { lifetimeOf, type Lifetime } from './lifetime.ts'
+import { certificatesIn, commonNameOf } from './pem.ts'
+import { PRIVATE_MODE, PUBLIC_MODE, readPublic } from './private-file.ts'
+import { replaceFile } from './replace-file.ts'
+import { issueChain, readSigner, type Signer } from './signer.ts'
 
 export interface StoreOptions {
   readonly directory: string
@@ -19,20 +24,15 @@ export interface StoreOptions {
 }
 
 /** A certificate in the directory. */
-export interface StoredCertificate {
+export interface StoredCertificate extends Lifetime {
   readonly file: string
   readonly kind: 'CA' | 'node' | 'client'
   /** The user, the hosts of a node, or the name of the CA. */
   readonly name: string
-  readonly validFromMs: number
-  readonly expiresMs: number
 }
 
-const AUTHORITY_FILE = 'ca.crt'
 /** Holds certificates that were replaced by newer ones, since revoking one requires its file. */
 const REPLACED_DIRECTORY = 'replaced'
-const PUBLIC_MODE = 0o644
-const DIRECTORY_MODE = 0o700
 
 export class CertificateStore {
   private readonly options: StoreOptions
@@ -61,8 +61,14 @@ export class CertificateStore {
         `a CA already exists: ${authorityKey}. To add a second CA, choose another key file`,
       )
     }
-    const before = existsSync(this.authorityFile) ? readPublic(this.authorityFile, 'the CA') : ''
     const { certificate, key } = await createAuthority(name, { nowMs, forMs })
+    return this.addAuthority({ certificate, key })
+  }
+
+  /** Stores a CA key, and trusts the given CA certificates in addition to any existing ones. */
+  addAuthority({ certificate, key }: Pair): StoredCertificate {
+    const { authorityKey } = this.options
+    const before = existsSync(this.authorityFile) ? readPublic(this.authorityFile, 'the CA') : ''
     // Write the key first: a trusted certificate without its key would be useless.
     replaceFile(authorityKey, key, PRIVATE_MODE)
     replaceFile(this.authorityFile, certificate + before, PUBLIC_MODE)
@@ -84,13 +90,18 @@ export class CertificateStore {
     return this.write(file, subject, forMs)
   }
 
+  /** Like `create`, but replaces an existing certificate. */
+  reissue(subject: Subject, forMs: number): Promise<StoredCertificate> {
+    return this.write(fileOf(subject), subject, forMs)
+  }
+
   /**
    * Issues a node certificate and key without writing them. Throws `INVALID_ARGUMENT`, or
    * `NOT_FOUND` if there is no CA.
    */
   async issueFor(hosts: readonly string[], forMs: number): Promise<Pair & { readonly ca: string }> {
     const { nowMs } = this.options
-    const pair = await issue(this.authority(), { hosts }, { nowMs, forMs })
+    const pair = await issueChain(this.signer(), { hosts }, { nowMs, forMs })
     return { ...pair, ca: readPublic(this.authorityFile, 'the CA') }
   }
 
@@ -140,19 +151,19 @@ export class CertificateStore {
   }
 
   /**
-   * Stops trusting all CAs except the signing one. Throws `CONFLICT` while any certificate in the
-   * directory is signed by another CA.
+   * Stops trusting all CAs except the signing one and those above it. Throws `CONFLICT` while any
+   * certificate in the directory is signed by another CA.
+   * @param kept the CAs to trust instead, as PEM
    */
-  retireOtherAuthorities(): void {
-    const { certificate } = this.authority()
-    const [kept] = certificatesIn(certificate, this.authorityFile)
+  retireOtherAuthorities(kept?: string): void {
+    const { chain } = this.signer()
     const left = this.list().find(
-      ({ file, kind }) => kind !== 'CA' && !this.certificates(file)[0]!.verify(kept!.publicKey),
+      ({ file, kind }) => kind !== 'CA' && !isIssuedBy(this.certificates(file)[0]!, chain[0]!),
     )
     if (left !== undefined) {
       throw new RingKvError('CONFLICT', `${left.file} is signed by another CA: renew it first`)
     }
-    replaceFile(this.authorityFile, certificate, PUBLIC_MODE)
+    replaceFile(this.authorityFile, kept ?? chain.join(''), PUBLIC_MODE)
   }
 
   private get authorityFile(): string {
@@ -161,7 +172,7 @@ export class CertificateStore {
 
   private async write(file: string, subject: Subject, forMs: number): Promise<StoredCertificate> {
     const { directory, nowMs } = this.options
-    const { certificate, key } = await issue(this.authority(), subject, { nowMs, forMs })
+    const { certificate, key } = await issueChain(this.signer(), subject, { nowMs, forMs })
     replaceFile(join(directory, keyFileOf(file)), key, PRIVATE_MODE)
     this.replace(file, certificate)
     return this.described(file)[0]!
@@ -182,7 +193,7 @@ export class CertificateStore {
   }
 
   /** The signing CA: the one that matches the configured key. */
-  private authority(): Pair {
+  private signer(): Signer {
     const { authorityKey } = this.options
     if (!existsSync(authorityKey)) {
       throw new RingKvError(
@@ -191,16 +202,7 @@ export class CertificateStore {
           'or create one: kvctl cert create-ca',
       )
     }
-    const key = readPrivate(authorityKey, 'the CA key')
-    const parsed = parseKey(key, authorityKey)
-    const found = this.certificates(AUTHORITY_FILE).find((each) => each.checkPrivateKey(parsed))
-    if (found === undefined) {
-      throw new RingKvError(
-        'INVALID_ARGUMENT',
-        `${authorityKey} is not the key of a CA in ${this.authorityFile}`,
-      )
-    }
-    return { certificate: found.toString(), key }
+    return readSigner(this.authorityFile, authorityKey, this.options.nowMs)
   }
 
   private certificates(file: string): X509Certificate[] {
@@ -208,12 +210,13 @@ export class CertificateStore {
     return certificatesIn(readPublic(path, 'the certificate'), path)
   }
 
+  /** Omits the chain that follows a node or client certificate. */
   private described(file: string): StoredCertificate[] {
-    return this.certificates(file).map((certificate) => ({
+    const all = this.certificates(file)
+    return (all[0]!.ca ? all : all.slice(0, 1)).map((certificate) => ({
       file,
       ...kindAndName(certificate),
-      validFromMs: Date.parse(certificate.validFrom),
-      expiresMs: Date.parse(certificate.validTo),
+      ...lifetimeOf(certificate),
     }))
   }
 }
@@ -224,27 +227,8 @@ export class CertificateStore {
 export function kindAndName(
   certificate: X509Certificate,
 ): Pick<StoredCertificate, 'kind' | 'name'> {
-  if (certificate.ca) return { kind: 'CA', name: certificate.subject.replace(/^CN=/, '') }
+  if (certificate.ca) return { kind: 'CA', name: commonNameOf(certificate) }
   const subject = subjectOf(certificate)
   if ('user' in subject) return { kind: 'client', name: subject.user }
   return { kind: 'node', name: subject.hosts.join(', ') }
-}
-
-function fileOf(subject: Subject): string {
-  const name = 'user' in subject ? `client-${subject.user}` : `node-${subject.hosts[0] ?? ''}`
-  return `${name.replaceAll(/[^A-Za-z0-9._@-]/g, '_')}.crt`
-}
-
-function keyFileOf(file: string): string {
-  return file.replace(/\.crt$/, '.key')
-}
-
-/** Replaces a file atomically: readers see either the old or the new content. */
-function replaceFile(path: string, content: string, mode: number): void {
-  const next = `${path}.new`
-  mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE })
-  // A file left by a crash may have a different mode, which writing would not change.
-  rmSync(next, { force: true })
-  writeFileSync(next, content, { mode, flag: 'wx', flush: true })
-  renameSync(next, path)
 }

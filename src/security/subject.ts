@@ -7,7 +7,8 @@ import { RingKvError } from '../base/errors.ts'
 import { NODE_NAME, userNameProblem } from '../base/user-name.ts'
 
 /** The OID of the extended key usage "TLS server authentication". Client certificates lack it. */
-const SERVER_PURPOSE = '1.3.6.1.5.5.7.3.1'
+export const SERVER_PURPOSE = '1.3.6.1.5.5.7.3.1'
+export const CLIENT_PURPOSE = '1.3.6.1.5.5.7.3.2'
 
 /** Throws `INVALID_ARGUMENT` unless this is a valid user name. */
 export function checkUser(user: string): void {

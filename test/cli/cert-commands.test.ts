@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { exitCodeOf } from '../../src/cli/kvctl/common/exit.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
-import { CertificateSandbox } from '../security/support.ts'
+import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 
 describe('kvctl cert', () => {
   let sandbox: CertificateSandbox
@@ -35,7 +35,9 @@ describe('kvctl cert', () => {
       Record<string, string>,
     ]
     assert.equal(ada['name'], 'ada')
-    assert.equal(ada['state'], 'expires soon')
+    assert.equal(ada['state'], 'valid')
+    await sandbox.store('ca', Date.now() - 6.5 * DAY_MS).renew(['client-ada.crt'], 7 * DAY_MS)
+    assert.match(await cert('list'), /ada .* expires soon/)
     assert.equal(await cert('list', '-o', 'name'), 'ca.crt\nclient-ada.crt\nnode-localhost.crt\n')
     assert.match(await cert('renew', 'client-ada.crt'), /ada .* valid/)
     for (const file of ['client-ada.key', 'node-localhost.key']) {

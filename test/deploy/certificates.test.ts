@@ -1,12 +1,23 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CertificateFolder, type HostCertificate } from '../../src/deploy/certificates/folder.ts'
+import type { AuthorityFiles } from '../../src/deploy/certificates/rotation.ts'
 import { planCertificates, type CertificateOf } from '../../src/deploy/plan/certificate-plan.ts'
 import { nextStep, rotateAuthority } from '../../src/deploy/plan/rotate-authority.ts'
-import { certificatesIn, isIssuedBy } from '../../src/security/credentials.ts'
+import { isIssuedBy } from '../../src/security/chain.ts'
+import { certificatesIn } from '../../src/security/pem.ts'
+import { CA, CompanyPki, HAS_OPENSSL, NODE, USER, type Issued } from '../security/company-pki.ts'
 import { Hosts, topologyOf } from './support.ts'
 
 const TOPOLOGY = topologyOf(['a', 'b', 'c'])
@@ -53,9 +64,9 @@ describe('the certificates of a cluster on hosts', () => {
     }
   }
 
-  async function rotate(): Promise<number> {
+  async function rotate(supplied?: AuthorityFiles): Promise<number> {
     const step = nextStep(TOPOLOGY, folder, hosts.states(TOPOLOGY))
-    await rotateAuthority(TOPOLOGY, folder, step, distribute)
+    await rotateAuthority(TOPOLOGY, folder, step, distribute, supplied)
     return step
   }
 
@@ -81,6 +92,95 @@ describe('the certificates of a cluster on hosts', () => {
     const { subjectAltName } = new X509Certificate(folder.of(first!)!.certificate)
     assert.equal(subjectAltName, 'DNS:a, DNS:db.example')
     assert.deepEqual(folder.of(others[0]!), untouched)
+  })
+
+  it('are created once for an IPv6 host', async () => {
+    const host = { ...TOPOLOGY.hosts[0]!, address: 'fd00::1' }
+    await folder.createMissing({ ...TOPOLOGY, hosts: [host] })
+    const before = folder.of(host)!
+    assert.equal(new X509Certificate(before.certificate).checkIP('fd00::1'), 'fd00::1')
+    await folder.createMissing({ ...TOPOLOGY, hosts: [host] })
+    assert.deepEqual(folder.of(host), before)
+  })
+
+  describe('with a company CA', () => {
+    let pki: CompanyPki
+    let root: Issued, issuing: Issued
+
+    before(function () {
+      if (!HAS_OPENSSL) this.skip()
+      pki = new CompanyPki()
+      root = pki.issue('root', CA)
+      issuing = pki.issue('issuing', CA, { by: root, key: 'genrsa 2048' })
+    })
+    after(() => HAS_OPENSSL && pki.remove())
+
+    function startWith(trusted: Issued[], key?: string): void {
+      assert.equal(folder.remove(), true)
+      for (const name of ['certs', 'ca']) mkdirSync(join(folder.path, name), { recursive: true })
+      copyFileSync(pki.bundle(trusted), folder.userFiles.ca)
+      if (key !== undefined) copyFileSync(key, folder.authorityKey)
+      used.clear()
+    }
+
+    function supply(name: string, { file, keyFile }: Issued): void {
+      copyFileSync(file, folder.fileOf(`${name}.crt`))
+      rmSync(folder.fileOf(`${name}.key`), { force: true })
+      copyFileSync(keyFile, folder.fileOf(`${name}.key`))
+    }
+
+    it('are issued by it, and its chain is not mistaken for a rotation', async () => {
+      startWith([root, issuing], issuing.keyFile)
+      await folder.createMissing(TOPOLOGY)
+      await distribute((host) => folder.of(host))
+      assert.equal(pki.verifies(folder.fileOf('node-a.crt'), root), true)
+      assert.equal(folder.remove(), false)
+      assert.deepEqual([await rotate(), await rotate(), await rotate()], [1, 2, 3])
+      assert.equal(authorities().length, 1)
+    })
+
+    it('are only verified if there is no CA key', async () => {
+      startWith([issuing])
+      await assert.rejects(
+        folder.createMissing(TOPOLOGY),
+        /missing: .*client-admin.crt.*node-c.key/,
+      )
+      supply('client-admin', pki.issue('admin', USER, { by: issuing }))
+      const named = (names: string) =>
+        pki.issue('node', [NODE[0]!, `subjectAltName=${names}`], { by: issuing })
+      const shared = named('DNS:a,DNS:b')
+      for (const host of 'abc') supply(`node-${host}`, shared)
+      await assert.rejects(folder.createMissing(TOPOLOGY), /node-c.crt is not valid for c/)
+      supply('node-c', named('DNS:c'))
+      await folder.createMissing(TOPOLOGY)
+      assert.equal(folder.of(TOPOLOGY.hosts[0]!)!.certificate, shared.pem)
+      assert.equal(existsSync(folder.authorityKey), false)
+    })
+
+    for (const step of [1, 2, 3]) {
+      it(`rotate to it, also if step ${step} is interrupted`, async () => {
+        const supplied = { certificate: pki.bundle([root, issuing]), key: issuing.keyFile }
+        for (let done = 1; done < step; done++) await rotate(supplied)
+        hosts.failing.add('b certify')
+        await assert.rejects(rotate(supplied))
+        for (let next = step; next <= 3; next++) assert.equal(await rotate(), next)
+        assert.equal(readFileSync(folder.userFiles.ca, 'utf8'), root.pem + issuing.pem)
+        assert.equal(nextStep(TOPOLOGY, folder, hosts.states(TOPOLOGY)), 1)
+        await assert.rejects(rotate(supplied), /key of the current CA/)
+      })
+    }
+
+    it('stay as they are if it cannot sign for the hosts, or another rotation is in progress', async () => {
+      const before = folder.of(TOPOLOGY.hosts[0]!)
+      const constrained = pki.issue('other', [...CA, 'nameConstraints=permitted;DNS:example.com'], {
+        by: root,
+      })
+      const supplied = { certificate: constrained.file, key: constrained.keyFile }
+      await assert.rejects(rotate(supplied), /permitted subtree/)
+      assert.deepEqual(folder.of(TOPOLOGY.hosts[0]!), before)
+      await rotate()
+      await assert.rejects(rotate(supplied), /in progress/)
+    })
   })
 
   it('rotate to a new CA in three steps, with mutual trust throughout', async () => {

@@ -8,6 +8,7 @@ import { INTERNAL_SERVICE, RAFT_SERVICE } from '../../src/net/grpc/services.ts'
 import { channelCredentials } from '../../src/net/grpc/tls.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { readCredentials, type CredentialFiles } from '../../src/security/credentials.ts'
+import { CA, CompanyPki, HAS_OPENSSL, NODE as AS_NODE, USER } from '../security/company-pki.ts'
 import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { eventually } from './harness/eventually.ts'
 import { Cluster, tlsFlags } from './harness/real-cluster.ts'
@@ -187,3 +188,34 @@ function listenAsNode(material: Material, address: string): Promise<void> {
       .on('data', () => resolve())
   }).finally(() => client.close())
 }
+
+describe('a cluster with certificates from another PKI', () => {
+  it('serves clients that trust the root, while its nodes trust only an intermediate', async function () {
+    if (!HAS_OPENSSL) this.skip()
+    const pki = new CompanyPki()
+    const root = pki.issue('root', CA, { key: 'genrsa 2048' })
+    const [own, other] = ['own', 'other'].map((name) => pki.issue(name, CA, { by: root }))
+    const issuing = pki.issue('issuing', CA, { by: own! })
+    const node = pki.credentials(
+      [own!],
+      [pki.issue('node', AS_NODE, { by: issuing }), issuing, own!],
+    )
+    const client = pki.credentials([root], [pki.issue('admin', USER, { by: own! }), own!])
+    const cluster = await Cluster.start({ nodes: 3, shards: 1, tls: { node, client } })
+    try {
+      const kv = await cluster.connect()
+      await kv.put('greeting', 'hello')
+      assert.equal((await kv.get('greeting'))?.value, 'hello')
+      const tls = pki.credentials([root], [pki.issue('admin', USER, { by: other! }), other!, root])
+      await assert.rejects(
+        cluster
+          .connect({ tls, connectTimeoutMs: 2000 })
+          .then((stranger) => stranger.get('greeting')),
+        { code: 'UNAUTHENTICATED' },
+      )
+    } finally {
+      await cluster.destroy()
+      pki.remove()
+    }
+  })
+})

@@ -18,8 +18,8 @@ describe('the private key of a node', () => {
 
   before(async () => {
     await sandbox.store().createAuthority('test', 365 * DAY_MS)
-    await sandbox.store().create({ hosts: ['a.example'] }, 365 * DAY_MS)
-    await sandbox.store().create({ hosts: ['b.example'] }, 365 * DAY_MS)
+    await sandbox.store().create({ hosts: ['a.example', '127.0.0.1'] }, 365 * DAY_MS)
+    await sandbox.store().create({ hosts: ['b.example', '127.0.0.1'] }, 365 * DAY_MS)
     files = sandbox.files('node-a.example')
     secret = readFileSync(files.key, 'utf8').split('\n')[1]!
   })
@@ -40,12 +40,12 @@ describe('the private key of a node', () => {
     assert.equal(text.includes(secret), false, text)
   }
 
-  it('appears in no printed configuration, log or audit file', () => {
+  it('appears in no printed configuration, log or audit file', async () => {
     const sources = settings()
     const config = resolveConfig(...sources)
     said.push(printedConfig(config, sources), printedConfigJson(config, sources))
     const audit = openAuditLog(config, log)!
-    const links = openTransportSecurity(config, log, audit.audit)
+    const links = await openTransportSecurity(config, log, audit.audit)
     // Write the key of another certificate, so that the files no longer match.
     writeFileSync(files.certificate, readFileSync(sandbox.files('node-b.example').certificate))
     process.emit('SIGHUP')

@@ -1,6 +1,8 @@
 /** `ringkv-deploy certs`: lists, renews and rotates mTLS certificates without restarting nodes. */
 import type { Command } from 'commander'
 import { awaitPresented } from '../../deploy/certificates/await-presented.ts'
+import { hostFileOf } from '../../deploy/certificates/folder.ts'
+import type { AuthorityFiles } from '../../deploy/certificates/rotation.ts'
 import { planCertificates, type CertificateOf } from '../../deploy/plan/certificate-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
@@ -45,28 +47,34 @@ function addList(certs: Command, environment: Environment): void {
 
 function addRenew(certs: Command, environment: Environment): void {
   const renew = withChanges(certs.command('renew'))
-    .description('renew certificates that expire within 30 days and install them on the hosts')
+    .description('renew certificates in the last tenth of their lifetime, and install them')
     .option('--all', 'renew all certificates, regardless of expiry')
     .addHelpText(
       'after',
-      `\nUser certificates are written to NAME-tls/certs; distribute them to the users yourself.`,
+      `\nUser certificates are written to NAME-tls/certs; distribute them to the users yourself.
+Without a CA key, nothing is renewed: replace the files there, and this command installs them.`,
     )
   renew.action(() =>
     withSecure(renew, environment, async (session) => {
       const { certificates } = session
       const which = renew.opts<{ all?: boolean }>().all === true ? 'all' : 'ending'
+      const due = (await certificates.due(which)).map(({ file }) => file)
+      const { canSign } = certificates
       if (session.isDryRun) {
-        const due = new Set((await certificates.due(which)).map(({ file }) => file))
         const certificateOf: CertificateOf = (host) =>
-          due.has(`node-${host.address}.crt`) ? undefined : certificates.of(host)
+          canSign && due.includes(hostFileOf(host)) ? undefined : certificates.of(host)
         session.showPlan([planOf(session, await inspect(session), certificateOf)])
         return
       }
-      if (which === 'ending' && (await certificates.due(which)).length === 0) {
-        session.notify('no certificate expires within 30 days; use --all to renew them anyway')
+      if (canSign && due.length === 0) {
+        session.notify('no certificate expires soon; use --all to renew them anyway')
+      } else if (!canSign && due.length > 0) {
+        session.notify(
+          `there is no CA key, so get new certificates from your CA: ${due.join(', ')}`,
+        )
       }
       await session.audited('certs renew', async () => {
-        await certificates.renew(which)
+        if (canSign) await certificates.renew(which)
         await distribute(session, (host) => certificates.of(host))
       })
       await show(session)
@@ -77,6 +85,8 @@ function addRenew(certs: Command, environment: Environment): void {
 function addRotate(certs: Command, environment: Environment): void {
   const rotate = withChanges(certs.command('rotate-ca'))
     .description('rotate to a new CA in three steps; each run performs the next step')
+    .option('--ca-cert <file>', 'rotate to this existing CA instead of creating one')
+    .option('--ca-key <file>', 'the private key of --ca-cert')
     .addHelpText(
       'after',
       `
@@ -88,6 +98,12 @@ interrupted step is repeated by the next run.`,
       const { topology, certificates, output } = session
       if (session.isLimited)
         throw usageError('--limit cannot be used: the CA must be rotated on all hosts together')
+      if (!certificates.canSign) {
+        throw usageError(
+          `there is no CA key in ${certificates.authorityKey}: replace the files yourself, and run "ringkv-deploy certs renew" after each step`,
+        )
+      }
+      const supplied = suppliedAuthority(rotate)
       const step = nextStep(topology, certificates, await inspect(session))
       if (session.isDryRun) {
         const title = `step ${step} of 3: install new certificate files`
@@ -95,14 +111,25 @@ interrupted step is repeated by the next run.`,
         return
       }
       await session.audited(`certs rotate-ca, step ${step}`, () =>
-        rotateAuthority(topology, certificates, step, (certificateOf) =>
-          distribute(session, certificateOf),
+        rotateAuthority(
+          topology,
+          certificates,
+          step,
+          (certificateOf) => distribute(session, certificateOf),
+          supplied,
         ),
       )
       if (output.structured) output.data({ step, of: 3 })
       else output.line(`OK step ${step} of 3: ${ADVICE[step]}`)
     }),
   )
+}
+
+function suppliedAuthority(rotate: Command): AuthorityFiles | undefined {
+  const { caCert, caKey } = rotate.opts<{ caCert?: string; caKey?: string }>()
+  if (caCert !== undefined && caKey !== undefined) return { certificate: caCert, key: caKey }
+  if (caCert !== caKey) throw usageError('--ca-cert and --ca-key must be given together')
+  return undefined
 }
 
 function withSecure(
@@ -134,6 +161,7 @@ function planOf({ topology, hosts }: DeploySession, states: States, certificateO
 /** Installs the certificates on the hosts and waits until every running node presents them. */
 async function distribute(session: DeploySession, certificateOf: CertificateOf): Promise<void> {
   const { remote, hosts, parallel, certificates } = session
+  await certificates.verify(hosts)
   const states = await inspectHosts(remote, hosts, parallel)
   await session.execute([planOf(session, states, certificateOf)])
   const running = hosts.flatMap((host) =>

@@ -42,7 +42,9 @@ async function run(session: DeploySession, yes: string | undefined): Promise<voi
   await session.audited('destroy', async () => {
     await session.execute(plan)
     // Delete the certificates last: rerunning an interrupted command still needs them.
-    if (!session.isLimited) certificates.remove()
+    if (!session.isLimited && !certificates.remove()) {
+      session.notify(`${certificates.path} was kept, because it contains a CA from elsewhere`)
+    }
   })
   if (output.structured) output.data({ destroyed: hosts.map(({ address }) => address) })
   else output.line(`OK removed cluster ${name} from ${hosts.length} hosts`)

@@ -7,6 +7,7 @@ import { connect, type ConnectionOptions } from 'node:tls'
 import { systemScheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
+import { contextOptionsOf } from '../../security/tls-options.ts'
 import type { ClientFiles } from './tls.ts'
 
 /** Timeout of the probe. A healthy node responds within milliseconds. */
@@ -28,6 +29,7 @@ const REASONS: Readonly<Record<string, string>> = {
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     'its certificate is signed by a CA that is not in your CA file',
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is signed by a CA that is not in your CA file',
+  UNABLE_TO_GET_ISSUER_CERT: 'its certificate is signed by a CA that is not in your CA file',
   CERT_SIGNATURE_FAILURE: 'its certificate is signed by a CA that is not in your CA file',
   CERT_HAS_EXPIRED: 'its certificate has expired',
   ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is not valid for this name or address',
@@ -98,10 +100,10 @@ function probeConnection(address: string, files: ClientFiles | undefined): Promi
 
 function materialOf(files: ClientFiles): ConnectionOptions {
   const ca = readPublic(files.ca, 'the CA certificate')
-  if (files.certificate === undefined) return { ca }
-  return {
+  if (files.certificate === undefined) return contextOptionsOf({ ca })
+  return contextOptionsOf({
     ca,
-    cert: readPublic(files.certificate, 'the certificate'),
+    certificate: readPublic(files.certificate, 'the certificate'),
     key: readPrivate(files.key, 'the private key'),
-  }
+  })
 }

@@ -1,20 +1,31 @@
 /**
  * The certificates of a cluster, in a directory next to its topology file: `certs/` holds the host
- * and user certificates, and `ca/` the CA key. The CA key never leaves this machine.
+ * and user certificates, and `ca/` the CA key. The CA key never leaves this machine. Without it,
+ * the administrator supplies all certificates, and they are only verified and distributed.
  */
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { checkServerIdentity } from 'node:tls'
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { CredentialFiles } from '../../security/credentials.ts'
+import type { X509Certificate } from 'node:crypto'
+import { isSelfSigned } from '../../security/chain.ts'
+import {
+  readCredentials,
+  readNodeCredentials,
+  type CredentialFiles,
+} from '../../security/credentials.ts'
+import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
+import { checkHandshake } from '../../security/handshake.ts'
+import { expiresSoon, lifetimeOf } from '../../security/lifetime.ts'
+import { certificatesIn, commonNameOf } from '../../security/pem.ts'
+import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { CertificateStore, StoredCertificate } from '../../security/store.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 
 const DAY_MS = 24 * 3600 * 1000
 export const CERTIFICATE_VALIDITY_MS = 365 * DAY_MS
 export const AUTHORITY_VALIDITY_MS = 3650 * DAY_MS
-/** A certificate with less remaining validity than this is due for renewal. */
-const RENEWAL_WINDOW_MS = 30 * DAY_MS
 /** The user created for the administrator who deploys the cluster. */
 const FIRST_USER = 'admin'
 
@@ -35,16 +46,17 @@ export class CertificateFolder {
   }
 
   get exists(): boolean {
+    return this.canSign || existsSync(this.fileOf(AUTHORITY_FILE))
+  }
+
+  /** Whether the CA key is present. */
+  get canSign(): boolean {
     return existsSync(this.authorityKey)
   }
 
   /** The TLS files of the first user. */
   get userFiles(): CredentialFiles {
-    return {
-      ca: this.fileOf('ca.crt'),
-      certificate: this.fileOf(`client-${FIRST_USER}.crt`),
-      key: this.fileOf(`client-${FIRST_USER}.key`),
-    }
+    return this.filesOf(fileOf({ user: FIRST_USER }))
   }
 
   get authorityKey(): string {
@@ -53,40 +65,59 @@ export class CertificateFolder {
 
   /**
    * Creates missing certificates: for the CA, the first user, and hosts that are new or have new
-   * names.
+   * names. Then verifies them.
    */
   async createMissing({ cluster, hosts }: Topology): Promise<void> {
     const store = await this.store()
-    if (!this.exists) await store.createAuthority(`RingKV ${cluster.name}`, AUTHORITY_VALIDITY_MS)
-    if (!existsSync(this.userFiles.key) || !existsSync(this.userFiles.certificate)) {
-      await store.create({ user: FIRST_USER }, CERTIFICATE_VALIDITY_MS)
+    if (!this.exists)
+      await store.createAuthority(authorityNameOf(cluster.name), AUTHORITY_VALIDITY_MS)
+    if (this.canSign) {
+      if (!allExist(this.userFiles))
+        await store.reissue({ user: FIRST_USER }, CERTIFICATE_VALIDITY_MS)
+      for (const host of hosts.filter((each) => !this.isCurrent(each))) {
+        await store.reissue({ hosts: namesOf(host) }, CERTIFICATE_VALIDITY_MS)
+      }
     }
-    const known = new Map(store.list().map(({ file, name }) => [file, name]))
+    await this.verify(hosts)
+  }
+
+  /** Throws, with the reason, if the files of a host or of the first user would not work. */
+  async verify(hosts: readonly Host[]): Promise<void> {
+    const { userFiles } = this
+    const all = [userFiles, ...hosts.map((host) => this.filesOf(hostFileOf(host)))]
+    const missing = all
+      .flatMap(({ certificate, key }) => [certificate, key])
+      .filter((file) => !existsSync(file))
+    if (missing.length > 0 && !this.canSign) {
+      throw new RingKvError(
+        'NOT_FOUND',
+        `these files are missing: ${missing.join(', ')}. Supply them, or put the CA key in ${this.authorityKey}`,
+      )
+    }
+    const user = readCredentials(userFiles, nowMs())
+    await checkHandshake(user, 'user', `the certificate ${userFiles.certificate}`)
     for (const host of hosts) {
-      const names = namesOf(host)
-      const file = `node-${host.address}.crt`
-      // The key of a machine that joined by invitation is not stored here.
-      const hasKey = existsSync(this.fileOf(`node-${host.address}.key`))
-      if (hasKey && known.get(file) === names.join(', ')) continue
-      rmSync(this.fileOf(file), { force: true })
-      await store.create({ hosts: names }, CERTIFICATE_VALIDITY_MS)
+      const files = this.filesOf(hostFileOf(host))
+      const node = readNodeCredentials(files, nowMs(), namesOf(host))
+      await checkHandshake(node, 'node', `the certificate ${files.certificate}`)
     }
   }
 
   /** Returns undefined if the host's certificate does not exist yet. */
-  of({ address }: Host): HostCertificate | undefined {
-    const files = ['ca.crt', `node-${address}.crt`, `node-${address}.key`].map((file) =>
-      this.fileOf(file),
-    )
-    if (!files.every((file) => existsSync(file))) return undefined
-    const [ca, certificate, key] = files.map((file) => readFileSync(file, 'utf8'))
-    return { ca: ca!, certificate: certificate!, key: key! }
+  of(host: Host): HostCertificate | undefined {
+    const files = this.filesOf(hostFileOf(host))
+    if (!allExist(files)) return undefined
+    return {
+      ca: readPublic(files.ca, 'the CA certificate'),
+      certificate: readPublic(files.certificate, 'the certificate'),
+      key: readPrivate(files.key, 'the private key'),
+    }
   }
 
   /** The certificate files of hosts and users, excluding the CA. */
   files(): readonly string[] {
     return readdirSync(this.certificates).filter((file) => {
-      return file.endsWith('.crt') && file !== 'ca.crt'
+      return file.endsWith('.crt') && file !== AUTHORITY_FILE
     })
   }
 
@@ -98,10 +129,12 @@ export class CertificateFolder {
    * Selects the certificates that expire soon, all certificates, or those of hosts; never the CA's.
    */
   async due(which: 'ending' | 'all' | 'hosts'): Promise<readonly StoredCertificate[]> {
-    const soon = systemClock.wallMicros() / 1000 + RENEWAL_WINDOW_MS
-    return (await this.list()).filter(({ kind, expiresMs }) => {
+    return (await this.list()).filter((certificate) => {
+      const { kind } = certificate
       if (kind === 'CA') return false
-      return which === 'all' || (which === 'hosts' ? kind === 'node' : expiresMs < soon)
+      return (
+        which === 'all' || (which === 'hosts' ? kind === 'node' : expiresSoon(certificate, nowMs()))
+      )
     })
   }
 
@@ -119,8 +152,7 @@ export class CertificateFolder {
   async store(authorityKey = this.authorityKey): Promise<CertificateStore> {
     // Imported lazily: the module loads slowly, and most commands create no certificates.
     const { CertificateStore } = await import('../../security/store.ts')
-    const nowMs = systemClock.wallMicros() / 1000
-    return new CertificateStore({ directory: this.certificates, authorityKey, nowMs })
+    return new CertificateStore({ directory: this.certificates, authorityKey, nowMs: nowMs() })
   }
 
   /** Throws `NOT_FOUND` unless the certificates of the cluster are on this machine. */
@@ -132,18 +164,74 @@ export class CertificateFolder {
     )
   }
 
-  /** Deletes the directory. Call it after the cluster is destroyed. */
-  remove(): void {
+  /**
+   * Deletes the directory after the cluster is destroyed, unless it holds a CA from elsewhere, whose
+   * files may be the only copies. Returns whether it is gone.
+   */
+  remove(): boolean {
+    const hasAuthorities = existsSync(this.fileOf(AUTHORITY_FILE))
+    if (hasAuthorities && !this.certificatesOf(AUTHORITY_FILE).every(isGenerated)) return false
     rmSync(this.path, { recursive: true, force: true })
+    return true
+  }
+
+  /** Parses a file in `certs/`. */
+  certificatesOf(file: string): readonly X509Certificate[] {
+    return certificatesIn(readPublic(this.fileOf(file), 'the certificate'), this.fileOf(file))
   }
 
   fileOf(name: string): string {
     return join(this.certificates, name)
   }
 
+  private filesOf(file: string): CredentialFiles {
+    return {
+      ca: this.fileOf(AUTHORITY_FILE),
+      certificate: this.fileOf(file),
+      key: this.fileOf(keyFileOf(file)),
+    }
+  }
+
+  /** Whether the host has a key, and an unexpired certificate for exactly its names. */
+  private isCurrent(host: Host): boolean {
+    const file = hostFileOf(host)
+    // The key of a machine that joined by invitation is not stored here.
+    if (!allExist(this.filesOf(file))) return false
+    const own = this.certificatesOf(file)[0]!
+    const names = namesOf(host)
+    return (
+      lifetimeOf(own).expiresMs > nowMs() &&
+      own.subjectAltName?.split(', ').length === names.length &&
+      names.every((name) => checkServerIdentity(name, own.toLegacyObject()) === undefined)
+    )
+  }
+
   private get certificates(): string {
     return join(this.path, 'certs')
   }
+}
+
+/** The name of a host's certificate file in `certs/`. */
+export function hostFileOf({ address }: Pick<Host, 'address'>): string {
+  return fileOf({ hosts: [address] })
+}
+
+/** The name of a CA that `ringkv-deploy` creates. */
+export function authorityNameOf(cluster: string): string {
+  return `RingKV ${cluster}`
+}
+
+/** Whether `ringkv-deploy` created this CA. */
+export function isGenerated(authority: X509Certificate): boolean {
+  return isSelfSigned(authority) && commonNameOf(authority).startsWith(authorityNameOf(''))
+}
+
+function allExist({ ca, certificate, key }: CredentialFiles): boolean {
+  return [ca, certificate, key].every((file) => existsSync(file))
+}
+
+function nowMs(): number {
+  return systemClock.wallMicros() / 1000
 }
 
 /** All names by which a host is reached, its address first. */

@@ -8,14 +8,32 @@
  *
  * The state of the rotation is derived from the files, so it survives an interruption:
  * `ca/next.key` holds the second CA's key until step 2 starts, and `ca.crt` contains both CAs until
- * step 3 ends. Step 1 also renews the host certificates, although the old ones are still valid: a
+ * step 3 ends. The certificates of a supplied CA are also in `ca/next.crt` until then. Step 1 also renews the host certificates, although the old ones are still valid: a
  * node that presents its new certificate has provably loaded the CAs that came with it.
  */
-import type { X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import type { KeyObject, X509Certificate } from 'node:crypto'
+import { existsSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { certificatesIn, parseKey } from '../../security/credentials.ts'
-import { AUTHORITY_VALIDITY_MS, CERTIFICATE_VALIDITY_MS, type CertificateFolder } from './folder.ts'
+import { systemClock } from '../../base/clock.ts'
+import type { Pair } from '../../security/authority.ts'
+import { isIssuedBy } from '../../security/chain.ts'
+import { AUTHORITY_FILE } from '../../security/file-names.ts'
+import { certificatesIn, invalid, parseKey } from '../../security/pem.ts'
+import { PUBLIC_MODE, readPrivate, readPublic } from '../../security/private-file.ts'
+import { replaceFile } from '../../security/replace-file.ts'
+import {
+  AUTHORITY_VALIDITY_MS,
+  authorityNameOf,
+  CERTIFICATE_VALIDITY_MS,
+  isGenerated,
+  type CertificateFolder,
+} from './folder.ts'
+
+/** The paths of an existing CA: its certificate with any CAs above it, and its key. */
+export interface AuthorityFiles {
+  readonly certificate: string
+  readonly key: string
+}
 
 /** The most recently started step; 0 if no rotation is in progress. */
 export type StartedStep = 0 | 1 | 2
@@ -28,17 +46,39 @@ export class Rotation {
   }
 
   startedStep(): StartedStep {
-    if (existsSync(this.nextKey) && this.isTrusted(this.nextKey)) return 1
-    return this.authorities().length > 1 ? 2 : 0
+    if (existsSync(this.nextKey) && this.authorityOf(this.nextKey) !== undefined) return 1
+    const signer = this.signer()
+    if (existsSync(this.nextCertificates)) {
+      const next = certificatesIn(this.finalAuthorities(), this.nextCertificates)
+      if (next.some(({ raw }) => raw.equals(signer.raw))) return 2
+    }
+    // A supplied CA may come with others, which are no sign of a rotation.
+    return isGenerated(signer) && this.authorities().length > 1 ? 2 : 0
   }
 
-  /** Step 1. Call before distributing files to the hosts. */
-  async trustSecond(name: string): Promise<void> {
+  /**
+   * Step 1. Call before distributing files to the hosts.
+   * @param supplied the second CA; by default one is created
+   */
+  async trustSecond(cluster: string, supplied?: AuthorityFiles): Promise<void> {
+    const second = supplied && (await this.readSecond(supplied))
     // An untrusted key is left over from an interruption and has signed nothing.
-    rmSync(this.nextKey, { force: true })
+    for (const file of [this.nextKey, this.nextCertificates]) rmSync(file, { force: true })
     await this.folder.renew('hosts')
     const store = await this.folder.store(this.nextKey)
-    await store.createAuthority(`RingKV ${name}`, AUTHORITY_VALIDITY_MS)
+    if (second === undefined) {
+      await store.createAuthority(authorityNameOf(cluster), AUTHORITY_VALIDITY_MS)
+    } else {
+      replaceFile(this.nextCertificates, second.certificate, PUBLIC_MODE)
+      store.addAuthority(second)
+    }
+  }
+
+  /** Throws `INVALID_ARGUMENT` if the rotation in progress leads to another CA than this one. */
+  checkSecond({ key }: AuthorityFiles): void {
+    const second = this.startedStep() === 1 ? this.nextKey : this.folder.authorityKey
+    if (readKey(key).equals(readKey(second))) return
+    throw invalid(`a rotation to another CA than that of ${key} is in progress; finish it first`)
   }
 
   /** Step 2. Call before distributing files; all hosts must already trust both CAs. */
@@ -54,45 +94,72 @@ export class Rotation {
     return this.signedByFirst().length === 0
   }
 
-  /** Only the currently signing CA, which is what hosts trust after step 3. */
-  signerOnly(): string {
-    return this.signer().toString()
+  /** The CAs that hosts trust after step 3, as PEM. Call after step 2. */
+  finalAuthorities(): string {
+    if (!existsSync(this.nextCertificates)) return this.signer().toString()
+    return readPublic(this.nextCertificates, 'the new CA')
   }
 
   /** Step 3. Call after distributing files to the hosts. */
   async retireFirst(): Promise<void> {
     const store = await this.folder.store()
-    store.retireOtherAuthorities()
+    store.retireOtherAuthorities(this.finalAuthorities())
+    rmSync(this.nextCertificates, { force: true })
   }
 
   private get nextKey(): string {
     return join(this.folder.path, 'ca', 'next.key')
   }
 
+  private get nextCertificates(): string {
+    return join(this.folder.path, 'ca', 'next.crt')
+  }
+
+  /** Reads a supplied CA, and throws unless it can issue a working certificate. */
+  private async readSecond(files: AuthorityFiles): Promise<Pair> {
+    // Imported lazily: the module loads slowly, and most commands create no certificates.
+    const { issueChain, readSigner } = await import('../../security/signer.ts')
+    const nowMs = systemClock.wallMicros() / 1000
+    const signer = readSigner(files.certificate, files.key, nowMs)
+    if (this.signer().checkPrivateKey(readKey(files.key))) {
+      throw invalid(`${files.key} is the key of the current CA`)
+    }
+    const period = { nowMs, forMs: CERTIFICATE_VALIDITY_MS }
+    for (const { kind, name } of await this.folder.due('all')) {
+      await issueChain(
+        signer,
+        kind === 'node' ? { hosts: name.split(', ') } : { user: name },
+        period,
+      )
+    }
+    return { certificate: signer.trusted, key: signer.key }
+  }
+
   /** Certificate files that an interrupted step 2 has not re-signed. */
   private signedByFirst(): string[] {
-    const { publicKey } = this.signer()
-    return this.folder.files().filter((file) => {
-      const [certificate] = this.certificatesOf(file)
-      return !certificate!.verify(publicKey)
-    })
+    const signer = this.signer()
+    return this.folder
+      .files()
+      .filter((file) => !isIssuedBy(this.folder.certificatesOf(file)[0]!, signer))
   }
 
   private signer(): X509Certificate {
-    const key = parseKey(readFileSync(this.folder.authorityKey, 'utf8'), this.folder.authorityKey)
-    return this.authorities().find((each) => each.checkPrivateKey(key))!
+    const { authorityKey } = this.folder
+    const signer = this.authorityOf(authorityKey)
+    if (signer !== undefined) return signer
+    throw invalid(`${authorityKey} is not the key of a CA in ${this.folder.fileOf(AUTHORITY_FILE)}`)
   }
 
-  private isTrusted(keyFile: string): boolean {
-    const key = parseKey(readFileSync(keyFile, 'utf8'), keyFile)
-    return this.authorities().some((each) => each.checkPrivateKey(key))
+  private authorityOf(keyFile: string): X509Certificate | undefined {
+    const key = readKey(keyFile)
+    return this.authorities().find((each) => each.checkPrivateKey(key))
   }
 
   private authorities(): readonly X509Certificate[] {
-    return this.certificatesOf('ca.crt')
+    return this.folder.certificatesOf(AUTHORITY_FILE)
   }
+}
 
-  private certificatesOf(file: string): readonly X509Certificate[] {
-    return certificatesIn(readFileSync(this.folder.fileOf(file), 'utf8'), file)
-  }
+function readKey(path: string): KeyObject {
+  return parseKey(readPrivate(path, 'the CA key'), path)
 }

@@ -1,7 +1,7 @@
 /** Runs one step of a CA rotation; see certificates/rotation.ts. */
 import type { HostCertificate } from '../certificates/folder.ts'
 import type { CertificateFolder } from '../certificates/folder.ts'
-import { Rotation } from '../certificates/rotation.ts'
+import { Rotation, type AuthorityFiles } from '../certificates/rotation.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
 import type { States } from './host-state.ts'
@@ -33,17 +33,22 @@ export function nextStep(
   return isBehind || !rotation.isSignedBySecond() ? 2 : 3
 }
 
-/** Throws if a node does not load its files, in which case the next run repeats the step. */
+/**
+ * Throws if a node does not load its files, in which case the next run repeats the step.
+ * @param supplied the new CA; by default step 1 creates one
+ */
 export async function rotateAuthority(
   topology: Topology,
   folder: CertificateFolder,
   step: RotationStep,
   distribute: Distribute,
+  supplied?: AuthorityFiles,
 ): Promise<void> {
   const rotation = new Rotation(folder)
   const current: CertificateOf = (host) => folder.of(host)
+  if (supplied !== undefined && rotation.startedStep() > 0) rotation.checkSecond(supplied)
   if (step === 1) {
-    if (rotation.startedStep() === 0) await rotation.trustSecond(topology.cluster.name)
+    if (rotation.startedStep() === 0) await rotation.trustSecond(topology.cluster.name, supplied)
     await distribute(current)
   } else if (step === 2) {
     // No node may present a certificate from the second CA before all nodes trust that CA.
@@ -64,5 +69,5 @@ function trustingSigner(
   host: Host,
 ): HostCertificate | undefined {
   const certificate = folder.of(host)
-  return certificate === undefined ? undefined : { ...certificate, ca: rotation.signerOnly() }
+  return certificate === undefined ? undefined : { ...certificate, ca: rotation.finalAuthorities() }
 }

@@ -3,24 +3,12 @@
  * a password needs no certificate. All material is PEM, and has been validated by src/security.
  */
 import { isIP } from 'node:net'
-import { checkServerIdentity, createSecureContext, type SecureContextOptions } from 'node:tls'
+import { checkServerIdentity, createSecureContext } from 'node:tls'
 import { ChannelCredentials, ServerCredentials, type ChannelOptions } from '@grpc/grpc-js'
+import { hostOfAddress } from '../../base/address.ts'
+import { contextOptionsOf, type TlsMaterial, type TrustedOnly } from '../../security/tls-options.ts'
 import { watchSecured } from './grpc-internals.ts'
 import { REVOKED, type Revocations } from './revocations.ts'
-
-/** The trusted CAs, and this side's certificate and key, as PEM. */
-export interface TlsMaterial {
-  readonly ca: string
-  readonly certificate: string
-  readonly key: string
-}
-
-/** The TLS material of a client without a certificate. */
-export interface TrustedOnly {
-  readonly ca: string
-  readonly certificate?: undefined
-  readonly key?: undefined
-}
 
 const HANDSHAKE_TIMEOUT_MS = 5_000
 /** Explicit, because the default of Node.js depends on `NODE_TLS_REJECT_UNAUTHORIZED`. */
@@ -30,10 +18,13 @@ const VERIFY_SERVER = { rejectUnauthorized: true }
  * Credentials for outgoing connections. A connection keeps the credentials that it was opened with.
  */
 export function channelCredentials(material: TlsMaterial | TrustedOnly): ChannelCredentials {
-  return ChannelCredentials.createFromSecureContext(createSecureContext(contextOf(material)), {
-    ...VERIFY_SERVER,
-    checkServerIdentity: (name, certificate) => checkServerIdentity(hostNamed(name), certificate),
-  })
+  return ChannelCredentials.createFromSecureContext(
+    createSecureContext(contextOptionsOf(material)),
+    {
+      ...VERIFY_SERVER,
+      checkServerIdentity: (name, certificate) => checkServerIdentity(hostNamed(name), certificate),
+    },
+  )
 }
 
 /**
@@ -44,7 +35,7 @@ export function peerCredentials(
   material: TlsMaterial,
   revocations: Revocations,
 ): ChannelCredentials {
-  const context = createSecureContext(contextOf(material))
+  const context = createSecureContext(contextOptionsOf(material))
   const credentials = ChannelCredentials.createFromSecureContext(context, {
     ...VERIFY_SERVER,
     checkServerIdentity: (name, certificate) =>
@@ -73,7 +64,7 @@ const ADDRESS_SUFFIX = '.address'
  * encoded as a name and decoded again for the certificate check.
  */
 export function nameOfServer(address: string): ChannelOptions {
-  const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
+  const host = hostOfAddress(address)
   if (isIP(host) === 0) return {}
   return { 'grpc.ssl_target_name_override': host.replaceAll(':', '-') + ADDRESS_SUFFIX }
 }
@@ -90,19 +81,14 @@ export class TlsServerCredentials extends ServerCredentials {
   constructor(material: TlsMaterial) {
     // A client without a trusted certificate connects as unauthenticated; see verified-peer.ts.
     const handshake = { requestCert: true, rejectUnauthorized: false }
-    super({ ...handshake, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, contextOf(material))
+    super({ ...handshake, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, contextOptionsOf(material))
   }
 
   renew(material: TlsMaterial): void {
-    this.updateSecureContextOptions(contextOf(material))
+    this.updateSecureContextOptions(contextOptionsOf(material))
   }
 
   override _equals(other: ServerCredentials): boolean {
     return this === other
   }
-}
-
-function contextOf({ ca, certificate, key }: TlsMaterial | TrustedOnly): SecureContextOptions {
-  const own = certificate === undefined ? {} : { cert: certificate, key }
-  return { ca, ...own, minVersion: 'TLSv1.3' }
 }

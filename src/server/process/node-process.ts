@@ -103,7 +103,7 @@ export async function startNode(
   // Invalid certificate files are detected before anything is written.
   let security = needsInvitation(initialConfig)
     ? undefined
-    : openTransportSecurity(initialConfig, log, auditLog?.audit)
+    : await openTransportSecurity(initialConfig, log, auditLog?.audit)
   const directory = await openDirectory(initialConfig, fatal, descriptors.plan, fileSystem).catch(
     (error: unknown) => {
       security?.close()
@@ -116,7 +116,7 @@ export async function startNode(
       security === undefined
         ? await fetchCertificate(initialConfig, directory, log, cancelled)
         : initialConfig
-    const opened = (security ??= openTransportSecurity(configWithTls, log, auditLog?.audit))
+    const opened = (security ??= await openTransportSecurity(configWithTls, log, auditLog?.audit))
     const now = systemClock.wallMicros()
     opened.certificates?.revoke(await readRevoked(nodeFileSystem, initialConfig.data, now))
     const config = await joinCluster({

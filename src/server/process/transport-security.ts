@@ -3,6 +3,7 @@
  * cluster. The certificate files are reloaded when they change and on SIGHUP, without a restart.
  */
 import { credentials, ServerCredentials, type ChannelCredentials } from '@grpc/grpc-js'
+import { hostOfAddress } from '../../base/address.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
@@ -10,12 +11,17 @@ import { Revocations } from '../../net/grpc/revocations.ts'
 import { peerCredentials, TlsServerCredentials } from '../../net/grpc/tls.ts'
 import { RevokedSet } from '../../security/certificate-id.ts'
 import { readNodeCredentials } from '../../security/credentials.ts'
-import { RenewedCredentials } from '../../security/renewal.ts'
+import { checkHandshake } from '../../security/handshake.ts'
+import { RenewedCredentials, type RenewalOptions } from '../../security/renewal.ts'
 import type { Audit } from '../admin/audit.ts'
 import type { NodeEnvironment, NodeLog, ProcessAlarm } from '../context/environment.ts'
-import { certificateAlarms, validitiesOf, type CertificateValidity } from './certificate-expiry.ts'
+import {
+  certificateAlarms,
+  validitiesOf,
+  warningIntervalMs,
+  type CertificateValidity,
+} from './certificate-expiry.ts'
 
-const DAY_MS = 24 * 3600 * 1000
 const REVOKED_TEXT = 'has been revoked, and the other nodes reject it: replace it with a new one'
 const REVOKED_ALARM: ProcessAlarm = { kind: 'certificate', text: `its certificate ${REVOKED_TEXT}` }
 
@@ -40,11 +46,11 @@ export interface TransportSecurity {
  * @param audit records certificate reloads
  * @throws FatalError `bad-configuration`, naming the file that is missing or invalid
  */
-export function openTransportSecurity(
-  { tlsCa, tlsCert, tlsKey }: Config,
+export async function openTransportSecurity(
+  { tlsCa, tlsCert, tlsKey, advertise }: Config,
   log: NodeLog,
   audit?: Pick<Audit, 'write'>,
-): TransportSecurity {
+): Promise<TransportSecurity> {
   const revocations = new Revocations(systemScheduler)
   if (tlsCa === undefined || tlsCert === undefined || tlsKey === undefined) {
     const dialCredentials = credentials.createInsecure()
@@ -63,12 +69,11 @@ export function openTransportSecurity(
     const target = { tlsCa, tlsCert, tlsKey, ...detail }
     audit?.write({ subject: 'node', address: '', action: 'renew certificate', target, outcome })
   }
-  let reloadError = ''
-  const renewed = renewedCredentials({
+  const renewed = await renewedCredentials({
     files: { ca: tlsCa, certificate: tlsCert, key: tlsKey },
-    read: (files) => readNodeCredentials(files, systemClock.wallMicros() / 1000),
+    read: (files) => readNodeCredentials(files, nowMs(), [hostOfAddress(advertise)]),
+    verify: (read) => checkHandshake(read, 'node', `the certificate ${tlsCert}`),
     onRenewed: (next) => {
-      reloadError = ''
       serverCredentials.renew(next)
       dialCredentials = peerCredentials(next, revocations)
       log('info', 'new connections use the new certificate', { expires: next.expires })
@@ -78,7 +83,6 @@ export function openTransportSecurity(
       const { expires } = renewed.current
       const message = 'the changed certificate files were rejected; the previous ones stay in use'
       log('warn', message, { reason, expires })
-      reloadError = reason
       record('refused', { reason })
     },
   })
@@ -110,7 +114,7 @@ export function openTransportSecurity(
     },
     validities: () => validitiesOf(renewed.current, nowMs()),
     alarms: () => [
-      ...certificateAlarms(renewed.current, reloadError, nowMs()),
+      ...certificateAlarms(renewed.current, renewed.rejection, nowMs()),
       ...(revocations.covers(renewed.current) ? [REVOKED_ALARM] : []),
     ],
     close: () => {
@@ -121,14 +125,16 @@ export function openTransportSecurity(
   }
 }
 
-/** Logs a warning once a day, starting 30 days before a certificate in use expires. */
+/** Logs a warning periodically while a certificate in use expires soon. */
 function warnOfExpiry(renewed: RenewedCredentials, log: NodeLog): Timer {
   let timer: Timer
   const check = (): void => {
     for (const { text } of certificateAlarms(renewed.current, '', nowMs())) {
-      log('warn', `${text}: renew it with kvctl cert renew`, { expires: renewed.current.expires })
+      log('warn', `${text}: renew it with kvctl cert renew, or at your CA`, {
+        expires: renewed.current.expires,
+      })
     }
-    timer = systemScheduler.after(DAY_MS, check)
+    timer = systemScheduler.after(warningIntervalMs(renewed.current), check)
   }
   check()
   return { cancel: () => timer.cancel() }
@@ -138,11 +144,11 @@ function nowMs(): number {
   return systemClock.wallMicros() / 1000
 }
 
-function renewedCredentials(
-  options: ConstructorParameters<typeof RenewedCredentials>[0],
-): RenewedCredentials {
+async function renewedCredentials(options: Required<RenewalOptions>): Promise<RenewedCredentials> {
   try {
-    return new RenewedCredentials(options)
+    const renewed = new RenewedCredentials(options)
+    await options.verify(renewed.current)
+    return renewed
   } catch (error) {
     if (!(error instanceof RingKvError)) throw error
     throw new FatalError('bad-configuration', error.message, { cause: error })

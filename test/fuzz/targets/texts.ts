@@ -10,7 +10,7 @@ import { OfflineSession } from '../../../src/client/index.ts'
 import { resolveConfig, settingsOfFile } from '../../../src/config/load.ts'
 import { readHostState } from '../../../src/deploy/plan/host-state.ts'
 import { readTopology } from '../../../src/deploy/topology/read.ts'
-import { certificatesIn, parseKey } from '../../../src/security/credentials.ts'
+import { certificatesIn, parseKey } from '../../../src/security/pem.ts'
 import {
   decodePacket,
   decodeToken,

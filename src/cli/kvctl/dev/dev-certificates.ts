@@ -2,12 +2,11 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { CredentialFiles } from '../../../security/credentials.ts'
+import { expiresSoon } from '../../../security/lifetime.ts'
 
 const HOSTS = ['localhost', '127.0.0.1']
 const USER = 'admin'
 const DAY_MS = 24 * 3600 * 1000
-/** Certificates with less remaining validity than this are renewed at startup. */
-const RENEWED_BELOW_MS = 30 * DAY_MS
 
 /** Whether the cluster in this data directory has certificates. */
 export function isSecure(data: string): boolean {
@@ -47,7 +46,7 @@ export async function ensureCertificates(data: string): Promise<void> {
   }
   const ending = store
     .list()
-    .filter(({ kind, expiresMs }) => kind !== 'CA' && expiresMs - nowMs < RENEWED_BELOW_MS)
+    .filter((certificate) => certificate.kind !== 'CA' && expiresSoon(certificate, nowMs))
     .map(({ file }) => file)
   if (ending.length > 0) await store.renew(ending, 365 * DAY_MS)
 }

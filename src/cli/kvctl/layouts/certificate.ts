@@ -1,10 +1,8 @@
 /** Output layout for certificates. */
+import { expiresSoon } from '../../../security/lifetime.ts'
 import type { StoredCertificate } from '../../../security/store.ts'
 import type { Layout } from '../output/output.ts'
 import { formatSeconds } from '../syntax/units.ts'
-
-/** A certificate with less remaining validity than this should be renewed. */
-const EXPIRES_SOON_MS = 30 * 24 * 3600 * 1000
 
 /** The layout, with remaining validity computed at `nowMs`. */
 export function certificatesAt(nowMs: number): Layout<StoredCertificate> {
@@ -34,7 +32,7 @@ function leftText(leftMs: number): string {
   return leftMs <= 0 ? '' : formatSeconds(leftMs / 1000).split(' ')[0]!
 }
 
-function stateOf({ expiresMs }: StoredCertificate, nowMs: number): string {
-  if (expiresMs <= nowMs) return 'expired'
-  return expiresMs - nowMs < EXPIRES_SOON_MS ? 'expires soon' : 'valid'
+function stateOf(certificate: StoredCertificate, nowMs: number): string {
+  if (certificate.expiresMs <= nowMs) return 'expired'
+  return expiresSoon(certificate, nowMs) ? 'expires soon' : 'valid'
 }

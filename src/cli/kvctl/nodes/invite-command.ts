@@ -105,10 +105,11 @@ async function checkAuthority(
   if (trustedCa === undefined) {
     throw usageError('invitations require a secure cluster; an insecure cluster accepts any node')
   }
-  const { certificatesIn, isIssuedBy } = await import('../../../security/credentials.ts')
-  const [certificate] = certificatesIn(made, certs)
+  const { certificatesIn } = await import('../../../security/pem.ts')
+  const { isIssuedBy } = await import('../../../security/chain.ts')
+  const chain = certificatesIn(made, certs)
   const authorities = certificatesIn(readFileSync(trustedCa, 'utf8'), trustedCa)
-  if (authorities.some((authority) => isIssuedBy(certificate!, authority))) return
+  if (chain.some((each) => authorities.some((authority) => isIssuedBy(each, authority)))) return
   throw usageError(
     `the CA in ${certs} is not this cluster's CA (${trustedCa}); ` +
       'specify the correct one with --certs and --ca-key',

@@ -94,7 +94,7 @@ async function certificatesOfFile(file: string, directory: string): Promise<Revo
     )
   }
   // Imported lazily, because help and completion also load this file.
-  const { certificatesIn } = await import('../../../security/credentials.ts')
+  const { certificatesIn } = await import('../../../security/pem.ts')
   const { kindAndName } = await import('../../../security/store.ts')
   // The file may contain the chain of its certificate as well.
   const leaves = certificatesIn(readFileSync(path, 'utf8'), path).filter(({ ca }) => !ca)
