@@ -1,6 +1,6 @@
 /**
  * Raft traffic between two nodes, on one stream per direction. The receiver dials and messages flow
- * as responses, because in grpc-js only a client can give a stream a large receive window.
+ * as responses, because in grpc-js only a client can give one stream a fixed, large window.
  *
  * A node can therefore send to a peer only after the peer's call has arrived. Until then, and
  * whenever the queue for a slow peer is full, messages are dropped and counted. Raft tolerates
