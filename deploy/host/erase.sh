@@ -28,12 +28,13 @@ for node in $NODES; do
   rm -f "$data/LOCK" "$data/contacts.json" "$data/revoked.json" "$data"/*.json.new "$data/node.json"
   rmdir "$data" 2>/dev/null || true
   rm -rf "/etc/ringkv/$port.tls" "/etc/ringkv/.$port.tls."* "/etc/systemd/system/ringkv@$port.service.d"
+  rm -rf "/var/cache/ringkv/$port"
   rm -f "/etc/ringkv/$port.changed" "/etc/ringkv/$port.yaml"
 done
 # Uninstall RingKV when the host has no nodes left.
 if ! ls /etc/ringkv/*.yaml >/dev/null 2>&1; then
   rm -rf /opt/ringkv /etc/systemd/system/ringkv@.service /etc/systemd/system/ringkv@.service.d
   rm -rf /etc/systemd/system/system-ringkv.slice.d
-  rmdir /etc/ringkv 2>/dev/null || true
+  rmdir /etc/ringkv /var/cache/ringkv 2>/dev/null || true
 fi
 systemctl daemon-reload

@@ -1,12 +1,20 @@
-/** Decommissions nodes. Shared by `scale-in` and `replace`. */
+/** Decommissions nodes and revokes their host's certificates. Shared by `scale-in` and `replace`. */
+import { RingKvError } from '../../base/errors.ts'
+import type { AdminClient } from '../../client/api/admin-client.ts'
 import { withRetries, type ClusterAdmin } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
+import { certificatesToRevoke } from '../../deploy/cluster/revocation.ts'
 import { awaitTask } from '../../deploy/cluster/waiting.ts'
+import { drainTogether } from '../kvctl/nodes/drain.ts'
 import type { DeploySession } from './session.ts'
 
+export const KEEP_CERTIFICATES_OPTION = [
+  '--keep-certificates',
+  "do not revoke the host's certificates, which would make password users log in again",
+] as const
+
 /**
- * Drains the nodes and removes them from the cluster. All drains are started before any is awaited,
- * so that no replica moves to a node that is also leaving.
+ * Drains the nodes together and removes them from the cluster.
  * @param lost whether the nodes' data is gone, in which case the cluster does not wait for them
  */
 export async function leave(
@@ -15,13 +23,39 @@ export async function leave(
   members: readonly Member[],
   lost: boolean,
 ): Promise<void> {
-  const tasks: number[] = []
-  for (const { id, address } of members) {
-    const request = { node: id, remove: true, lost, by: session.user }
+  const planned = await drainTogether(
     // Safe to retry: a repeated request returns the task that is already running.
-    const { task } = await withRetries(() => admin.drainNode(request))
+    (request) => withRetries(() => admin.drainNode(request)),
+    members.map(({ id }) => id),
+    { remove: true, lost, by: session.user },
+  )
+  for (const { id, address } of members) {
     session.notify(`${address}: node ${id} ${lost ? 'is declared lost' : 'is draining'}`)
-    if (task?.id != null) tasks.push(task.id)
   }
-  for (const task of tasks) await awaitTask(admin, task, session)
+  for (const { task } of planned) if (task?.id != null) await awaitTask(admin, task.id, session)
+}
+
+/**
+ * Revokes the archived certificates of a host, and those in `found`.
+ * @param found certificates that were installed on the host, as PEM
+ * @returns the serial numbers of the revoked certificates
+ */
+export async function revokeCertificates(
+  { certificates: folder, notify }: DeploySession,
+  admin: Pick<AdminClient, 'revokeCertificates'>,
+  host: string,
+  found: readonly string[],
+): Promise<readonly string[]> {
+  const certificates = certificatesToRevoke(folder, host, found)
+  if (certificates.length === 0) return []
+  try {
+    await withRetries(() => admin.revokeCertificates({ certificates }))
+  } catch (error) {
+    if (!(error instanceof RingKvError) || error.code !== 'UNIMPLEMENTED') throw error
+    notify(`${host}: its certificates remain valid: ${error.message}`)
+    return []
+  }
+  const serials = certificates.map(({ serial }) => serial)
+  notify(`${host}: revoked its certificates (${serials.join(', ')})`)
+  return serials
 }

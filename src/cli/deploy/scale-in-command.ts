@@ -1,15 +1,20 @@
 /** `ringkv-deploy scale-in`: decommissions nodes and then deletes them from their hosts. */
 import type { Command } from 'commander'
+import type { AdminClient } from '../../client/api/admin-client.ts'
 import { membersOf } from '../../deploy/cluster/members.ts'
+import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
+import type { States } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
-import { leave } from './leaving.ts'
+import type { Host } from '../../deploy/topology/topology.ts'
+import { KEEP_CERTIFICATES_OPTION, leave, revokeCertificates } from './leaving.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
 interface Flags {
   readonly lost?: boolean
+  readonly keepCertificates?: boolean
   readonly file: string
 }
 
@@ -20,11 +25,12 @@ export function addScaleInCommand(program: Command, environment: Environment): v
       '--lost',
       'the machines have failed permanently: declare the nodes lost and skip host cleanup',
     )
+    .option(...KEEP_CERTIFICATES_OPTION)
     .addHelpText(
       'after',
       `
 Specify a node by its address, or all nodes of a host by the host's address. Afterwards, remove
-them from the topology file. Examples:
+them from the topology file. When a host's last node leaves, its certificates are revoked. Examples:
   ringkv-deploy scale-in 10.0.0.5
   ringkv-deploy scale-in 10.0.0.4:7401 --dry-run`,
     )
@@ -36,7 +42,7 @@ them from the topology file. Examples:
 async function run(
   session: DeploySession,
   names: readonly string[],
-  { lost = false, file }: Flags,
+  { lost = false, keepCertificates = false, file }: Flags,
 ): Promise<void> {
   const { topology, remote, parallel, output } = session
   const addresses = session.nodesNamed(names).map(({ address }) => address)
@@ -53,31 +59,66 @@ async function run(
   const whole = topology.hosts.filter(({ address }) =>
     leaving.some((host) => host.address === address),
   )
-  const inspect = () => inspectHosts(remote, whole, parallel)
-  const erasure = async () => (lost ? [] : planErasure(topology, leaving, await inspect()))
-  const planned = await erasure()
+  const inspect = () => inspectHosts(remote, lost ? [] : whole, parallel)
+  const erasure = (states: States) => (lost ? [] : planErasure(topology, leaving, states))
+  const states = await inspect()
   // Connect to the remaining nodes, which stay available throughout.
   const admin = session.admin(staying.flatMap(({ nodes }) => nodes.map(({ address }) => address)))
+  let revoked: readonly string[] = []
   try {
-    const members = (await membersOf(admin)).filter(({ address }) => addresses.includes(address))
+    const all = await membersOf(admin)
+    if (all.length === 0)
+      throw new PlanError('the responding node has no cluster map yet; try again')
+    const members = all.filter(({ address }) => addresses.includes(address))
+    // The nodes of a host share one certificate, which is needed until the last of them leaves.
+    const isNeeded = ({ address }: Host): boolean =>
+      all.some((member) => member.host === address && !members.includes(member))
+    const retired =
+      session.isSecure && !keepCertificates ? whole.filter((host) => !isNeeded(host)) : []
     if (session.isDryRun) {
       const moves = members.map(({ id, host }) => ({
         host: { address: host },
         title: lost ? `declare node ${id} lost` : `drain and remove node ${id}`,
       }))
-      session.showPlan([moves, ...planned].filter((stage) => stage.length > 0))
+      const revocations = retired.map((host) => ({ host, title: 'revoke its certificates' }))
+      session.showPlan([moves, revocations, ...erasure(states)].filter((stage) => stage.length > 0))
       return
     }
     await session.audited(`scale-in ${names.join(' ')}`, async () => {
       await leave(session, admin, members, lost)
-      await session.execute(await erasure())
+      // Revoke first, since a host may fail before it is cleaned up.
+      revoked = await retire(session, admin, retired, states)
+      await session.execute(erasure(await inspect()))
+      await session.forgetNodes(addresses)
     })
   } finally {
     admin.close()
   }
-  if (output.structured) output.data({ removed: addresses })
-  else
-    output.line(
-      `OK removed ${addresses.join(', ')}; delete them from ${file}, or they will be deployed again`,
-    )
+  if (output.structured) output.data({ removed: addresses, revoked })
+  else output.line(`OK removed ${addresses.join(', ')}; ${adviceFor(leaving, staying, file)}`)
+}
+
+/** Revokes all certificates of these hosts, and returns their serial numbers. */
+async function retire(
+  session: DeploySession,
+  admin: AdminClient,
+  hosts: readonly Host[],
+  states: States,
+): Promise<readonly string[]> {
+  const serials: string[] = []
+  for (const { address } of hosts) retireCertificate(session.certificates, address)
+  for (const { address } of hosts) {
+    const found = certificatesOn(states.get(address))
+    serials.push(...(await revokeCertificates(session, admin, address, found)))
+  }
+  return serials
+}
+
+function adviceFor(leaving: readonly Host[], staying: readonly Host[], file: string): string {
+  const isReduced = leaving.some(({ address, automatic }) => {
+    return automatic !== undefined && staying.some((host) => host.address === address)
+  })
+  return isReduced
+    ? `if ${file} gives a number of nodes for their host, lower it, and delete hosts without nodes`
+    : `delete them from ${file}, or they will be deployed again`
 }

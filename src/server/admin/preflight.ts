@@ -3,7 +3,7 @@
  * on this node's view and on the status reports that the placement leader has received.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
+import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { moveSeconds } from '../../placement/scheduler/move-time.ts'
@@ -19,15 +19,12 @@ import type { TaskMove } from '../../placement/state/task.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
-import { shardName } from '../../placement/state/shard-name.ts'
+import { shardsText } from '../../placement/state/shard-name.ts'
 
 export interface PlanningInput extends RemovalInput {
   /** A node's snapshot rate limit in bytes per second, assumed to be the same on all nodes. */
   readonly snapshotRate: number
 }
-
-/** Maximum number of shards listed for one problem. */
-const LISTED_SHARDS_MAX = 5
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
 export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
@@ -69,7 +66,7 @@ export function estimateMoves(
     return { shard, from, to, bytes: observations.shards.get(shard)?.bytes ?? 0 }
   })
   const changes = moves.flatMap(({ shard, from }) => {
-    const descriptor = view.shards.byShard(shard)
+    const descriptor = view.descriptorOf(shard)
     return descriptor === undefined ? [] : [{ from, descriptor }]
   })
   const failures = faultTolerance(changes, (id) => view.node(id)?.liveness === 'up')
@@ -104,19 +101,6 @@ function problemText({ code, domain }: RemovalProblem, shards: readonly ShardId[
   if (code === 'NO_QUORUM') return `${what} ${isOne ? 'has' : 'have'} no quorum without it`
   const where = domain === '' ? '' : ` from ${domain}`
   return `no node is left to take the ${isOne ? 'replica' : 'replicas'} of ${what}${where}: add a node first`
-}
-
-/** For example `shards 1, 2, 3, 4, 5 and 7 more`. */
-function shardsText(shards: readonly ShardId[]): string {
-  const ids = shards.filter((shard) => shard !== PLACEMENT_SHARD).sort((a, b) => a - b)
-  const parts: string[] = []
-  if (ids.length > 0) {
-    const listed = ids.slice(0, LISTED_SHARDS_MAX).join(', ')
-    parts.push(`${ids.length === 1 ? 'shard' : 'shards'} ${listed}`)
-  }
-  if (ids.length > LISTED_SHARDS_MAX) parts.push(`${ids.length - LISTED_SHARDS_MAX} more`)
-  if (ids.length < shards.length) parts.push(shardName(PLACEMENT_SHARD))
-  return parts.join(' and ')
 }
 
 function observationsOf(reports: ClusterReports, view: ClusterView): Observations {

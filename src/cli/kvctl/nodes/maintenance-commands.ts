@@ -8,6 +8,7 @@ import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
 import { parseDuration } from '../syntax/units.ts'
 import { addView } from '../output/view.ts'
+import { idsText } from './selection.ts'
 
 type DomainFlags = Partial<Record<(typeof DOMAINS)[number], string>>
 
@@ -37,7 +38,8 @@ A shard that is one failure away from losing its quorum is still repaired. With 
 that is the case as soon as one is down, so only shards with five or more replicas defer repair.
 Run the command again to extend the window. Examples:
   kvctl maintenance on --zone a --for 1h
-  kvctl maintenance on --rack 7 --for 30m --plan`,
+  kvctl maintenance on --rack 7 --for 30m --plan
+  kvctl maintenance on --host 10.0.0.4 --for 1h`,
     )
     .action((flags: MaintenanceFlags, self: Command) =>
       run(self, async (session) => {
@@ -109,10 +111,7 @@ function printNodes(output: Output, nodes: readonly number[], plan: boolean, wha
   if (output.structured) output.data({ nodes, applied: !plan })
   else if (output.format === 'name') for (const node of nodes) output.line(String(node))
   else {
-    const where =
-      nodes.length === 0
-        ? 'no nodes'
-        : `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`
+    const where = nodes.length === 0 ? 'no nodes' : idsText(nodes)
     const ok = plan ? '' : `${output.paint('green', 'OK')} `
     output.line(`${ok}replica repair on ${where} ${what}`)
   }

@@ -1,11 +1,13 @@
 /** `kvctl node`: the command group, with `list` and `show`. */
 import type { Command } from 'commander'
 import { CliError, EXIT_NOT_FOUND } from '../common/exit.ts'
+import { HOSTS, hostsOf } from '../layouts/host.ts'
 import { byId, NODES, type Node } from '../layouts/node.ts'
 import { replicasOn, REPLICAS_OF_NODE } from '../layouts/replica.ts'
 import type { Shard } from '../layouts/shard.ts'
 import { addInviteCommand } from './invite-command.ts'
 import { addNodeTaskCommands } from './node-task-commands.ts'
+import { HOST_OPTION, nodesOn, type HostFlag } from './selection.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
 import { parseCount } from '../syntax/units.ts'
@@ -20,17 +22,26 @@ export function addNodeCommands(program: Command, run: RunCommand): void {
 }
 
 function addNodeList(node: Command, run: RunCommand): void {
-  const list = node.command('list').description('list the nodes')
+  const list = node
+    .command('list')
+    .description('list the nodes')
+    .option(...HOST_OPTION)
+    .option('--by-host', 'show one row for each host label')
   list.addHelpText(
     'after',
     `
 Examples:
   kvctl node list
   kvctl node list --watch
-  kvctl node list -o wide       include versions and labels`,
+  kvctl node list -o wide       include versions and labels
+  kvctl node list --by-host
+  kvctl node list --host 10.0.0.4`,
   )
   addView(list, run, async (session) => {
-    const nodes = [...(await session.admin().listNodes())].sort(byId)
+    const { host, byHost = false } = list.opts<HostFlag & { byHost?: boolean }>()
+    const all = [...(await session.admin().listNodes())].sort(byId)
+    const nodes = host === undefined ? all : nodesOn(host, all)
+    if (byHost) return { print: (output) => output.list({ ...HOSTS, rows: hostsOf(nodes) }) }
     // `-o name` output feeds other commands, which cannot act on a removed node.
     const isNamed = ({ intent }: Node): boolean => intent !== 'removed'
     return {

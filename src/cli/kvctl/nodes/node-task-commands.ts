@@ -2,17 +2,11 @@
 import type { Command } from 'commander'
 import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
 import { REMOVAL_PROBLEMS } from '../layouts/move.ts'
-import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
+import type { PlannedFlags } from '../tasks/planned.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { parseCount, parseDuration } from '../syntax/units.ts'
-
-interface RemoveFlags extends PlannedFlags {
-  readonly lost?: boolean
-}
-
-interface DrainFlags extends RemoveFlags {
-  readonly for?: string
-}
+import { parseDuration } from '../syntax/units.ts'
+import { drain, type DrainFlags } from './drain.ts'
+import { HOST_OPTION, idsText, selectNodes, type HostFlag } from './selection.ts'
 
 const PLAN = ['--plan', 'show what would change without changing it'] as const
 const WAIT = [
@@ -29,8 +23,9 @@ export function addNodeTaskCommands(node: Command, run: RunCommand): void {
 
 function addDrain(node: Command, run: RunCommand): void {
   node
-    .command('drain <node>')
-    .description('move all replicas off a node, which stays a member of the cluster')
+    .command('drain [node]')
+    .description('move all replicas off a node or host, which stays a member of the cluster')
+    .option(...HOST_OPTION)
     .option('--for <duration>', 'only evict leaders from the node for this long; replicas stay')
     .option('--lost', 'the node is dead: replace its replicas now instead of after five minutes')
     .option(...PLAN)
@@ -40,77 +35,100 @@ function addDrain(node: Command, run: RunCommand): void {
       `
 The node receives no new replicas until "kvctl node undrain". A drain that cannot complete is
 rejected immediately. With --for, the node keeps its replicas, and for that period leads no shard
-that another node can lead. Examples:
+that another node can lead. With --host, replicas and leaders move to other hosts. Examples:
   kvctl node drain 4 --plan
   kvctl node drain 4 --wait
-  kvctl node drain 4 --for 30m`,
+  kvctl node drain 4 --for 30m
+  kvctl node drain --host 10.0.0.4 --wait`,
     )
-    .action((id: string, flags: DrainFlags, self: Command) =>
-      run(self, async (session) => {
-        const { plan = false, lost = false, for: duration } = flags
-        const node = parseCount(id, 'the node id')
-        if (duration !== undefined) {
-          await evictLeaders(session, node, duration, flags)
-          return
-        }
-        const request = { node, plan, lost, by: session.caller }
-        await finishPlanned(session, await session.admin().drainNode(request), flags)
-      }),
+    .action((id: string | undefined, flags: DrainFlags & { for?: string }, self: Command) =>
+      run(self, (session) =>
+        flags.for === undefined
+          ? drain(session, listOf(id), flags, false)
+          : evictLeaders(session, listOf(id), flags.for, flags),
+      ),
     )
+}
+
+function listOf(id: string | undefined): readonly string[] {
+  return id === undefined ? [] : [id]
 }
 
 async function evictLeaders(
   session: CliSession,
-  node: number,
+  ids: readonly string[],
   duration: string,
-  { plan = false, wait = false }: DrainFlags,
+  flags: DrainFlags,
 ): Promise<void> {
   const { output } = session
+  const { plan = false, wait = false, host } = flags
   const forMs = Math.round(parseDuration(duration))
   if (forMs === 0) throw usageError('--for must be greater than 0')
   if (wait) throw usageError('--wait cannot be combined with --for: leaders move within a second')
-  const { leaders } = await session.admin().evictLeaders({ node, forMs, plan })
+  const nodes = await selectNodes(session, ids, flags)
+  const responses = await Promise.all(
+    nodes.map((node) => session.admin().evictLeaders({ node, forMs, plan })),
+  )
+  const leaders = responses.reduce((sum, response) => sum + response.leaders, 0)
   const shards = leaders === 1 ? '1 shard' : `${leaders} shards`
-  if (output.structured) output.data({ node, forMs, leaders, applied: !plan })
-  else if (output.format === 'name') output.line(String(node))
-  else if (plan)
-    output.line(`would evict leaders from node ${node} for ${duration}; it leads ${shards}`)
+  const what = `leaders from ${idsText(nodes)} for ${duration}`
+  const selected = host === undefined ? { node: nodes[0] } : { host, nodes }
+  if (output.structured) output.data({ ...selected, forMs, leaders, applied: !plan })
+  else if (output.format === 'name') for (const node of nodes) output.line(String(node))
+  else if (!plan) output.line(`${output.paint('green', 'OK')} evicting ${what}`)
   else
-    output.line(`${output.paint('green', 'OK')} evicting leaders from node ${node} for ${duration}`)
+    output.line(`would evict ${what}; ${nodes.length === 1 ? 'it leads' : 'they lead'} ${shards}`)
 }
 
 function addUndrain(node: Command, run: RunCommand): void {
   node
-    .command('undrain <node>')
-    .description('let a drained node accept replicas and leaders again')
+    .command('undrain [node]')
+    .description('let a drained node or host accept replicas and leaders again')
+    .option(...HOST_OPTION)
     .option(...PLAN)
     .addHelpText(
       'after',
       `
-Cancels the drain task. Replicas that have already moved stay where they are. Example:
-  kvctl node undrain 4`,
+Cancels the drain task. Replicas that have already moved stay where they are. Examples:
+  kvctl node undrain 4
+  kvctl node undrain --host 10.0.0.4`,
     )
-    .action((id: string, { plan = false }: PlannedFlags, self: Command) =>
-      run(self, async (session) => {
-        const { output } = session
-        const number = parseCount(id, 'the node id')
-        const { task, wasMember } = await session.admin().undrainNode({ node: number, plan })
-        if (output.structured) output.data({ node: number, task, wasMember, applied: !plan })
-        else if (output.format === 'name') output.line(String(number))
-        else if (wasMember) output.line(`node ${number} already accepts replicas and leaders`)
-        else if (plan) output.line(`node ${number} would accept both replicas and leaders`)
-        else
-          output.line(
-            `${output.paint('green', 'OK')} node ${number} now accepts both replicas and leaders`,
-          )
-      }),
+    .action((id: string | undefined, flags: PlannedFlags & HostFlag, self: Command) =>
+      run(self, (session) => undrain(session, listOf(id), flags)),
     )
+}
+
+async function undrain(
+  session: CliSession,
+  ids: readonly string[],
+  flags: PlannedFlags & HostFlag,
+): Promise<void> {
+  const { output } = session
+  const { plan = false, host } = flags
+  const nodes = await Promise.all(
+    (await selectNodes(session, ids, flags)).map(async (node) => {
+      const { task, wasMember } = await session.admin().undrainNode({ node, plan })
+      return { node, task, wasMember }
+    }),
+  )
+  if (output.structured) {
+    output.data({ ...(host === undefined ? nodes[0] : { host, nodes }), applied: !plan })
+    return
+  }
+  const ok = output.paint('green', 'OK')
+  for (const { node, wasMember } of nodes) {
+    if (output.format === 'name') output.line(String(node))
+    else if (wasMember) output.line(`node ${node} already accepts replicas and leaders`)
+    else if (plan) output.line(`node ${node} would accept both replicas and leaders`)
+    else output.line(`${ok} node ${node} now accepts both replicas and leaders`)
+  }
 }
 
 function addRemove(node: Command, run: RunCommand): void {
   node
-    .command('remove <node>')
-    .description('drain a node and then permanently remove it from the cluster')
+    .command('remove [node]')
+    .description('drain a node or host and then permanently remove it from the cluster')
+    .option(...HOST_OPTION)
     .option(
       '--lost',
       "the node's data is lost: replace its replicas now instead of after five minutes",
@@ -124,36 +142,34 @@ When the node is empty, its process exits. Its id is never reused. The command s
 was already removed. Examples:
   kvctl node remove 4 --plan
   kvctl node remove 4 --wait
-  kvctl node remove 4 --lost`,
+  kvctl node remove 4 --lost
+  kvctl node remove --host 10.0.0.4 --wait`,
     )
-    .action((id: string, flags: RemoveFlags, self: Command) =>
-      run(self, async (session) => {
-        const { plan = false, lost = false } = flags
-        const what = { node: parseCount(id, 'the node id'), remove: true, lost, plan }
-        const planned = await session.admin().drainNode({ ...what, by: session.caller })
-        await finishPlanned(session, planned, flags)
-      }),
+    .action((id: string | undefined, flags: DrainFlags, self: Command) =>
+      run(self, (session) => drain(session, listOf(id), flags, true)),
     )
 }
 
 function addSafeToRemove(node: Command, run: RunCommand): void {
   node
-    .command('safe-to-remove <node...>')
+    .command('safe-to-remove [node...]')
     .description(
       `check whether these nodes can all be stopped now (exit code ${EXIT_CONFLICT} if not)`,
     )
+    .option(...HOST_OPTION)
     .addHelpText(
       'after',
       `
 It is safe if every shard keeps a live quorum, even if the nodes never return. To check whether
 their replicas can be placed elsewhere, run "kvctl node remove ID --plan". Examples:
   kvctl node safe-to-remove 2
-  kvctl node safe-to-remove 2 5 && echo "both can be switched off"`,
+  kvctl node safe-to-remove 2 5 && echo "both can be switched off"
+  kvctl node safe-to-remove --host 10.0.0.4`,
     )
-    .action((ids: readonly string[], _flags: object, self: Command) =>
+    .action((ids: readonly string[], flags: HostFlag, self: Command) =>
       run(self, async (session) => {
         const { output } = session
-        const nodes = ids.map((id) => parseCount(id, 'a node id'))
+        const nodes = await selectNodes(session, ids, flags)
         const rows = await session.admin().checkRemoval(nodes)
         if (output.structured) {
           output.data({ nodes, safe: rows.length === 0, problems: rows.map(REMOVAL_PROBLEMS.data) })

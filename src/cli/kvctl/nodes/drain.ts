@@ -1,0 +1,133 @@
+/** Drains one node, or several together, and waits for the result. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { systemClock } from '../../../base/clock.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from '../common/exit.ts'
+import type { CliSession } from '../common/session.ts'
+import { MOVES } from '../layouts/move.ts'
+import type { Node } from '../layouts/node.ts'
+import type { Output } from '../output/output.ts'
+import { printPlanned, type Planned, type PlannedFlags } from '../tasks/planned.ts'
+import { waitForTask } from '../tasks/task-wait.ts'
+import { idsText, selectNodes, type HostFlag } from './selection.ts'
+
+const POLL_INTERVAL_MS = 100
+/** Time for the end of a drain to reach the responding node, which normally takes milliseconds. */
+const PROPAGATION_TIMEOUT_MS = 30_000
+
+type DrainRequest = wire.DrainNodeRequest.$Properties
+
+export interface DrainFlags extends PlannedFlags, HostFlag {
+  readonly lost?: boolean
+}
+
+/**
+ * Starts a drain on each node, or on none if the preflight check of any fails. The drains start at
+ * the same time, so that no replica moves to a node that is also being drained.
+ */
+export async function drainTogether(
+  drainNode: (request: DrainRequest) => Promise<Planned>,
+  nodes: readonly number[],
+  request: Omit<DrainRequest, 'node' | 'together'>,
+): Promise<Planned[]> {
+  const each = (plan: boolean): Promise<Planned[]> =>
+    Promise.all(
+      nodes.map((node) => {
+        const together = nodes.filter((other) => other !== node)
+        return drainNode({ ...request, node, together, plan })
+      }),
+    )
+  if (request.plan !== true && nodes.length > 1) await each(true)
+  return each(request.plan === true)
+}
+
+/** Runs `kvctl node drain` or `kvctl node remove`. */
+export async function drain(
+  session: CliSession,
+  ids: readonly string[],
+  flags: DrainFlags,
+  remove: boolean,
+): Promise<void> {
+  const { plan = false, lost = false, wait = false, host } = flags
+  const nodes = await selectNodes(session, ids, flags)
+  const request = { remove, lost, plan, by: session.caller }
+  const all = await drainTogether((each) => session.admin().drainNode(each), nodes, request)
+  const tasks = all.flatMap(({ task }) => task?.id ?? [])
+  const waits = wait && tasks.length > 0
+  if (waits) {
+    for (const task of tasks) await waitForTask(session, task)
+    await awaitListed(session, nodes, remove)
+  }
+  if (host === undefined) printPlanned(session.output, all[0]!, plan, waits)
+  else printHostDrain(session.output, { host, nodes, tasks, all }, plan, waits)
+}
+
+/**
+ * Tasks are read from the placement leader, but listings from the responding node's copy of the
+ * cluster map, which follows a moment later.
+ */
+async function awaitListed(
+  session: CliSession,
+  nodes: readonly number[],
+  remove: boolean,
+): Promise<void> {
+  const isBehind = ({ id, intent, replicas }: Node): boolean =>
+    nodes.includes(id ?? 0) && intent === 'draining' && (remove || (replicas ?? 0) > 0)
+  const giveUpAt = systemClock.monotonicMs() + PROPAGATION_TIMEOUT_MS
+  while (systemClock.monotonicMs() < giveUpAt) {
+    try {
+      if (!(await session.admin().listNodes()).some(isBehind)) return
+    } catch (error) {
+      if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
+    }
+    await pause(POLL_INTERVAL_MS)
+  }
+  throw new CliError(
+    EXIT_UNAVAILABLE,
+    'the task is done, but the responding node does not show the result yet; see "kvctl node list"',
+  )
+}
+
+interface HostDrain {
+  readonly host: string
+  readonly nodes: readonly number[]
+  readonly tasks: readonly number[]
+  /** The response for each node. */
+  readonly all: readonly Planned[]
+}
+
+function printHostDrain(
+  output: Output,
+  { host, nodes, tasks, all }: HostDrain,
+  plan: boolean,
+  isDone: boolean,
+): void {
+  const merged = mergedPlan(all)
+  if (output.structured) {
+    const moves = (merged.moves ?? []).map(MOVES.data)
+    output.data({ host, nodes, tasks, done: isDone, ...merged, moves })
+    return
+  }
+  printPlanned(output, merged, plan, isDone)
+  if (output.format === 'name') for (const task of tasks) output.line(String(task))
+  else if (tasks.length > 0) {
+    const state = isDone ? 'done' : 'started; to wait, run this command again with --wait'
+    const which = `${tasks.length === 1 ? 'task' : 'tasks'} ${tasks.join(', ')}`
+    output.line(`${output.paint('green', 'OK')} ${idsText(nodes)}: ${which} ${state}`)
+  }
+}
+
+function mergedPlan(all: readonly Planned[]): Planned {
+  const moving = all.filter(({ moves }) => (moves ?? []).length > 0)
+  const least = (field: 'failuresBefore' | 'failuresDuring' | 'failuresAfter'): number =>
+    moving.length === 0 ? 0 : Math.min(...moving.map((planned) => planned[field] ?? 0))
+  return {
+    nothing: all.every(({ nothing }) => nothing) ? all.map((each) => each.nothing).join('; ') : '',
+    bytes: moving.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0),
+    failuresBefore: least('failuresBefore'),
+    failuresDuring: least('failuresDuring'),
+    failuresAfter: least('failuresAfter'),
+    moves: moving.flatMap(({ moves }) => moves ?? []),
+    warnings: [...new Set(all.flatMap(({ warnings }) => warnings ?? []))],
+  }
+}
