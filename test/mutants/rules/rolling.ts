@@ -1,0 +1,50 @@
+/** Rolling restarts and host drains: which nodes may be absent at the same time. */
+import type { MutantGroup } from '../mutant.ts'
+
+const ROLLING = { tests: ['test/deploy/rolling.test.ts'] }
+
+export const ROLLING_GROUP: MutantGroup = {
+  title: 'Operations on hosts',
+  mutants: [
+    {
+      name: 'host-step-ignores-shard-quorum',
+      rule: 'nodes that together hold half of a shard are not restarted together',
+      where: 'src/deploy/rolling/decide.ts',
+      find: 'view.shards.filter(({ voters }) => isLost(voters))',
+      put: 'view.shards.filter(({ voters }) => voters.length < 3 && isLost(voters))',
+      caughtBy: ROLLING,
+    },
+    {
+      name: 'host-step-ignores-placement-quorum',
+      rule: 'nodes that together hold half of the placement group are not restarted together',
+      where: 'src/deploy/rolling/decide.ts',
+      find: 'isLost(view.placementNodes) ?',
+      put: 'isLost([]) ?',
+      caughtBy: ROLLING,
+    },
+    {
+      name: 'host-step-checked-only-before-eviction',
+      rule: 'a step is checked again after its leaders have moved',
+      where: 'src/deploy/rolling/restart.ts',
+      find: 'meantime.\n      await this.awaitSafety(nodes)',
+      put: 'meantime.',
+      caughtBy: ROLLING,
+    },
+    {
+      name: 'host-step-awaits-one-node',
+      rule: 'the next host waits until all nodes of the last one have caught up',
+      where: 'src/deploy/rolling/restart.ts',
+      find: 'let pending = nodes\n',
+      put: 'let pending = nodes.slice(0, 1)\n',
+      caughtBy: ROLLING,
+    },
+    {
+      name: 'host-drain-counts-on-siblings',
+      rule: 'the nodes of a drained host do not count as targets for each other',
+      where: 'src/cli/kvctl/nodes/drain.ts',
+      find: 'nodes.filter((other) => other !== node)',
+      put: 'nodes.slice(0, 0)',
+      caughtBy: { tests: ['test/cluster/host-drain.test.ts'] },
+    },
+  ],
+}
