@@ -128,6 +128,14 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   DrainNode: PLANNED,
   RestNode: { leaders: 3 },
   MoveReplica: { ...PLANNED, task: TASKS[0], existed: true },
+  SetReplicas: {
+    moves: [
+      { shard: 1, removes: true },
+      { shard: 2, removes: true },
+    ],
+    ...{ failuresBefore: 1, failuresDuring: 0, failuresAfter: 0 },
+    warnings: ['2 replicas tolerate no more failures than 1'],
+  },
   Rebalance: { planned: { ...PLANNED, plan: '5ad8d0a3e6b0c1f2' } },
   ListMaintenance: { windows: [{ labels: { zone: 'a' }, until: ASKED_AT, nodes: [2, 5] }] },
   SetMaintenance: { nodes: [2, 5] },

@@ -67,6 +67,14 @@ export class AdminClient {
     return (await this.call('CheckRemoval', { nodes })).problems
   }
 
+  /**
+   * Like `drainNode`, for a change of the replication factor. Throws `CONFLICT` if there are too few
+   * nodes or hosts, and `UNIMPLEMENTED` below cluster version 5.
+   */
+  setReplicas(request: wire.SetReplicasRequest.$Properties): Promise<wire.PlannedTask> {
+    return this.call('SetReplicas', request)
+  }
+
   /** Like `drainNode`, for one replica. */
   moveReplica(request: wire.MoveReplicaRequest.$Properties): Promise<wire.PlannedTask> {
     return this.call('MoveReplica', request)

@@ -153,6 +153,7 @@ export const ADMIN_SERVICE = {
   ),
   MoveReplica: checked(`${ADMIN}/MoveReplica`, wire.MoveReplicaRequest, wire.PlannedTask),
   Rebalance: checked(`${ADMIN}/Rebalance`, wire.RebalanceRequest, wire.RebalanceResponse),
+  SetReplicas: checked(`${ADMIN}/SetReplicas`, wire.SetReplicasRequest, wire.PlannedTask),
   SetMaintenance: checked(
     `${ADMIN}/SetMaintenance`,
     wire.SetMaintenanceRequest,

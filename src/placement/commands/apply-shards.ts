@@ -2,9 +2,10 @@
  * Applies per-shard commands: descriptor updates reported by shard leaders, and the lifecycle of
  * operators.
  */
-import { PLACEMENT_SHARD, timestamp, shardId } from '../../base/ids.ts'
+import { PLACEMENT_SHARD, timestamp, shardId, type ShardId } from '../../base/ids.ts'
 import type { Descriptor, TokenRange } from '../../shard/descriptor.ts'
 import { epochSupersedes, isVoting, rangesOverlap } from '../../shard/descriptor.ts'
+import type { DomainRule } from '../balance/domain-rule.ts'
 import type { PlacementCommand } from './command.ts'
 import { DOMAIN_RULE_SINCE } from './feature-gates.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
@@ -103,7 +104,8 @@ export function addOperator(state: PlacementState, command: Command<'operator-ad
   }
   const problem =
     requestProblem(request, descriptor) ??
-    underReplicationProblem(state, descriptor, request, reason)
+    underReplicationProblem(state, descriptor, request, reason) ??
+    sharedDomainProblem(state, descriptor, request)
   if (problem !== undefined) return reject('CONFLICT', problem)
   if (running !== undefined) {
     const why = STORED_NOTES.preemptedBy(state.next.operator)
@@ -152,19 +154,17 @@ export function cancel(state: PlacementState, command: Command<'operator-cancel'
  * Rejects a removal without replacement that would leave too few live voters (see live-voters.ts).
  */
 function underReplicationProblem(
-  { view, cluster }: PlacementState,
+  state: PlacementState,
   { shard, replicas }: Descriptor,
   request: OperatorRequest,
   reason: OperatorReason,
 ): string | undefined {
   if (request.kind !== 'replace' || request.add !== 0) return undefined
-  const isGroup = shard === PLACEMENT_SHARD
-  const factor = cluster?.replicas ?? 0
-  const size = isGroup ? groupSize(view, factor) : factor
-  const rule = view.clusterVersion.number < DOMAIN_RULE_SINCE ? undefined : enforcedRule(view, size)
+  const { view } = state
+  const { size, rule } = requirementsOf(state, shard)
   const leaving = replicas.find(({ replica }) => replica === request.remove)
   const lost = reason === 'repair' && leaving !== undefined ? leaving.node : 0
-  const wanted = votersWanted(view.nodes(), size, lost, isGroup ? groupRule(rule) : rule)
+  const wanted = votersWanted(view.nodes(), size, lost, rule)
   const left = replicas.filter(({ replica, role, node }) => {
     const record = view.node(node)
     return (
@@ -174,6 +174,37 @@ function underReplicationProblem(
   return left < wanted
     ? `${shardName(shard)} would have ${left} live replicas, and needs ${wanted}`
     : undefined
+}
+
+/** Rejects a new replica that the failure-domain rule forbids, whoever proposed it. */
+function sharedDomainProblem(
+  state: PlacementState,
+  { shard, replicas }: Descriptor,
+  request: OperatorRequest,
+): string | undefined {
+  if (request.kind !== 'replace' || request.add === 0) return undefined
+  const staying = replicas.filter(
+    ({ replica, role }) => isVoting(role) && replica !== request.remove,
+  )
+  const level = requirementsOf(state, shard).rule?.conflict(
+    staying.map(({ node }) => node),
+    request.add,
+  )
+  return level && `${shardName(shard)} would have too many replicas in one ${level.label}`
+}
+
+/** The number of voters that a shard should have, and the rule that apply enforces for them. */
+function requirementsOf(
+  { view, cluster }: PlacementState,
+  shard: ShardId,
+): { readonly size: number; readonly rule: DomainRule | undefined } {
+  const isGroup = shard === PLACEMENT_SHARD
+  const factor = cluster?.replicas ?? 0
+  const size = isGroup ? groupSize(view, factor) : factor
+  // Members that run an older release apply the same entries without the rule.
+  if (view.clusterVersion.number < DOMAIN_RULE_SINCE) return { size, rule: undefined }
+  const rule = enforcedRule(view, size)
+  return { size, rule: isGroup ? groupRule(rule) : rule }
 }
 
 /**

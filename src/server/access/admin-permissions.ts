@@ -73,6 +73,7 @@ export const ADMIN_PERMISSIONS: { readonly [Name in keyof Service]: Rule<Request
   UndrainNode: operateRule,
   MoveReplica: operateRule,
   Rebalance: operateRule,
+  SetReplicas: operateRule,
   TransferLeader: operateRule,
   CancelTask: operateRule,
   SetMaintenance: operateRule,

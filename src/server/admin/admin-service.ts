@@ -38,6 +38,7 @@ import { moveReplica, transferLeader } from './moves.ts'
 import type { Node } from '../node/node.ts'
 import { checkRemoval, drainNode, evictLeaders, undrainNode } from './node-tasks.ts'
 import { Rebalancing } from './rebalancing.ts'
+import { setReplicas } from './replication-factor.ts'
 import { checkShard } from './shard-checks.ts'
 import { callerOf, guarded, hostOf } from './guard.ts'
 import { changeSettings, listSettings } from './settings.ts'
@@ -118,6 +119,7 @@ export function adminService(
     CheckRemoval: reads((request: wire.CheckRemovalRequest) => checkRemoval(node, request)),
     MoveReplica: changes((request: wire.MoveReplicaRequest) => moveReplica(node, request)),
     Rebalance: changes((request: wire.RebalanceRequest) => rebalancing.handle(request)),
+    SetReplicas: changes((request: wire.SetReplicasRequest) => setReplicas(node, request)),
     TransferLeader: changes((request: wire.TransferLeaderRequest) => transferLeader(node, request)),
     SetMaintenance: changes((request: wire.SetMaintenanceRequest) => setMaintenance(node, request)),
     ListMaintenance: reads(async () => ({ windows: await listMaintenance(node) })),

@@ -164,6 +164,7 @@ export const ADMIN_REQUESTS: Readonly<Record<string, WellFormed>> = {
   UndrainNode: () => ({ node: 1, plan: true }),
   CheckRemoval: () => ({ nodes: [1] }),
   MoveReplica: (by, { shard }) => ({ shard, from: 1, to: 2, plan: true, by }),
+  SetReplicas: (by) => ({ replicas: 1, plan: true, by }),
   Rebalance: (by) => ({ by }),
   TransferLeader: (_each, { shard }) => ({ shard, to: 1, plan: true }),
   CancelTask: (by) => ({ id: 1, by }),

@@ -257,6 +257,7 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterPermission | 'ad
       RestNode: 'operate',
     },
     ...{ UndrainNode: 'operate', MoveReplica: 'operate', Rebalance: 'operate' },
+    SetReplicas: 'operate',
     ...{ TransferLeader: 'operate', CancelTask: 'operate', SetMaintenance: 'operate' },
     ...{ CheckShard: 'operate', RecoverShard: 'operate', ListUndecided: 'operate' },
     ...{ DecideTransaction: 'operate', AdoptClock: 'operate', ChangeSettings: 'operate' },

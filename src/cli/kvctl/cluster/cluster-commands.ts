@@ -1,9 +1,13 @@
-/** `kvctl cluster`: shows, pins and finalizes the cluster version, which controls feature gates. */
+/**
+ * `kvctl cluster`: shows, pins and finalizes the cluster version, which controls feature gates, and
+ * changes the replication factor.
+ */
 import type { Command } from 'commander'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { VERSION_BLOCKERS } from '../layouts/version.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
+import { addReplicasCommand } from './replicas-command.ts'
 import { addView } from '../output/view.ts'
 
 type Version = wire.VersionInfo.$Properties
@@ -16,9 +20,10 @@ interface FinalizeFlags {
 export function addClusterCommands(program: Command, run: RunCommand): void {
   const cluster = program
     .command('cluster')
-    .description('manage the cluster version, which enables new features')
+    .description('manage the cluster version and the replication factor')
   addShow(cluster, run)
   addFinalize(cluster, run)
+  addReplicasCommand(cluster, run)
 }
 
 function addShow(cluster: Command, run: RunCommand): void {

@@ -1,0 +1,35 @@
+/** `kvctl cluster replicas`: changes the replication factor of a running cluster. */
+import type { Command } from 'commander'
+import type { RunCommand } from '../common/session.ts'
+import { parseCount } from '../syntax/units.ts'
+import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
+
+interface ReplicasFlags extends PlannedFlags {
+  readonly yes?: boolean
+}
+
+export function addReplicasCommand(cluster: Command, run: RunCommand): void {
+  cluster
+    .command('replicas <count>')
+    .description('change the number of replicas of every shard, from 1 to 7')
+    .option('--plan', 'show what would change without changing it')
+    .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
+    .option('--yes', 'confirm a lower number, which deletes replicas')
+    .addHelpText(
+      'after',
+      `
+Each replica of a shard needs its own host. A new number supersedes a change that is still running,
+and cancelling the task restores the previous number. "kvctl status" shows the current one. Examples:
+  kvctl cluster replicas 5 --plan
+  kvctl cluster replicas 5 --wait
+  kvctl cluster replicas 3 --yes`,
+    )
+    .action((count: string, flags: ReplicasFlags, self: Command) =>
+      run(self, async (session) => {
+        const { plan = false, yes = false } = flags
+        const replicas = parseCount(count, 'the number of replicas')
+        const request = { replicas, plan, lower: yes, by: session.caller }
+        await finishPlanned(session, await session.admin().setReplicas(request), flags)
+      }),
+    )
+}
