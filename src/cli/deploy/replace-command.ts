@@ -1,6 +1,7 @@
 /** `ringkv-deploy replace`: replaces a permanently failed machine. */
 import type { Command } from 'commander'
 import { quoted } from '../../base/printable.ts'
+import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { isKnown } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
 import { awaitNotLive, awaitFullyReplicated } from '../../deploy/cluster/waiting.ts'
@@ -79,7 +80,7 @@ async function run(session: DeploySession, name: string, flags: Flags): Promise<
       if (program !== undefined) await join(session, admin, hosts, program, gone, waitMs)
       await leave(session, admin, dead, true)
       session.notify('waiting for all shards to be fully replicated')
-      await awaitFullyReplicated(admin, session)
+      await awaitFullyReplicated(admin, watchingCrashes(session, hosts))
       await updateJoinAddresses(session)
     })
     const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))

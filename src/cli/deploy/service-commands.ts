@@ -2,15 +2,12 @@
  * `ringkv-deploy start`, `stop`, `restart`, `logs` and `exec`: manage nodes as systemd services.
  */
 import type { Command } from 'commander'
-import { systemClock } from '../../base/clock.ts'
 import { printableLines } from '../../base/printable.ts'
-import { CrashWatch } from '../../deploy/cluster/crashes.ts'
-import { until } from '../../deploy/cluster/waiting.ts'
+import { awaitStart } from '../../deploy/cluster/crashes.ts'
 import { serviceStep } from '../../deploy/plan/deploy-plan.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Script } from '../../deploy/remote/script.ts'
-import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_FAILED } from '../kvctl/common/exit.ts'
 import { parseCount } from '../kvctl/syntax/units.ts'
 import { logLineText, readLogLine } from './log-line.ts'
@@ -21,9 +18,6 @@ import {
   type DeploySession,
   type Environment,
 } from './session.ts'
-
-/** Time for which started nodes are watched for crashes, unless all become ready earlier. */
-const START_WATCH_MS = 10_000
 
 const ACTIONS = {
   start: 'start nodes',
@@ -57,20 +51,6 @@ export function addServiceCommands(program: Command, environment: Environment): 
       }),
     )
   }
-}
-
-/** Fails if a node crashes. A node that is only waiting, as for its peers, is reported instead. */
-async function awaitStart(session: DeploySession, hosts: readonly Host[]): Promise<void> {
-  const watch = new CrashWatch(session, hosts)
-  const giveUpAt = systemClock.monotonicMs() + START_WATCH_MS
-  await until(session, async () => {
-    const unready = [...(await watch.check())].filter(([, { state }]) => state !== 'ready')
-    if (unready.length === 0) return ''
-    if (systemClock.monotonicMs() < giveUpAt) return `${unready.length} nodes are starting`
-    for (const [address] of unready) session.notify(`${address} is running but not ready yet`)
-    session.notify('run "ringkv-deploy status" to follow the start')
-    return ''
-  })
 }
 
 export function addLogsCommand(program: Command, environment: Environment): void {

@@ -7,17 +7,19 @@ import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import type { Host, Node } from '../topology/topology.ts'
 import { hasCrashed, journalOf, lastFailureIn, unitsOn, type Unit, type Units } from './units.ts'
-import type { Waiter } from './waiting.ts'
+import { until, type Waiter } from './waiting.ts'
 
 /** Minimum time between two checks of a waiter, each of which runs a command on every host. */
 const CHECK_INTERVAL_MS = 1000
+/** Time for which started nodes are watched, unless all become ready earlier. */
+const START_WATCH_MS = 10_000
 
 interface Connections {
   readonly remote: Remote
   readonly parallel: number
 }
 
-export class CrashWatch {
+class CrashWatch {
   private readonly connections: Connections
   private readonly hosts: readonly Host[]
   /** Each unit as it was first seen. */
@@ -75,4 +77,21 @@ export function watchingCrashes(session: Waiter & Connections, hosts: readonly H
       nextAtMs = systemClock.monotonicMs() + CHECK_INTERVAL_MS
     },
   }
+}
+
+/** Fails if a node crashes. A node that is only waiting, as for its peers, is reported instead. */
+export async function awaitStart(
+  session: Waiter & Connections,
+  hosts: readonly Host[],
+): Promise<void> {
+  const watch = new CrashWatch(session, hosts)
+  const giveUpAt = systemClock.monotonicMs() + START_WATCH_MS
+  await until(session, async () => {
+    const unready = [...(await watch.check())].filter(([, { state }]) => state !== 'ready')
+    if (unready.length === 0) return ''
+    if (systemClock.monotonicMs() < giveUpAt) return `${unready.length} nodes are starting`
+    for (const [address] of unready) session.notify(`${address} is running but not ready yet`)
+    session.notify('run "ringkv-deploy status" to follow the start')
+    return ''
+  })
 }
