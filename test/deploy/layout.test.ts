@@ -7,7 +7,7 @@ import { NODE_LAYOUT } from '../../src/cli/deploy/node-layout.ts'
 import { configSchema, type Config } from '../../src/config/config.ts'
 import { bytes } from '../../src/config/units.ts'
 import type { ClusterLayout } from '../../src/deploy/layout/cluster-layout.ts'
-import { cpusIn } from '../../src/deploy/layout/cpu-list.ts'
+import { cpusIn } from '../../src/deploy/topology/cpu-list.ts'
 import { cpusOf, readFacts } from '../../src/deploy/layout/facts.ts'
 import { configOf, initialMembers } from '../../src/deploy/plan/node-files.ts'
 import { hostScript } from '../../src/deploy/remote/script.ts'
@@ -109,7 +109,7 @@ describe('nodes derived from hardware', () => {
     ['missing CPUs', {}, `${AUTO}, cores: 60-70`, /"cores" is 60-70, but its CPUs are 0-63/],
     ['only missing CPUs', {}, `${AUTO}, cores: 70`, /"cores" is 70/],
     ['too much memory', {}, 'nodes: 4, disks: [/d1], settings: {memory: 32GiB}', /do not fit/],
-    ['an unreachable new host', { isReachable: false }, AUTO, /a: its nodes are unknown: timed/],
+    ['an unreachable new host', { isReachable: false }, AUTO, /ExecutionError: a: timed out/],
     ['one machine under two names', { id: 'b' }, AUTO, /a: it is the same machine as b/],
     ['a damaged record', { record: '{"format":2}' }, AUTO, /test\.layout is damaged or from a/],
   ]
@@ -117,7 +117,7 @@ describe('nodes derived from hardware', () => {
     it(`are neither recorded nor configured with ${what}`, async () => {
       const layout = await layoutOn(hardware, file(keys))
       assert.throws(() => layout.planRecording(layout.topology.hosts), message)
-      assert.notDeepEqual(layout.obstaclesTo(layout.topology.hosts[0]!), [])
+      assert.equal(layout.isConfigurable(layout.topology.hosts[0]!), false)
     })
   }
 
@@ -335,7 +335,7 @@ describe('a host that lists its nodes', () => {
 
   it('is not configured if it could not say how it resolves its name', async () => {
     const layout = await layoutOn({ isReachable: false }, file(LISTED))
-    assert.deepEqual(layout.obstaclesTo(layout.topology.hosts[0]!), ['a: timed out'])
+    assert.throws(() => layout.assertConfigurable(layout.topology.hosts), /a: timed out/)
   })
 })
 

@@ -92,7 +92,7 @@ export async function updateJoinAddresses(session: DeploySession): Promise<void>
     if (result.status === 'fulfilled') states.set(topology.hosts[index]!.address, result.value)
   }
   const hosts = topology.hosts.filter(
-    (host) => states.has(host.address) && session.layout.obstaclesTo(host).length === 0,
+    (host) => states.has(host.address) && session.layout.isConfigurable(host),
   )
   const plan = planJoinConfiguration(topology, hosts, states)
   await session.execute(plan)

@@ -220,8 +220,7 @@ export class DeploySession {
   /** Executes the plan and reports each completed step. */
   async execute(plan: Plan): Promise<void> {
     const configured = plan.flat().filter(({ node }) => node !== undefined)
-    const obstacles = new Set(configured.flatMap(({ host }) => this.layout.obstaclesTo(host)))
-    if (obstacles.size > 0) throw new PlanError([...obstacles].join('\n'))
+    this.layout.assertConfigurable([...new Set(configured.map(({ host }) => host))])
     await execute(this.remote, plan, this.parallel, (step) => {
       const { host, title } = step
       this.layout.stepDone(step)

@@ -1,5 +1,6 @@
 /** Completes a topology with the facts of its hosts, and keeps the layout record up to date. */
 import { PlanError } from '../plan/deploy-plan.ts'
+import { ExecutionError } from '../plan/execute.ts'
 import type { Plan, Step } from '../plan/step.ts'
 import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
@@ -83,23 +84,31 @@ export class ClusterLayout {
   }
 
   /**
-   * Why the host's nodes must not be configured; empty if they may. Without its facts, even a host
-   * with a record might get a wrong listen address or lose an installed node.
+   * Whether the host's nodes may be configured. Without its facts, even a host with a record might
+   * get a wrong listen address or lose an installed node.
    */
-  obstaclesTo(host: Host): readonly string[] {
-    const facts = this.survey.get(host.address)
-    const isDerived = host.automatic !== undefined || needsResolving(host)
-    if (facts instanceof Error && isDerived) return [`${host.address}: ${facts.message}`]
-    return this.conflictsOn([host])
+  isConfigurable(host: Host): boolean {
+    return this.failureOf(host) === undefined && this.conflictsOn([host]).length === 0
+  }
+
+  /** @throws ExecutionError or PlanError unless all these hosts are configurable */
+  assertConfigurable(hosts: readonly Host[]): void {
+    const failures = hosts.flatMap((host) => this.failureOf(host) ?? [])
+    if (failures.length > 0) throw new ExecutionError(failures.join('\n'))
+    const conflicts = this.conflictsOn(hosts)
+    if (conflicts.length > 0) throw new PlanError(conflicts.join('\n'))
   }
 
   /**
    * Plans the recording of the layout of these hosts. Execute it before configuring their nodes.
-   * @throws PlanError if the layout of one of them cannot be applied
+   * An unreachable host is skipped if its nodes are known.
+   * @throws ExecutionError or PlanError if the layout of one of them cannot be applied
    */
   planRecording(hosts: readonly Host[]): Plan {
-    const conflicts = this.conflictsOn(hosts)
-    if (conflicts.length > 0) throw new PlanError(conflicts.join('\n'))
+    const isSkipped = (host: Host): boolean =>
+      this.failureOf(host) !== undefined &&
+      (host.automatic === undefined || this.layouts.has(host.address))
+    this.assertConfigurable(hosts.filter((host) => !isSkipped(host)))
     const record = new Map(this.record)
     for (const { address } of hosts) {
       const layout = this.layouts.get(address)
@@ -149,14 +158,11 @@ export class ClusterLayout {
   private conflictsOf(address: string): readonly string[] {
     const { cluster, hosts } = this.topology
     const host = hosts.find((each) => each.address === address)!
-    if (host.automatic === undefined) return []
     const layout = this.layouts.get(address)
-    const facts = this.survey.get(address)
-    if (layout === undefined) {
-      return [`its nodes are unknown: ${facts instanceof Error ? facts.message : 'no facts'}`]
-    }
+    if (layout === undefined) return []
+    const facts = this.factsOf(address)
     const conflicts = [...layout.conflicts, ...nodeProblems(host, []).map(({ message }) => message)]
-    if (facts === undefined || facts instanceof Error) return conflicts
+    if (facts === undefined) return conflicts
     const twin = hosts.find(
       (other) => other !== host && this.factsOf(other.address)?.machine === facts.machine,
     )
@@ -170,6 +176,13 @@ export class ClusterLayout {
       )
     }
     return conflicts
+  }
+
+  /** Why a host that depends on its facts gave none. */
+  private failureOf(host: Host): string | undefined {
+    const facts = this.survey.get(host.address)
+    const isDerived = host.automatic !== undefined || needsResolving(host)
+    return facts instanceof Error && isDerived ? `${host.address}: ${facts.message}` : undefined
   }
 
   private factsOf(address: string): HostFacts | undefined {

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { portOf } from '../topology/address.ts'
 import { directory } from '../topology/schema.ts'
 import type { Slot } from '../topology/topology.ts'
-import { cpusIn } from './cpu-list.ts'
+import { cpusIn } from '../topology/cpu-list.ts'
 
 /** The CPUs (hardware threads) of one physical core. */
 export type Core = readonly number[]

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { bytes, shownBytes } from '../../config/units.ts'
 import type { ClusterPlan } from '../topology/schema.ts'
 import { nodeIn, slotOn, type AutomaticNodes, type Node, type Slot } from '../topology/topology.ts'
-import { cpuListOf, cpusIn } from './cpu-list.ts'
+import { cpuListOf, cpusIn } from '../topology/cpu-list.ts'
 import { cpusOf, restricted, type Hardware, type HostFacts } from './facts.ts'
 import type { HostEntry } from './record.ts'
 import { cpusPerNode, memoryPerNode, nodeCountFor } from './sizing.ts'
@@ -176,8 +176,8 @@ function sizeConflicts(
   const conflicts: string[] = []
   if (count !== 'auto' && count < nodes.length) {
     conflicts.push(
-      `it has ${nodes.length} nodes, but the topology specifies ${count}; remove nodes first, ` +
-        `as with "ringkv-deploy scale-in ${nodes.at(-1)!.address}"`,
+      `it has ${nodes.length} nodes, but the topology specifies ${count}; first remove ` +
+        `nodes, such as ${nodes.at(-1)!.address}, with "ringkv-deploy scale-in NODE"`,
     )
   }
   const present = cpusOf(hardware.numaNodes)
