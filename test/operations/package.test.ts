@@ -1,56 +1,34 @@
 /** Tests the release package, which must run on a host where nothing else is installed. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import {
-  chmodSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
 import { VERSION } from '../../src/base/version.ts'
+import { engineGlibc, glibcNeededBy } from '../../src/deploy/check/glibc.ts'
 import { Child } from '../e2e/harness/child.ts'
+import { buildPackage, packageName, releasePackage, unpack } from '../e2e/harness/host-package.ts'
 import { hasNewestNode } from '../e2e/harness/newest-node.ts'
 import { freeBasePort } from '../e2e/harness/ports.ts'
-import { kvdProgram } from '../e2e/harness/program.ts'
 
 const READY_TIMEOUT_MS = 60_000
-const ARCHIVE = `ringkv-${VERSION}-linux-x64.tar.gz`
 /** A wrapper that drops the Node.js executable, which `Child` puts before each program. */
 const WITHOUT_NODE = ['sh', '-c', 'shift; exec "$@"', 'sh']
 
 describe('package', () => {
   let directory = ''
   let installed = ''
+  let withoutNode = ''
 
   before(function () {
     if (!hasNewestNode()) this.skip()
     directory = mkdtempSync(join(tmpdir(), 'ringkv-package-test-'))
-    kvdProgram() // rebuilds dist/ if it is stale
-    installed = unpack(buildPackage('complete'))
+    installed = unpack(releasePackage(true))
+    withoutNode = unpack(releasePackage(false))
   })
 
   after(() => rmSync(directory, { recursive: true, force: true }))
-
-  /** @returns the directory that contains the archive */
-  function buildPackage(name: string, flags = '', umask = '022'): string {
-    const out = join(directory, name)
-    mkdirSync(out)
-    const command = `umask ${umask}; exec npx tsx scripts/package.ts --out "$0" ${flags}`
-    execFileSync('sh', ['-c', command, out])
-    return out
-  }
-
-  function unpack(out: string): string {
-    execFileSync('sha256sum', ['--check', '--status', `${ARCHIVE}.sha256`], { cwd: out })
-    execFileSync('tar', ['-xzf', ARCHIVE], { cwd: out })
-    return join(out, `ringkv-${VERSION}`)
-  }
 
   function start(program: string, args: readonly string[], root = installed, path = ''): Child {
     return new Child(join(root, 'bin', program), args, {
@@ -71,6 +49,22 @@ describe('package', () => {
     assert.match(stdout, new RegExp(`^ringkv ${VERSION}\nnode 26\\.[^]*^log \\d+$`, 'm'))
   })
 
+  it('comes with its checksum', () => {
+    for (const withNode of [true, false]) {
+      const cwd = dirname(releasePackage(withNode))
+      const output = execFileSync('sha256sum', ['--check', `${packageName()}.sha256`], { cwd })
+      assert.equal(String(output), `${packageName()}: OK\n`)
+    }
+  })
+
+  it('has no binary that needs a newer glibc than "ringkv-deploy check" requires', () => {
+    const minorOf = (version: string): number => Number(version.split('.')[1])
+    const needed = readdirSync(installed, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /\.node$|^node\/(bin|lib)\//.test(path))
+      .map((path) => minorOf(glibcNeededBy(readFileSync(join(installed, path)))))
+    assert.equal(Math.max(...needed), minorOf(engineGlibc()))
+  })
+
   it('has no library that refers to its build directory', () => {
     const libraries = join(installed, 'node', 'lib')
     const withPrefix = readdirSync(libraries).filter((name) =>
@@ -82,7 +76,6 @@ describe('package', () => {
 
   it('starts every program, by any launcher, as a user who cannot read /home', function () {
     if (spawnSync('unshare', ['--mount', 'true']).status !== 0) this.skip()
-    chmodSync(directory, 0o755)
     const hideHome = 'mount -t tmpfs -o mode=000 tmpfs /home && exec "$@"'
     const nobody = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
     for (const program of ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy']) {
@@ -129,33 +122,36 @@ describe('package', () => {
   })
 
   it('detects a flipped bit, a missing file and an extra file', async () => {
-    const file = join(installed, 'dist', 'cli', 'kvd.js')
+    const verify = async () => {
+      const child = start('verify', [], withoutNode)
+      return { ...(await child.exit()), stdout: child.stdout }
+    }
+    const file = join(withoutNode, 'dist', 'cli', 'kvd.js')
     const packed = readFileSync(file)
     assert.equal((await run('verify')).code, 0)
 
     const flipped = Buffer.from(packed)
     flipped[100]! ^= 1
     writeFileSync(file, flipped)
-    const damaged = await run('verify')
+    const damaged = await verify()
     assert.deepEqual([damaged.code, damaged.stdout], [1, './dist/cli/kvd.js: FAILED\n'])
 
     rmSync(file)
-    assert.equal((await run('verify')).code, 1)
+    assert.equal((await verify()).code, 1)
     writeFileSync(file, packed)
 
-    const extraFile = join(installed, 'node_modules', 'stranger.js')
+    const extraFile = join(withoutNode, 'node_modules', 'stranger.js')
     writeFileSync(extraFile, '')
-    const more = await run('verify')
+    const more = await verify()
     assert.deepEqual([more.code, more.stdout], [1, './node_modules/stranger.js: was not packed\n'])
     rmSync(extraFile)
-    assert.equal((await run('verify')).code, 0)
+    assert.equal((await verify()).code, 0)
   })
 
   it("uses the host's Node.js when built with --no-node, and is reproducible under any umask", async () => {
-    const first = buildPackage('first', '--no-node')
-    const second = buildPackage('second', '--no-node', '077')
-    assert(readFileSync(join(first, ARCHIVE)).equals(readFileSync(join(second, ARCHIVE))))
-    const child = start('kvd', ['--version'], unpack(first), `${dirname(process.execPath)}:`)
+    const [first, second] = [releasePackage(false), buildPackage(false, '077')]
+    assert(readFileSync(first).equals(readFileSync(second)), 'the two archives differ')
+    const child = start('kvd', ['--version'], withoutNode, `${dirname(process.execPath)}:`)
     await child.exit()
     assert.match(child.stdout, new RegExp(`^node ${process.versions.node}$`, 'm'))
   })

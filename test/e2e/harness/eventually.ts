@@ -10,6 +10,7 @@ export async function eventually<Result>(
   what: string,
   poll: () => Promise<Result | undefined | false> | Result | undefined | false,
   timeoutMs = 30_000,
+  pollMs = POLL_MS,
 ): Promise<Result> {
   const deadline = performance.now() + timeoutMs
   let last = ''
@@ -24,6 +25,6 @@ export async function eventually<Result>(
     if (performance.now() > deadline) {
       throw new Error(`timed out after ${timeoutMs / 1000} s waiting until ${what}${last}`)
     }
-    await new Promise((wake) => setTimeout(wake, POLL_MS))
+    await new Promise((wake) => setTimeout(wake, pollMs))
   }
 }

@@ -1,13 +1,18 @@
 /** Builds the release package with the project's own script, once for all tests of this process. */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { canAddNode } from '../../../scripts/package/node-runtime.ts'
 import { VERSION } from '../../../src/base/version.ts'
-import { hasNewestNode } from './newest-node.ts'
+import { engineGlibc } from '../../../src/deploy/check/glibc.ts'
 import { kvdProgram } from './program.ts'
 
+const ENGINE = 'node_modules/rocksdb-native/prebuilds/linux-x64/rocksdb-native.node'
+
 const built = new Map<boolean, string>()
+let forNewerGlibc: string | undefined
+let parent: string | undefined
 
 /** The file name that `npm run package` uses. */
 export function packageName(version = VERSION): string {
@@ -18,20 +23,50 @@ export function packageName(version = VERSION): string {
  * Returns the path of the archive, which exists until this process exits.
  * @param withNode whether it bundles Node.js; by default, wherever that can be downloaded
  */
-export function releasePackage(withNode = hasNewestNode()): string {
-  if (!built.has(withNode)) {
-    const folder = mkdtempSync(join(tmpdir(), 'ringkv-release-'))
-    process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
-    built.set(withNode, buildPackage(folder, withNode))
-  }
+export function releasePackage(withNode = canAddNode()): string {
+  if (!built.has(withNode)) built.set(withNode, buildPackage(withNode))
   return built.get(withNode)!
 }
 
-/** Builds a package in `folder`, and returns its path. */
-export function buildPackage(folder: string, withNode: boolean, umask = '022'): string {
+/** Builds a further package, and returns its path. */
+export function buildPackage(withNode: boolean, umask = '022'): string {
+  const folder = temporaryFolder()
   kvdProgram() // rebuilds dist/ if it is stale
   const script = [process.execPath, '--import', 'tsx', 'scripts/package.ts', '--out', folder]
   const flags = withNode ? [] : ['--no-node']
   execFileSync('sh', ['-c', 'umask "$0"; exec "$@"', umask, ...script, ...flags])
   return join(folder, packageName())
+}
+
+/** Unpacks a package, or only these paths of it, and returns the directory of the installation. */
+export function unpack(archive: string, ...paths: readonly string[]): string {
+  const folder = temporaryFolder()
+  const top = `ringkv-${VERSION}`
+  execFileSync('tar', ['-xzf', archive, '-C', folder, ...paths.map((path) => join(top, path))])
+  return join(folder, top)
+}
+
+/** A package whose engine asks for a glibc that no system has, so the dynamic linker rejects it. */
+export function packageForNewerGlibc(): string {
+  if (forNewerGlibc !== undefined) return forNewerGlibc
+  const root = unpack(releasePackage(false))
+  const engine = readFileSync(join(root, ENGINE), 'latin1')
+  const patched = engine.replaceAll(`GLIBC_${engineGlibc()}\0`, 'GLIBC_2.99\0')
+  writeFileSync(join(root, ENGINE), patched, 'latin1')
+  rmSync(join(root, 'MANIFEST'))
+  const archive = `${root}.tar.gz`
+  execFileSync('tar', ['-I', 'gzip -1', '-cf', archive, '-C', root, '.'])
+  return (forNewerGlibc = archive)
+}
+
+/** A new directory that every user can read, and that exists until this process exits. */
+function temporaryFolder(): string {
+  if (parent === undefined) {
+    const created = (parent = mkdtempSync(join(tmpdir(), 'ringkv-release-')))
+    chmodSync(created, 0o755)
+    process.on('exit', () => rmSync(created, { recursive: true, force: true }))
+  }
+  const folder = mkdtempSync(`${parent}/`)
+  chmodSync(folder, 0o755)
+  return folder
 }

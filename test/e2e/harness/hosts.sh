@@ -159,8 +159,8 @@ case $action in
     ;;
   enter) exec nsenter --target "$(cat "$lab/pid")" --net "$@" ;;
   run)
-    exec "$self" "$lab" enter ssh -F "$lab/ssh_config" -o ConnectTimeout=10 -o ControlMaster=auto \
-      -o ControlPath="$lab/$1.ssh" -o ControlPersist=10 "10.93.0.$1" "$2"
+    exec nsenter --target "$(cat "$lab/pid")" --net ssh -F "$lab/ssh_config" -o ConnectTimeout=10 \
+      -o ControlMaster=auto -o ControlPath="$lab/$1.ssh" -o ControlPersist=10 "10.93.0.$1" "$2"
     ;;
   off | kill | boot | wipe)
     pid=$(cat "$lab/pid")

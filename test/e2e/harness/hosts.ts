@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { eventually } from './eventually.ts'
 
 const SCRIPT = fileURLToPath(new URL('hosts.sh', import.meta.url))
+const BOOT_MS = 60_000
 const ENVIRONMENT = { ...process.env, NODE: process.execPath }
 
 /** Whether this machine can run hosts: it needs root, cgroup v2, systemd, D-Bus, sshd and sudo. */
@@ -24,9 +25,10 @@ export class Hosts {
   readonly sshConfig = join(this.folder, 'ssh_config')
   /** A command prefix that execs a program on the hosts' network, so that signals reach it. */
   readonly enter: readonly string[] = [SCRIPT, this.folder, 'enter']
+  /** The ids of the hosts that have power. */
+  readonly running = new Set<number>()
   private readonly lab: ChildProcess
   private readonly ended: Promise<unknown>
-  private readonly running = new Set<number>()
 
   private constructor(count: number) {
     // The lab removes itself when its input ends, and so also when this process is killed.
@@ -44,7 +46,7 @@ export class Hosts {
     const hosts = new Hosts(count)
     try {
       await Promise.race([once(hosts.lab.stdout!, 'data'), hosts.ended])
-      await hosts.ready()
+      for (const id of hosts.running) await hosts.awaitLogin(id)
       return hosts
     } catch (error) {
       await hosts.destroy()
@@ -58,13 +60,6 @@ export class Hosts {
 
   ipv6AddressOf(id: number): string {
     return `fd93::${id}`
-  }
-
-  /** Resolves when every running host accepts SSH connections. */
-  async ready(): Promise<void> {
-    for (const id of this.running) {
-      await eventually(`host ${id} accepts SSH connections`, () => this.run(id, 'true') === '')
-    }
   }
 
   /** Runs a shell command on a host, as root. */
@@ -94,12 +89,17 @@ export class Hosts {
   async boot(id: number): Promise<void> {
     this.call('boot', `${id}`)
     this.running.add(id)
-    await this.ready()
+    await this.awaitLogin(id)
   }
 
   async destroy(): Promise<void> {
     this.lab.stdin!.end()
     await this.ended
+  }
+
+  private async awaitLogin(id: number): Promise<void> {
+    const logsIn = (): boolean => this.run(id, 'true') === ''
+    await eventually(`host ${id} accepts SSH connections`, logsIn, BOOT_MS, 200)
   }
 
   private call(...args: readonly string[]): string {

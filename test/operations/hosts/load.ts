@@ -1,10 +1,10 @@
 /** A checked load on the hosts. It runs in a child process, because it needs their network. */
 import assert from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
-import { Child } from '../e2e/harness/child.ts'
-import type { Hosts } from '../e2e/harness/hosts.ts'
+import { Child } from '../../e2e/harness/child.ts'
+import type { Hosts } from '../../e2e/harness/hosts.ts'
 
-const PROGRAM = fileURLToPath(new URL('host-load-main.ts', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('load-main.ts', import.meta.url))
 
 export class HostLoad {
   private readonly child: Child
@@ -25,7 +25,10 @@ export class HostLoad {
     return load
   }
 
-  /** Asserts that requests are still being served, and that none has failed so far. */
+  /**
+   * Asserts that requests are still being served, that none has failed so far, and that no shard
+   * has been on fewer than three hosts.
+   */
   async assertHealthy(): Promise<void> {
     const check = ++this.checks
     this.child.type(`${check}\n`)

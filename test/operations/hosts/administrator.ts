@@ -1,13 +1,14 @@
 /**
- * Acts as the administrator of the simulated hosts: writes the topology file and runs the programs.
+ * Acts as the administrator of the hosts: writes the topology file and runs the programs.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { EXIT_OK } from '../../src/cli/kvctl/common/exit.ts'
-import { Child } from '../e2e/harness/child.ts'
-import type { Hosts } from '../e2e/harness/hosts.ts'
-import { deployProgram, kvctlProgram } from '../e2e/harness/program.ts'
+import { stringify } from 'yaml'
+import { EXIT_OK } from '../../../src/cli/kvctl/common/exit.ts'
+import { Child } from '../../e2e/harness/child.ts'
+import type { Hosts } from '../../e2e/harness/hosts.ts'
+import { deployProgram, kvctlProgram } from '../../e2e/harness/program.ts'
 
 const TIMEOUT_MS = 180_000
 
@@ -16,21 +17,14 @@ export class Administrator {
   /** The environment variables that `deploy` printed, for kvctl and clients. */
   environment: Readonly<Record<string, string>> = {}
   private readonly hosts: Hosts
-  private readonly cluster: string
 
-  /** @param cluster the `cluster:` line of the topology file */
-  constructor(hosts: Hosts, cluster: string) {
+  constructor(hosts: Hosts) {
     this.hosts = hosts
-    this.cluster = cluster
     this.topology = join(hosts.folder, 'cluster.yaml')
   }
 
-  /** Writes the topology file, with a node on each of these hosts. */
-  write(ids: readonly number[], ...more: readonly string[]): void {
-    const list = ids.map(
-      (id) => `  - {address: ${this.hosts.addressOf(id)}, nodes: [{data: /srv/ringkv}]}`,
-    )
-    writeFileSync(this.topology, [this.cluster, 'hosts:', ...list, ...more, ''].join('\n'))
+  write(topology: object): void {
+    writeFileSync(this.topology, stringify(topology, { aliasDuplicateObjects: false }))
   }
 
   /** Starts a `ringkv-deploy` command without waiting for it. */
@@ -63,11 +57,14 @@ export class Administrator {
     return child
   }
 
+  startKvctl(...args: readonly string[]): Child {
+    const options = { environment: this.environment, wrapper: this.hosts.enter }
+    return new Child(kvctlProgram(), args, options)
+  }
+
+  /** Runs `kvctl`, asserts that it succeeds, and returns what it prints. */
   async kvctl(...args: readonly string[]): Promise<string> {
-    const child = new Child(kvctlProgram(), args, {
-      environment: this.environment,
-      wrapper: this.hosts.enter,
-    })
+    const child = this.startKvctl(...args)
     assert.equal((await child.exit()).code, EXIT_OK, `${child.stdout}${child.stderr}`)
     return child.stdout
   }

@@ -1,0 +1,95 @@
+/** Commands that change the settings, processes and certificates of a running cluster. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { VERSION } from '../../../src/base/version.ts'
+import { EXIT_FAILED, EXIT_OK } from '../../../src/cli/kvctl/common/exit.ts'
+import { eventually } from '../../e2e/harness/eventually.ts'
+import { assertPrinted, INITIAL, NAME, until, type Story } from './story.ts'
+
+export function changes(story: Story): void {
+  it('shows a changed setting, and resumes applying it after the host fails', async () => {
+    const { administrator } = story
+    const address = story.addressOf(2)
+    const untouched = story.pidsOn(1)
+    story.settings['logLevel'] = 'debug'
+    story.writeTopology(INITIAL)
+    const change = ['config', '--limit', address]
+    const ended = await story.killDuring(2, ': transferring the leadership', ...change)
+    assert.match(ended.stdout, /logLevel/)
+    assertPrinted(
+      ended,
+      `${address} (ports 7400, 7401)`,
+      `"ringkv-deploy resume --file ${administrator.topology} --ssh-config `,
+    )
+    await story.hosts.boot(2)
+    const booted = story.pidsOn(2)
+    await administrator.deploy('resume')
+    for (const pid of story.pidsOn(2)) assert(!booted.includes(pid), `${pid} was not restarted`)
+    assert.deepEqual(story.pidsOn(1), untouched)
+    assert.equal(await administrator.deploy(...change, '-o', 'name'), '')
+    await story.assertLoadHealthy()
+  })
+
+  it('resumes a rolling restart after the host fails', async () => {
+    const address = story.addressOf(1)
+    const restart = ['rolling-restart', address, '--wait', '2s']
+    assertPrinted(
+      await story.killDuring(1, `: restart ${address}`, ...restart),
+      `${address} (ports 7400, 7401)`,
+      `does "ssh ${address} true" work`,
+      'ringkv-deploy resume',
+    )
+    await story.bootAndFinish(1, 'resume')
+  })
+
+  it('prints JSON for scripts, and text by default', async () => {
+    const { administrator } = story
+    const node = `${story.addressOf(3)}:7400`
+    const data = async (...args: string[]): Promise<unknown> =>
+      JSON.parse(await administrator.deploy(...args, '-o', 'json'))
+    assert.deepEqual(await data('stop', node), { stopped: [node] })
+    assert.deepEqual(await data('start', node), { started: [node] })
+    assert.deepEqual(await data('restart', node), { restarted: [node] })
+    assert.deepEqual(await data('resume'), { restarted: [] })
+    assert.deepEqual(await data('upgrade', VERSION), { restarted: [] })
+    const { stderr } = await administrator.expectExit(EXIT_OK, 'upgrade', VERSION)
+    assert.equal(stderr, `nothing to do: all nodes already run ${VERSION}\n`)
+    const lines = (await data('logs', node, '-n', '1000')) as { message: string; level?: string }[]
+    assert(
+      lines.some(({ message, level }) => message === 'node started' && level === 'info'),
+      JSON.stringify(lines),
+    )
+    const text = await administrator.deploy('logs', story.addressOf(3), '-n', '1000')
+    assert.match(text, new RegExp(`^\\d{4}-\\S+Z ${node} info  node started`, 'm'))
+    await until('all nodes are up again', () => administrator.deploy('status'))
+    await story.awaitHealthy()
+  })
+
+  it('repeats a certificate renewal after a host fails', async () => {
+    const address = story.addressOf(2)
+    const file = story.pathOf(`${NAME}-tls`, 'certs', `node-${address}.crt`)
+    const before = readFileSync(file, 'utf8')
+    const renewal = story.administrator.start('certs', 'renew', '--all')
+    await eventually('the new certificate is created', () => readFileSync(file, 'utf8') !== before)
+    story.hosts.kill(2)
+    assert.equal((await renewal.exit()).code, EXIT_FAILED)
+    assertPrinted(renewal, address)
+    await story.bootAndFinish(2, 'certs', 'renew')
+    const used = story.hosts.run(2, 'cat /etc/ringkv/7400.tls/node.crt')
+    assert.equal(used, readFileSync(file, 'utf8'))
+    await story.awaitHealthy()
+  })
+
+  it('rotates its CA in three steps, without a restart', async () => {
+    const before = INITIAL.map((id) => story.pidsOn(id))
+    for (const step of [1, 2, 3]) {
+      const output = await story.administrator.deploy('certs', 'rotate-ca')
+      assert.match(output, new RegExp(`step ${step} of 3`))
+    }
+    assert.deepEqual(
+      INITIAL.map((id) => story.pidsOn(id)),
+      before,
+    )
+    await story.assertLoadHealthy()
+  })
+}

@@ -1,0 +1,153 @@
+/** What the chapters of hosts.test.ts share: the hosts, their administrator and the load. */
+import assert from 'node:assert/strict'
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { VERSION } from '../../../src/base/version.ts'
+import { EXIT_FAILED, EXIT_UNHEALTHY } from '../../../src/cli/kvctl/common/exit.ts'
+import type { Child } from '../../e2e/harness/child.ts'
+import { eventually } from '../../e2e/harness/eventually.ts'
+import { packageName, releasePackage } from '../../e2e/harness/host-package.ts'
+import { Hosts } from '../../e2e/harness/hosts.ts'
+import { Administrator } from './administrator.ts'
+import { HostLoad } from './load.ts'
+
+export const NAME = 'story'
+/** The hosts of the first deployment, with two nodes each. Hosts 4 and 5 join later, with one. */
+export const INITIAL = [1, 2, 3] as const
+export const PORTS = [7400, 7401] as const
+/** Time for nodes to start or recover. */
+export const RECOVERY_MS = 120_000
+
+/** A startup file that prints on both streams, before and after every command. */
+const TALKING = 'printf "Authorized users only"; echo "No mail" >&2; trap "echo Goodbye" EXIT'
+
+export class Story {
+  hosts!: Hosts
+  administrator!: Administrator
+  /** The `kvd` settings of the topology file. Repair comes due soon after a node fails. */
+  readonly settings: Record<string, string> = { nodeDownAfter: '15s' }
+  /** The release in the topology file. */
+  version: string = VERSION
+  private load: HostLoad | undefined
+
+  async begin(): Promise<void> {
+    const archive = releasePackage()
+    this.hosts = await Hosts.start(5)
+    this.administrator = new Administrator(this.hosts)
+    symlinkSync(archive, this.pathOf(packageName()))
+    this.hosts.run(2, `echo '${TALKING}' >/home/admin/.bashrc`)
+    this.writeTopology(INITIAL)
+  }
+
+  async end(): Promise<void> {
+    try {
+      await this.stopLoad()
+    } finally {
+      await (this.hosts as Hosts | undefined)?.destroy()
+    }
+  }
+
+  /** The path of a file in the administrator's working directory. */
+  pathOf(...parts: readonly string[]): string {
+    return join(this.hosts.folder, ...parts)
+  }
+
+  /** The address of a host in the topology file. Host 5 serves on IPv6. */
+  addressOf(id: number): string {
+    return id === 5 ? this.hosts.ipv6AddressOf(id) : this.hosts.addressOf(id)
+  }
+
+  /** @param nodes overrides what the file says about the nodes of every host */
+  writeTopology(ids: readonly number[], nodes?: object): void {
+    const logins: Record<number, string> = {
+      2: `admin@${this.hosts.addressOf(2)}`,
+      3: `root@${this.hosts.ipv6AddressOf(3)}`,
+    }
+    const derived = { nodes: PORTS.length, disks: ['/mnt/disk1', '/mnt/disk2'] }
+    // The data directory of host 5 is the root of a file system, which contains lost+found.
+    const listed = (id: number) => ({ nodes: [{ data: id === 5 ? '/mnt/disk1' : '/srv/ringkv' }] })
+    this.administrator.write({
+      cluster: { name: NAME, version: this.version, shards: 4 },
+      defaults: { settings: this.settings },
+      hosts: ids.map((id) => ({
+        address: this.addressOf(id),
+        ssh: logins[id],
+        ...(nodes ?? (id <= INITIAL.length ? derived : listed(id))),
+      })),
+    })
+  }
+
+  /** A property of a node's systemd unit. */
+  unit(id: number, property: string, port: number = PORTS[0]): string {
+    return this.hosts.run(id, `systemctl show --property ${property} --value ringkv@${port}`).trim()
+  }
+
+  /** The process ids of both nodes of a host. */
+  pidsOn(id: number): readonly string[] {
+    return PORTS.map((port) => this.unit(id, 'MainPID', port))
+  }
+
+  /** Everything that a host's nodes, and systemd about them, have logged. */
+  journalOf(id: number): string {
+    const units = PORTS.map((port) => `--unit ringkv@${port}`).join(' ')
+    return this.hosts.run(id, `journalctl ${units} --output cat`)
+  }
+
+  showJournals(): void {
+    for (const id of this.hosts.running) {
+      console.log(`---- host ${id}\n${this.journalOf(id).split('\n').slice(-30).join('\n')}`)
+    }
+  }
+
+  async startLoad(): Promise<void> {
+    this.load = await HostLoad.start(this.hosts, this.administrator.environment)
+  }
+
+  async assertLoadHealthy(): Promise<void> {
+    assert(this.load !== undefined, 'the cluster was not deployed')
+    await this.load.assertHealthy()
+  }
+
+  async stopLoad(): Promise<void> {
+    const { load } = this
+    this.load = undefined
+    await load?.stop()
+  }
+
+  /** Waits until the cluster reports no problem, and asserts that no request has failed. */
+  async awaitHealthy(): Promise<void> {
+    await until('the cluster is healthy', () => this.administrator.kvctl('status'))
+    await this.assertLoadHealthy()
+  }
+
+  /** Starts a command, kills a host as soon as it prints `text`, and asserts that it fails. */
+  async killDuring(id: number, text: string, ...args: readonly string[]): Promise<Child> {
+    const child = this.administrator.start(...args)
+    await child.waitForOutput(text, RECOVERY_MS)
+    this.hosts.kill(id)
+    const { code } = await child.exit(RECOVERY_MS)
+    assert([EXIT_FAILED, EXIT_UNHEALTHY].includes(code!), `${child.stdout}${child.stderr}`)
+    await this.load?.assertHealthy()
+    return child
+  }
+
+  /** Boots the host again, and asserts that the command now succeeds. */
+  async bootAndFinish(id: number, ...args: readonly string[]): Promise<void> {
+    await this.hosts.boot(id)
+    await this.administrator.deploy(...args)
+    await this.assertLoadHealthy()
+  }
+}
+
+/** Asserts that the command has printed each of these texts to stderr. */
+export function assertPrinted(child: Child, ...texts: readonly string[]): void {
+  for (const each of texts) assert(child.stderr.includes(each), `"${each}" in ${child.stderr}`)
+}
+
+/** Like `eventually`, for a poll that starts a process: it leaves the CPUs to the nodes. */
+export function until<Result>(
+  what: string,
+  poll: () => Promise<Result | false> | Result | false,
+): Promise<Result> {
+  return eventually(what, poll, RECOVERY_MS, 500)
+}
