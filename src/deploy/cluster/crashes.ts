@@ -19,7 +19,7 @@ interface Connections {
   readonly parallel: number
 }
 
-class CrashWatch {
+export class CrashWatch {
   private readonly connections: Connections
   private readonly hosts: readonly Host[]
   /** Each unit as it was first seen. */
@@ -89,7 +89,7 @@ export async function awaitStart(
   await until(session, async () => {
     const unready = [...(await watch.check())].filter(([, { state }]) => state !== 'ready')
     if (unready.length === 0) return ''
-    if (systemClock.monotonicMs() < giveUpAt) return `${unready.length} nodes are starting`
+    if (systemClock.monotonicMs() < giveUpAt) return 'waiting for the nodes to become ready'
     for (const [address] of unready) session.notify(`${address} is running but not ready yet`)
     session.notify('run "ringkv-deploy status" to follow the start')
     return ''
