@@ -79,6 +79,35 @@ describe('the preflight check of a host', () => {
     assert.deepEqual(verdicts(HEALTHY, -10_000), ['clock: fail'])
   })
 
+  /** The texts of a host's findings that match, other than passes. */
+  function complaints(host: string, facts: string, pattern: RegExp): readonly string[] {
+    const file = `cluster: {name: test, version: 1.0.0, replicas: 1}\nhosts: [{address: a, ${host}}]`
+    const topology = readTopology(file, 'cluster.yaml')
+    return evaluateHost(topology, topology.hosts[0]!, new Facts(facts), 0)
+      .filter(({ verdict, text }) => verdict !== 'pass' && pattern.test(text))
+      .map(({ text }) => text)
+  }
+
+  it('accepts the online CPUs whatever their numbers, and fails an offline one', () => {
+    const pinnedTo = (cores: string) =>
+      complaints(`nodes: [{data: /d, cores: ${cores}}]`, 'cores - 4\ncpus - 0-1,6-7', /uses core/)
+    assert.deepEqual(pinnedTo('6-7'), [])
+    assert.deepEqual(pinnedTo('1-2'), ['4; the topology uses core 2, which does not exist'])
+  })
+
+  it('warns of two "disks" on one device, but not of derived nodes that share one of them', () => {
+    const sharing = (second: string) => {
+      const facts = [0, 1, 2, 3].map((at) => {
+        return `space /${'ab'[at % 2]!}/ringkv-${7400 + at} 1 ${at % 2 === 0 ? 'sda' : second} /`
+      })
+      return complaints('nodes: 4, disks: [/a, /b]', facts.join('\n'), /shares/)
+    }
+    assert.deepEqual(sharing('sdb'), [])
+    assert.deepEqual(sharing('sda'), [
+      'shares its disk with /a/ringkv-7400; separate disks are faster',
+    ])
+  })
+
   it('names the host from which a node cannot be reached', () => {
     const [finding] = evaluateReachability(TOPOLOGY, new Map([['b', new Facts('reach a:7400 no')]]))
     assert.equal(finding!.verdict, 'fail')

@@ -1,4 +1,6 @@
 /** The preflight rules: evaluates each fact about a host as pass, warn or fail, with a remedy. */
+import { posix } from 'node:path'
+import { cpusIn } from '../topology/cpu-list.ts'
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import { engineGlibc } from './glibc.ts'
 import type { Facts } from './facts.ts'
@@ -100,10 +102,12 @@ function clock(facts: Facts, offsetMs: number | undefined): Evaluation {
 
 function cores({ nodes }: Host, facts: Facts): Evaluation {
   const found = facts.number('cores') ?? 0
-  const named = nodes.flatMap((node) => (node.cores ?? '').split(/[,-]/).map(Number))
-  const highest = Math.max(...named)
-  if (highest >= found)
-    return ['fail', `${found}; the topology uses core ${highest}, which does not exist`]
+  // The numbers of the online CPUs have gaps if some are offline.
+  const online = cpusIn(facts.of('cpus')[0] ?? `0-${found - 1}`)
+  const named = nodes.flatMap((node) => (node.cores === undefined ? [] : cpusIn(node.cores)))
+  const missing = named.find((cpu) => !online.includes(cpu))
+  if (missing !== undefined)
+    return ['fail', `${found}; the topology uses core ${missing}, which does not exist`]
   if (found >= 2 * nodes.length) return ['pass', `${found}`]
   return ['warn', `${found} for ${nodes.length} nodes; 2 per node are recommended`]
 }
@@ -184,14 +188,17 @@ function shownMs(micros: number): string {
   return `${(micros / 1000).toFixed(micros < 10_000 ? 2 : 0)} ms`
 }
 
-function sharedDisks({ nodes }: Host, facts: Facts): (readonly [string, Evaluation])[] {
+/** Derived nodes share a disk on purpose, so for them only different `disks` are compared. */
+function sharedDisks({ nodes, automatic }: Host, facts: Facts): (readonly [string, Evaluation])[] {
   const device = (data: string) => facts.of('space', data)[1]
-  return nodes.flatMap(({ data }, index) => {
-    const other = nodes.slice(0, index).find((node) => device(node.data) === device(data))
+  const intended = (data: string) => (automatic === undefined ? data : posix.dirname(data))
+  const firsts = nodes
+    .map(({ data }) => data)
+    .filter((data, index, all) => all.findIndex((it) => intended(it) === intended(data)) === index)
+  return firsts.flatMap((data, index) => {
+    const other = firsts.slice(0, index).find((it) => device(it) === device(data))
     if (other === undefined) return []
-    return [
-      [`disk ${data}`, ['warn', `shares its disk with ${other.data}; separate disks are faster`]],
-    ]
+    return [[`disk ${data}`, ['warn', `shares its disk with ${other}; separate disks are faster`]]]
   })
 }
 
