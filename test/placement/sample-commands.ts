@@ -159,6 +159,13 @@ export const anyCommand = fc.oneof(
     from: anyLiveness,
     to: anyLiveness,
   }),
+  fc.record({
+    kind: fc.constant('set-replicas'),
+    at: anyAt,
+    by: fc.constant('ada'),
+    from: fc.constantFrom(1, 3, 5),
+    to: fc.constantFrom(0, 1, 3, 5),
+  }),
   fc.record({ kind: fc.constant('set-node-intent'), node: anyNode, to: anyIntent }),
   fc.record({
     kind: fc.constant('rest-node'),

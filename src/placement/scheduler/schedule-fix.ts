@@ -25,6 +25,14 @@ export interface FixContext {
 export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: FixContext): void {
   const { round, hosts, observations } = context
   const { shard, reason, leaving, live, majority } = fix
+  const isBroken = reason === 'repair' && leaving !== undefined && hosts.isLive(leaving.node)
+  const isDroppable = isBroken || (leaving !== undefined && hosts.isRemoved(leaving.node))
+  const label = isDroppable ? undefined : blockingLabel(fix, descriptor, hosts)
+  // A cluster may lack a host for long. Its intact shards stay unclaimed, so that they still split.
+  if (label !== undefined && (leaving === undefined || reason === 'domains')) {
+    round.wait(reason, shard, 'SHARED_DOMAIN', label)
+    return
+  }
   if (!round.claim(reason, shard)) return
   if (live < majority) {
     round.wait(reason, shard, 'NO_QUORUM')
@@ -52,9 +60,6 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     removeOnly(fix, context)
     return
   }
-  const isBroken = reason === 'repair' && leaving !== undefined && hosts.isLive(leaving.node)
-  const isDroppable = isBroken || (leaving !== undefined && hosts.isRemoved(leaving.node))
-  const label = isDroppable ? undefined : blockingLabel(fix, descriptor, hosts)
   if (label !== undefined) {
     round.wait(reason, shard, 'SHARED_DOMAIN', label)
     return

@@ -19,7 +19,7 @@ const ENDS_WITHIN_MS = 90_000
 
 export class CheckedLoad implements World {
   active = true
-  readonly pace = 1
+  readonly pace: number
   readonly cluster: RigCluster
   readonly random: SeededRandom
   readonly trace: Trace
@@ -28,8 +28,12 @@ export class CheckedLoad implements World {
   private readonly running: Promise<unknown>
   private failure: unknown
 
-  /** Starts the load immediately. */
-  constructor(cluster: RigCluster, seed = 1, names = NAMES) {
+  /**
+   * Starts the load immediately.
+   * @param pace multiplier for the workers' pauses
+   */
+  constructor(cluster: RigCluster, seed = 1, names = NAMES, pace = 1) {
+    this.pace = pace
     this.cluster = cluster
     this.random = new SeededRandom(seed)
     this.trace = new Trace(() => cluster.time.nowMs)

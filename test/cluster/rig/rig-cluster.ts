@@ -29,6 +29,8 @@ export interface RigOptions {
   readonly settings?: Settings
   /** The release that all nodes run. Default: the current one. */
   readonly release?: Release
+  /** The `labels` setting of each initial member. Default: no labels. */
+  readonly labels?: ((node: number) => string) | undefined
 }
 
 export class RigCluster {
@@ -40,12 +42,13 @@ export class RigCluster {
   private clients = 0
 
   /** Creates a cluster without starting it. */
-  constructor({ nodes, seed = 1, settings = {}, release = RELEASE }: RigOptions) {
+  constructor({ nodes, seed = 1, settings = {}, release = RELEASE, labels }: RigOptions) {
     this.random = new SeededRandom(seed)
     this.settings = settings
     const ids = Array.from({ length: nodes }, (_, i) => i + 1)
     this.nodes = ids.map((id) => {
-      const config = configOf(id, membersOf(ids), settings)
+      const own = labels === undefined ? settings : { ...settings, labels: labels(id) }
+      const config = configOf(id, membersOf(ids), own)
       const node = new RigNode(config, this.time, this.network, this.random.fork())
       node.release = release
       return node

@@ -102,7 +102,8 @@ export class RigOperator {
     }
   }
 
-  private call<Response>(
+  /** Calls the Admin service of a running node. */
+  call<Response>(
     method: keyof ReturnType<typeof adminService>,
     request: object,
     { node, time } = this.cluster.running[0]!,

@@ -8,6 +8,7 @@ import { CLOCKS } from './clocks.ts'
 import { COMMIT } from './commit.ts'
 import { CONFLICTS } from './conflicts.ts'
 import { CONSENSUS } from './consensus.ts'
+import { FAILURE_DOMAINS } from './failure-domains.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
 import { CONNECTION_LIMITS } from './connection-limits.ts'
 import { PROCESS_GROUP } from './process.ts'
@@ -19,6 +20,7 @@ import { MEMBERSHIP } from './membership.ts'
 import { PLACEMENT } from './placement.ts'
 import { READS_GROUP } from './reads.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
+import { ROLLING_GROUP } from './rolling.ts'
 import { SPLITS } from './splits.ts'
 import { STORAGE } from './storage.ts'
 import { VERSIONS } from './versions.ts'
@@ -43,6 +45,8 @@ export const GROUPS: readonly MutantGroup[] = [
   LOST_SHARDS,
   MEMBERSHIP,
   PLACEMENT,
+  FAILURE_DOMAINS,
+  ROLLING_GROUP,
   REPLICA_CHECKS,
   CERTIFICATES_GROUP,
   VERSIONS,

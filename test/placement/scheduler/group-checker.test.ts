@@ -99,6 +99,26 @@ describe('the placement group', () => {
     assert.equal(changeOf([1, 2, 3, 4, 5], nodesOf(5, { 5: sameZone })), 'domains: +0 −5')
   })
 
+  it('spreads over three hosts of 16 nodes, and waits while one of them is down', () => {
+    const onHosts = (downFrom: number) =>
+      nodesOf(48).map((node, at): NodeRecord => {
+        return { ...node, labels: { host: `h${at >> 4}` }, liveness: at < downFrom ? 'up' : 'down' }
+      })
+    assert.equal(changeOf([1, 2, 3, 4, 5], onHosts(48)), 'domains: +0 −5')
+    assert.equal(changeOf([1, 2, 3], onHosts(48)), 'domains: +17 −3')
+    assert.equal(changeOf([1, 2, 17], onHosts(48)), 'domains: +33 −2')
+    assert.equal(changeOf([1, 17, 33], onHosts(48)), undefined)
+    assert.equal(changeOf([1, 17, 33], onHosts(32)), 'repair: SHARED_DOMAIN host')
+  })
+
+  it('may share a host if there are only two', () => {
+    const nodes = nodesOf(4, { 3: down }).map((node, at) => ({
+      ...node,
+      labels: { host: `h${at % 2}` },
+    }))
+    assert.equal(changeOf([1, 2, 3], nodes), 'repair: +4 −3')
+  })
+
   it('prefers an unused failure domain for a new member', () => {
     const nodes = nodesOf(5, { 3: down, 4: { labels: { zone: 'zone-0' } } })
     const change = groupChange(viewOf(initialGroup('c', [1, 2, 3].map(nodeId)), nodes), 3)

@@ -25,6 +25,10 @@ export interface ModelOptions {
   readonly zones: number
   readonly shards: number
   readonly replicas: number
+  /** Labels of each node, instead of `zones`. */
+  readonly labels?: readonly Readonly<Record<string, string>>[]
+  /** The cluster version; default 1. */
+  readonly version?: number
 }
 
 /** A replica that an operator added to a node or removed from it. */
@@ -53,19 +57,20 @@ export class Model {
     splits: { maxBytes: Infinity, maxLoad: Infinity },
   })
   private readonly random: SeededRandom
-  private readonly options: ModelOptions
   private seconds = 1000
 
   constructor(options: ModelOptions, random: SeededRandom) {
-    this.options = options
     this.random = random
     const members = Array.from({ length: options.nodes }, (_, index) => ({
       id: nodeId(index + 1),
       ...profile(7401 + index, options.zones > 0 ? `zone-${index % options.zones}` : undefined),
+      ...(options.labels && { labels: options.labels[index]! }),
     }))
-    const { shards, replicas } = options
+    const { shards, replicas, version = 1 } = options
+    const lives = members.map(({ id }) => ({ node: id, boot: 0 }))
     this.machine = machineAfter([
       { ...bootstrapCommand, members, replicas, initialShards: shards },
+      { kind: 'set-cluster-version', to: version, software: '0.5.0', held: true, lives },
       { kind: 'create-initial-shards' },
     ])
   }
@@ -106,7 +111,7 @@ export class Model {
     while (this.deciding.plan());
     this.decision = this.deciding.schedule({
       view: this.machine.view,
-      replicas: this.options.replicas,
+      replicas: this.machine.cluster!.replicas,
       operators: this.machine.operators(),
       observations: {
         shards: new Map(this.descriptors.map((shard) => [shard.shard, this.reportOf(shard)])),
@@ -195,7 +200,7 @@ export class Model {
           this.report(operator, 'failed')
           return
         }
-        const wanted = votersWanted(this.machine.view.nodes(), this.options.replicas)
+        const wanted = votersWanted(this.machine.view.nodes(), this.machine.cluster!.replicas)
         assert.ok(left >= before || left >= wanted, `shard ${shard}: ${before} to ${left} live`)
         this.change(descriptor, after)
         if (add !== 0) this.changes.push({ shard, node: add, came: true, operator: id, reason })

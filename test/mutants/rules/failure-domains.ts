@@ -1,0 +1,74 @@
+/** The failure-domain rule, and changes of the replication factor. */
+import type { MutantGroup } from '../mutant.ts'
+
+const caughtBy = { tests: ['test/placement/scheduler/failure-domains.test.ts'] }
+
+export const FAILURE_DOMAINS: MutantGroup = {
+  title: 'Failure domains and the replication factor',
+  mutants: [
+    {
+      name: 'outage-relaxes-domains',
+      rule: 'nodes that are down still count for the limits of failure domains',
+      where: 'src/placement/state/enforced-rule.ts',
+      find: "({ intent }) => intent !== 'removed'",
+      put: "({ liveness }) => liveness !== 'down'",
+      caughtBy,
+    },
+    {
+      name: 'repair-shares-host',
+      rule: 'two voters of a shard share a host only if an administrator allows it',
+      where: 'src/placement/state/enforced-rule.ts',
+      find: 'view.settings.allowSharedDomains === 1',
+      put: 'view.settings.allowSharedDomains >= 0',
+      caughtBy: { ...caughtBy, sim: { faults: ['host-down'], nodes: 5, seconds: 15 } },
+    },
+    {
+      name: 'sharing-operator-accepted',
+      rule: 'placement rejects an operator that violates the failure-domain rule',
+      where: 'src/placement/commands/apply-shards.ts',
+      find: "if (request.kind !== 'replace' || request.add === 0) return undefined",
+      put: "if (request.kind !== 'replace' || request.add >= 0) return undefined",
+      caughtBy,
+    },
+    {
+      name: 'sharing-operator-continues',
+      rule: 'a running operator that violates the failure-domain rule is canceled',
+      where: 'src/placement/scheduler/cancellation.ts',
+      find: 'const shared = add === 0 ?',
+      put: 'const shared = add >= 0 ?',
+      caughtBy,
+    },
+    {
+      name: 'domain-rule-applied-early',
+      rule: 'below cluster version 5, apply accepts the operators that release 0.4.0 accepts',
+      where: 'src/placement/commands/apply-shards.ts',
+      find: 'view.clusterVersion.number < DOMAIN_RULE_SINCE',
+      put: 'view.clusterVersion.number < DOMAIN_RULE_SINCE - 4',
+      caughtBy,
+    },
+    {
+      name: 'initial-shards-change-on-replay',
+      rule: 'a log of an earlier cluster version creates the same initial shards when it is replayed',
+      where: 'src/placement/commands/apply-cluster.ts',
+      find: 'view.clusterVersion.number >= DOMAIN_RULE_SINCE',
+      put: 'view.clusterVersion.number >= DOMAIN_RULE_SINCE - 4',
+      caughtBy,
+    },
+    {
+      name: 'surplus-empties-zone',
+      rule: 'a lower replication factor never removes the only replica in a failure domain that it needs',
+      where: 'src/placement/scheduler/replica-checker.ts',
+      find: 'hosts.rule?.canSpare(nodes, node) !== false',
+      put: 'nodes.includes(node)',
+      caughtBy,
+    },
+    {
+      name: 'stale-replication-factor-applied',
+      rule: 'the replication factor changes only from the value for which the request was checked',
+      where: 'src/placement/commands/apply-replicas.ts',
+      find: 'cluster.replicas !== from',
+      put: 'cluster.replicas < 0',
+      caughtBy,
+    },
+  ],
+}
