@@ -1,6 +1,6 @@
 /** `ringkv-deploy deploy`: installs and bootstraps a cluster. The command is idempotent. */
 import type { Command } from 'commander'
-import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
+import { awaitStart, watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import {
   isBootstrapped,
   planDeploy,
@@ -72,6 +72,7 @@ async function run(
     if (session.isSecure) await certificates.createMissing(topology)
     await session.execute([...recording, ...plan()])
     session.notify('waiting for the cluster to become available')
+    if (session.isLimited) await awaitStart(session, hosts)
     const wanted = session.isLimited ? 0 : endpoints.length
     await awaitServing(endpoints, wanted, waitMs, session.tls, watchingCrashes(session, hosts))
     await session.execute(planJoinConfiguration(topology, hosts, await inspect()))
