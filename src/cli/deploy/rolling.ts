@@ -4,8 +4,9 @@ import { systemClock, systemScheduler } from '../../base/clock.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 import { isDown, journalOf, unitsOn, type Units } from '../../deploy/cluster/units.ts'
 import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
+import { differences } from '../../deploy/plan/differences.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import { isRunning, type HostState } from '../../deploy/plan/host-state.ts'
+import { isRunning, type HostState, type States } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
@@ -16,7 +17,7 @@ import { supersede, ProgressFile, type Progress } from '../../deploy/rolling/pro
 import { roll, RollError } from '../../deploy/rolling/roll.ts'
 import { limitText, stepsOf } from '../../deploy/rolling/steps.ts'
 import { fileWithVersion } from '../../deploy/topology/edit.ts'
-import type { Host } from '../../deploy/topology/topology.ts'
+import { nodesOf, type Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
 import { endUpgrade, pinVersion } from './cluster-version.ts'
 import { packageIn, packageName } from './package-file.ts'
@@ -197,8 +198,18 @@ async function recordVersion(session: DeploySession, version: string): Promise<b
     )
     return false
   }
+  adviseConfig(session, states)
   if (topology.cluster.version === version) return true
   writeFileSync(`${file}.part`, fileWithVersion(readFileSync(file), version))
   renameSync(`${file}.part`, file)
   return true
+}
+
+/** An upgrade keeps each node's files, although a release may derive other ones from the topology. */
+function adviseConfig({ topology, notify }: DeploySession, states: States): void {
+  const differs = nodesOf(topology).some((node) => {
+    return differences(topology, node, states.get(node.host)!.nodes.get(node.port)!).length > 0
+  })
+  if (!differs) return
+  notify('some node settings differ from the topology; run "ringkv-deploy config" to apply them')
 }

@@ -1,9 +1,9 @@
 /** Combines what a host and the cluster know about a node into the rows of `ringkv-deploy status`. */
-import type { wire } from '../../net/wire/protobuf.ts'
 import type { NodeState } from '../plan/host-state.ts'
 import type { Node } from '../topology/topology.ts'
+import type { ClusterAdmin } from './admin.ts'
 
-type Member = wire.NodeInfo.$Properties
+type Member = Awaited<ReturnType<ClusterAdmin['listNodes']>>[number]
 
 export interface Identity {
   /** The member whose data the node has, or else the last one at its address. */

@@ -3,20 +3,20 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
 import { AdminClient } from '../../client/api/admin-client.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
-import type { Waiter } from '../cluster/waiting.ts'
 
 const POLL_INTERVAL_MS = 500
 
 /**
  * Resolves when `nodes` nodes are up and every shard has a leader. After `timeoutMs`, throws an
  * error that states what is missing.
+ * @param waiter may end the wait early by throwing
  */
 export async function awaitServing(
   endpoints: readonly string[],
   nodes: number,
   timeoutMs: number,
   tls?: CredentialFiles,
-  waiter?: Waiter,
+  waiter?: { throwIfAborted(): void; throwIfFailed?(): Promise<void> },
 ): Promise<void> {
   const giveUpAt = systemClock.monotonicMs() + timeoutMs
   const admin = new AdminClient(endpoints, { timeoutMs: 5000, tls })
