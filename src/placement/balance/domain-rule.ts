@@ -1,10 +1,11 @@
 /**
  * The failure-domain rule: the most replicas of one shard that placement may put in one domain.
  *
- * - A host has at most one. A node without a `host` label is a host of its own.
+ * - A host has at most one.
  * - A zone or rack has the fewest that still allow full replication on distinct hosts: one with
- *   three replicas in three zones, two with three replicas in two zones. Nodes that lack the label
- *   form one zone or rack.
+ *   three replicas in three zones, two with three replicas in two zones.
+ * - A node that lacks a label is not known to share that domain with any other, so it counts as a
+ *   domain of its own, together with the nodes of its rack or host.
  *
  * The limits come from every node that has not been removed, so neither an outage nor a drain
  * relaxes them. Domains are nested, which makes the valid replica sets a matroid: adding any
@@ -40,7 +41,7 @@ export class DomainRule {
   /** The rule for these nodes; undefined if they have no domain labels, or are all on one host. */
   static of(nodes: readonly LabeledNode[], replicas: number): DomainRule | undefined {
     const used = FAILURE_DOMAIN_LABELS.filter((name) => nodes.some(({ labels }) => name in labels))
-    const levels = used.map((_, at) => levelOf(nodes, used.slice(0, at + 1)))
+    const levels = used.map((_, at) => levelOf(nodes, used, at))
     const narrowest = levels.at(-1)
     if (narrowest === undefined) return undefined
     if (narrowest.label === 'host' && new Set(narrowest.domains.values()).size === 1) {
@@ -150,14 +151,15 @@ function countBeside({ domains }: DomainLevel, members: readonly NodeId[], node:
   return count
 }
 
-/** @param path the level's label, preceded by the wider labels in use */
-function levelOf(nodes: readonly LabeledNode[], path: readonly string[]): DomainLevel {
-  const label = path.at(-1)!
+/** @param used the labels in use, widest first; the level is that of `used[at]` */
+function levelOf(nodes: readonly LabeledNode[], used: readonly string[], at: number): DomainLevel {
+  const label = used[at]!
   const numbers = new Map<string, number>()
   const domains = new Map<NodeId, number>()
   for (const { id, labels } of nodes) {
-    const isAlone = label === 'host' && !(label in labels)
-    const name = isAlone ? `${id}` : JSON.stringify(path.map((each) => labels[each] ?? ''))
+    const known = used.findIndex((each, level) => level >= at && each in labels)
+    const path = used.slice(0, known + 1).map((each) => labels[each] ?? '')
+    const name = known < 0 ? `${id}` : JSON.stringify(path)
     if (!numbers.has(name)) numbers.set(name, numbers.size)
     domains.set(id, numbers.get(name)!)
   }

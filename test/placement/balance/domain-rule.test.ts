@@ -34,7 +34,9 @@ describe('the failure-domain rule', () => {
     assert.equal(limitsOf('/1 /1 /2 /2', 3), '2: 1 per host')
   })
 
-  it('treats a node without a host label as a host of its own', () => {
+  it('treats a node without a label as a domain of its own', () => {
+    assert.equal(limitsOf('a/ / / /', 3), '3: 1 per zone')
+    assert.equal(limitsOf('a/1 /2 /2 /3', 3), '3: 1 per zone, 1 per host')
     assert.equal(limitsOf('/1 /1 / /', 3), '3: 1 per host')
   })
 
