@@ -85,8 +85,8 @@ const LAYERS = {
     check: ['topology', 'remote'],
     plan: ['topology', 'remote', 'certificates', 'check'],
     layout: ['topology', 'remote', 'plan'],
-    cluster: ['topology'],
-    rolling: ['topology', 'remote', 'plan'],
+    cluster: ['topology', 'remote', 'certificates', 'plan'],
+    rolling: ['topology', 'remote', 'plan', 'cluster'],
   },
   client: { wire: [], dispatch: ['wire'], api: ['wire', 'dispatch'], offline: ['wire', 'api'] },
 }
