@@ -1,8 +1,8 @@
 /**
  * Compares a node that holds 1 million small keys with one that holds 10 million. Each is a real
- * kvd with one shard and `memory` at 512 MiB. The benchmark reports the bytes that the node reads
- * per cold get, the rates of cold gets and puts, and its peak memory. It fails if the bytes per get
- * grow by more than 2× or the memory exceeds the setting. Linux only.
+ * kvd with `memory` at 512 MiB, and starts with one shard. The benchmark reports the bytes that the
+ * node reads per cold get, the rates of cold gets and puts, and its peak memory. It fails if the
+ * bytes per get grow by more than 2× or the memory exceeds the setting. Linux only.
  *
  * To save time, the keys are written straight into the engine of the stopped node, as copies of a
  * head row that the node wrote. They go in random order through ordinary flushes and compactions.
@@ -11,7 +11,7 @@
  *
  *   npm run bench:keys -- --keys 1000000,10000000 --against ../other-checkout
  *
- * `--against` also measures another build, on the same files.
+ * `--against` also measures another build of the same cluster version, on the same files.
  */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -158,8 +158,18 @@ async function alternate(subjects: readonly Subject[], workload: Workload): Prom
 async function report(subjects: readonly Subject[], checkout: string): Promise<boolean> {
   console.log(`\n${resolve(checkout)}`)
   for (const { cluster } of subjects) {
-    cluster.node(1).program = resolve(checkout, KVD)
-    await cluster.revive()
+    const node = cluster.node(1)
+    node.program = resolve(checkout, KVD)
+    node.start()
+    // Placement splits a large shard, so the number of shards is not known.
+    await eventually(
+      'every shard has a leader',
+      async () => {
+        const { shards, shardsWithLeader } = await node.admin.status()
+        return shards > 0 && shardsWithLeader === shards
+      },
+      SETTLE_MS_MAX,
+    )
   }
   let isWithinLimits = true
   for (const workload of WORKLOADS) {
