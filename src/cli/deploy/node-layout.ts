@@ -1,6 +1,7 @@
 /** Shows the nodes that were derived from the facts of their hosts. */
 import type { Node } from '../../deploy/topology/topology.ts'
 import type { Layout } from '../kvctl/output/output.ts'
+import { STEPS, type NumberedStep } from './layouts.ts'
 
 export const NODE_LAYOUT: Layout<Node> = {
   columns: [
@@ -10,9 +11,24 @@ export const NODE_LAYOUT: Layout<Node> = {
     { title: 'cpus', text: ({ cores }) => cores ?? 'all' },
     { title: 'memory', text: ({ settings }) => String(settings['memory']), right: true },
   ],
-  data: ({ address, http, data, cores, settings }) => {
-    return { address, http, data, cores, memory: settings['memory'] }
-  },
+  data: resourcesOf,
   name: ({ address }) => address,
   empty: 'no nodes',
+}
+
+/** In structured output, a step that configures a node also describes that node. */
+export const STEPS_WITH_NODES: Layout<NumberedStep & { readonly step: { readonly node?: Node } }> =
+  {
+    ...STEPS,
+    data: ({ stage, step: { host, title, node } }) => ({
+      stage,
+      host: host.address,
+      what: title,
+      ...(node === undefined ? {} : { node: resourcesOf(node) }),
+    }),
+    name: STEPS.name,
+  }
+
+function resourcesOf({ address, http, data, cores, settings }: Node): object {
+  return { address, http, data, cores, memory: settings['memory'] }
 }

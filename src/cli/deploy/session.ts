@@ -31,8 +31,8 @@ import { kvctlHints } from '../kvctl/common/hints.ts'
 import { FORMATS, Output, parseFormat, type Write } from '../kvctl/output/output.ts'
 import { parseCount } from '../kvctl/syntax/units.ts'
 import { Audit } from './audit.ts'
-import { STEPS, type ShownStep } from './layouts.ts'
-import { NODE_LAYOUT } from './node-layout.ts'
+import type { ShownStep } from './layouts.ts'
+import { NODE_LAYOUT, STEPS_WITH_NODES } from './node-layout.ts'
 import { SavedLockToken } from './saved-lock-token.ts'
 
 /** Every step is idempotent, and therefore every command. */
@@ -210,11 +210,7 @@ export class DeploySession {
 
   showPlan(plan: readonly (readonly (ShownStep & Pick<Step, 'node'>)[])[]): void {
     const rows = plan.flatMap((stage, index) => stage.map((step) => ({ stage: index + 1, step })))
-    const data = (row: (typeof rows)[number]): object => {
-      const { node } = row.step
-      return { ...(STEPS.data(row) as object), ...(node && { node: NODE_LAYOUT.data(node) }) }
-    }
-    this.output.list({ ...STEPS, data, rows })
+    this.output.list({ ...STEPS_WITH_NODES, rows })
   }
 
   /** Executes the plan and reports each completed step. */
