@@ -22,6 +22,7 @@ import { NOTHING_OBSERVED } from '../src/placement/scheduler/observations.ts'
 import { PlacementMachine } from '../src/placement/machine.ts'
 import { runToCompletion } from '../src/placement/balance/slices.ts'
 import { ClusterView } from '../src/placement/map/cluster-view.ts'
+import { enforcedRule } from '../src/placement/state/enforced-rule.ts'
 import { PlacementController } from '../src/server/control/controller.ts'
 import type { PlacementReplica } from '../src/server/control/placement-replica.ts'
 import { HEALTHY } from '../src/server/peers/peer-health.ts'
@@ -33,6 +34,8 @@ const NODES = 1000
 const SHARDS = 100_000
 const REPLICAS = 3
 const ZONES = 20
+/** A multiple of `ZONES`, so that every host is in one zone. */
+const HOSTS = 60
 const RUNS = 5
 const MIB = 1024 * 1024
 const AT = timestamp(1_000_000)
@@ -40,7 +43,7 @@ const AT = timestamp(1_000_000)
 const memberOf = (id: number) => ({
   id: nodeId(id),
   addresses: { rpc: `10.0.${id >> 8}.${id & 255}:7400`, http: '' },
-  labels: { zone: `zone-${id % ZONES}` },
+  labels: { zone: `zone-${id % ZONES}`, host: `host-${id % HOSTS}` },
   capacity: 1,
   version: '0.1.0',
 })
@@ -137,7 +140,12 @@ const rounds = Array.from({ length: RUNS }, (_, at) => at + 1).map((second) =>
   decide(deciding, second * 1e6),
 )
 
-const hosts = new ReplicaHosts(machine.view.nodes(), observations, REPLICAS, undefined)
+const hosts = new ReplicaHosts(
+  machine.view.nodes(),
+  observations,
+  REPLICAS,
+  enforcedRule(machine.view, REPLICAS),
+)
 const input = { shards, running: [], hosts, replicas: REPLICAS, observed: reports }
 // Repeats the slices and takes the minimum of each, to filter out noise from other processes.
 const plans = Array.from({ length: RUNS }, () => {
@@ -243,11 +251,43 @@ function statusReportShare(): number {
   return Math.min(...costs) / 1000
 }
 
+/**
+ * The cost of a scheduling round in which the failure-domain rule blocks every repair: with as many
+ * zones as replicas, each shard has a replica in the zone that is down.
+ */
+function blockedRoundMs(): number {
+  const view = new ClusterView()
+  const nodes = machine.view.nodes().map((node) => {
+    const labels = { zone: `zone-${node.id % REPLICAS}`, host: `host-${node.id % HOSTS}` }
+    return { ...node, labels, liveness: node.id % REPLICAS === 0 ? 'down' : 'up' } as const
+  })
+  const descriptors = [...shards.descriptors()].map((descriptor) => {
+    const first = descriptor.shard % (NODES - REPLICAS)
+    const replicas = descriptor.replicas.map((place, at) => ({
+      ...place,
+      node: nodeId(first + at + 1),
+    }))
+    return { ...descriptor, replicas }
+  })
+  view.apply({ ...machine.view.toDelta(), nodes, descriptors })
+  const blocked = new PlacementScheduler()
+  const round = { view, replicas: REPLICAS, operators: [], observations, tasks: [], now: AT }
+  const costs = Array.from({ length: RUNS }, () => {
+    const from = cpuMs()
+    const { commands, waitingCount } = blocked.schedule(round)
+    if (commands.length > 0 || waitingCount('repair') !== SHARDS)
+      throw new Error('a repair started')
+    return cpuMs() - from
+  })
+  return Math.min(...costs)
+}
+
 const mean = (SHARDS * REPLICAS) / NODES
 const figures: readonly (readonly [what: string, value: number, most: number])[] = [
   ['plan for one added node, s', slices.reduce((sum, ms) => sum + ms, 0) / 1000, 5],
   ['longest planning slice, ms', Math.max(...slices), 50],
   ['scheduling round, ms', Math.min(...rounds), 50],
+  ['round with a zone down, ms', blockedRoundMs(), 500],
   ['moves / minimum', moves.length / mean, 1.25],
   ['replicas per node, max / mean', Math.max(...loads.values()) / mean, 1.15],
   ['memory, MiB', memory, 1024],

@@ -144,6 +144,13 @@ type FaultAction =
    * The node dies and an administrator removes it as lost. It then returns, and must be rejected.
    */
   | { readonly kind: 'give-up'; readonly victim: Victim }
+  /** All nodes of the victim's host die, and are declared down long enough for repair to act. */
+  | { readonly kind: 'host-down'; readonly victim: Victim }
+  /**
+   * Changes the replication factor. With `crash`, the placement leader dies that many milliseconds
+   * later.
+   */
+  | { readonly kind: 'replicas'; readonly to: number; readonly crashAfterMs: number | undefined }
 
 export type FaultKind = FaultAction['kind']
 
@@ -188,6 +195,8 @@ export const FAULT_KINDS = [
   'drain',
   'give-up',
   'suspend',
+  'host-down',
+  'replicas',
 ] as const satisfies readonly FaultKind[]
 
 /** Relative probability of each kind. */
@@ -225,6 +234,8 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   drain: 3,
   'give-up': 0.5,
   suspend: 2,
+  'host-down': 1.5,
+  replicas: 3,
 }
 
 interface PlanOptions {
@@ -306,6 +317,7 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
     case 'reset':
     case 'wipe':
     case 'give-up':
+    case 'host-down':
       return { kind, victim: victim(random, options) }
     case 'suspend':
       return {
@@ -315,6 +327,11 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
       }
     case 'join':
       return { kind }
+    case 'replicas': {
+      const to = choose(random, [1, 2, 3, 3, 4, 5, 5])
+      const crashes = random.float() < 0.4
+      return { kind, to, crashAfterMs: crashes ? rounded(exponential(random, 2_000)) : undefined }
+    }
     case 'drain':
       return { kind, victim: victim(random, options), leaves: random.float() < 0.5 }
     case 'disk-error': {

@@ -15,8 +15,10 @@ import type { PlacementCommand } from '../../src/placement/commands/command.ts'
 import { drainNode, undrainNode } from '../../src/server/admin/node-tasks.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
+import { setReplicas } from '../../src/server/admin/replication-factor.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { RigNode } from '../cluster/rig/rig-node.ts'
+import { hostLabels, hostOf } from './failure-domains.ts'
 import type { Fault, FaultKind, Link, Victim } from './faults.ts'
 import type { Trace } from './trace.ts'
 import { DiskWeather, type NetworkCondition, type NetworkWeather } from './weather.ts'
@@ -25,6 +27,8 @@ import type { ClientFactory } from './world.ts'
 interface InjectorOptions {
   readonly cluster: RigCluster
   readonly clients: ClientFactory
+  /** Number of hosts over which nodes are spread; 0 = nodes have no labels. */
+  readonly hosts: number
   /** The current shards. */
   readonly shards: () => readonly ShardId[]
   readonly weather: NetworkWeather
@@ -63,6 +67,9 @@ const NODES_MAX = 7
 /** With fewer nodes a shard could not have three replicas. */
 const NODES_MIN = 3
 const REPLACE_TIMEOUT_MS = 20_000
+/** Minimum outage of a host, and the times at which its nodes are declared down. */
+const HOST_DOWN_MS = 8_000
+const DECLARE_DOWN_MS = [1_000, 3_000]
 const LOG_DIRECTORY = '/data/raft'
 
 interface SupervisedNode {
@@ -88,6 +95,10 @@ export class Injector {
   private readonly options: InjectorOptions
   private readonly nodes: SupervisedNode[] = []
   private noticeMs = 1
+  /** Whether fewer than three replicas were ever requested, after which no disk may be lost. */
+  private isFragile = false
+  /** Whether a disk was wiped, corrupted or given up, after which three replicas are needed. */
+  private hasLostADisk = false
   private readonly ends = new Set<() => void>()
 
   constructor(options: InjectorOptions) {
@@ -192,6 +203,12 @@ export class Injector {
       case 'give-up':
         this.giveUp(fault, this.supervisedOf(fault.victim))
         break
+      case 'host-down':
+        this.stopHost(fault, this.supervisedOf(fault.victim))
+        break
+      case 'replicas':
+        this.changeReplicas(fault)
+        break
       default:
         unreachable(fault)
     }
@@ -210,7 +227,20 @@ export class Injector {
       this.revive(supervised, 1)
     }
     // Replicas that must leave a node need a target, so add nodes as an administrator would.
-    while (this.staying.length < NODES_MIN) this.join()
+    for (let host = 1; this.stayingHosts.size < NODES_MIN; host++) {
+      if (this.options.hosts === 0) this.addNode(host)
+      else if (!this.stayingHosts.has(`h${host - 1}`)) this.addNode(host)
+    }
+  }
+
+  /** Lowers a replication factor for which too few hosts are left, as an administrator would. */
+  fitReplicas(): void {
+    const leader = this.options.cluster.running.find(({ node }) => node.store.placement?.serving)
+    const placement = leader?.node.store.placement
+    const from = placement?.machine.cluster?.replicas ?? 0
+    if (leader === undefined || from <= Math.max(NODES_MIN, this.stayingHosts.size)) return
+    const at = leader.node.clock.now()
+    void placement!.propose({ kind: 'set-replicas', at, by: 'simulation', from, to: NODES_MIN })
   }
 
   private take(node: RigNode): SupervisedNode {
@@ -393,6 +423,7 @@ export class Injector {
     let used = content.length
     while (used > 0 && content[used - 1] === 0) used--
     if (used < 2 || !this.canSpareADisk) return
+    this.hasLostADisk = true
     supervised.isCorrupt = true
     media.flipBits(path, Math.floor((place * used) / 2), mask)
     // The restart makes it read the whole log.
@@ -491,6 +522,7 @@ export class Injector {
   private wipe(supervised: SupervisedNode): void {
     const { node, explained } = supervised
     if (!this.canSpareADisk) return
+    this.hasLostADisk = true
     this.options.trace.record('wiped', node.id)
     explained.add('data-directory-foreign')
     node.crash()
@@ -507,6 +539,7 @@ export class Injector {
       const left = replicas.filter(({ node }) => there.includes(node)).length - 1
       return settled && left * 2 > replicas.length
     }
+    if (this.isFragile) return false
     return this.options.cluster.running.every(({ node }) => {
       const { placement, shards } = node.cluster.view
       return placement !== undefined && [placement, ...shards.descriptors()].every(isSafe)
@@ -616,12 +649,48 @@ export class Injector {
   }
 
   private join(): void {
-    const { cluster } = this.options
-    const staying = this.staying
-    if (staying.length >= NODES_MAX) return
+    if (this.staying.length < NODES_MAX) this.addNode(this.nodes.length + 1)
+  }
+
+  /** Adds a node on the host of node number `like`. */
+  private addNode(like: number): void {
+    const { cluster, hosts } = this.options
     const address = `127.0.0.1:${7401 + this.nodes.length}`
-    const contacts = staying.map(({ node }) => node.address)
-    this.start(this.take(cluster.addJoiningNode(address, contacts)))
+    const contacts = this.staying.map(({ node }) => node.address)
+    const settings = hosts === 0 ? {} : { labels: hostLabels(like, hosts) }
+    this.start(this.take(cluster.addJoiningNode(address, contacts, settings)))
+  }
+
+  private stopHost({ forMs }: Fault, { node: victim }: SupervisedNode): void {
+    for (const supervised of this.nodes.filter(({ node }) => hostOf(node) === hostOf(victim))) {
+      this.kill(supervised, HOST_DOWN_MS + forMs, 1)
+      for (const afterMs of DECLARE_DOWN_MS) {
+        this.options.cluster.time.after(afterMs, () => {
+          const { id: node, isUp } = supervised.node
+          const gateway = this.nodeBeside(supervised)?.node
+          const from = gateway?.cluster.view.node(node)?.liveness
+          if (isUp || gateway === undefined || from === undefined) return
+          const command = { kind: 'set-node-liveness', node, from, to: 'down' } as const
+          gateway.membership.placement.propose(command).catch(() => undefined)
+        })
+      }
+    }
+  }
+
+  private changeReplicas(fault: Extract<Fault, { kind: 'replicas' }>): void {
+    const [gateway] = this.options.cluster.running
+    const isFragile = fault.to < NODES_MIN
+    if (gateway === undefined || (isFragile && this.hasLostADisk)) return
+    this.isFragile ||= isFragile
+    const request = new wire.SetReplicasRequest({
+      replicas: fault.to,
+      lower: true,
+      by: 'simulation',
+    })
+    setReplicas(gateway.node, request).catch((error: unknown) => {
+      if (!(error instanceof RingKvError)) this.options.violation(error)
+    })
+    this.killLeaderLater(PLACEMENT_SHARD, fault)
   }
 
   private drain(fault: Extract<Fault, { kind: 'drain' }>, supervised: SupervisedNode): void {
@@ -635,6 +704,7 @@ export class Injector {
 
   private giveUp({ forMs }: Fault, supervised: SupervisedNode): void {
     if (this.staying.length <= NODES_MIN || supervised.leaves || !this.canSpareADisk) return
+    this.hasLostADisk = true
     const { time } = this.options.cluster
     const endMs = time.nowMs + forMs
     this.kill(supervised, forMs, 1)
@@ -703,6 +773,10 @@ export class Injector {
     return this.nodes.filter(({ lost, leaves }) => !lost && !leaves)
   }
 
+  private get stayingHosts(): ReadonlySet<string> {
+    return new Set(this.staying.map(({ node }) => hostOf(node)))
+  }
+
   private ask(
     { node }: RigNode,
     shard: ShardId,
@@ -715,7 +789,7 @@ export class Injector {
 
   private killLeaderLater(
     shard: ShardId,
-    { crashAfterMs, forMs }: Extract<Fault, { kind: 'replace' | 'split' }>,
+    { crashAfterMs, forMs }: Extract<Fault, { kind: 'replace' | 'split' | 'replicas' }>,
   ): void {
     if (crashAfterMs === undefined) return
     this.later(crashAfterMs, () => {

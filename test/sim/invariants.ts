@@ -9,6 +9,7 @@
  * - Write timestamps increase along the log, and the read-timestamp bound never decreases [TS].
  * - The shards in a node's map cover the ring without overlap, and no two replicas on a node own
  *   the same token [OWN].
+ * - No shard has two voters on one host (failure-domains.ts).
  * - A split creates the same right-hand shard on every replica [SM].
  *
  * The checker sees every packet as it is sent and every entry as it is applied. It wraps the
@@ -26,6 +27,7 @@ import { ShardMachine, type ApplyResult } from '../../src/shard/machine.ts'
 import { encodeCommandReply } from '../../src/shard/messages/reply-codec.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
+import { assertDistinctHosts } from './failure-domains.ts'
 import type { Trace } from './trace.ts'
 import { shown } from './workloads/workload.ts'
 
@@ -132,6 +134,7 @@ export class Invariants {
   /** Runs the periodic checks, which are too expensive for every event. */
   checkPeriodically(): void {
     this.checkOwners()
+    assertDistinctHosts(this.cluster)
     for (const { id, node } of this.cluster.running) {
       const { shards } = node.cluster.view
       let end = 0

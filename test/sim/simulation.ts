@@ -25,6 +25,7 @@ import { withLargeFrom } from '../cluster/rig/releases.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
 import type { ClientProcess } from './client-process.ts'
+import { hostLabels } from './failure-domains.ts'
 import { choose, shuffled, FAULT_KINDS, makePlan, type Fault, type FaultKind } from './faults.ts'
 import type { RecordedHistory } from './history.ts'
 import { Injector } from './injector.ts'
@@ -40,6 +41,8 @@ export interface SimulationOptions {
   /** Default: drawn from the seed. */
   readonly nodes?: number | undefined
   readonly shards?: number | undefined
+  /** Number of hosts; 0 = nodes have no labels. Default: drawn from the seed. */
+  readonly hosts?: number | undefined
   /** Node settings. Default: drawn from the seed. */
   readonly settings?: Settings | undefined
   /** Multiplier for the workers' pauses. */
@@ -107,6 +110,7 @@ const CAUGHT_UP_WITHIN_MS = 60_000
 interface Setup {
   readonly nodes: number
   readonly shards: number
+  readonly hosts: number
   readonly settings: Settings
   readonly plan: readonly Fault[]
   readonly workloads: readonly WorkloadName[]
@@ -140,9 +144,10 @@ class Simulation implements World {
     this.options = options
     const random = new SeededRandom(options.seed)
     this.setup = setUp(random.fork(), options)
-    const { nodes, settings } = this.setup
+    const { nodes, hosts, settings } = this.setup
     const release = this.setup.largeValues ? MOSTLY_LARGE : RELEASE
-    this.cluster = new RigCluster({ nodes, seed: options.seed, settings, release })
+    const labels = hosts === 0 ? undefined : (node: number) => hostLabels(node, hosts)
+    this.cluster = new RigCluster({ nodes, seed: options.seed, settings, release, labels })
     const { time, network } = this.cluster
     this.trace = new Trace(() => time.nowMs)
     this.weather = new NetworkWeather(random.fork(), network)
@@ -242,8 +247,16 @@ class Simulation implements World {
     await this.until(() => injector.allUp, 'every node up')
     await this.stopBalancing(injector)
     const workWithinMs = QUIET_WITHIN_MS + cluster.shards.length * REPAIRED_WITHIN_MS
-    await this.until(() => this.workIsOver(), 'no task or operator in progress', workWithinMs)
-    await this.until(() => this.shardsAreReplicated(), 'every shard with all its replicas')
+    const isDone = (): boolean => {
+      injector.fitReplicas()
+      return this.workIsOver()
+    }
+    await this.until(isDone, 'no task or operator in progress', workWithinMs)
+    await this.until(
+      () => this.shardsAreReplicated(),
+      'every shard with all its replicas',
+      workWithinMs,
+    )
     await this.until(() => this.workIsOver(), 'no operator in progress again')
     await this.until(() => this.membershipIsFinal(), 'every membership change finalized')
     const { shards } = cluster
@@ -308,13 +321,16 @@ class Simulation implements World {
     return running.every(({ node }) => node.cluster.view.version >= machine.version)
   }
 
-  /** Whether every shard has as many replicas as possible on nodes that can host them. */
+  /** Whether every shard has the configured number of replicas, on nodes that can host them. */
   private shardsAreReplicated(): boolean {
     const { view } = this.cluster.running[0]!.node.cluster
     const hosts = new Set(view.nodes().flatMap((node) => (mayHoldReplicas(node) ? [node.id] : [])))
-    const wanted = Math.min(REPLICAS, hosts.size)
+    const leader = this.cluster.running.find(({ node }) => node.store.placement?.serving === true)
+    const factor = leader?.node.store.placement?.machine.cluster?.replicas
+    if (factor === undefined) return false
+    const wanted = Math.min(factor, hosts.size)
     return [...view.shards.descriptors()].every(({ replicas }) => {
-      return replicas.filter(({ node }) => hosts.has(node)).length >= wanted
+      return replicas.filter(({ node }) => hosts.has(node)).length === wanted
     })
   }
 
@@ -339,7 +355,16 @@ class Simulation implements World {
     const { clients } = this
     const shards = (): readonly ShardId[] =>
       cluster.running.length === 0 ? NO_SHARDS : orSome(cluster.shards)
-    this.injector = new Injector({ cluster, clients, shards, weather, random, trace, violation })
+    this.injector = new Injector({
+      cluster,
+      hosts: this.setup.hosts,
+      clients,
+      shards,
+      weather,
+      random,
+      trace,
+      violation,
+    })
     return this.injector
   }
 
@@ -447,7 +472,7 @@ class Simulation implements World {
       requestsCompleted: trace.countOf('ok'),
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [
-        `${setup.nodes} nodes, ${setup.shards} shards`,
+        `${setup.nodes} nodes${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards} shards`,
         this.workloads.map(({ name }) => name).join(' and '),
         JSON.stringify(setup.settings),
       ].join(', '),
@@ -523,7 +548,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const workloads = shuffled(forWorkloads, names).slice(0, forWorkloads.integer(1, 3))
   const pace = options.pace ?? choose(forPace, [1, 2, 4])
   const largeValues = options.largeValues ?? options.seed % 3 === 2
-  return { nodes, shards, settings, plan, workloads, pace, largeValues }
+  const hosts = options.hosts ?? choose(forSize, [0, 0, 3, 3, 5])
+  return { nodes, shards, hosts, settings, plan, workloads, pace, largeValues }
 }
 
 function showMessages(

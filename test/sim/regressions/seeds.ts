@@ -76,5 +76,5 @@ function recorded(seed: number): SimulationOptions {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as unknown)
-  return { largeValues: false, ...(options as SimulationOptions), plan: plan as Fault[] }
+  return { largeValues: false, hosts: 0, ...(options as SimulationOptions), plan: plan as Fault[] }
 }
