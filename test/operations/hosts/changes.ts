@@ -2,11 +2,15 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
-import { EXIT_FAILED, EXIT_OK } from '../../../src/cli/kvctl/common/exit.ts'
+import { EXIT_FAILED, EXIT_OK, EXIT_UNHEALTHY } from '../../../src/cli/kvctl/common/exit.ts'
 import { eventually } from '../../e2e/harness/eventually.ts'
 import { assertPrinted, INITIAL, NAME, until, type Story } from './story.ts'
 
 export function changes(story: Story): void {
+  async function jsonOf(...args: readonly string[]): Promise<unknown> {
+    return JSON.parse(await story.administrator.deploy(...args, '-o', 'json'))
+  }
+
   it('shows a changed setting, and resumes applying it after the host fails', async () => {
     const { administrator } = story
     const address = story.addressOf(2)
@@ -42,19 +46,33 @@ export function changes(story: Story): void {
     await story.bootAndFinish(1, 'resume')
   })
 
+  it('reports the error of a node that crashes at every start', async () => {
+    const { hosts, administrator } = story
+    const node = `${story.addressOf(3)}:7400`
+    const data = '/mnt/disk1/ringkv-7400'
+    assert.deepEqual(await jsonOf('stop', node), { stopped: [node] })
+    hosts.run(3, `chown root: ${data}`)
+    const start = await administrator.expectExit(EXIT_FAILED, 'start', node)
+    const status = await administrator.expectExit(EXIT_UNHEALTHY, 'status')
+    hosts.run(3, `systemctl stop ringkv@7400; chown ringkv: ${data}`)
+    for (const { stderr } of [start, status]) {
+      assert.match(stderr, new RegExp(`${node}:? failed: kvd: .*${data}.*\\(exit code 65\\)`))
+    }
+    assert.deepEqual(await jsonOf('start', node), { started: [node] })
+  })
+
   it('prints JSON for scripts, and text by default', async () => {
     const { administrator } = story
     const node = `${story.addressOf(3)}:7400`
-    const data = async (...args: string[]): Promise<unknown> =>
-      JSON.parse(await administrator.deploy(...args, '-o', 'json'))
-    assert.deepEqual(await data('stop', node), { stopped: [node] })
-    assert.deepEqual(await data('start', node), { started: [node] })
-    assert.deepEqual(await data('restart', node), { restarted: [node] })
-    assert.deepEqual(await data('resume'), { restarted: [] })
-    assert.deepEqual(await data('upgrade', VERSION), { restarted: [] })
+    assert.deepEqual(await jsonOf('restart', node), { restarted: [node] })
+    assert.deepEqual(await jsonOf('resume'), { restarted: [] })
+    assert.deepEqual(await jsonOf('upgrade', VERSION), { restarted: [] })
     const { stderr } = await administrator.expectExit(EXIT_OK, 'upgrade', VERSION)
     assert.equal(stderr, `nothing to do: all nodes already run ${VERSION}\n`)
-    const lines = (await data('logs', node, '-n', '1000')) as { message: string; level?: string }[]
+    const lines = (await jsonOf('logs', node, '-n', '1000')) as {
+      message: string
+      level?: string
+    }[]
     assert(
       lines.some(({ message, level }) => message === 'node started' && level === 'info'),
       JSON.stringify(lines),

@@ -112,11 +112,16 @@ export function deployment(story: Story): void {
       const audit = `/var/log/ringkv/${PORTS[index]!}/audit.log`
       const owners = run(`stat -c %U /proc/${pid} ${data}/node.json ${audit}`)
       assert.equal(owners, 'ringkv\n'.repeat(3))
+      assert.match(run(`cat ${audit}`), /"start"/)
+      assert.equal(run(`stat -c "%a %U" /var/cache/ringkv/${PORTS[index]!}`), '700 ringkv\n')
       assert.match(run(`cat /proc/${pid}/status`), /^NoNewPrivs:\s+1\nSeccomp:\s+2$/m)
       assert.match(run(`findmnt --task ${pid} --noheadings --output OPTIONS /`), /^ro,/)
       const node = hasNewestNode() ? `/opt/ringkv/${VERSION}/node/bin/node` : '/usr/local/bin/node'
       assert.equal(run(`readlink /proc/${pid}/exe`), `${node}\n`)
     }
+    // A limit on a single unit would also cap its page cache.
+    for (const limit of ['MemoryHigh', 'MemoryMax']) assert.equal(story.unit(2, limit), 'infinity')
+    assert.match(run('systemctl show --property MemoryMax system-ringkv.slice'), /=\d+$/m)
   })
 
   it('keeps a second administrator out, even if only a host whose shell prints is locked', async () => {

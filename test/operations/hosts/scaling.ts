@@ -41,6 +41,8 @@ export function scaling(story: Story): void {
     assertPrinted(await story.killDuring(4, 'is draining', 'scale-in', address), `${address}: `)
     await story.bootAndFinish(4, 'scale-in', address)
     assertErased(4)
+    const revoked = await story.administrator.kvctl('cert', 'revoked')
+    for (const id of [2, 4]) assert(revoked.includes(`node ${story.addressOf(id)}`), revoked)
     story.writeTopology([1, 3, 5])
     await story.administrator.deploy('status')
     await story.administrator.kvctl('status')
