@@ -192,7 +192,7 @@ export class Model {
         const leaving = descriptor.replicas.find(({ replica }) => replica === remove)
         const after = descriptor.replicas
           .filter((place) => place !== leaving)
-          .map((place): ReplicaPlace => ({ ...place, role: 'voter' }))
+          .map((place): ReplicaPlace => (place.node === add ? { ...place, role: 'voter' } : place))
         const before = this.liveVoters(descriptor)
         const left = this.liveVoters({ shard, replicas: after })
         // The leader has not proposed the swap yet, and the swap would cost it a live voter.
