@@ -6,12 +6,15 @@
  * Hosts also fail in the middle of commands. Such a command must name the host, the problem and the
  * remedy, and must succeed when it is repeated after the repair.
  */
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { EXIT_CONFLICT } from '../../src/cli/kvctl/common/exit.ts'
 import { hostsAllowed } from '../e2e/harness/hosts.ts'
 import { changes } from './hosts/changes.ts'
 import { deployment } from './hosts/deployment.ts'
 import { failures } from './hosts/failures.ts'
 import { scaling } from './hosts/scaling.ts'
-import { Story } from './hosts/story.ts'
+import { FINAL, NAME, Story } from './hosts/story.ts'
 import { upgrades } from './hosts/upgrades.ts'
 
 describe('a cluster on hosts with systemd', function () {
@@ -30,6 +33,17 @@ describe('a cluster on hosts with systemd', function () {
   describe('deployment', () => deployment(story))
   describe('failures', () => failures(story))
   describe('changes', () => changes(story))
-  describe('upgrades', () => upgrades(story))
   describe('scaling', () => scaling(story))
+  describe('upgrades', () => upgrades(story))
+  describe('the end', () => {
+    it('is destroyed only if its name is confirmed', async () => {
+      const { administrator } = story
+      await story.stopLoad()
+      await administrator.expectExit(EXIT_CONFLICT, 'destroy', '--yes', 'other')
+      assert.equal((await administrator.kvctl('get', 'greeting')).trim(), 'hello')
+      await administrator.deploy('destroy', '--yes', NAME)
+      assert.equal(existsSync(story.pathOf(`${NAME}-tls`)), false)
+      for (const id of FINAL) story.assertErased(id)
+    })
+  })
 })

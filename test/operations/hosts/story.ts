@@ -12,8 +12,10 @@ import { Administrator } from './administrator.ts'
 import { HostLoad } from './load.ts'
 
 export const NAME = 'story'
-/** The hosts of the first deployment, with two nodes each. Hosts 4 and 5 join later, with one. */
+/** The hosts of the first deployment, with two nodes each. */
 export const INITIAL = [1, 2, 3] as const
+/** The hosts after scaling, again with two nodes each. Host 4 joins and leaves, with one. */
+export const FINAL = [1, 3, 5] as const
 export const PORTS = [7400, 7401] as const
 /** Time for nodes to start or recover. */
 export const RECOVERY_MS = 120_000
@@ -26,8 +28,6 @@ export class Story {
   administrator!: Administrator
   /** The `kvd` settings of the topology file. Repair comes due soon after a node fails. */
   readonly settings: Record<string, string> = { nodeDownAfter: '15s' }
-  /** The release in the topology file. */
-  version: string = VERSION
   private load: HostLoad | undefined
 
   async begin(): Promise<void> {
@@ -64,10 +64,12 @@ export class Story {
       3: `root@${this.hosts.ipv6AddressOf(3)}`,
     }
     const derived = { nodes: PORTS.length, disks: ['/mnt/disk1', '/mnt/disk2'] }
-    // The data directory of host 5 is the root of a file system, which contains lost+found.
-    const listed = (id: number) => ({ nodes: [{ data: id === 5 ? '/mnt/disk1' : '/srv/ringkv' }] })
+    // The data directories of host 5 are roots of file systems, and contain lost+found.
+    const listed = (id: number) => ({
+      nodes: (id === 5 ? derived.disks : ['/srv/ringkv']).map((data) => ({ data })),
+    })
     this.administrator.write({
-      cluster: { name: NAME, version: this.version, shards: 4 },
+      cluster: { name: NAME, version: VERSION, shards: 4 },
       defaults: { settings: this.settings },
       hosts: ids.map((id) => ({
         address: this.addressOf(id),
@@ -97,6 +99,14 @@ export class Story {
     for (const id of this.hosts.running) {
       console.log(`---- host ${id}\n${this.journalOf(id).split('\n').slice(-30).join('\n')}`)
     }
+  }
+
+  /** Asserts that a host has no file and no unit of RingKV, apart from audit logs. */
+  assertErased(id: number): void {
+    const files =
+      'find /srv /opt /etc /mnt -path "*ringkv*" -o -path "/mnt/disk?/*" ! -name lost+found'
+    assert.equal(this.hosts.run(id, files), '')
+    assert.equal(this.hosts.run(id, 'systemctl list-units --all --no-legend "ringkv@*"'), '')
   }
 
   async startLoad(): Promise<void> {

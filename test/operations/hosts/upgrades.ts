@@ -8,7 +8,7 @@ import {
   packageName,
   releasePackage,
 } from '../../e2e/harness/host-package.ts'
-import { assertPrinted, INITIAL, RECOVERY_MS, type Story } from './story.ts'
+import { assertPrinted, FINAL, RECOVERY_MS, type Story } from './story.ts'
 
 /** The version to upgrade to. Its package is this build, without Node.js: it uses the hosts'. */
 const NEWER = '9.9.9'
@@ -50,7 +50,7 @@ export function upgrades(story: Story): void {
     assert.match(stderr, new RegExp(`has held the lock on .* since .*: upgrade ${NEWER}`))
     const resumed = await administrator.expectExit(EXIT_OK, 'resume', '--take-over')
     assertPrinted(resumed, '(ports 7400, 7401): restarted and healthy (2 of 2)')
-    for (const id of INITIAL) {
+    for (const id of FINAL) {
       const links = story.hosts.run(id, 'readlink /opt/ringkv/current /opt/ringkv/previous')
       assert.equal(links, `${NEWER}\n${VERSION}\n`)
       assert.deepEqual(runningOn(id), [NEWER, NEWER])
@@ -60,14 +60,13 @@ export function upgrades(story: Story): void {
       new RegExp(`version: ${NEWER}$`, 'm'),
     )
     assert.equal(existsSync(`${administrator.topology}.rolling`), false)
-    story.version = NEWER
     await story.assertLoadHealthy()
   })
 
   it('rolls a host back to the version that is still installed', async () => {
-    const flags = ['--limit', story.addressOf(2), '--package', 'not-needed.tar.gz']
+    const flags = ['--limit', story.addressOf(3), '--package', 'not-needed.tar.gz']
     await story.administrator.deploy('upgrade', VERSION, ...flags)
-    assert.deepEqual(runningOn(2), [VERSION, VERSION])
+    assert.deepEqual(runningOn(3), [VERSION, VERSION])
     await story.awaitHealthy()
   })
 }
