@@ -38,6 +38,15 @@ for target in $(findmnt --fstab --noheadings --raw --output TARGET 2>/dev/null);
     "$target"/*) mountpoint -q "$target" || refuse "$target is in /etc/fstab but is not mounted; mount it" ;;
   esac
 done
+# Without an entry in /etc/fstab, only the earlier mount point tells an unmounted disk from a wiped one.
+mount_point() { stat -c %m "$1" 2>/dev/null || mount_point "$(dirname "$1")"; }
+mount=$(mount_point "$real")
+before=$(cat "/etc/ringkv/$PORT.mount" 2>/dev/null || true)
+if [ "$old" = "$DATA" ] && [ ! -f "$DATA/node.json" ]; then
+  case $before in
+    "${mount%/}"/?*) refuse "$before is no longer mounted; mount it, or delete /etc/ringkv/$PORT.mount to use $mount" ;;
+  esac
+fi
 
 units=/etc/systemd/system
 mkdir -p "$DATA" /etc/ringkv "$units/ringkv@$PORT.service.d" "$units/system-ringkv.slice.d"
@@ -50,6 +59,7 @@ if [ -n "$AUDIT" ] && [ ! -d "$AUDIT" ]; then
 fi
 # Mark the pending restart first, so that an interruption causes a needless restart, not a missed one.
 if [ -n "${CHANGED-}" ]; then touch "/etc/ringkv/$PORT.changed"; fi
+replace "/etc/ringkv/$PORT.mount" "$mount"
 replace "/etc/ringkv/$PORT.yaml" "$CONFIG"
 replace "$units/ringkv@$PORT.service.d/node.conf" "$UNIT"
 

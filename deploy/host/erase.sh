@@ -29,7 +29,7 @@ for node in $NODES; do
   rmdir "$data" 2>/dev/null || true
   rm -rf "/etc/ringkv/$port.tls" "/etc/ringkv/.$port.tls."* "/etc/systemd/system/ringkv@$port.service.d"
   rm -rf "/var/cache/ringkv/$port"
-  rm -f "/etc/ringkv/$port.changed" "/etc/ringkv/$port.yaml"
+  rm -f "/etc/ringkv/$port.changed" "/etc/ringkv/$port.mount" "/etc/ringkv/$port.yaml"
 done
 # Uninstall RingKV when the host has no nodes left.
 if ! ls /etc/ringkv/*.yaml >/dev/null 2>&1; then

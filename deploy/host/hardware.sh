@@ -35,6 +35,8 @@ if [ -e /proc/net/if_inet6 ]; then echo "ipv6 yes"; fi
 for file in /etc/ringkv/[0-9]*.yaml; do
   [ -s "$file" ] || continue
   echo "config $(basename "$file" .yaml) $(base64 -w0 "$file")"
+  data=$(sed -n 's/^data: //p' "$file")
+  if [ -n "$data" ] && [ ! -f "$data/node.json" ]; then echo "empty $(basename "$file" .yaml)"; fi
 done
 record=/etc/ringkv/$CLUSTER.layout
 if [ -s "$record" ]; then echo "record $(base64 -w0 "$record")"; fi

@@ -10,7 +10,7 @@ node=${KVD_NODE:-$root/node/bin/node}
 [ -x "$node" ] || node=node
 [ "$program" = kvd ] || exec "$node" "$script" "$@"
 
-# kvd reopens its files on SIGHUP, which must not end it while it starts.
+# kvd reopens its files on SIGHUP, which must not end this script while it waits for Node.js.
 trap '' HUP
 # V8's heap limit cannot change in a running process, so kvd first computes it from its settings.
 if ! option=$(

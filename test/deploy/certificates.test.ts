@@ -20,7 +20,8 @@ import { certificatesIn } from '../../src/security/pem.ts'
 import { CA, CompanyPki, HAS_OPENSSL, NODE, USER, type Issued } from '../security/company-pki.ts'
 import { Hosts, topologyOf } from './support.ts'
 
-const TOPOLOGY = topologyOf(['a', 'b', 'c'])
+const HOSTS = topologyOf(['a', 'b', 'c'])
+const TOPOLOGY = { ...HOSTS, cluster: { ...HOSTS.cluster, version: '0.5.0' } }
 
 describe('the certificates of a cluster on hosts', () => {
   let directory: string
@@ -136,6 +137,22 @@ describe('the certificates of a cluster on hosts', () => {
       assert.equal(pki.verifies(folder.fileOf('node-a.crt'), root), true)
       assert.equal(folder.remove(), false)
       assert.deepEqual([await rotate(), await rotate(), await rotate()], [1, 2, 3])
+      assert.equal(authorities().length, 1)
+    })
+
+    it('are kept by destroy, whatever the name of the CA', () => {
+      const named = pki.issue('RingKV test', CA)
+      startWith([named], named.keyFile)
+      assert.equal(folder.remove(), false)
+    })
+
+    it('are not given to a release that needs a root that is missing', async () => {
+      const older = { ...TOPOLOGY, cluster: { ...TOPOLOGY.cluster, version: '0.4.0' } }
+      const supplied = { certificate: issuing.file, key: issuing.keyFile }
+      await assert.rejects(
+        rotateAuthority(older, folder, 1, distribute, supplied),
+        /without its root/,
+      )
       assert.equal(authorities().length, 1)
     })
 

@@ -213,6 +213,30 @@ describe('a recorded layout', () => {
     assert.match(notes, /a: it now has 128 CPUs and 125.6 GiB, but its nodes use 64 CPUs/)
   })
 
+  it('moves a node to a listed disk only if its own disk is unlisted and its data is gone', async () => {
+    const changed = file('nodes: auto, disks: [/d1, /d3]')
+    const dataOf = async () => firstNodes(await machines.layout(changed)).map(({ data }) => data)
+    machines.of('a').empty = [7400, 7401]
+    assert.deepEqual((await dataOf()).slice(0, 4), [
+      '/d1/ringkv-7400',
+      '/d3/ringkv-7401',
+      '/d1/ringkv-7402',
+      '/d2/ringkv-7403',
+    ])
+    assert.match(notesOf(await machines.layout(changed)), /7401 has no data in \/d2.* uses \/d3/)
+    machines.of('a').configs.clear()
+    assert.deepEqual(
+      new Set((await dataOf()).map((data) => data.slice(0, 3))),
+      new Set(['/d1', '/d3']),
+    )
+  })
+
+  it('refuses changes to a host whose nodes no host has reported', async () => {
+    for (const machine of machines.all.values()) machine.isReachable = false
+    const layout = await machines.layout(file())
+    assert.throws(() => layout.assertKnown(layout.topology.hosts), /a: timed out/)
+  })
+
   it('keeps ports and directories, but divides the CPUs again, on a smaller machine', async () => {
     machines.of('a').cores = 16
     const layout = await machines.layout(file())

@@ -24,6 +24,8 @@ export class Machine {
   isReachable = true
   record = ''
   readonly configs = new Map<string, string>()
+  /** The ports of configured nodes without data. */
+  empty: number[] = []
   id: string
 
   constructor(id: string) {
@@ -49,6 +51,7 @@ export class Machine {
       ...this.resolved.map((ip) => `resolved ${ip}`),
       ...(this.hasIpv6 ? ['ipv6 yes'] : []),
       ...[...this.configs].map(([port, text]) => `config ${port} ${encoded(text)}`),
+      ...this.empty.map((port) => `empty ${port}`),
       ...(this.record === '' ? [] : [`record ${encoded(`${this.record}\n`)}`]),
     ].join('\n')
   }

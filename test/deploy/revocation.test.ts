@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CertificateFolder } from '../../src/deploy/certificates/folder.ts'
@@ -56,6 +56,19 @@ describe('the certificates to revoke when a host leaves', () => {
     retireCertificate(folder, 'db')
     assert.deepEqual(revokedOf('db'), [idOf(own)])
     assert.match(readdirSync(folder.fileOf('replaced')).join(' '), /node-db-\w+\.key/)
+  })
+
+  it('exclude one that hosts share through symbolic links, whichever host leaves', () => {
+    const shared = pemOf(0)
+    rmSync(folder.authorityKey)
+    for (const extension of ['crt', 'key']) {
+      rmSync(folder.fileOf(`node-db-1.${extension}`))
+      symlinkSync(`node-db.${extension}`, folder.fileOf(`node-db-1.${extension}`))
+    }
+    retireCertificate(folder, 'db')
+    assert.deepEqual([revokedOf('db'), pemOf(1)], [[], shared])
+    retireCertificate(folder, 'db-1')
+    assert.deepEqual([revokedOf('db-1'), pemOf(0)], [[], shared])
   })
 
   it("include one that only the host has, unless it is another host's", async () => {

@@ -1,13 +1,17 @@
 /** `ringkv-deploy certs`: lists, renews and rotates mTLS certificates without restarting nodes. */
 import type { Command } from 'commander'
+import { quoted } from '../../base/printable.ts'
 import { awaitPresented } from '../../deploy/certificates/await-presented.ts'
 import { hostFileOf } from '../../deploy/certificates/folder.ts'
+import { checkTrustedBy } from '../../deploy/certificates/older-releases.ts'
 import type { AuthorityFiles } from '../../deploy/certificates/rotation.ts'
 import { planCertificates, type CertificateOf } from '../../deploy/plan/certificate-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
 import { nextStep, rotateAuthority, type RotationStep } from '../../deploy/plan/rotate-authority.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
+import { certificatesIn, commonNameOf } from '../../security/pem.ts'
+import { readPublic } from '../../security/private-file.ts'
 import { usageError } from '../kvctl/common/exit.ts'
 import { certificatesAt } from '../kvctl/layouts/certificate.ts'
 import {
@@ -58,6 +62,7 @@ Without a CA key, nothing is renewed: replace the files there, and this command 
     withSecure(renew, environment, async (session) => {
       const { certificates } = session
       const which = renew.opts<{ all?: boolean }>().all === true ? 'all' : 'ending'
+      certificates.assertComplete(session.hosts)
       const due = (await certificates.due(which)).map(({ file }) => file)
       const { canSign } = certificates
       if (session.isDryRun) {
@@ -103,7 +108,9 @@ interrupted step is repeated by the next run.`,
           `there is no CA key in ${certificates.authorityKey}: replace the files yourself, and run "ringkv-deploy certs renew" after each step`,
         )
       }
+      certificates.assertComplete(session.hosts)
       const supplied = suppliedAuthority(rotate)
+      if (supplied !== undefined) warnOfOtherAuthorities(session, supplied.certificate)
       const step = nextStep(topology, certificates, await inspect(session))
       if (session.isDryRun) {
         const title = `step ${step} of 3: install new certificate files`
@@ -130,6 +137,15 @@ function suppliedAuthority(rotate: Command): AuthorityFiles | undefined {
   if (caCert !== undefined && caKey !== undefined) return { certificate: caCert, key: caKey }
   if (caCert !== caKey) throw usageError('--ca-cert and --ca-key must be given together')
   return undefined
+}
+
+function warnOfOtherAuthorities({ notify }: DeploySession, file: string): void {
+  const names = certificatesIn(readPublic(file, 'the CA certificate'), file).map(commonNameOf)
+  if (names.length === 1) return
+  notify(
+    `the cluster will accept any certificate under these CAs: ${names.map(quoted).join(', ')}; ` +
+      'to trust only the issuing CA, pass a file without the others',
+  )
 }
 
 function withSecure(
@@ -162,6 +178,7 @@ function planOf({ topology, hosts }: DeploySession, states: States, certificateO
 async function distribute(session: DeploySession, certificateOf: CertificateOf): Promise<void> {
   const { remote, hosts, parallel, certificates } = session
   await certificates.verify(hosts)
+  checkTrustedBy(session.topology.cluster.version, certificates.userFiles.ca)
   const states = await inspectHosts(remote, hosts, parallel)
   await session.execute([planOf(session, states, certificateOf)])
   const running = hosts.flatMap((host) =>

@@ -56,6 +56,7 @@ async function run(session: DeploySession, name: string, flags: Flags): Promise<
     const { dead, joining: hosts } = planReplacement(session, name, members, state)
     const program = hosts.length === 0 ? undefined : await packageOf(session, flags)
     const revokes = flags.keepCertificates !== true && mayRevoke(session, state)
+    session.showLayout()
     if (session.isDryRun) {
       const joining = program === undefined ? [] : await planJoining(session, hosts, program)
       const lost = dead.map(({ id, host }) => ({

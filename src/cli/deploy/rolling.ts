@@ -127,12 +127,13 @@ async function rollThrough(
         cluster: clusterOf(session, admin),
         time: { ...systemClock, ...systemScheduler },
         recoveryTimeoutMs,
-        restart: async (addresses, version) => {
-          const host = hostWith(session, addresses)
-          // Write the settings just before the restart, so that bad settings affect only this step.
-          const configure = progress.settings === true ? await configuring(session, host) : []
-          await session.execute([configure, [restartStep(topology, host, version)]])
+        // Each step writes its own settings, so that bad settings affect only that step.
+        prepare: async (addresses) => {
+          if (progress.settings !== true) return
+          await session.execute([await configuring(session, hostWith(session, addresses))])
         },
+        restart: (addresses, version) =>
+          session.execute([[restartStep(topology, hostWith(session, addresses), version)]]),
         units: (addresses) => unitsOn(remote, hostWith(session, addresses)),
         journal: (address) => {
           const host = hostWith(session, [address])

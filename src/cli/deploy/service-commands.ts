@@ -80,7 +80,7 @@ export function addLogsCommand(program: Command, environment: Environment): void
 export function addExecCommand(program: Command, environment: Environment): void {
   const exec = withChanges(program.command('exec <command>'))
     .description('run a shell command as root on the hosts, without taking the deployment lock')
-    .addHelpText('after', `\nExample:\n  ringkv-deploy exec 'df -h /var/lib/ringkv'`)
+    .addHelpText('after', `\nExample:\n  ringkv-deploy exec 'df -h'`)
   exec.action((command: string) =>
     withSession(exec, environment, async (session) => {
       const { hosts, output } = session

@@ -255,6 +255,7 @@ export class DeploySession {
 
   /** Like `audited`, but without taking the deployment lock. */
   async auditedWithoutLock(what: string, work: () => Promise<void>): Promise<void> {
+    this.layout.assertKnown(this.hosts)
     this.audit.record({ begins: what, hosts: this.hosts.map(({ address }) => address) })
     try {
       await work()

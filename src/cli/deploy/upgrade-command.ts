@@ -1,6 +1,7 @@
 /** `ringkv-deploy upgrade`: a rolling upgrade or rollback to another release. */
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
+import { checkTrustedBy } from '../../deploy/certificates/older-releases.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { nodesWithout } from '../../deploy/rolling/hosts.ts'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
@@ -36,6 +37,7 @@ installed. Rollback is possible until you run "kvctl cluster finalize".`,
     withSession(command, environment, async (session) => {
       if (!isVersion(version))
         throw usageError(`${version} is not a valid version; expected a version such as 0.2.0`)
+      if (session.tls !== undefined) checkTrustedBy(version, session.tls.ca)
       const flags = command.opts<Flags>()
       const { hosts, remote, parallel } = session
       const nodes = nodesWithout(version, hosts, await inspectHosts(remote, hosts, parallel))

@@ -18,9 +18,10 @@ import {
 import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
 import { checkHandshake } from '../../security/handshake.ts'
 import { expiresSoon, lifetimeOf } from '../../security/lifetime.ts'
-import { certificatesIn, commonNameOf } from '../../security/pem.ts'
+import { certificatesIn } from '../../security/pem.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { CertificateStore, StoredCertificate } from '../../security/store.ts'
+import { checkTrustedBy } from './older-releases.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 
 const DAY_MS = 24 * 3600 * 1000
@@ -39,9 +40,11 @@ export interface HostCertificate {
 
 export class CertificateFolder {
   readonly path: string
+  private readonly cluster: string
 
   /** @param topologyFile the directory is named after the cluster, since the file may be renamed */
   constructor(topologyFile: string, cluster: string) {
+    this.cluster = cluster
     this.path = join(resolve(dirname(topologyFile)), `${cluster}-tls`)
   }
 
@@ -79,21 +82,26 @@ export class CertificateFolder {
       }
     }
     await this.verify(hosts)
+    checkTrustedBy(cluster.version, this.userFiles.ca)
+  }
+
+  /** Throws `NOT_FOUND` if a host or the first user lacks a certificate or a key. */
+  assertComplete(hosts: readonly Host[]): void {
+    const all = [this.userFiles, ...hosts.map((host) => this.filesOf(hostFileOf(host)))]
+    const missing = all
+      .flatMap(({ certificate, key }) => [certificate, key])
+      .filter((file) => !existsSync(file))
+    if (missing.length === 0) return
+    const remedy = this.canSign
+      ? 'Remove hosts that have left from the topology, and add new ones with "ringkv-deploy scale-out"'
+      : `Supply them, or put the CA key in ${this.authorityKey}`
+    throw new RingKvError('NOT_FOUND', `these files are missing: ${missing.join(', ')}. ${remedy}`)
   }
 
   /** Throws, with the reason, if the files of a host or of the first user would not work. */
   async verify(hosts: readonly Host[]): Promise<void> {
     const { userFiles } = this
-    const all = [userFiles, ...hosts.map((host) => this.filesOf(hostFileOf(host)))]
-    const missing = all
-      .flatMap(({ certificate, key }) => [certificate, key])
-      .filter((file) => !existsSync(file))
-    if (missing.length > 0 && !this.canSign) {
-      throw new RingKvError(
-        'NOT_FOUND',
-        `these files are missing: ${missing.join(', ')}. Supply them, or put the CA key in ${this.authorityKey}`,
-      )
-    }
+    this.assertComplete(hosts)
     const user = readCredentials(userFiles, nowMs())
     await checkHandshake(user, 'user', `the certificate ${userFiles.certificate}`)
     for (const host of hosts) {
@@ -170,9 +178,16 @@ export class CertificateFolder {
    */
   remove(): boolean {
     const hasAuthorities = existsSync(this.fileOf(AUTHORITY_FILE))
-    if (hasAuthorities && !this.certificatesOf(AUTHORITY_FILE).every(isGenerated)) return false
+    const isOwn = (): boolean =>
+      this.canSign && this.certificatesOf(AUTHORITY_FILE).every((each) => this.isGenerated(each))
+    if (hasAuthorities && !isOwn()) return false
     rmSync(this.path, { recursive: true, force: true })
     return true
+  }
+
+  /** Whether `ringkv-deploy` created this CA for this cluster. */
+  isGenerated(authority: X509Certificate): boolean {
+    return isSelfSigned(authority) && authority.subject === `CN=${authorityNameOf(this.cluster)}`
   }
 
   /** Parses a file in `certs/`. */
@@ -219,11 +234,6 @@ export function hostFileOf({ address }: Pick<Host, 'address'>): string {
 /** The name of a CA that `ringkv-deploy` creates. */
 export function authorityNameOf(cluster: string): string {
   return `RingKV ${cluster}`
-}
-
-/** Whether `ringkv-deploy` created this CA. */
-export function isGenerated(authority: X509Certificate): boolean {
-  return isSelfSigned(authority) && commonNameOf(authority).startsWith(authorityNameOf(''))
 }
 
 function allExist({ ca, certificate, key }: CredentialFiles): boolean {

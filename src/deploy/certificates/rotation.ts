@@ -25,7 +25,6 @@ import {
   AUTHORITY_VALIDITY_MS,
   authorityNameOf,
   CERTIFICATE_VALIDITY_MS,
-  isGenerated,
   type CertificateFolder,
 } from './folder.ts'
 
@@ -53,7 +52,7 @@ export class Rotation {
       if (next.some(({ raw }) => raw.equals(signer.raw))) return 2
     }
     // A supplied CA may come with others, which are no sign of a rotation.
-    return isGenerated(signer) && this.authorities().length > 1 ? 2 : 0
+    return this.folder.isGenerated(signer) && this.authorities().length > 1 ? 2 : 0
   }
 
   /**

@@ -1,10 +1,12 @@
 /** Finds the certificates to revoke when a machine leaves the cluster. */
 import { X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { systemClock } from '../../base/clock.ts'
 import { certificateIdOf } from '../../security/certificate-id.ts'
 import { keyFileOf } from '../../security/file-names.ts'
+import { PRIVATE_MODE, PUBLIC_MODE } from '../../security/private-file.ts'
+import { replaceFile } from '../../security/replace-file.ts'
 import { hostFileOf, type CertificateFolder } from '../certificates/folder.ts'
 import type { HostState } from '../plan/host-state.ts'
 
@@ -26,12 +28,23 @@ export function retireCertificate(folder: CertificateFolder, host: string): void
   if (!existsSync(folder.fileOf(file))) return
   const { serialNumber } = folder.certificatesOf(file)[0]!
   const archived = join(folder.fileOf(ARCHIVE), `${stemOf(host)}-${serialNumber}.crt`)
-  const key = folder.fileOf(keyFileOf(file))
-  mkdirSync(folder.fileOf(ARCHIVE), { recursive: true, mode: 0o700 })
+  const [certificate, key] = [folder.fileOf(file), folder.fileOf(keyFileOf(file))]
+  // The contents are copied, because the files may be symbolic links.
+  replaceFile(archived, readFileSync(certificate, 'utf8'), PUBLIC_MODE)
   // A key that the administrator supplied may be the only copy.
-  if (!folder.canSign && existsSync(key)) renameSync(key, keyFileOf(archived))
-  rmSync(key, { force: true })
-  renameSync(folder.fileOf(file), archived)
+  if (!folder.canSign && existsSync(key)) {
+    replaceFile(keyFileOf(archived), readFileSync(key, 'utf8'), PRIVATE_MODE)
+  }
+  if (isLinkTarget(folder, file)) return
+  for (const path of [key, certificate]) rmSync(path, { force: true })
+}
+
+/** Whether the certificate of another host is a symbolic link to this file. */
+function isLinkTarget(folder: CertificateFolder, file: string): boolean {
+  const path = folder.fileOf(file)
+  if (lstatSync(path).isSymbolicLink()) return false
+  const others = folder.files().filter((each) => each !== file)
+  return others.some((each) => realpathSync(folder.fileOf(each)) === realpathSync(path))
 }
 
 /**

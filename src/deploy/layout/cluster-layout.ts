@@ -91,6 +91,15 @@ export class ClusterLayout {
     return this.failureOf(host) === undefined && this.conflictsOn([host]).length === 0
   }
 
+  /** @throws ExecutionError if the nodes of one of these hosts are only provisional */
+  assertKnown(hosts: readonly Host[]): void {
+    const unknown = hosts.filter(
+      ({ address, automatic }) => automatic && !this.layouts.has(address),
+    )
+    const failures = unknown.flatMap((host) => this.failureOf(host) ?? [])
+    if (failures.length > 0) throw new ExecutionError(failures.join('\n'))
+  }
+
   /** @throws ExecutionError or PlanError unless all these hosts are configurable */
   assertConfigurable(hosts: readonly Host[]): void {
     const failures = hosts.flatMap((host) => this.failureOf(host) ?? [])

@@ -28,6 +28,8 @@ export interface HostFacts {
   readonly hasIpv6: boolean
   /** The nodes of this cluster that are configured on the host. */
   readonly installed: readonly Slot[]
+  /** The gRPC ports of the configured nodes that have no data. */
+  readonly emptyPorts: readonly number[]
   /** The gRPC and HTTP ports of all configured nodes, of any cluster. */
   readonly usedPorts: readonly number[]
   /** The host's copy of the layout record; empty if it has none. */
@@ -54,6 +56,7 @@ export function readFacts(text: string, cluster: string): HostFacts {
     resolved: values('resolved'),
     hasIpv6: values('ipv6').length > 0,
     installed: configs.filter(({ clusterId }) => clusterId === cluster).map(({ slot }) => slot),
+    emptyPorts: values('empty').map(Number),
     usedPorts: configs.flatMap(({ slot }) => [slot.port, slot.http]),
     record: decoded(values('record')[0]).trimEnd(),
   }

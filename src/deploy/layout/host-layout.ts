@@ -1,6 +1,6 @@
 /**
- * Derives the nodes of one automatic host. A node that is recorded or installed keeps its ports and
- * its data directory. CPUs and memory follow from the recorded hardware, not from today's reading.
+ * Derives the nodes of one automatic host. A node that is recorded or installed keeps its ports and,
+ * unless its data is gone, its data directory. CPUs and memory follow from the recorded hardware, not from today's reading.
  */
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -44,7 +44,8 @@ export function layOutHost(input: HostInput): HostLayout | undefined {
   const current = facts?.hardware ?? recorded?.hardware
   if (current === undefined) return undefined
   const existing = existingSlots(input)
-  const slots = withNewSlots(input, existing, wantedCount(input, existing, current))
+  const relocated = withLostDisksReplaced(input, existing)
+  const slots = withNewSlots(input, relocated, wantedCount(input, existing, current))
   const isKept =
     recorded !== undefined &&
     !input.refresh &&
@@ -64,7 +65,11 @@ export function layOutHost(input: HostInput): HostLayout | undefined {
     nodes,
     entry: { revision: isSame ? revision : revision + 1, ...content },
     conflicts: [...diskConflicts(input), ...sizeConflicts(automatic, nodes, hardware)],
-    notes: [...diskNotes(automatic, slots), ...hardwareNotes(recorded, hardware, current)],
+    notes: [
+      ...relocationNotes(existing, relocated),
+      ...diskNotes(automatic, slots),
+      ...hardwareNotes(recorded, hardware, current),
+    ],
   }
 }
 
@@ -78,6 +83,30 @@ function existingSlots({ recorded, facts }: HostInput): readonly Slot[] {
   const installed = (facts?.installed ?? []).filter(({ port }) => !recorded?.removed.includes(port))
   const all = [...(recorded?.slots ?? []), ...installed]
   return [...new Map(all.map((slot) => [slot.port, slot])).values()]
+}
+
+/**
+ * A node without data whose directory is on none of the disks, as after a disk or the machine was
+ * replaced, gets a new directory. The old path would now be on the root file system.
+ */
+function withLostDisksReplaced(
+  { automatic: { disks }, facts }: HostInput,
+  existing: readonly Slot[],
+): readonly Slot[] {
+  if (facts === undefined) return existing
+  const hasData = (port: number): boolean =>
+    facts.installed.some((it) => it.port === port) && !facts.emptyPorts.includes(port)
+  const slots = [...existing]
+  for (const [index, slot] of existing.entries()) {
+    if (hasData(slot.port) || disks.some((disk) => isOn(disk, slot))) continue
+    slots[index] = { ...slot, data: posix.join(emptiestDisk(disks, slots), `ringkv-${slot.port}`) }
+  }
+  return slots
+}
+
+function emptiestDisk(disks: readonly string[], slots: readonly Slot[]): string {
+  const loads = disks.map((disk) => slots.filter((slot) => isOn(disk, slot)).length)
+  return disks[loads.indexOf(Math.min(...loads))]!
 }
 
 function wantedCount(
@@ -99,8 +128,7 @@ function withNewSlots(
   const slots = [...existing]
   const used = new Set([...(facts?.usedPorts ?? []), ...slots.flatMap((it) => [it.port, it.http])])
   for (let index = 0; slots.length < count; index++) {
-    const loads = disks.map((disk) => slots.filter((slot) => isOn(disk, slot)).length)
-    const slot = slotOn(disks[loads.indexOf(Math.min(...loads))]!, index, cluster)
+    const slot = slotOn(emptiestDisk(disks, slots), index, cluster)
     if (used.has(slot.port) || used.has(slot.http)) continue
     used.add(slot.port).add(slot.http)
     slots.push(slot)
@@ -196,6 +224,15 @@ function sizeConflicts(
     )
   }
   return conflicts
+}
+
+function relocationNotes(before: readonly Slot[], after: readonly Slot[]): readonly string[] {
+  return after.flatMap(({ port, data }, index) => {
+    const old = before[index]!.data
+    return old === data
+      ? []
+      : `the node on port ${port} has no data in ${old}, and now uses ${data}`
+  })
 }
 
 function diskNotes({ disks }: AutomaticNodes, slots: readonly Slot[]): readonly string[] {

@@ -1,6 +1,7 @@
 /** Runs one step of a CA rotation; see certificates/rotation.ts. */
 import type { HostCertificate } from '../certificates/folder.ts'
 import type { CertificateFolder } from '../certificates/folder.ts'
+import { checkTrustedBy } from '../certificates/older-releases.ts'
 import { Rotation, type AuthorityFiles } from '../certificates/rotation.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
@@ -46,7 +47,10 @@ export async function rotateAuthority(
 ): Promise<void> {
   const rotation = new Rotation(folder)
   const current: CertificateOf = (host) => folder.of(host)
-  if (supplied !== undefined && rotation.startedStep() > 0) rotation.checkSecond(supplied)
+  if (supplied !== undefined) {
+    checkTrustedBy(topology.cluster.version, supplied.certificate)
+    if (rotation.startedStep() > 0) rotation.checkSecond(supplied)
+  }
   if (step === 1) {
     if (rotation.startedStep() === 0) await rotation.trustSecond(topology.cluster.name, supplied)
     await distribute(current)

@@ -22,6 +22,8 @@ export interface RollOptions {
   readonly time: Clock & Scheduler
   /** Maximum time for the nodes of a step to recover after their restart. */
   readonly recoveryTimeoutMs: number
+  /** Slow work for a restart, which is done before the quorums are checked. */
+  readonly prepare?: (addresses: readonly string[]) => Promise<void>
   /** Stops these nodes of one host, changes their version if one is given, and starts them. */
   readonly restart: (addresses: readonly string[], version: string | undefined) => Promise<void>
   /** Returns the units of these nodes of one host. */
@@ -69,6 +71,7 @@ export class StepRestart {
 
   /** @param wasRestarted whether all nodes of the step have been restarted before */
   private async restart(nodes: readonly Member[], wasRestarted: boolean): Promise<void> {
+    await this.options.prepare?.(addressesOf(nodes))
     const running = await this.awaitSafety(nodes)
     if (running.length > 0) await this.evictLeaders(nodes, running, wasRestarted)
     this.options.throwIfAborted()
