@@ -2,7 +2,7 @@
  * Acts as the administrator of the hosts: writes the topology file and runs the programs.
  */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { EXIT_OK } from '../../../src/cli/kvctl/common/exit.ts'
@@ -17,10 +17,14 @@ export class Administrator {
   /** The environment variables that `deploy` printed, for kvctl and clients. */
   environment: Readonly<Record<string, string>> = {}
   private readonly hosts: Hosts
+  /** The TMPDIR of `ringkv-deploy`. As on macOS, it is too long for the path of a socket. */
+  private readonly temporary: string
 
   constructor(hosts: Hosts) {
     this.hosts = hosts
     this.topology = join(hosts.folder, 'cluster.yaml')
+    this.temporary = join(hosts.folder, 'T'.repeat(48))
+    mkdirSync(this.temporary)
   }
 
   write(topology: object): void {
@@ -32,6 +36,7 @@ export class Administrator {
     const common = ['-f', this.topology, '--ssh-config', this.hosts.sshConfig]
     return new Child(deployProgram(), [...args, ...common], {
       cwd: this.hosts.folder,
+      environment: { TMPDIR: this.temporary },
       wrapper: this.hosts.enter,
     })
   }
