@@ -269,7 +269,8 @@ function blockedRoundMs(): number {
     }))
     return { ...descriptor, replicas }
   })
-  view.apply({ ...machine.view.toDelta(), nodes, descriptors })
+  const clusterVersion = { number: RELEASE.supported.newest, software: '', held: false }
+  view.apply({ ...machine.view.toDelta(), nodes, descriptors, clusterVersion })
   const blocked = new PlacementScheduler()
   const round = { view, replicas: REPLICAS, operators: [], observations, tasks: [], now: AT }
   const costs = Array.from({ length: RUNS }, () => {

@@ -158,7 +158,7 @@ const shape = {
   }),
 
   replicas: count(
-    'The number of replicas per shard in a new cluster. Ignored after bootstrap: change it with `kvctl cluster replicas`.',
+    'The number of replicas per shard in a new cluster, at most the number of `members`. To change it after bootstrap, use `kvctl cluster replicas`.',
     3,
     [1, 7],
   ),

@@ -96,6 +96,15 @@ describe('the replication factor', function () {
     assert.deepEqual([status.replicasWanted, counts(), problemsOf(status)], [1, [1, 1, 1], []])
   })
 
+  it('returns to the last factor that was reached when a superseding change is cancelled', async () => {
+    await start(3)
+    await set(1)
+    const toFive = await set(5)
+    await admin.call('CancelTask', new wire.CancelTaskRequest({ id: toFive.task?.id ?? 0 }))
+    await cluster.time.pass(20_000)
+    assert.deepEqual([(await admin.status()).replicasWanted, counts()], [3, [3, 3, 3]])
+  })
+
   it('is not changed by a request that is invalid, unconfirmed or could not finish', async () => {
     await start(3, { labels: (node) => hostLabels(node, 3) })
     for (const replicas of [0, 8]) await assert.rejects(set(replicas), /must be from 1 to 7/)

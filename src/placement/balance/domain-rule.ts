@@ -5,7 +5,8 @@
  * - A zone or rack has the fewest that still allow full replication on distinct hosts: one with
  *   three replicas in three zones, two with three replicas in two zones.
  * - A node that lacks a label is not known to share that domain with any other, so it counts as a
- *   domain of its own, together with the nodes of its rack or host.
+ *   domain of its own, together with the nodes of its rack or host. It never lowers the limit for
+ *   labeled nodes, or every shard would depend on it.
  *
  * The limits come from every node that has not been removed, so neither an outage nor a drain
  * relaxes them. Domains are nested, which makes the valid replica sets a matroid: adding any
@@ -28,6 +29,8 @@ export interface DomainLevel {
   limit: number
   /** The number of each node's domain. */
   readonly domains: ReadonlyMap<NodeId, number>
+  /** The nodes that have the label. */
+  readonly labeled: readonly NodeId[]
 }
 
 export class DomainRule {
@@ -59,8 +62,11 @@ export class DomainRule {
     this.wanted = replicas
     this.capacity = this.spread(nodes)
     for (const level of levels) {
+      const ofLabeled = this.spread(level.labeled)
       level.limit = 1
-      while (this.spread(nodes) < this.capacity) level.limit++
+      while (this.spread(nodes) < this.capacity || this.spread(level.labeled) < ofLabeled) {
+        level.limit++
+      }
     }
   }
 
@@ -163,5 +169,6 @@ function levelOf(nodes: readonly LabeledNode[], used: readonly string[], at: num
     if (!numbers.has(name)) numbers.set(name, numbers.size)
     domains.set(id, numbers.get(name)!)
   }
-  return { label, limit: label === 'host' ? 1 : Infinity, domains }
+  const labeled = nodes.filter(({ labels }) => label in labels).map(({ id }) => id)
+  return { label, limit: label === 'host' ? 1 : Infinity, domains, labeled }
 }

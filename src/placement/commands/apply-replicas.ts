@@ -37,7 +37,9 @@ export function setReplicas(
     storeTask(state, { ...running, state: 'cancelled', note, endedAt: at })
   }
   state.cluster = { ...cluster, replicas: to }
-  const request = { kind: 'replicas', from, to } as const
+  // Cancelling returns to the last factor that was reached, not to a superseded one.
+  const reached = running?.request.kind === 'replicas' ? running.request.from : from
+  const request = { kind: 'replicas', from: reached, to } as const
   const task: Task = {
     id,
     request,

@@ -1,9 +1,10 @@
 /** Which failure-domain rule (domain-rule.ts) applies to a cluster, given its nodes and settings. */
 import { DomainRule } from '../balance/domain-rule.ts'
+import { DOMAIN_RULE_SINCE } from '../commands/feature-gates.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { NodeRecord } from './nodes.ts'
 
-export type RuleInput = Pick<ClusterView, 'nodes' | 'settings'>
+export type RuleInput = Pick<ClusterView, 'nodes' | 'settings' | 'clusterVersion'>
 
 /** The rules last computed for a view, by replication factor. Apply needs one for every operator. */
 const CACHE = new WeakMap<RuleInput, CachedRules>()
@@ -28,7 +29,15 @@ export function clusterRule(view: RuleInput, replicas: number): DomainRule | und
   return cached.rules.get(replicas)
 }
 
+/**
+ * Before the cluster version has the setting, an administrator could not lift the rule, and a dead
+ * node keeps the version from rising. The rule therefore starts together with the setting.
+ */
+export function allowsSharing({ settings, clusterVersion }: RuleInput): boolean {
+  return settings.allowSharedDomains === 1 || clusterVersion.number < DOMAIN_RULE_SINCE
+}
+
 /** The rule that placement must obey; undefined = it only prefers distinct domains. */
 export function enforcedRule(view: RuleInput, replicas: number): DomainRule | undefined {
-  return view.settings.allowSharedDomains === 1 ? undefined : clusterRule(view, replicas)
+  return allowsSharing(view) ? undefined : clusterRule(view, replicas)
 }

@@ -6,6 +6,7 @@ import {
   sharedDomains,
   type ShardsByLabel,
 } from '../../placement/scheduler/domain-report.ts'
+import { allowsSharing } from '../../placement/state/enforced-rule.ts'
 import { shardsText } from '../../placement/state/shard-name.ts'
 import type { ClusterProblem } from './cluster-problems.ts'
 
@@ -20,10 +21,24 @@ export interface DomainStatus {
   readonly problems: readonly ClusterProblem[]
 }
 
+/** The status takes two passes over all shards, so it is computed once per version of the view. */
+const CACHE = new WeakMap<
+  ClusterView,
+  { version: number; replicas: number; status: DomainStatus }
+>()
+
 /** @param replicas the replication factor; 0 = unknown, because placement does not respond */
 export function domainStatus(view: ClusterView, replicas: number): DomainStatus {
   if (replicas === 0) return { domains: null, problems: [] }
-  const sharingAllowed = view.settings.allowSharedDomains === 1
+  const cached = CACHE.get(view)
+  if (cached?.version === view.version && cached.replicas === replicas) return cached.status
+  const status = computeStatus(view, replicas)
+  CACHE.set(view, { version: view.version, replicas, status })
+  return status
+}
+
+function computeStatus(view: ClusterView, replicas: number): DomainStatus {
+  const sharingAllowed = allowsSharing(view)
   const shared = sharedDomains(view, replicas)
   const blocked = blockedRepairs(view, replicas)
   // Sharing that an administrator has allowed is reported, but does not make the cluster degraded.

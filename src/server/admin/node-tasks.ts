@@ -16,6 +16,7 @@ import { sharedDomains } from '../../placement/scheduler/domain-report.ts'
 import { isEvictingLeaders, type NodeIntent } from '../../placement/state/nodes.ts'
 import { shardsText } from '../../placement/state/shard-name.ts'
 import { isVoting, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
+import { allowsSharing } from '../../placement/state/enforced-rule.ts'
 import type { Node } from '../node/node.ts'
 import { ALLOW_SHARING, sharingTexts } from './failure-domains.ts'
 import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './preflight.ts'
@@ -169,7 +170,7 @@ function checkDrainable(
   if (problems.length > 0) refuse(problemsText(problems))
   const caused = [...drainSharing(leaving, input)].map(([label, shards]) => {
     const text = `${shardsText(shards)} would have too many replicas in one ${label}`
-    if (view.settings.allowSharedDomains === 1) return text
+    if (allowsSharing(view)) return text
     return refuse(`${text}: add a node in another ${label} first, or ${ALLOW_SHARING}`)
   })
   return [...sharingTexts(sharedDomains(view, replicas)), ...caused]

@@ -137,7 +137,9 @@ export class SchedulingLoop {
 
   private canSkip(fingerprint: string, nowMs: number): boolean {
     const { last, scheduler, leaderBalancer } = this
-    const isDone = last?.commands.length === 0 && last.waiting.length === 0
+    // Work that the failure-domain rule blocks can proceed only after the fingerprint has changed.
+    const isDone =
+      last?.commands.length === 0 && last.waiting.every(({ code }) => code === 'SHARED_DOMAIN')
     const isBalanced = scheduler.isBalanced && leaderBalancer.isBalanced
     if (
       isDone &&

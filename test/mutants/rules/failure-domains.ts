@@ -18,8 +18,8 @@ export const FAILURE_DOMAINS: MutantGroup = {
       name: 'repair-shares-host',
       rule: 'two voters of a shard share a host only if an administrator allows it',
       where: 'src/placement/state/enforced-rule.ts',
-      find: 'view.settings.allowSharedDomains === 1',
-      put: 'view.settings.allowSharedDomains >= 0',
+      find: 'settings.allowSharedDomains === 1',
+      put: 'settings.allowSharedDomains >= 0',
       caughtBy: { ...caughtBy, sim: { faults: ['host-down'], nodes: 5, seconds: 15 } },
     },
     {

@@ -40,6 +40,10 @@ describe('the failure-domain rule', () => {
     assert.equal(limitsOf('/1 /1 / /', 3), '3: 1 per host')
   })
 
+  it('does not let a node without a zone lower the limit of the zones', () => {
+    assert.equal(limitsOf('a/1 a/2 b/3 b/4 /5', 3), '3: 2 per zone, 1 per host')
+  })
+
   it('permits as few replicas per zone as distinct hosts allow', () => {
     assert.equal(limitsOf('a/ a/ b/ c/', 3), '3: 1 per zone')
     assert.equal(limitsOf('a/1 a/2 b/3 b/4', 3), '3: 2 per zone, 1 per host')

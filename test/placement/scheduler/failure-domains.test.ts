@@ -160,9 +160,18 @@ describe('the scheduler under the failure-domain rule', function () {
     assert.deepEqual(model.running[0]?.action, { kind: 'replace', add: 0, remove: replica })
   })
 
-  it('cancels an operator that an older leader started against the rule', () => {
+  it('repairs onto a shared host until the cluster version lets an administrator choose', () => {
+    const model = modelOf('a a b c', { version: 4 })
+    stop(model, 4)
+    run(model)
+    assert.deepEqual(layouts(model), ['aab'])
+  })
+
+  it('cancels an operator that was started against the rule before the version rose', () => {
     const model = modelOf('a a b c', { version: 4 })
     model.send(sharingMove(model))
+    const lives = model.machine.view.nodes().map(({ id }) => ({ node: id, boot: 0 }))
+    model.send({ kind: 'set-cluster-version', to: 5, software: '0.5.0', held: true, lives })
     run(model, 60, () => assert.deepEqual(layouts(model), ['abc']))
     assert.match(model.machine.operators()[0]!.note, /would share a host/)
   })

@@ -28,7 +28,7 @@ function violation(reported: Reported, isAllowed: boolean): Finding {
   const remedy = `Placement separates them as soon as a node in another ${label} is available.`
   return finding('warning', `${label}-shared`, {
     shards: reported.shards ?? [],
-    problem: `${subjectOf(reported)} ${count === 1 ? 'has' : 'have'} several replicas in one ${label}${isAllowed ? ', which allowSharedDomains permits' : ''}`,
+    problem: `${subjectOf(reported)} ${count === 1 ? 'has' : 'have'} several replicas in one ${label}${isAllowed ? ', which the cluster permits' : ''}`,
     advice: `Losing one ${label} may make them unavailable. ${remedy}`,
     next: 'kvctl placement show',
   })

@@ -1,0 +1,40 @@
+/** Changes the replication factor of real processes with kvctl, under a checked load. */
+import assert from 'node:assert/strict'
+import { useCluster } from './harness/cluster.ts'
+import { SteadyLoad } from './harness/steady-load.ts'
+
+describe('kvctl cluster replicas', function () {
+  this.timeout(300_000)
+  const cluster = useCluster({ nodes: 5, shards: 1, flags: ['--replicas', '1'] })
+
+  async function json<Data>(...words: string[]): Promise<Data> {
+    const { exit, stdout, stderr } = await cluster.current.kvctl([...words, '-o', 'json'])
+    assert.equal(exit.code, 0, stderr)
+    return JSON.parse(stdout) as Data
+  }
+
+  async function replicaCounts(): Promise<number[]> {
+    const shards = await cluster.current.node(1).admin.listShards()
+    return shards.map(({ replicas }) => replicas?.length ?? 0)
+  }
+
+  it('goes from 1 to 3 to 5 to 3 without a failed request', async () => {
+    const load = new SteadyLoad(await cluster.current.connect({ timeoutMs: 20_000 }))
+    try {
+      const plan = await json<{ moves: unknown[] }>('cluster', 'replicas', '3', '--plan')
+      assert.deepEqual([plan.moves.length, await replicaCounts()], [2, [1]])
+      for (const replicas of [3, 5]) {
+        await json('cluster', 'replicas', `${replicas}`, '--wait')
+        assert.deepEqual(await replicaCounts(), [replicas])
+        await load.assertProgress()
+      }
+      const unconfirmed = await cluster.current.kvctl(['cluster', 'replicas', '3'])
+      assert.match(unconfirmed.stderr, /deletes replicas: confirm it with --yes/)
+      await json('cluster', 'replicas', '3', '--wait', '--yes')
+      assert.deepEqual(await replicaCounts(), [3])
+      await load.assertProgress()
+    } finally {
+      await load.stop()
+    }
+  })
+})
