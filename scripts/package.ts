@@ -45,6 +45,7 @@ try {
   fill(root, !values['no-node'])
   writeFileSync(join(root, 'MANIFEST'), manifestOf(root))
   const archive = `${name}-${PLATFORM}.tar.gz`
+  mkdirSync(values.out, { recursive: true })
   pack(join(values.out, archive))
   const digest = sha256Of(join(values.out, archive))
   writeFileSync(join(values.out, `${archive}.sha256`), `${digest}  ${archive}\n`)

@@ -137,11 +137,11 @@ function checkChain(
   // A trusted self-signed certificate is its own CA.
   const isOwnAnchor = own!.ca && trusted.some(({ raw }) => raw.equals(own!.raw))
   if (anchor < 0 && !isOwnAnchor) {
-    const { issuer } = issuers.at(-1) ?? own!
+    const names = [own!, ...issuers].map(({ issuer }) => issuer.replaceAll('\n', ', '))
+    const chain = [...new Set(names)].map((name) => JSON.stringify(name)).join(' under ')
     throw invalid(
-      `the certificate ${files.certificate} is not signed by a CA in ${files.ca}: its issuer ` +
-        `${JSON.stringify(issuer.replaceAll('\n', ', '))} is missing or is not marked as a CA. ` +
-        'Intermediate CAs go into either file',
+      `the certificate ${files.certificate} is not signed by a CA in ${files.ca}: it is issued by ` +
+        `${chain}. One of the files is outdated or lacks an intermediate CA, or an issuer is not marked as a CA`,
     )
   }
   const used = issuers.slice(0, anchor + 1)

@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CertificateFolder, type HostCertificate } from '../../src/deploy/certificates/folder.ts'
+import { previewCertificates } from '../../src/deploy/certificates/preview.ts'
 import type { AuthorityFiles } from '../../src/deploy/certificates/rotation.ts'
 import { planCertificates, type CertificateOf } from '../../src/deploy/plan/certificate-plan.ts'
 import { nextStep, rotateAuthority } from '../../src/deploy/plan/rotate-authority.ts'
@@ -138,6 +139,18 @@ describe('the certificates of a cluster on hosts', () => {
       assert.equal(folder.remove(), false)
       assert.deepEqual([await rotate(), await rotate(), await rotate()], [1, 2, 3])
       assert.equal(authorities().length, 1)
+    })
+
+    it('are tested by a plan, which names the CA and notices misplaced files', async () => {
+      startWith([root], issuing.keyFile)
+      await assert.rejects(previewCertificates(folder, TOPOLOGY), /not the key of a CA/)
+      copyFileSync(issuing.file, folder.userFiles.ca)
+      assert.match(await previewCertificates(folder, TOPOLOGY), /issued by the CA "issuing"/)
+      assert.deepEqual(folder.files(), [])
+      for (const file of [folder.userFiles.ca, folder.authorityKey]) rmSync(file)
+      assert.match(await previewCertificates(folder, TOPOLOGY), /a new CA/)
+      copyFileSync(issuing.file, join(folder.path, 'ca.crt'))
+      await assert.rejects(previewCertificates(folder, TOPOLOGY), /ca.crt would be ignored/)
     })
 
     it('are kept by destroy, whatever the name of the CA', () => {

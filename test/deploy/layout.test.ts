@@ -231,6 +231,12 @@ describe('a recorded layout', () => {
     )
   })
 
+  it('points out the nodes of another cluster, as after a typo in the name', async () => {
+    assert.doesNotMatch(notesOf(await machines.layout(file())), /another cluster/)
+    machines.of('a').configs.set('9000', 'clusterId: other\nhttp: a:9100\ndata: /srv/other\n')
+    assert.match(notesOf(await machines.layout(file())), /a: it also has nodes of another cluster/)
+  })
+
   it('refuses changes to a host whose nodes no host has reported', async () => {
     for (const machine of machines.all.values()) machine.isReachable = false
     const layout = await machines.layout(file())

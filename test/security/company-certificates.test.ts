@@ -84,7 +84,7 @@ describe('certificates from another PKI', () => {
     [
       'a missing intermediate',
       () => pki.credentials([root], [node, lower]),
-      /CN=upper" is missing/,
+      /CN=lower" under ".*CN=upper"\. /,
     ],
     [
       'a reversed chain',

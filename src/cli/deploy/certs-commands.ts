@@ -4,7 +4,7 @@ import { quoted } from '../../base/printable.ts'
 import { awaitPresented } from '../../deploy/certificates/await-presented.ts'
 import { hostFileOf } from '../../deploy/certificates/folder.ts'
 import { checkTrustedBy } from '../../deploy/certificates/older-releases.ts'
-import type { AuthorityFiles } from '../../deploy/certificates/rotation.ts'
+import { Rotation, type AuthorityFiles } from '../../deploy/certificates/rotation.ts'
 import { planCertificates, type CertificateOf } from '../../deploy/plan/certificate-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
@@ -30,7 +30,7 @@ const ADVICE: Readonly<Record<RotationStep, string>> = {
   2:
     'all certificates are now signed by the new CA. Distribute the new files to all users, ' +
     'then run this command again for step 3',
-  3: 'the old CA is no longer trusted. Distribute ca.crt to all users again',
+  3: 'the hosts no longer trust the old CA. Distribute ca.crt to all users, so that they do not either',
 }
 
 export function addCertsCommands(program: Command, environment: Environment): void {
@@ -112,6 +112,11 @@ interrupted step is repeated by the next run.`,
       const supplied = suppliedAuthority(rotate)
       if (supplied !== undefined) warnOfOtherAuthorities(session, supplied.certificate)
       const step = nextStep(topology, certificates, await inspect(session))
+      if (step === 1 && supplied === undefined && new Rotation(certificates).startedStep() === 0) {
+        session.notify(
+          'this rotation creates a new CA; to use an existing one, pass --ca-cert and --ca-key',
+        )
+      }
       if (session.isDryRun) {
         const title = `step ${step} of 3: install new certificate files`
         session.showPlan([topology.hosts.map((host) => ({ host, title }))])

@@ -1,5 +1,6 @@
 /** `ringkv-deploy deploy`: installs and bootstraps a cluster. The command is idempotent. */
 import type { Command } from 'commander'
+import { previewCertificates } from '../../deploy/certificates/preview.ts'
 import { awaitStart, watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import {
   isBootstrapped,
@@ -63,6 +64,10 @@ async function run(
   // Plan first: planning rejects unsafe deployments before anything is changed.
   const first = plan()
   session.showLayout()
+  if (session.isSecure) {
+    const origin = await previewCertificates(certificates, topology)
+    if (!isBootstrapped(states)) session.notify(origin)
+  }
   if (session.isDryRun) {
     session.showPlan([...recording, ...first])
     return

@@ -69,6 +69,7 @@ export function layOutHost(input: HostInput): HostLayout | undefined {
       ...relocationNotes(existing, relocated),
       ...diskNotes(automatic, slots),
       ...hardwareNotes(recorded, hardware, current),
+      ...neighborNotes(facts),
     ],
   }
 }
@@ -243,6 +244,14 @@ function diskNotes({ disks }: AutomaticNodes, slots: readonly Slot[]): readonly 
     ...outside.map(
       ({ port, data }) => `the node on port ${port} stays in ${data}, which is not on its "disks"`,
     ),
+  ]
+}
+
+function neighborNotes(facts: HostFacts | undefined): readonly string[] {
+  // Each configured node uses two ports.
+  if (facts === undefined || facts.usedPorts.length === 2 * facts.installed.length) return []
+  return [
+    'it also has nodes of another cluster, whose CPUs and memory are not set aside; check the cluster name',
   ]
 }
 

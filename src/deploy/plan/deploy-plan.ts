@@ -189,7 +189,7 @@ function checkStates({ topology, hosts, states, certificateOf }: Deployment): vo
       }
       if (state.ca !== '' && !sharesAuthority(state.ca, certificateOf(host)?.ca ?? '')) {
         throw new PlanError(
-          `${node.address} trusts a different CA than the local one; ` +
+          `${node.address} trusts a different CA than the local one, if there is any; ` +
             `copy the directory ${name}-tls from the machine that deployed the cluster`,
         )
       }

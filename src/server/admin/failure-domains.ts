@@ -11,7 +11,8 @@ import { shardsText } from '../../placement/state/shard-name.ts'
 import type { ClusterProblem } from './cluster-problems.ts'
 
 /** The alternative to adding a failure domain, for the end of a message. */
-export const ALLOW_SHARING = 'allow sharing with "kvctl config set allowSharedDomains=1"'
+export const ALLOW_SHARING =
+  'allow sharing with "kvctl config set allowSharedDomains=1", after which one failure can cost a quorum'
 
 /** Maximum number of shard ids in one finding of the status. */
 const LISTED_SHARDS_MAX = 100

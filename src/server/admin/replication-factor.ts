@@ -50,7 +50,8 @@ export async function setReplicas(
     return plan ? planned : { ...planned, task: taskInfo(running.task), existed: true }
   }
   checkQuorums(input)
-  const warnings = to > from ? checkTargets(to, input) : []
+  const unconfirmed = plan && !lower ? ['this deletes replicas, so applying it needs --yes'] : []
+  const warnings = to > from ? checkTargets(to, input) : unconfirmed
   const planned = planOf(to, input, warnings)
   if (to > from) await checkSpace(node, planned.bytes ?? 0)
   if (plan) return planned
