@@ -3,11 +3,12 @@
  * compaction, and keeps the logs of 1,000 earlier runs. The binding exposes no option for either.
  *
  * RocksDB never reopens the file, so a full log is copied and then truncated. RocksDB continues at
- * its old offset, which leaves a hole: the file's length keeps growing, but its disk usage does not.
+ * its old offset, which leaves a hole: the file's length keeps growing, but its disk usage does
+ * not.
  */
 import { open, readdir, rm, stat, writeFile, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
-import { everyInBackground, type Timer } from '../base/clock.ts'
+import { everyInBackground, systemClock, type Timer } from '../base/clock.ts'
 
 /** Bytes at which the log is rotated, and the most that an old log may have. */
 export const INFO_LOG_BYTES_MAX = 4 * 2 ** 20
@@ -54,7 +55,7 @@ export class InfoLog {
     // Truncate first, so that this also works on a full disk.
     await this.file.truncate(0)
     this.holeBytes = size
-    await writeFile(join(this.directory, `LOG.old.${Date.now() * 1000}`), tail)
+    await writeFile(join(this.directory, `LOG.old.${systemClock.wallMicros()}`), tail)
   }
 
   private async trimOldLogs(): Promise<void> {

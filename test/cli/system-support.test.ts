@@ -5,7 +5,9 @@ import {
   type System,
 } from '../../src/cli/kvd/system-support.ts'
 
-/** A system on which the dynamic linker fails with `message`, wrapped as the engine's loader does. */
+/**
+ * A system on which the dynamic linker fails with `message`, wrapped as the engine's loader does.
+ */
 function failing(message: string, changes: Partial<System> = {}): System {
   const load = (): never => {
     throw new Error('Cannot load addon', { cause: new Error(message) })

@@ -46,7 +46,8 @@ describe('the replication factor', function () {
   }
 
   it('goes from 1 to 3 to 5 to 3 under load, through a split and the death of the placement leader', async () => {
-    // Five hosts in three zones, so that the placement group has five members only with five replicas.
+    // Five hosts in three zones, so that the placement group has five members only with five
+    // replicas.
     await start(1, { labels: (node) => `zone=z${node % 3},${hostLabels(node, 5)}` })
     await cluster.time.until(() => view().placementNodes.length === 3, 'three members', 30_000)
     const load = new CheckedLoad(cluster, 1, ['counters', 'keys'], 20)

@@ -1,4 +1,6 @@
-/** Decommissions nodes and revokes their host's certificates. Shared by `scale-in` and `replace`. */
+/**
+ * Decommissions nodes and revokes their host's certificates. Shared by `scale-in` and `replace`.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 import { withRetries, type ClusterAdmin } from '../../deploy/cluster/admin.ts'

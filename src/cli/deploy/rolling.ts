@@ -206,7 +206,9 @@ async function recordVersion(session: DeploySession, version: string): Promise<b
   return true
 }
 
-/** An upgrade keeps each node's files, although a release may derive other ones from the topology. */
+/**
+ * An upgrade keeps each node's files, although a release may derive other ones from the topology.
+ */
 function adviseConfig({ topology, notify }: DeploySession, states: States): void {
   const differs = nodesOf(topology).some((node) => {
     return differences(topology, node, states.get(node.host)!.nodes.get(node.port)!).length > 0

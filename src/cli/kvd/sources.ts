@@ -21,7 +21,9 @@ export function givenSources(flags: { readonly config?: string }): readonly Sour
   ]
 }
 
-/** Resolves only these settings. The addresses and TLS settings are neither required nor checked. */
+/**
+ * Resolves only these settings. The addresses and TLS settings are neither required nor checked.
+ */
 export function partialConfig(
   sources: readonly Source[],
   keys: ReadonlySet<string>,

@@ -68,8 +68,8 @@ export class AdminClient {
   }
 
   /**
-   * Like `drainNode`, for a change of the replication factor. Throws `CONFLICT` if there are too few
-   * nodes or hosts, and `UNIMPLEMENTED` below cluster version 5.
+   * Like `drainNode`, for a change of the replication factor. Throws `CONFLICT` if there are too
+   * few nodes or hosts, and `UNIMPLEMENTED` below cluster version 5.
    */
   setReplicas(request: wire.SetReplicasRequest.$Properties): Promise<wire.PlannedTask> {
     return this.call('SetReplicas', request)

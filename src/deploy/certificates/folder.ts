@@ -173,8 +173,8 @@ export class CertificateFolder {
   }
 
   /**
-   * Deletes the directory after the cluster is destroyed, unless it holds a CA from elsewhere, whose
-   * files may be the only copies. Returns whether it is gone.
+   * Deletes the directory after the cluster is destroyed, unless it holds a CA from elsewhere,
+   * whose files may be the only copies. Returns whether it is gone.
    */
   remove(): boolean {
     const hasAuthorities = existsSync(this.fileOf(AUTHORITY_FILE))

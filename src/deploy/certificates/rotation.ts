@@ -8,8 +8,9 @@
  *
  * The state of the rotation is derived from the files, so it survives an interruption:
  * `ca/next.key` holds the second CA's key until step 2 starts, and `ca.crt` contains both CAs until
- * step 3 ends. The certificates of a supplied CA are also in `ca/next.crt` until then. Step 1 also renews the host certificates, although the old ones are still valid: a
- * node that presents its new certificate has provably loaded the CAs that came with it.
+ * step 3 ends. The certificates of a supplied CA are also in `ca/next.crt` until then. Step 1 also
+ * renews the host certificates, although the old ones are still valid: a node that presents its new
+ * certificate has provably loaded the CAs that came with it.
  */
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { existsSync, renameSync, rmSync } from 'node:fs'

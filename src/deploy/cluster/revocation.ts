@@ -5,6 +5,7 @@ import { basename, join } from 'node:path'
 import { systemClock } from '../../base/clock.ts'
 import { certificateIdOf } from '../../security/certificate-id.ts'
 import { keyFileOf } from '../../security/file-names.ts'
+import { lifetimeOf } from '../../security/lifetime.ts'
 import { PRIVATE_MODE, PUBLIC_MODE } from '../../security/private-file.ts'
 import { replaceFile } from '../../security/replace-file.ts'
 import { hostFileOf, type CertificateFolder } from '../certificates/folder.ts'
@@ -61,7 +62,7 @@ export function certificatesToRevoke(
   const revocations: Revocation[] = []
   for (const pem of [...archivedFor(folder, host), ...found]) {
     const certificate = new X509Certificate(pem)
-    const endsAt = Date.parse(certificate.validTo) * 1000
+    const endsAt = lifetimeOf(certificate).expiresMs * 1000
     if (seen.has(certificate.fingerprint256) || endsAt <= systemClock.wallMicros()) continue
     seen.add(certificate.fingerprint256)
     revocations.push({ ...certificateIdOf(certificate), name: `node ${host}`, endsAt })

@@ -1,4 +1,6 @@
-/** Combines what a host and the cluster know about a node into the rows of `ringkv-deploy status`. */
+/**
+ * Combines what a host and the cluster know about a node into the rows of `ringkv-deploy status`.
+ */
 import type { NodeState } from '../plan/host-state.ts'
 import type { Node } from '../topology/topology.ts'
 import type { ClusterAdmin } from './admin.ts'
@@ -13,8 +15,8 @@ export interface Identity {
 }
 
 /**
- * A node that starts on an empty disk joins under a new id, so several members can share an address.
- * The id in the data directory tells them apart.
+ * A node that starts on an empty disk joins under a new id, so several members can share an
+ * address. The id in the data directory tells them apart.
  * @param state undefined if the host does not respond
  */
 export function identityOf(

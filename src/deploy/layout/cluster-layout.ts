@@ -148,7 +148,10 @@ export class ClusterLayout {
     if (text !== '') this.record = readRecord(text)!
   }
 
-  private planWriting(record: LayoutRecord, isLeaving = (_: Host): boolean => false): Plan {
+  private planWriting(
+    record: LayoutRecord,
+    isLeaving: (host: Host) => boolean = () => false,
+  ): Plan {
     const { cluster, hosts } = this.topology
     const text = recordText(record)
     const steps = hosts.flatMap((host): Step[] => {

@@ -1,6 +1,7 @@
 /**
- * Derives the nodes of one automatic host. A node that is recorded or installed keeps its ports and,
- * unless its data is gone, its data directory. CPUs and memory follow from the recorded hardware, not from today's reading.
+ * Derives the nodes of one automatic host. A node that is recorded or installed keeps its ports
+ * and, unless its data is gone, its data directory. CPUs and memory follow from the recorded
+ * hardware, not from today's reading.
  */
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -154,7 +155,9 @@ function nodesIn(
   })
 }
 
-/** Nodes must not share an audit log, because each rotates its own: `a.log` becomes `a-7400.log`. */
+/**
+ * Nodes must not share an audit log, because each rotates its own: `a.log` becomes `a-7400.log`.
+ */
 function ownAuditFile({ shared }: AutomaticNodes, { port }: Slot): object {
   const { auditFile } = shared.settings
   if (typeof auditFile !== 'string' || auditFile === '') return {}

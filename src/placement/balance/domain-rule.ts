@@ -102,8 +102,8 @@ export class DomainRule {
 }
 
 /**
- * The nodes that could receive a replica, counted by domain. During the outage of a zone every shard
- * waits, so finding that a shard has no target must not take a pass over all nodes.
+ * The nodes that could receive a replica, counted by domain. During the outage of a zone every
+ * shard waits, so finding that a shard has no target must not take a pass over all nodes.
  */
 export class DomainRoom {
   private readonly rule: DomainRule
@@ -122,8 +122,8 @@ export class DomainRoom {
   }
 
   /**
-   * The label, such as `host`, that forbids every free node for a replica beside those on `members`.
-   * Undefined if some node is permitted, or if none is free anyway.
+   * The label, such as `host`, that forbids every free node for a replica beside those on
+   * `members`. Undefined if some node is permitted, or if none is free anyway.
    */
   blockingLabel(members: readonly NodeId[]): string | undefined {
     const { levels } = this.rule

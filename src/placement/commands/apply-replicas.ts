@@ -16,7 +16,9 @@ import type { Task } from '../state/task.ts'
 import { storeTask } from './apply-tasks.ts'
 import type { PlacementCommand } from './command.ts'
 
-/** Idempotent: a repeated command returns the running task, and changes nothing once that is done. */
+/**
+ * Idempotent: a repeated command returns the running task, and changes nothing once that is done.
+ */
 export function setReplicas(
   state: PlacementState,
   cluster: ClusterRecord,

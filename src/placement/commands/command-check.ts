@@ -111,12 +111,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         timeProblem(command.at) ?? textProblem('name', command.by) ?? taskProblem(command.request)
       )
     case 'set-replicas':
-      return (
-        timeProblem(command.at) ??
-        textProblem('name', command.by) ??
-        replicasProblem(command.from) ??
-        replicasProblem(command.to)
-      )
+      return factorChangeProblem(command)
     case 'task-end':
       return (
         timeProblem(command.at) ??
@@ -185,6 +180,15 @@ function bootstrapProblem(
     ids.add(member['id'])
   }
   return timeProblem(at)
+}
+
+function factorChangeProblem({
+  at,
+  by,
+  from,
+  to,
+}: Extract<PlacementCommand, { kind: 'set-replicas' }>): string | undefined {
+  return timeProblem(at) ?? textProblem('name', by) ?? replicasProblem(from) ?? replicasProblem(to)
 }
 
 function replicasProblem(replicas: unknown): string | undefined {

@@ -1,8 +1,8 @@
 /**
- * Finds obsolete operators that can still be cancelled: the target node is no longer eligible or would
- * violate the failure-domain rule, or the node whose replica is being replaced has returned. Continuing would copy data needlessly or
- * never finish. The same applies to a shard that has lost its quorum, whose operator also occupies
- * a snapshot slot that other shards need.
+ * Finds obsolete operators that can still be cancelled: the target node is no longer eligible or
+ * would violate the failure-domain rule, or the node whose replica is being replaced has returned.
+ * Continuing would copy data needlessly or never finish. The same applies to a shard that has lost
+ * its quorum, whose operator also occupies a snapshot slot that other shards need.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { mayCancel, type Operator } from '../state/operator.ts'

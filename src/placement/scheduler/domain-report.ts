@@ -14,7 +14,9 @@ import { ReplicaHosts } from './replica-hosts.ts'
 /** Shards by the label concerned, such as `host`. Shard 0 is the placement group. */
 export type ShardsByLabel = ReadonlyMap<string, readonly ShardId[]>
 
-/** The shards with more replicas in one domain than the rule permits, even if sharing is allowed. */
+/**
+ * The shards with more replicas in one domain than the rule permits, even if sharing is allowed.
+ */
 export function sharedDomains(view: ClusterView, replicas: number): ShardsByLabel {
   const found = new Map<string, ShardId[]>()
   const check = (descriptors: Iterable<Descriptor>, rule: DomainRule | undefined): void => {

@@ -83,8 +83,9 @@ export function drainProblems(
 }
 
 /**
- * The data shards whose replicas on these nodes can only move to a node that the failure-domain rule
- * forbids, by label. Without these nodes, such a shard cannot be spread as widely as it is now.
+ * The data shards whose replicas on these nodes can only move to a node that the failure-domain
+ * rule forbids, by label. Without these nodes, such a shard cannot be spread as widely as it is
+ * now.
  */
 export function drainSharing(nodes: readonly NodeId[], input: RemovalInput): ShardsByLabel {
   const { view, replicas, observations } = input

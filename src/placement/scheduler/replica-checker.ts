@@ -107,7 +107,9 @@ export function neededFix(
     : undefined
 }
 
-/** The label at which the failure-domain rule forbids every target of the fix; undefined if none. */
+/**
+ * The label at which the failure-domain rule forbids every target of the fix; undefined if none.
+ */
 export function blockingLabel(
   { adds, leaving }: ReplicaFix,
   { replicas }: Descriptor,

@@ -1,8 +1,8 @@
 /**
  * Selects the node for a new replica: the least loaded host, relative to its share, that the
  * failure domains allow. The enforced rule is never relaxed. Without one, a level is relaxed,
- * narrowest first, only if no host at all satisfies it. It is never relaxed because the suitable hosts are full or busy, since a misplaced
- * replica would have to move again.
+ * narrowest first, only if no host at all satisfies it. It is never relaxed because the suitable
+ * hosts are full or busy, since a misplaced replica would have to move again.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'

@@ -1,4 +1,6 @@
-/** Which failure-domain rule (domain-rule.ts) applies to a cluster, given its nodes and settings. */
+/**
+ * Which failure-domain rule (domain-rule.ts) applies to a cluster, given its nodes and settings.
+ */
 import { DomainRule } from '../balance/domain-rule.ts'
 import { DOMAIN_RULE_SINCE } from '../commands/feature-gates.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
@@ -6,7 +8,9 @@ import type { NodeRecord } from './nodes.ts'
 
 export type RuleInput = Pick<ClusterView, 'nodes' | 'settings' | 'clusterVersion'>
 
-/** The rules last computed for a view, by replication factor. Apply needs one for every operator. */
+/**
+ * The rules last computed for a view, by replication factor. Apply needs one for every operator.
+ */
 const CACHE = new WeakMap<RuleInput, CachedRules>()
 
 interface CachedRules {

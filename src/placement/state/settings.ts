@@ -30,8 +30,8 @@ export interface Settings {
   /** 1 = rebalance replicas automatically; 0 = only on request. */
   readonly balance: number
   /**
-   * 1 = if no other node is available, a replica may go to a host, rack or zone that already has its
-   * share of the shard's replicas; 0 = repair waits instead. Requires cluster version 5.
+   * 1 = if no other node is available, a replica may go to a host, rack or zone that already has
+   * its share of the shard's replicas; 0 = repair waits instead. Requires cluster version 5.
    */
   readonly allowSharedDomains: number
 }

@@ -43,7 +43,9 @@ export function certificateAlarms(
   return texts.map((text) => ({ kind: 'certificate', text }))
 }
 
-/** The interval between expiry warnings in the log: a day, or less for a short-lived certificate. */
+/**
+ * The interval between expiry warnings in the log: a day, or less for a short-lived certificate.
+ */
 export function warningIntervalMs({ expiries }: Credentials): number {
   const shortestMs = Math.min(...expiries.map(warningPeriodMs))
   return Math.max(MINUTE_MS, Math.min(DAY_MS, shortestMs / WARNINGS_MIN))

@@ -32,8 +32,8 @@ export function failures(story: Story): void {
       const kvctl = story.administrator.startKvctl('status', '-o', 'json')
       await kvctl.exit()
       const status = JSON.parse(kvctl.stdout) as Status
-      const [{ label = '', count = 0 } = {}] = status.blockedRepairs
-      return label === 'host' && count >= status.shards && status
+      const [blocked] = status.blockedRepairs
+      return blocked?.label === 'host' && blocked.count >= status.shards && status
     }
     return until('the repair of every shard waits for a host', blocked)
   }
