@@ -64,7 +64,7 @@ await build({
   },
 })
 
-// Each program starts from dist/cli/NAME.js, which imports NAME.mjs.
+// Each program starts from a small file in dist/cli/ that imports the ES module of the same name.
 //
 // These files are CommonJS because of kvd. libuv sizes its thread pool on first use, and Node.js 20
 // uses the pool to load an ES module, so no ES module runs early enough to set the size. A
