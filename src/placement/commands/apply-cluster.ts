@@ -60,9 +60,7 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
   const starts = Array.from({ length: initialShards }, (_, index) =>
     Math.floor((index * TOKEN_END) / initialShards),
   )
-  // A log written at an earlier version must produce the same shards when it is replayed.
-  const knowsRule = view.clusterVersion.number >= DOMAIN_RULE_SINCE
-  const rule = knowsRule ? enforcedRule(view, cluster.replicas) : undefined
+  const rule = enforcedRule(view, cluster.replicas)
   const placement = initialPlacement(starts, nodes, cluster.replicas, rule)
   const first = state.next.shard
   const descriptors = placement.map((preferred, index): Descriptor => ({

@@ -7,7 +7,6 @@ import type { Descriptor, TokenRange } from '../../shard/descriptor.ts'
 import { epochSupersedes, isVoting, rangesOverlap } from '../../shard/descriptor.ts'
 import type { DomainRule } from '../balance/domain-rule.ts'
 import type { PlacementCommand } from './command.ts'
-import { DOMAIN_RULE_SINCE } from './feature-gates.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
 import { groupRule, groupSize } from '../state/group-size.ts'
 import { countsAsLive, votersWanted } from '../state/live-voters.ts'
@@ -201,8 +200,6 @@ function requirementsOf(
   const isGroup = shard === PLACEMENT_SHARD
   const factor = cluster?.replicas ?? 0
   const size = isGroup ? groupSize(view, factor) : factor
-  // Members that run an older release apply the same entries without the rule.
-  if (view.clusterVersion.number < DOMAIN_RULE_SINCE) return { size, rule: undefined }
   const rule = enforcedRule(view, size)
   return { size, rule: isGroup ? groupRule(rule) : rule }
 }

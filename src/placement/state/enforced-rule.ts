@@ -35,7 +35,8 @@ export function clusterRule(view: RuleInput, replicas: number): DomainRule | und
 
 /**
  * Before the cluster version has the setting, an administrator could not lift the rule, and a dead
- * node keeps the version from rising. The rule therefore starts together with the setting.
+ * node keeps the version from rising. The rule therefore starts together with the setting. Apply
+ * depends on that too: older releases, and replays of their logs, decide without the rule.
  */
 export function allowsSharing({ settings, clusterVersion }: RuleInput): boolean {
   return settings.allowSharedDomains === 1 || clusterVersion.number < DOMAIN_RULE_SINCE

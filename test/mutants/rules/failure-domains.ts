@@ -40,18 +40,10 @@ export const FAILURE_DOMAINS: MutantGroup = {
     },
     {
       name: 'domain-rule-applied-early',
-      rule: 'below cluster version 5, apply accepts the operators that release 0.4.0 accepts',
-      where: 'src/placement/commands/apply-shards.ts',
-      find: 'view.clusterVersion.number < DOMAIN_RULE_SINCE',
-      put: 'view.clusterVersion.number < DOMAIN_RULE_SINCE - 4',
-      caughtBy,
-    },
-    {
-      name: 'initial-shards-change-on-replay',
-      rule: 'a log of an earlier cluster version creates the same initial shards when it is replayed',
-      where: 'src/placement/commands/apply-cluster.ts',
-      find: 'view.clusterVersion.number >= DOMAIN_RULE_SINCE',
-      put: 'view.clusterVersion.number >= DOMAIN_RULE_SINCE - 4',
+      rule: 'below cluster version 5, apply decides as release 0.4.0 does',
+      where: 'src/placement/state/enforced-rule.ts',
+      find: 'clusterVersion.number < DOMAIN_RULE_SINCE',
+      put: 'clusterVersion.number < DOMAIN_RULE_SINCE - 4',
       caughtBy,
     },
     {
