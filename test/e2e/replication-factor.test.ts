@@ -1,25 +1,30 @@
 /** Changes the replication factor of real processes with kvctl, under a checked load. */
 import assert from 'node:assert/strict'
-import { useCluster } from './harness/cluster.ts'
+import { Cluster } from './harness/cluster.ts'
 import { SteadyLoad } from './harness/steady-load.ts'
 
 describe('kvctl cluster replicas', function () {
   this.timeout(300_000)
-  const cluster = useCluster({ nodes: 5, shards: 1, flags: ['--replicas', '1'] })
+  let cluster: Cluster
+
+  before(async () => {
+    cluster = await Cluster.start({ nodes: 5, shards: 1, flags: ['--replicas', '1'] })
+  })
+  after(() => cluster.destroy())
 
   async function json<Data>(...words: string[]): Promise<Data> {
-    const { exit, stdout, stderr } = await cluster.current.kvctl([...words, '-o', 'json'])
+    const { exit, stdout, stderr } = await cluster.kvctl([...words, '-o', 'json'])
     assert.equal(exit.code, 0, stderr)
     return JSON.parse(stdout) as Data
   }
 
   async function replicaCounts(): Promise<number[]> {
-    const shards = await cluster.current.node(1).admin.listShards()
+    const shards = await cluster.node(1).admin.listShards()
     return shards.map(({ replicas }) => replicas?.length ?? 0)
   }
 
   it('goes from 1 to 3 to 5 to 3 without a failed request', async () => {
-    const load = new SteadyLoad(await cluster.current.connect({ timeoutMs: 20_000 }))
+    const load = new SteadyLoad(await cluster.connect({ timeoutMs: 20_000 }))
     try {
       const plan = await json<{ moves: unknown[] }>('cluster', 'replicas', '3', '--plan')
       assert.deepEqual([plan.moves.length, await replicaCounts()], [2, [1]])
@@ -28,7 +33,7 @@ describe('kvctl cluster replicas', function () {
         assert.deepEqual(await replicaCounts(), [replicas])
         await load.assertProgress()
       }
-      const unconfirmed = await cluster.current.kvctl(['cluster', 'replicas', '3'])
+      const unconfirmed = await cluster.kvctl(['cluster', 'replicas', '3'])
       assert.match(unconfirmed.stderr, /deletes replicas: confirm it with --yes/)
       await json('cluster', 'replicas', '3', '--wait', '--yes')
       assert.deepEqual(await replicaCounts(), [3])

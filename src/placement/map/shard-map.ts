@@ -91,10 +91,12 @@ export class ShardMap {
     return nodeId(this.replicas.node(slot, position))
   }
 
-  /** Whether the shard's last replica is a learner. A joining replica is always last. */
+  /** A learner need not be the last replica: a more urgent operator may have added one after it. */
   hasLearnerAt(slot: number): boolean {
-    const count = this.replicas.count(slot)
-    return count > 0 && this.replicas.role(slot, count - 1) === 'learner'
+    for (let position = this.replicas.count(slot) - 1; position >= 0; position--) {
+      if (this.replicas.role(slot, position) === 'learner') return true
+    }
+    return false
   }
 
   /** Builds the full descriptor; allocates on every call. */

@@ -207,3 +207,14 @@ describe('ShardMap', () => {
     }
   })
 })
+
+describe('the learners in a shard map', () => {
+  it('are found in any position, such as before a voter that was added later', () => {
+    const found = [3, 4, 5].map((count) => {
+      const map = new ShardMap()
+      map.upsert(descriptor(1, 0, TOKEN_END, [1, 1], [1, 2, 3, 4, 5].slice(0, count)))
+      return map.hasLearnerAt(map.slotOf(token(0)))
+    })
+    assert.deepEqual(found, [false, true, true])
+  })
+})
