@@ -94,7 +94,9 @@ export class Child {
     const hasPrinted = (): boolean => (this.stdout + this.stderr).includes(text)
     await eventually(`the process prints "${text}"`, () => hasPrinted() || !this.running, timeoutMs)
     if (!hasPrinted())
-      throw new Error(`exited without printing "${text}": ${this.stdout}${this.stderr}`)
+      throw new Error(
+        `ended with ${JSON.stringify(this.ended)} without printing "${text}": ${this.stdout}${this.stderr}`,
+      )
   }
 
   /** Waits for it to exit. After the timeout, kills it and fails. */

@@ -13,5 +13,5 @@ export const hasNewestNode = canAddNode
 
 /** Returns the absolute path of its executable, which exists until this process exits. */
 export function newestNode(): string {
-  return (program ??= join(unpack(releasePackage(true), 'node'), 'bin', 'node'))
+  return (program ??= join(unpack(releasePackage(true), 'node'), 'node', 'bin', 'node'))
 }
