@@ -6,6 +6,7 @@
  */
 import { isIP } from 'node:net'
 import { X509Certificate } from 'node:crypto'
+import { hostOfAddress } from '../../base/address.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
@@ -117,7 +118,7 @@ function secretOf({ joinToken, joinTokenFile }: Config) {
 
 /** Peers would reject the node if its certificate does not name its advertised host. */
 function checkHost({ advertise }: Config, { certificate }: Packet): void {
-  const host = advertise.slice(0, advertise.lastIndexOf(':')).replace(/^\[|\]$/g, '')
+  const host = hostOfAddress(advertise)
   const parsed = new X509Certificate(certificate)
   const isNamed = isIP(host) === 0 ? parsed.checkHost(host) : parsed.checkIP(host)
   if (isNamed !== undefined) return

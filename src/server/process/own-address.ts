@@ -5,6 +5,7 @@
 import { lookup } from 'node:dns/promises'
 import { BlockList, isIP, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { hostOfAddress } from '../../base/address.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import type { NodeLog } from '../context/environment.ts'
@@ -47,7 +48,7 @@ export async function checkOwnAddress(
   network = SYSTEM_NETWORK,
 ): Promise<void> {
   const { listen, advertise } = config
-  const host = hostOf(advertise)
+  const host = hostOfAddress(advertise)
   if (contains(WILDCARD, host)) {
     const problem = `the node advertises ${advertise}, which other machines cannot dial: set advertise to this host's name or address`
     await rejectIfPeersAreRemote(problem, config, network)
@@ -56,7 +57,7 @@ export async function checkOwnAddress(
     const problem = `the node advertises the loopback address ${advertise}: set listen or advertise to this host's name or address`
     await rejectIfPeersAreRemote(problem, config, network)
   }
-  const name = hostOf(listen)
+  const name = hostOfAddress(listen)
   if (isIP(name) !== 0 || isLocalhost(name)) return
   const found = await network.resolve(name)
   if (found.length === 0 || !found.every((address) => contains(LOOPBACK, address))) return
@@ -73,7 +74,7 @@ async function rejectIfPeersAreRemote(
 ): Promise<void> {
   const others = members.filter(({ node }) => node !== nodeId).map(({ address }) => address)
   for (const peer of [...others, ...join]) {
-    const found = await network.resolve(hostOf(peer))
+    const found = await network.resolve(hostOfAddress(peer))
     if (found.length === 0) continue
     if (found.some((address) => contains(LOOPBACK, address) || contains(WILDCARD, address)))
       continue
@@ -81,10 +82,6 @@ async function rejectIfPeersAreRemote(
     if (found.some((address) => contains(own, address))) continue
     throw new FatalError('bad-configuration', `${peer} is on another machine, but ${problem}`)
   }
-}
-
-function hostOf(address: string): string {
-  return address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
 }
 
 function isLocalhost(host: string): boolean {
