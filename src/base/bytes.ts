@@ -325,6 +325,11 @@ export class ByteReader {
     return this.buffer.toString('utf8', start, start + size)
   }
 
+  /** Skips `size` bytes and returns the offset at which they start. */
+  skip(size: number): number {
+    return this.take(size)
+  }
+
   expectEnd(): void {
     if (!this.done) throw new MalformedBytes(`${this.remaining} bytes left over`)
   }

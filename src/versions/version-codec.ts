@@ -30,8 +30,8 @@ import { readValue, writeValue } from './value-codec.ts'
 import { clockProblem } from './vector-clock.ts'
 import type { Dot, VectorClock, Version } from './version.ts'
 
-const FLAG_TOMBSTONE = 1
-const FLAG_EXPIRY = 2
+export const FLAG_TOMBSTONE = 1
+export const FLAG_EXPIRY = 2
 const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
 const FLAGS_ALL = 15

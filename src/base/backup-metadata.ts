@@ -1,0 +1,72 @@
+/**
+ * The cluster metadata that a backup contains. Nodes send it as JSON and repositories store it, so
+ * the field names are a stored format. Timestamps are microseconds since 1970.
+ */
+import type { PartitionRule } from './token.ts'
+
+/** The rules of a keyspace. */
+export interface KeyspaceOptions {
+  readonly partition: PartitionRule
+  readonly policy: 'auto' | 'lww' | 'abort' | 'text'
+  readonly retentionMs: number
+  /** 0 = no quota. */
+  readonly quotaBytes: number
+}
+
+export interface BackupKeyspace extends KeyspaceOptions {
+  /** Identifies the keyspace across renames. */
+  readonly id: number
+  readonly name: string
+  /** When the keyspace was created or, if a restore loaded it, published. */
+  readonly createdAt: number
+  /**
+   * A restore loaded the keyspace. Its initial rows have older timestamps and are not changes, so a
+   * backup must export them as a snapshot at `createdAt`.
+   */
+  readonly restored: boolean
+}
+
+/** The creation, alteration, renaming or drop of a keyspace. Events of one swap share their `at`. */
+export interface KeyspaceEvent {
+  readonly at: number
+  readonly id: number
+  /** Absent if the event creates the keyspace. */
+  readonly before?: BackupKeyspace
+  /** Absent if the event drops the keyspace. */
+  readonly after?: BackupKeyspace
+}
+
+export interface BackupAccess {
+  readonly users: readonly {
+    readonly name: string
+    readonly roles: readonly string[]
+    /** A scrypt hash and its salt. Absent if the user authenticates only by certificate. */
+    readonly password?: { readonly salt: string; readonly hash: string } | undefined
+  }[]
+  readonly roles: readonly {
+    readonly name: string
+    /** `prefix` has one Latin-1 character per byte. */
+    readonly grants: readonly { right: string; keyspace?: string; prefix?: string }[]
+  }[]
+}
+
+export interface BackupMetadata {
+  readonly clusterId: string
+  /** The moment that `keyspaces` describes. No later keyspace event is dated at or before it. */
+  readonly at: number
+  /** The visible keyspaces at `at`, sorted by id. */
+  readonly keyspaces: readonly BackupKeyspace[]
+  /** The keyspace events in the requested interval, oldest first. */
+  readonly events: readonly KeyspaceEvent[]
+  /** The greatest keyspace id that the cluster has allocated. */
+  readonly lastKeyspaceId: number
+  /**
+   * Changes whenever a shard or the placement group is recovered from a lost quorum. Changes can
+   * continue a backup only if the metadata before and after them has the same lineage.
+   */
+  readonly lineage: string
+  /** The cluster settings at the time of the call. */
+  readonly settings: Readonly<Record<string, number>>
+  /** Users and roles at the time of the call. Absent in an insecure cluster. */
+  readonly access?: BackupAccess
+}
