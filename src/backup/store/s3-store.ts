@@ -1,0 +1,148 @@
+/** A store under a prefix of an S3 bucket. Files are small enough to need no multipart upload. */
+import { createHash } from 'node:crypto'
+import { backoffMs } from '../../base/backoff.ts'
+import { printable, quoted } from '../../base/printable.ts'
+import { randomJitter } from '../../client/dispatch/random.ts'
+import { BackupError, messageOf } from '../errors.ts'
+import { sleep, type Runtime } from '../runtime.ts'
+import { childrenOf, rootOf, sendS3Request, textOf } from './s3-request.ts'
+import type { S3Request, S3Response } from './s3-request.ts'
+import { findS3Settings, type S3Settings, type Variables } from './s3-settings.ts'
+import type { Store, StoredFile } from './store.ts'
+
+/** With these delays, a request is retried for 11 to 23 seconds. */
+const ATTEMPTS = 9
+const BACKOFF_MS = { first: 100, max: 10_000 }
+const RETRY_AFTER_MS_MAX = 30_000
+const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504]
+/** Errors with a 4xx status that a retry can cure: a slow or corrupted upload, or a write race. */
+const TRANSIENT_CODES = [
+  ...['RequestTimeout', 'IncompleteBody', 'BadDigest', 'XAmzContentSHA256Mismatch'],
+  ...['ConditionalRequestConflict', 'OperationAborted'],
+]
+const FULL_CODES = /QuotaExceeded|StorageFull|InsufficientCapacity/
+
+export class S3Store implements Store {
+  readonly location: string
+  private readonly bucket: string
+  /** Empty, or ending with `/`. */
+  private readonly prefix: string
+  private readonly variables: Variables
+  private readonly runtime: Runtime
+  private readonly jitter = randomJitter()
+
+  /** @param url `s3://bucket/prefix` */
+  constructor(url: string, variables: Variables, runtime: Runtime) {
+    const [bucket = '', ...parts] = url.slice('s3://'.length).replace(/\/$/, '').split('/')
+    const isPart = (part: string) => /^[^\p{Cc}?#\\]+$/u.test(part) && part !== '.' && part !== '..'
+    if (!/^[A-Za-z0-9][\w.-]{1,254}$/.test(bucket) || !parts.every(isPart)) {
+      throw new BackupError('invalid', `${quoted(url)} is not of the form s3://bucket/prefix`)
+    }
+    this.bucket = bucket
+    this.prefix = parts.map((part) => `${part}/`).join('')
+    this.location = ['s3:/', bucket, ...parts].join('/')
+    this.variables = variables
+    this.runtime = runtime
+  }
+
+  async create(path: string, content: Buffer): Promise<boolean> {
+    // Buckets with Object Lock reject an upload without Content-MD5.
+    const md5 = createHash('md5').update(content).digest('base64')
+    const headers = { 'if-none-match': '*', 'content-md5': md5 }
+    const request = { method: 'PUT', target: this.keyOf(path), headers, body: content } as const
+    const { status } = await this.send('write', path, request, 'PreconditionFailed')
+    // The file may come from an earlier attempt of this call, whose response was lost.
+    return status !== 412 || (await this.read(path))?.equals(content) === true
+  }
+
+  async read(path: string): Promise<Buffer | undefined> {
+    const request = { method: 'GET', target: this.keyOf(path) } as const
+    const { status, body } = await this.send('read', path, request, 'NoSuchKey')
+    return status === 404 ? undefined : body
+  }
+
+  async *list(directory: string): AsyncIterable<StoredFile> {
+    const prefix = this.prefix + directory
+    for (let token = ''; ;) {
+      const next = token === '' ? '' : `&continuation-token=${encodeURIComponent(token)}`
+      const target = `?list-type=2&prefix=${encodeURIComponent(prefix)}${next}`
+      const { body } = await this.send('list', directory, { method: 'GET', target })
+      const page = rootOf(body, 'ListBucketResult')
+      if (page === undefined) throw this.failure('unavailable', 'list', directory, 'invalid XML')
+      for (const entry of childrenOf(page, 'Contents')) {
+        const key = textOf(entry, 'Key')
+        // Consoles and some servers represent a directory as an empty object.
+        if (!key.startsWith(prefix) || key.endsWith('/')) continue
+        yield { path: key.slice(this.prefix.length), bytes: Number(textOf(entry, 'Size')) }
+      }
+      if (textOf(page, 'IsTruncated') !== 'true') return
+      const previous = token
+      token = textOf(page, 'NextContinuationToken')
+      if (token === '' || token === previous) {
+        throw this.failure('rejected', 'list', directory, 'a partial listing has no continuation')
+      }
+    }
+  }
+
+  async delete(path: string): Promise<void> {
+    await this.send('delete', path, { method: 'DELETE', target: this.keyOf(path) }, 'NoSuchKey')
+  }
+
+  private keyOf(path: string): string {
+    return (this.prefix + path).split('/').map(encodeURIComponent).join('/')
+  }
+
+  /** Returns a successful response, or one with the `expected` error code. */
+  private async send(
+    verb: string,
+    path: string,
+    request: S3Request,
+    expected?: string,
+  ): Promise<S3Response> {
+    for (let attempt = 1; ; attempt++) {
+      // Read for each request, so that a long-running process picks up rotated credentials.
+      const settings = findS3Settings(this.bucket, this.variables)
+      const response = await sendS3Request(settings, request).catch(messageOf)
+      let waitMs = backoffMs(attempt, BACKOFF_MS.first, BACKOFF_MS.max, this.jitter)
+      let problem: string
+      if (typeof response === 'string') problem = `${hostOf(settings)}: ${response}`
+      else {
+        const { status, headers } = response
+        if (status >= 200 && status < 300) return response
+        const { code, text } = errorOf(response)
+        if (code === expected) return response
+        if (status === 507 || FULL_CODES.test(code)) throw this.failure('full', verb, path, text)
+        if (!TRANSIENT_STATUSES.includes(status) && !TRANSIENT_CODES.includes(code)) {
+          throw this.failure('rejected', verb, path, text)
+        }
+        const askedMs = Number(headers['retry-after']) * 1000 || 0
+        waitMs = Math.max(waitMs, Math.min(askedMs, RETRY_AFTER_MS_MAX))
+        problem = text
+      }
+      if (attempt === ATTEMPTS) {
+        throw this.failure('unavailable', verb, path, `${problem} (${ATTEMPTS} attempts)`)
+      }
+      await sleep(this.runtime, waitMs)
+    }
+  }
+
+  private failure(kind: BackupError['kind'], verb: string, path: string, why: string): BackupError {
+    return new BackupError(kind, `cannot ${verb} ${this.location}/${path}: ${why}`)
+  }
+}
+
+function hostOf({ bucketUrl }: S3Settings): string {
+  return new URL(bucketUrl).host
+}
+
+function errorOf({ status, headers, body }: S3Response): { code: string; text: string } {
+  const error = rootOf(body, 'Error')
+  const code = status === 412 ? 'PreconditionFailed' : textOf(error, 'Code')
+  const region = headers['x-amz-bucket-region']
+  const parts = [
+    `HTTP ${status} ${code}`.trim(),
+    textOf(error, 'Message').slice(0, 300),
+    typeof region === 'string' && status !== 403 ? `the bucket is in AWS_REGION=${region}` : '',
+  ]
+  return { code, text: printable(parts.filter((part) => part !== '').join(': ')) }
+}
