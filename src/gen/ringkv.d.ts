@@ -8607,6 +8607,12 @@ export namespace ringkv {
             /** WatchRequest watch. */
             watch: number;
 
+            /** WatchRequest partitionOf. */
+            partitionOf: Uint8Array;
+
+            /** WatchRequest progressIntervalMs. */
+            progressIntervalMs: number;
+
             /**
              * Encodes the specified WatchRequest message. Does not implicitly {@link ringkv.v1.WatchRequest.verify|verify} messages.
              * @param message WatchRequest message or plain object to encode
@@ -8654,6 +8660,12 @@ export namespace ringkv {
 
                 /** WatchRequest watch */
                 watch?: (number|null);
+
+                /** WatchRequest partitionOf */
+                partitionOf?: (Uint8Array|null);
+
+                /** WatchRequest progressIntervalMs */
+                progressIntervalMs?: (number|null);
 
             }
 
@@ -8762,6 +8774,12 @@ export namespace ringkv {
             /** WatchResponse uncoveredCount. */
             uncoveredCount: number;
 
+            /** WatchResponse ofPartition. */
+            ofPartition: boolean;
+
+            /** WatchResponse progressIntervalMs. */
+            progressIntervalMs: number;
+
             /**
              * Encodes the specified WatchResponse message. Does not implicitly {@link ringkv.v1.WatchResponse.verify|verify} messages.
              * @param message WatchResponse message or plain object to encode
@@ -8801,6 +8819,12 @@ export namespace ringkv {
                 /** WatchResponse uncoveredCount */
                 uncoveredCount?: (number|null);
 
+                /** WatchResponse ofPartition */
+                ofPartition?: (boolean|null);
+
+                /** WatchResponse progressIntervalMs */
+                progressIntervalMs?: (number|null);
+
             }
 
             /** Shape of a WatchResponse. */
@@ -8810,6 +8834,8 @@ export namespace ringkv {
               resolved?: number|null;
               uncovered?: ringkv.v1.UncoveredRange.$Shape[]|null;
               uncoveredCount?: number|null;
+              ofPartition?: boolean|null;
+              progressIntervalMs?: number|null;
             };
         }
 

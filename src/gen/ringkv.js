@@ -11994,6 +11994,8 @@ export const ringkv = $root.ringkv = (() => {
                 this.token = $emptyBytes;
                 this.from = 0;
                 this.watch = 0;
+                this.partitionOf = $emptyBytes;
+                this.progressIntervalMs = 0;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -12023,6 +12025,10 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.from);
                 if (message.watch != null && message.watch !== 0)
                     writer.uint32(/* id 8, wireType 0 =*/64).uint64(message.watch);
+                if (message.partitionOf != null && message.partitionOf.length)
+                    writer.uint32(/* id 9, wireType 2 =*/74).bytes(message.partitionOf);
+                if (message.progressIntervalMs != null && message.progressIntervalMs !== 0)
+                    writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.progressIntervalMs);
                 return writer;
             };
 
@@ -12098,6 +12104,18 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.watch = reader.uint64();
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.partitionOf = reader.bytes();
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            message.progressIntervalMs = reader.uint32();
                             continue;
                         }
                     }
@@ -12221,6 +12239,8 @@ export const ringkv = $root.ringkv = (() => {
                 this.resolved = 0;
                 this.uncovered = $util.emptyArray;
                 this.uncoveredCount = 0;
+                this.ofPartition = false;
+                this.progressIntervalMs = 0;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -12246,6 +12266,10 @@ export const ringkv = $root.ringkv = (() => {
                         $root.ringkv.v1.UncoveredRange.encode(message.uncovered[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.uncoveredCount != null && message.uncoveredCount !== 0)
                     writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.uncoveredCount);
+                if (message.ofPartition != null && message.ofPartition !== false)
+                    writer.uint32(/* id 6, wireType 0 =*/48).bool(message.ofPartition);
+                if (message.progressIntervalMs != null && message.progressIntervalMs !== 0)
+                    writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.progressIntervalMs);
                 return writer;
             };
 
@@ -12307,6 +12331,18 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.uncoveredCount = reader.uint32();
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            message.ofPartition = reader.bool();
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.progressIntervalMs = reader.uint32();
                             continue;
                         }
                     }

@@ -5,7 +5,7 @@ export const MESSAGES = {
  ],
  "ScanRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "prefix", "prefix", "bytes" ], [ 3, "start", "start", "bytes" ], [ 4, "end", "end", "bytes" ], [ 5, "limit", "limit", "uint32" ], [ 6, "at", "at", "uint64" ], [ 7, "cursor", "cursor", "bytes" ], [ 8, "keys_only", "keysOnly", "bool" ], [ 9, "partition_of", "partitionOf", "bytes" ], [ 10, "consistency", "consistency", "enum Consistency" ], [ 11, "max_staleness_ms", "maxStalenessMs", "uint32" ], [ 12, "floor", "floor", "uint64" ]
  ],
- "WatchRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "prefix", "prefix", "bytes" ], [ 4, "start", "start", "bytes" ], [ 5, "end", "end", "bytes" ], [ 6, "token", "token", "bytes" ], [ 7, "from", "from", "uint64" ], [ 8, "watch", "watch", "uint64" ]
+ "WatchRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "prefix", "prefix", "bytes" ], [ 4, "start", "start", "bytes" ], [ 5, "end", "end", "bytes" ], [ 6, "token", "token", "bytes" ], [ 7, "from", "from", "uint64" ], [ 8, "watch", "watch", "uint64" ], [ 9, "partition_of", "partitionOf", "bytes" ], [ 10, "progress_interval_ms", "progressIntervalMs", "uint32" ]
  ],
  "PutRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "value", "value", "message Value" ], [ 5, "expiry", "expiry", "uint64" ], [ 6, "context", "context", "bytes" ], [ 7, "own_dots", "ownDots", "uint64" ], [ 8, "on_conflict", "onConflict", "enum ConflictPolicy" ], [ 9, "if_absent", "ifAbsent", "bool" ], [ 10, "actor", "actor", "string" ]
  ],

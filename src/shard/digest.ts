@@ -48,6 +48,7 @@ export function stateDigest(machine: ShardMachine): string {
     garbageLists: 0,
     inherits: [],
     large: undefined,
+    listedSince: undefined,
     gcPoints: new Map([...state.gcPoints].sort(([a], [b]) => a - b)),
   }
   writer.bytes(encodeMeta(meta))

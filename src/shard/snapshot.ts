@@ -78,6 +78,8 @@ function withSegment(keyWithoutSegment: Buffer, segment: Segment): Buffer {
  */
 export function metaUnder(meta: Uint8Array, segment: Segment): Buffer {
   // Garbage lists are inherited only within a segment, and a sender waits until it has copied its
-  // own.
-  return encodeMeta({ ...decodeMeta(meta), segment, inherits: [] })
+  // own. If its stored row is from before that, it does not say whether the copy was complete.
+  const sent = decodeMeta(meta)
+  const listedSince = sent.inherits.length === 0 ? sent.listedSince : undefined
+  return encodeMeta({ ...sent, segment, inherits: [], listedSince })
 }

@@ -61,7 +61,9 @@ export const OPTIONS = {
     keyspace: 1,
     key: 1,
     from: 1,
+    partitionOf: 1,
     progress: 1,
+    progressIntervalMs: 1,
     signal: 1,
   }),
 }

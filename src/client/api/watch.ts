@@ -22,7 +22,7 @@ import { boundBytes } from './scan.ts'
 
 /**
  * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of
- * them, the whole keyspace is watched.
+ * them, the whole keyspace is watched, or the whole partition of `partitionOf`.
  */
 export interface WatchOptions {
   /** The keyspace to watch. Default: the `keyspace` option of `connect`. */
@@ -36,15 +36,25 @@ export interface WatchOptions {
   /** Exclusive upper bound of the watched keys. Default: none. */
   readonly end?: KeyInput
   /**
+   * Watch only the partition of this key, which involves a single shard. Cannot be combined with
+   * `key`. Default: all partitions.
+   */
+  readonly partitionOf?: KeyInput
+  /**
    * Where to start: the resume `token` of an event, or a timestamp in microseconds, such as that of
    * a write, after which changes are delivered. Default: now.
    */
   readonly from?: Uint8Array | number
   /**
    * Also deliver `progress` events with the resolved timestamp, about once a second. Default:
-   * false.
+   * true if `progressIntervalMs` is set, otherwise false.
    */
   readonly progress?: boolean
+  /**
+   * How often idle shards advance the resolved timestamp, from 1,000 to 30,000 ms. Each time costs
+   * a log entry in every idle shard that the watch covers. Default: 30,000.
+   */
+  readonly progressIntervalMs?: number
   /** Ends the watch, which then throws the signal's reason. */
   readonly signal?: AbortSignal
 }
@@ -97,6 +107,9 @@ interface PollResult {
   readonly token: Uint8Array
   readonly resolved: number
   readonly uncovered: readonly UncoveredRange[]
+  /** The options that the node has understood. */
+  readonly ofPartition: boolean
+  readonly progressIntervalMs: number
 }
 
 /** Timeout of one poll, in milliseconds. Longer than a node keeps an idle poll open. */
@@ -108,6 +121,8 @@ const POLL_TIMEOUT_MS = 20_000
 const OVERLOAD_AT_START_MS = 5_000
 const OVERLOAD_MS = 30_000
 const CANCEL_MS = 2_000
+const PROGRESS_INTERVAL_MS_MIN = 1_000
+const PROGRESS_INTERVAL_MS_MAX = 30_000
 const RETRY_BASE_MS = 50
 const RETRY_MAX_MS = 1_000
 /**
@@ -141,7 +156,7 @@ async function* eventsOf(
         yield { ...change, token: before }
       }
       interruption.check()
-      if (options.progress !== true) continue
+      if ((options.progress ?? options.progressIntervalMs !== undefined) !== true) continue
       yield { type: 'progress', resolved, token, ...(uncovered.length > 0 ? { uncovered } : {}) }
     }
   } catch (error) {
@@ -220,6 +235,7 @@ class Poll {
       this.interruption.signal,
       decodePollResult,
     )
+    checkConfirmed(this.request, response)
     this.token = response.token
     this.isEstablished = true
     return response
@@ -244,9 +260,12 @@ type Request = wire.WatchRequest.$Properties & {
 }
 
 function watchRequest(core: ClientCore, options: WatchOptions): Request {
-  const { key, prefix, start, end, from } = options
+  const { key, prefix, start, end, partitionOf, from } = options
   const chosen = [key, prefix, start ?? end].filter((one) => one !== undefined)
   if (chosen.length > 1) throw invalid('a watch takes only one of key, prefix, or start and end')
+  if (key !== undefined && partitionOf !== undefined) {
+    throw invalid('a watch takes a key or partitionOf, not both')
+  }
   const isTimestamp = typeof from === 'number' && Number.isSafeInteger(from) && from > 0
   if (from !== undefined && !isTimestamp && !(from instanceof Uint8Array)) {
     throw invalid(
@@ -269,7 +288,35 @@ function watchRequest(core: ClientCore, options: WatchOptions): Request {
     token: from instanceof Uint8Array ? from : NO_BYTES,
     from: typeof from === 'number' ? from : 0,
     watch: core.dispatcher.nextWatch(),
+    ...(partitionOf === undefined
+      ? {}
+      : { partitionOf: keyBytes(toKey(partitionOf, 'partitionOf')) }),
+    ...progressRequest(options),
   }
+}
+
+function progressRequest({ progressIntervalMs: ms }: WatchOptions): Partial<Request> {
+  if (ms === undefined) return {}
+  if (Number.isInteger(ms) && ms >= PROGRESS_INTERVAL_MS_MIN && ms <= PROGRESS_INTERVAL_MS_MAX)
+    return { progressIntervalMs: ms }
+  throw invalid(
+    `progressIntervalMs must be a whole number from ${PROGRESS_INTERVAL_MS_MIN} to ${PROGRESS_INTERVAL_MS_MAX}, not ${inspect(ms)}`,
+  )
+}
+
+/**
+ * An older node ignores the options that it does not know, and would send other keys' events.
+ * @throws RingKvError UNIMPLEMENTED
+ */
+function checkConfirmed(request: Request, response: PollResult): void {
+  const isIgnored =
+    (request.partitionOf !== undefined && !response.ofPartition) ||
+    (request.progressIntervalMs ?? 0) !== response.progressIntervalMs
+  if (!isIgnored) return
+  throw new RingKvError(
+    'UNIMPLEMENTED',
+    'a watch of a partition or with a progress interval requires RingKV 0.5.0 on every node',
+  )
 }
 
 /**
@@ -291,6 +338,8 @@ function decodePollResult({
     changes: (response?.events ?? []).map(changeOf),
     token: new Uint8Array(response?.token ?? []),
     resolved: response?.resolved ?? 0,
+    ofPartition: response?.ofPartition ?? false,
+    progressIntervalMs: response?.progressIntervalMs ?? 0,
     uncovered: (response?.uncovered ?? []).map(({ shard, start, end, resolved }) => ({
       shard: shard ?? 0,
       start: start ?? 0,

@@ -25,7 +25,7 @@ export interface RequestContext {
   readonly limits: Limits
 }
 
-const DEFAULT_KEYSPACE_NAME = 'default'
+export const DEFAULT_KEYSPACE_NAME = 'default'
 const NO_BYTES = Buffer.alloc(0)
 
 /**

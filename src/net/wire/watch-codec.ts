@@ -5,7 +5,7 @@
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { partitionOf, tokenOf } from '../../base/token.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from './protobuf.ts'
 import { endOfPrefix } from './read-codec.ts'
@@ -34,8 +34,15 @@ export interface Watch {
   /** Exclusive; empty = unbounded. */
   readonly end: Key
   /**
+   * Whether a key belongs to the watched partition; another partition may have the same token.
+   * Undefined = the watch is not limited to a partition.
+   */
+  readonly isOfPartition?: ((key: Key) => boolean) | undefined
+  /** How often idle shards advance their resolved timestamp; undefined = the default. */
+  readonly progressMs?: number | undefined
+  /**
    * Where to resume, in ring order and without gaps: the whole ring, or the position of a single
-   * key.
+   * key or partition.
    */
   readonly from: readonly ResolvedRange[]
 }
@@ -51,6 +58,9 @@ const TOKEN_VERSION_BARE = 1
 const TOKEN_VERSION = 2
 /** Maximum ranges per token. Beyond it, adjacent ranges are merged, so more events are repeated. */
 export const TOKEN_RANGES_MAX = 256
+/** Bounds of a watch's progress interval, in milliseconds. The upper one is also the default. */
+const PROGRESS_INTERVAL_MS_MIN = 1_000
+export const PROGRESS_INTERVAL_MS_MAX = 30_000
 
 /**
  * @param cluster the fingerprint that a marked token must have; undefined = any
@@ -72,21 +82,38 @@ export function decodeWatch(
   if (chosen.filter(Boolean).length > 1) {
     throw invalid('a watch takes only one of key, prefix, or start and end')
   }
-  const { id } = keyspace
+  const member = boundOf(context, request.partitionOf)
+  if (key !== '' && member !== '') throw invalid('a watch takes a key or a partition, not both')
+  const { id, partition: rule } = keyspace
+  const common = { keyspace: id, ...progressOf(request) }
   if (resume?.keyspace !== undefined && resume.keyspace !== id) {
     throw new RingKvError(
       'KEYSPACE_UNKNOWN',
-      'the watched keyspace was dropped and recreated: start a new watch',
+      'the watched keyspace was dropped and recreated, or replaced: start a new watch',
     )
   }
   if (key !== '') {
-    const token = tokenOf(id, keyOf(context, request.key), keyspace.partition)
+    const token = tokenOf(id, keyOf(context, request.key), rule)
     const from = rangesOf(request, resume, token, token + 1)
-    return { keyspace: id, start: key, end: `${key}\x00` as Key, from }
+    return { ...common, start: key, end: `${key}\x00` as Key, from }
   }
-  const from = rangesOf(request, resume, 0, TOKEN_END)
-  if (prefix !== '') return { keyspace: id, start: prefix, end: endOfPrefix(prefix), from }
-  return { keyspace: id, start, end, from }
+  const bounds = prefix === '' ? { start, end } : { start: prefix, end: endOfPrefix(prefix) }
+  if (member === '') return { ...common, ...bounds, from: rangesOf(request, resume, 0, TOKEN_END) }
+  const token = tokenOf(id, member, rule)
+  const partition = partitionOf(member, rule)
+  const isOfPartition = (other: Key): boolean => partitionOf(other, rule) === partition
+  return { ...common, ...bounds, isOfPartition, from: rangesOf(request, resume, token, token + 1) }
+}
+
+function progressOf(request: wire.WatchRequest.$Properties): Pick<Watch, 'progressMs'> {
+  const progressMs = request.progressIntervalMs ?? 0
+  if (progressMs === 0) return {}
+  if (progressMs < PROGRESS_INTERVAL_MS_MIN || progressMs > PROGRESS_INTERVAL_MS_MAX) {
+    throw invalid(
+      `the progress interval must be from ${PROGRESS_INTERVAL_MS_MIN} to ${PROGRESS_INTERVAL_MS_MAX} ms, not ${progressMs}`,
+    )
+  }
+  return { progressMs }
 }
 
 function rangesOf(

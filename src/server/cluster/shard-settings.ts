@@ -17,6 +17,8 @@ export interface ShardSettings {
    * read such rows.
    */
   readonly largeBytes?: number | undefined
+  /** Whether every node can read garbage lists that name created keys. */
+  readonly listsChanges?: boolean | undefined
   /** Rules of every keyspace, by id. */
   readonly keyspaces: ReadonlyMap<KeyspaceId, KeyspaceRules>
   /**

@@ -214,6 +214,7 @@ export class ClientWatch implements SourceListener {
     const { position } = this.source
     const uncovered = this.source.uncovered(nowMs)
     const { shards } = this.host.context
+    const { isOfPartition, progressMs } = this.keys
     this.unpark()
     this.tokenIssued = true
     this.respondedMs = this.activeMs = nowMs
@@ -224,7 +225,7 @@ export class ClientWatch implements SourceListener {
     for (const range of position) resolved = Math.min(resolved, range.resolved)
     parked.from.respond(parked.id, {
       watch: {
-        events: rows.map(encodeRow),
+        events: rows.filter(({ key }) => isOfPartition?.(key) ?? true).map(encodeRow),
         token: this.token,
         resolved: resolved === NOTHING_WRITTEN ? 0 : resolved,
         uncovered: uncovered.slice(0, LEADERLESS_RANGES_MAX).map((range) => ({
@@ -232,6 +233,8 @@ export class ClientWatch implements SourceListener {
           ...range,
         })),
         uncoveredCount: uncovered.length,
+        ...(isOfPartition === undefined ? {} : { ofPartition: true }),
+        ...(progressMs === undefined ? {} : { progressIntervalMs: progressMs }),
       },
     })
   }

@@ -64,6 +64,10 @@ export class WatchFeed implements SourceListener {
   private readonly subscribers = new RangeIndex<FeedCursor>()
   /** Results of `firstAfter`. Thousands of watches may start at the same position. */
   private readonly starts = new WeakMap<readonly ResolvedRange[], number>()
+  /** The number of subscribers that ask for each progress interval. */
+  private readonly intervals = new Map<number, number>()
+  /** What the pollers request. Its progress interval is the shortest of any subscriber. */
+  private readonly watch: Omit<Watch, 'progressMs'> & { progressMs?: number | undefined }
   private logBytes = 0
 
   constructor(pool: PollerPool, options: FeedOptions) {
@@ -71,7 +75,8 @@ export class WatchFeed implements SourceListener {
     this.options = options
     this.position = from
     this.evictedUpTo = from.map((range) => ({ ...range }))
-    this.pollers = new ShardPollerSet(pool, { keyspace, ...ALL_KEYS, from }, this, POLL_BYTES)
+    this.watch = { keyspace, ...ALL_KEYS, from }
+    this.pollers = new ShardPollerSet(pool, this.watch, this, POLL_BYTES)
   }
 
   /** The position at which the feed started. */
@@ -88,6 +93,7 @@ export class WatchFeed implements SourceListener {
     if (!isAtOrAfter(watch.from, this.evictedUpTo)) return undefined
     const cursor = new FeedCursor(this, watch, listener)
     this.subscribers.add(cursor, cursor)
+    this.countInterval(cursor, 1)
     for (let sequence = this.firstAfter(watch.from); sequence < this.next; sequence++) {
       cursor.offer(sequence, this.entryAt(sequence))
     }
@@ -96,6 +102,7 @@ export class WatchFeed implements SourceListener {
 
   unsubscribe(cursor: FeedCursor): void {
     this.subscribers.delete(cursor, cursor)
+    this.countInterval(cursor, -1)
   }
 
   entryAt(sequence: number): FeedEntry {
@@ -134,6 +141,15 @@ export class WatchFeed implements SourceListener {
     this.pollers.close()
   }
 
+  private countInterval({ progressMs }: FeedCursor, change: 1 | -1): void {
+    if (progressMs === undefined) return
+    const { intervals } = this
+    const count = (intervals.get(progressMs) ?? 0) + change
+    if (count === 0) intervals.delete(progressMs)
+    else intervals.set(progressMs, count)
+    this.watch.progressMs = intervals.size === 0 ? undefined : Math.min(...intervals.keys())
+  }
+
   /** Sequence number of the first entry after this position. */
   private firstAfter(position: readonly ResolvedRange[]): number {
     let sequence = Math.max(this.first, this.starts.get(position) ?? 0)
@@ -159,6 +175,7 @@ export class FeedCursor implements WatchSource {
   readonly hasStarted = true
   readonly start: Key
   readonly end: Key
+  readonly progressMs: number | undefined
   readonly listener: SourceListener
   position: readonly ResolvedRange[]
   private readonly feed: WatchFeed
@@ -169,10 +186,11 @@ export class FeedCursor implements WatchSource {
   /** The feed's position when the last event was taken. */
   private reached: readonly ResolvedRange[] | undefined
 
-  constructor(feed: WatchFeed, { start, end, from }: Watch, listener: SourceListener) {
+  constructor(feed: WatchFeed, { start, end, from, progressMs }: Watch, listener: SourceListener) {
     this.feed = feed
     this.start = start
     this.end = end
+    this.progressMs = progressMs
     this.position = from
     this.listener = listener
   }

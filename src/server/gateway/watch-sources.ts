@@ -1,7 +1,7 @@
 /**
  * Chooses the event source for each watch of a gateway.
  *
- * A single-key watch has one poller of its own. A range watch needs a poller for every shard. While
+ * A watch of one key or partition has one poller of its own. A range watch needs a poller for every shard. While
  * the gateway has few range watches, each gets its own pollers, so that leaders send only the
  * matching events. Beyond that, the range watches of a keyspace share a feed. A watch that is
  * behind the feed's log first catches up with its own pollers. Only a bounded number do so at a

@@ -9,6 +9,7 @@ import { rejectionError, RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { REQUEST_BYTES } from '../../net/session/open-requests.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
+import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
 import { CANCEL_TOKEN } from '../../net/wire/watch-cancel.ts'
 import { decodeWatch, TOKEN_RANGES_MAX, type Watch } from '../../net/wire/watch-codec.ts'
 import { fingerprintOf, MARK_RANGES, type TokenMark } from '../../net/wire/watch-token-mark.ts'
@@ -44,6 +45,8 @@ const FROM_AHEAD_MICROS = 60_000_000
 interface WatchEntry {
   readonly clientWatch: ClientWatch
   readonly bytes: number
+  /** The name by which the client opened the keyspace. */
+  readonly name: string
 }
 
 export class GatewayWatches implements WatchHost {
@@ -86,7 +89,7 @@ export class GatewayWatches implements WatchHost {
 
   /**
    * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM,
-   * OVERLOADED, SHUTTING_DOWN, WRONG_CLUSTER
+   * OVERLOADED, SHUTTING_DOWN, UNIMPLEMENTED, WRONG_CLUSTER
    */
   poll(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
     if (this.isDraining) throw shuttingDownError()
@@ -145,6 +148,7 @@ export class GatewayWatches implements WatchHost {
     const { context, budget } = this
     const watch = decodeWatch(context.cluster, body, this.clusterFingerprint)
     this.checkStartTimestamp(body.from ?? 0)
+    this.checkClusterVersion(watch)
     this.remove(from, watchId)
     const bytes = this.bytesOf(watch, body)
     if (!budget.take(bytes)) {
@@ -159,15 +163,16 @@ export class GatewayWatches implements WatchHost {
     let clientWatches = this.clientWatches.get(from)
     if (clientWatches === undefined)
       this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
-    clientWatches.set(watchId, { clientWatch, bytes })
+    clientWatches.set(watchId, { clientWatch, bytes, name: body.keyspace || DEFAULT_KEYSPACE_NAME })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
     this.sources.add(clientWatch)
     return clientWatch
   }
 
   /** The bytes that the watch's open request is charged against the node's request memory. */
-  private bytesOf({ start, end }: Watch, { key }: wire.WatchRequest.$Properties): number {
-    const ranges = (key?.length ?? 0) > 0 ? 1 : Math.min(this.context.shards.size, TOKEN_RANGES_MAX)
+  private bytesOf({ start, end }: Watch, body: wire.WatchRequest.$Properties): number {
+    const isOneToken = (body.key?.length ?? 0) + (body.partitionOf?.length ?? 0) > 0
+    const ranges = isOneToken ? 1 : Math.min(this.context.shards.size, TOKEN_RANGES_MAX)
     return REQUEST_BYTES + start.length + end.length + (MARK_RANGES + ranges) * TOKEN_RANGE_BYTES
   }
 
@@ -183,13 +188,39 @@ export class GatewayWatches implements WatchHost {
     )
   }
 
+  /**
+   * Older leaders cannot decode a progress interval, and the client may resume a partition watch on
+   * an older gateway.
+   * @throws RingKvError UNIMPLEMENTED
+   */
+  private checkClusterVersion({ isOfPartition, progressMs }: Watch): void {
+    const { shardSettings, view } = this.context.cluster
+    if (isOfPartition === undefined && progressMs === undefined) return
+    if (shardSettings.listsChanges === true) return
+    throw rejectionError(
+      'UNIMPLEMENTED',
+      `a watch of a partition or with a progress interval requires cluster version 5, but the cluster is at version ${view.clusterVersion.number}: "kvctl cluster show" lists the nodes that run older software`,
+    )
+  }
+
+  /** Ends a watch whose keyspace has lost its name. The leaders report a keyspace that is dropped. */
+  private checkName({ clientWatch, name }: WatchEntry): void {
+    const { cluster } = this.context
+    const { keyspace } = clientWatch.keys
+    if (cluster.keyspace(name)?.id === keyspace || cluster.view.isDropped(keyspace)) return
+    const message = 'the watched keyspace was renamed or replaced: start a new watch'
+    clientWatch.failed(rejectionError('KEYSPACE_UNKNOWN', message))
+  }
+
   private tick(): void {
     const nowMs = this.context.options.monotonic.monotonicMs()
     this.sources.tick(nowMs)
     this.window.tick(nowMs)
     const due: ClientWatch[] = []
     for (const [from, clientWatches] of this.clientWatches) {
-      for (const [watchId, { clientWatch }] of clientWatches) {
+      for (const [watchId, entry] of clientWatches) {
+        const { clientWatch } = entry
+        this.checkName(entry)
         if (clientWatch.tick(nowMs)) due.push(clientWatch)
         const isIdle = nowMs - clientWatch.activeMs >= IDLE_TIMEOUT_MS
         if (!from.connected || clientWatch.hasReportedFailure || isIdle) this.remove(from, watchId)

@@ -14,6 +14,7 @@
 import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
+import type { ShardMachine } from '../../shard/machine.ts'
 import type { Sweep } from '../../shard/state/garbage.ts'
 import { partOfGarbageList } from '../../shard/state/garbage-lists.ts'
 import { shardTableBounds, underShard } from '../../shard/rows/keys.ts'
@@ -151,6 +152,7 @@ export class GcWorker {
         gte = Buffer.concat([last.key, Buffer.of(0)])
       }
       const source = replicaOf(parent)?.machine
+      if (!hasAllLists(source, machine)) machine.garbage.listsLost()
       if (source?.segment === segment) source.garbage.listsCopied(shard)
       else await engine.write(new WriteBatch().deleteRange(bounds.gte, bounds.lt))
     }
@@ -163,4 +165,13 @@ export class GcWorker {
   private yieldToEventLoop(): Promise<void> {
     return new Promise((resolve) => this.options.scheduler.endOfTurn(resolve))
   }
+}
+
+/**
+ * Whether a parent certainly still has its lists from before the split. They may be gone if its
+ * replica was removed or replaced by a snapshot, or if it dropped a keyspace before the child did.
+ */
+function hasAllLists(parent: ShardMachine | undefined, child: ShardMachine): boolean {
+  if (parent?.segment !== child.segment) return false
+  return ![...child.keyspaces()].some((keyspace) => parent.wasDropped(keyspace))
 }

@@ -378,8 +378,9 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   }
 
   stage(sequence: number, batch: WriteBatch): void {
-    const { largeBytes } = this.environment.conditions.settings
+    const { largeBytes, listsChanges } = this.environment.conditions.settings
     if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
+    if (listsChanges === true) this.machine.garbage.listAllChanges()
     this.machine.stage(sequence, batch)
     for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch)
     this.environment.emit({ kind: 'staged', shard: this.shard })

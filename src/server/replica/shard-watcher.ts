@@ -38,6 +38,8 @@ export class ShardWatcher {
   requestedMs = 0
   /** Monotonic time at which the watcher is removed if no request is waiting, in milliseconds. */
   expiresMs = 0
+  /** The progress interval of the last request, in milliseconds; undefined = the default. */
+  progressMs: number | undefined
   /** A page of the catch-up search is being read. */
   reading = false
   /** Incremented whenever the search restarts. */

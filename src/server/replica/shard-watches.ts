@@ -9,14 +9,15 @@
  * versions directly from apply.
  *
  * A watched shard hibernates like any other: the node times out the waiting requests without waking
- * it. A shard that has had no new entry for a long time is woken once, so that its resolved
- * timestamp advances and a leader that was deposed during hibernation notices.
+ * it. A shard that has had no new entry for its watchers' shortest progress interval is woken once,
+ * so that its resolved timestamp advances and a leader that was deposed during hibernation notices.
  *
  * Without watchers, apply reports no versions and none of this code runs.
  */
 import { RangeIndex } from '../../base/range-index.ts'
 import { LazyMap, LazySet } from '../../base/lazy-map.ts'
 import type { Timestamp } from '../../base/ids.ts'
+import { PROGRESS_INTERVAL_MS_MAX } from '../../net/wire/watch-codec.ts'
 import { bytesOfChange, type Change, type ChangesFilter } from '../../shard/reads/changes.ts'
 import { rangeContains } from '../../shard/descriptor.ts'
 import { readRowOf } from '../../shard/reads/read-rows.ts'
@@ -55,11 +56,6 @@ const RETRY_AFTER_MS = 1_000
  * milliseconds.
  */
 const SEARCH_PROGRESS_MS = 2_000
-/**
- * Maximum time for which a watched shard may apply no new write timestamp (its shard time), in
- * milliseconds.
- */
-const STALL_MAX_MS = 30_000
 /** Estimated bytes of a watcher and its waiting request, besides its buffer and its key bounds. */
 const WATCHER_BYTES = 1024
 /** Estimated bytes that a search holds while it reads a page. */
@@ -143,8 +139,10 @@ export class ShardWatches {
     if (!this.leader.serving) return
     const { resolved } = this.replica.machine
     const progressMs = progressIntervalMs(this.replica.environment.watched.watcherCount)
+    let stallMaxMs = PROGRESS_INTERVAL_MS_MAX
     for (const watcher of this.watchers.values()) {
       const { call } = watcher
+      stallMaxMs = Math.min(stallMaxMs, watcher.progressMs ?? Infinity)
       if (call === undefined) {
         if (nowMs >= watcher.expiresMs) this.remove(watcher)
         continue
@@ -158,19 +156,19 @@ export class ShardWatches {
       const jitter = 1 - (watcher.lastResponseNumber % 16) / 64
       if (nowMs - watcher.requestedMs >= due * jitter) this.respond(watcher, [], maxBytesOf(call))
     }
-    this.advanceShardTime(nowMs)
+    this.advanceShardTime(nowMs, stallMaxMs)
   }
 
   /**
    * Proposes a no-op if shard time has stalled. It uses the monotonic clock, because timestamps
    * stay ahead of the wall clock for a long time after a clock jump.
    */
-  private advanceShardTime(nowMs: number): void {
+  private advanceShardTime(nowMs: number, stallMaxMs: number): void {
     const { machine, environment } = this.replica
     if (machine.lastTimestamp !== this.lastShardTime) {
       this.lastShardTime = machine.lastTimestamp
       this.shardTimeChangedMs = nowMs
-    } else if (this.watchers.size > 0 && nowMs - this.shardTimeChangedMs >= STALL_MAX_MS) {
+    } else if (this.watchers.size > 0 && nowMs - this.shardTimeChangedMs >= stallMaxMs) {
       this.proposals.raiseReadBound(environment.clock.peek())
     }
   }
@@ -295,8 +293,9 @@ export class ShardWatches {
         return
       }
       const { searchGeneration } = watcher
+      const listed = watched.searchMemory.take(watcher)
       const snapshot = engine.snapshot()
-      const { changes, next } = await readChanges(plan, snapshot, maxBytes).finally(() =>
+      const { changes, next } = await readChanges(plan, snapshot, maxBytes, listed).finally(() =>
         snapshot.close(),
       )
       if (this.watchers.get(watcher.id) !== watcher) return
@@ -304,6 +303,7 @@ export class ShardWatches {
       // discarded.
       const isCurrent = watcher.searchGeneration === searchGeneration
       if (isCurrent) watcher.searched(next)
+      if (isCurrent && next !== undefined) watched.searchMemory.keep(watcher, listed)
       const found = isCurrent ? changes : []
       const isLate = monotonic.monotonicMs() >= untilMs
       if (found.length === 0 && !watcher.live && !watcher.hasChanges && !isLate) continue
@@ -361,6 +361,7 @@ export class ShardWatches {
     const { call } = watcher
     watcher.call = undefined
     watched.searches.forget(watcher)
+    watched.searchMemory.forget(watcher)
     if (rejection !== undefined) call?.onReadOutcome(rejection)
   }
 }

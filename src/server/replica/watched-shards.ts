@@ -4,6 +4,7 @@
  */
 import { ByteBudget } from '../../base/byte-budget.ts'
 import { SendWindow } from '../calls/send-window.ts'
+import { SearchMemory } from './search-memory.ts'
 
 /** Maximum bytes of unsent changes buffered for one watcher. */
 export const WATCHER_BYTES_MAX = 2 ** 20
@@ -24,6 +25,7 @@ interface Watched {
 export class WatchedShards {
   readonly buffers = new ByteBudget(BUFFERS_BYTES_MAX)
   readonly searches = new SendWindow(SEARCH_BYTES_MAX)
+  readonly searchMemory = new SearchMemory()
   private readonly watchers = new ByteBudget(WATCHERS_BYTES_MAX)
   private readonly shards = new Set<Watched>()
   private count = 0

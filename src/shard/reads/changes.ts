@@ -1,5 +1,5 @@
 /**
- * The shard's side of a watch (change feed): resolved timestamps and catch-up scans.
+ * The shard's side of a watch (change feed): resolved timestamps and catch-up searches.
  *
  * **Resolved timestamp.** Every version that will ever be written at or below `resolvedOf(state)`
  * has been applied. Later entries have higher write timestamps, and a transaction commits at or
@@ -7,11 +7,13 @@
  * value depends only on replicated state, so it stays valid under every later leader and a watch
  * can resume from it.
  *
- * **Catch-up scan.** The versions above a timestamp are the heads above it plus the part of their
+ * **Catch-up search.** The versions above a timestamp are the heads above it plus the part of their
  * history above it. As in a range scan, the plan freezes the dirty heads in the event-loop turn
  * that takes the engine snapshot, so a page reflects exactly one applied index. Heads are read in
  * (token, key) order and each key's versions in timestamp order. A page may end in the middle of a
- * frequently updated key.
+ * frequently updated key. The changed keys come from the garbage lists (listed-keys.ts) if those
+ * reach back to the start timestamp, and otherwise from a scan of all heads. Both give the same
+ * order, so each page can use either.
  *
  * No change is missed as long as the GC point is not above the start timestamp, because every
  * collected version was superseded, deleted or expired at or below the GC point.
@@ -25,7 +27,7 @@ import {
 } from '../../base/ids.ts'
 import { rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
-import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
+import { timestampOf, unpackVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -34,14 +36,19 @@ import {
   headKey,
   historyAbove,
   historyAtOrBelow,
+  historyKey,
   keyspaceBounds,
   partitionBounds,
   type KeyBounds,
 } from '../rows/keys.ts'
+import { isListedSince, ListsPlan, type ChangedKey } from './change-lists.ts'
+import { byPosition, type KeyPlace, type ListedKey } from './listed-keys.ts'
 import type { ReadTooOld } from './reads.ts'
 import { decodeHistoryRow } from '../rows/history-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
+
+export type { ChangedKey }
 
 /** Selects the watched keys: those in [start, end) whose tokens are in `range`. */
 export interface ChangesFilter {
@@ -60,7 +67,7 @@ export interface Change {
 }
 
 /**
- * Where a catch-up scan resumes: all earlier keys are done, and so are this key's versions up to
+ * Where a catch-up search resumes: all earlier keys are done, and so are this key's versions up to
  * `since`.
  */
 export interface ChangesPosition {
@@ -78,13 +85,11 @@ const CHANGE_BYTES = 128
 /** The lowest resolved timestamp. It cannot be 0, which means "from now on" in a request. */
 const FIRST = 1
 
-/** A key whose head is above the start timestamp. */
-export interface ChangedKey {
-  readonly token: number
-  readonly key: Key
-  readonly head: PackedVersion
-  /** Superseded versions that the engine may lack, oldest first. */
-  readonly history: readonly PackedVersion[]
+/** A key's versions above the start timestamp, oldest first. */
+export interface KeyVersions {
+  readonly versions: readonly Version[]
+  /** False = newer versions follow. */
+  readonly complete: boolean
 }
 
 /**
@@ -108,7 +113,7 @@ export function isWatched(filter: ChangesFilter, token: number, key: Key): boole
 }
 
 /** Whether the key sorts before `position`, so that an earlier page has covered it. */
-export function isBefore(token: number, key: Key, position: ChangesPosition): boolean {
+export function isBefore(token: number, key: Key, position: KeyPlace): boolean {
   return token !== position.token ? token < position.token : key < position.key
 }
 
@@ -117,7 +122,7 @@ export function bytesOfChange({ key, version }: Change): number {
   return CHANGE_BYTES + key.length + (value === undefined ? 0 : valueBytes(value))
 }
 
-/** Plans one page of a catch-up scan. Take the engine snapshot in the same event-loop turn. */
+/** Plans one page of a catch-up search. Take the engine snapshot in the same event-loop turn. */
 export function planChanges(
   state: ShardState,
   filter: ChangesFilter,
@@ -141,10 +146,13 @@ export function planChanges(
 
 export class ChangesPlan {
   readonly kind = 'plan'
+  /** Undefined = this page scans the heads. */
+  readonly lists: ListsPlan | undefined
   private readonly filter: ChangesFilter
   private readonly since: Timestamp
   private readonly from: ChangesPosition | undefined
   private readonly frozen: readonly ChangedKey[]
+  private frozenByKey: ReadonlyMap<Key, ChangedKey> | undefined
   private readonly segment: Segment
   private readonly incarnation: string
 
@@ -161,6 +169,29 @@ export class ChangesPlan {
     this.frozen = frozen
     this.segment = state.segment
     this.incarnation = state.incarnation
+    if (!isListedSince(state, since) || isScanShort(filter, from)) return
+    const isWanted = ({ token, key }: KeyPlace): boolean =>
+      isWatched(filter, token, key) && (from === undefined || !isBefore(token, key, from))
+    const { keyspace } = filter
+    const resolved = resolvedOf(state)
+    this.lists = new ListsPlan(state, { keyspace, since, resolved, from, isWanted, dirty: frozen })
+  }
+
+  /** The engine keys of a listed key's head and, if it is known, of its only history row. */
+  rowsOf({ token, key, history }: ListedKey): Buffer[] {
+    const { segment, filter } = this
+    const head = headKey(segment, filter.keyspace, token, key)
+    if (typeof history !== 'number') return [head]
+    return [head, historyKey(segment, filter.keyspace, token, key, history)]
+  }
+
+  /** Given the head row of a listed key, returns undefined if the key has not changed. */
+  changedKey({ token, key }: ListedKey, row: Buffer | undefined): ChangedKey | undefined {
+    this.frozenByKey ??= new Map(this.frozen.map((frozen) => [frozen.key, frozen]))
+    const changed =
+      this.frozenByKey.get(key) ??
+      (row && { token, key, head: decodeHead(row, this.incarnation), history: [] })
+    return changed !== undefined && timestampOf(changed.head) > this.since ? changed : undefined
   }
 
   /** The heads to read from the engine snapshot. */
@@ -205,9 +236,9 @@ export class ChangesPlan {
    */
   versionsOf(
     { token, key, head, history }: ChangedKey,
-    around: readonly Row[],
+    around: readonly Pick<Row, 'value'>[],
     above: readonly Row[],
-  ): { readonly versions: readonly Version[]; readonly complete: boolean } {
+  ): KeyVersions {
     const since = this.sinceOf(token, key)
     const versions = new Map<number, Version>()
     for (const { value } of [...around, ...above]) {
@@ -265,21 +296,21 @@ export class ChangesPlan {
   }
 }
 
+/**
+ * Whether a scan is likely to read less than the lists, which name the changes of the whole shard.
+ * That holds for one key. A partition tries one page, and turns to the lists if it is larger.
+ */
+function isScanShort(filter: ChangesFilter, from: ChangesPosition | undefined): boolean {
+  const { range, start, end } = filter
+  return range.end - range.start === 1 && (from === undefined || end === `${start}\x00`)
+}
+
 /** Whether a read returned all rows of its range, rather than stopping at a limit. */
 function isExhausted(rows: readonly Row[], limits: { limit: number; maxBytes: number }): boolean {
   if (rows.length >= limits.limit) return false
   let bytes = 0
   for (const row of rows) bytes += rowBytes(row)
   return bytes < limits.maxBytes
-}
-
-function byPosition(
-  a: { readonly token: number; readonly key: Key },
-  b: { readonly token: number; readonly key: Key },
-): number {
-  if (a.token !== b.token) return a.token - b.token
-  if (a.key === b.key) return 0
-  return a.key < b.key ? -1 : 1
 }
 
 function byTimestamp(a: Version, b: Version): number {

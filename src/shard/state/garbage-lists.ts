@@ -13,6 +13,10 @@
  * produce few lists. A value with a distant expiry is listed for an earlier check and then listed
  * again. Otherwise an overwritten value would stay listed until an expiry that no longer matters.
  *
+ * The lists are also the index of the change feed (reads/listed-keys.ts). A history entry reveals
+ * that its key changed. From cluster version 5 on, a head that superseded nothing is listed too, as
+ * `created`, so that every version has an entry in a list that is due at or above its timestamp.
+ *
  * Lists are local to a replica, and their grouping depends on when it wrote its batches. Taken
  * together they cover the same rows on every replica.
  */
@@ -48,10 +52,11 @@ const STEP_MICROS_MIN = 1_000_000
 
 /**
  * The index is the encoded value. A `pointer` is a history row whose large row is deleted with it.
+ * Nothing is deleted for a `created` head.
  */
-const KINDS = ['history', 'head', 'pointer'] as const
+const KINDS = ['history', 'head', 'pointer', 'created'] as const
 type Kind = (typeof KINDS)[number]
-export type HistoryKind = Exclude<Kind, 'head'>
+export type HistoryKind = Exclude<Kind, 'head' | 'created'>
 
 export interface ListedRow {
   readonly kind: Kind
@@ -82,6 +87,11 @@ export function decodeGarbageList(bytes: Buffer): ListedRow[] {
     })
   }
   return rows
+}
+
+/** Whether the list schedules checks of heads. Such a list has no other kind of entry. */
+export function listsHeads(bytes: Buffer): boolean {
+  return bytes[0] === LIST_FORMAT && bytes[1] === KINDS.indexOf('head')
 }
 
 /**
@@ -133,7 +143,7 @@ class OpenList {
 
 /** Collects the garbage lists of one write batch. */
 export class ListWriter {
-  /** Lists of superseded versions, by keyspace. */
+  /** Lists of superseded versions and created heads, by keyspace. */
   private readonly superseded = new LazyMap<KeyspaceId, OpenList>()
   /** Lists of heads to check, by keyspace and due time. */
   private readonly later = new LazyMap<string, OpenList>()
@@ -151,6 +161,13 @@ export class ListWriter {
     const list = this.listOf(entry.keyspace)
     if (supersededAt > list.due) list.due = supersededAt
     list.add(kind, entry.token, entry.key, at)
+    if (list.isFull) this.close(list)
+  }
+
+  created(entry: HeadEntry, at: Timestamp): void {
+    const list = this.listOf(entry.keyspace)
+    if (at > list.due) list.due = at
+    list.add('created', entry.token, entry.key, at)
     if (list.isFull) this.close(list)
   }
 

@@ -65,6 +65,9 @@ interface Shard {
   readonly gcPoints: ReadonlyMap<KeyspaceId, Timestamp>
   /** Number of garbage lists that this replica has written. */
   garbageLists: number
+  listedSince: Timestamp | undefined
+  readonly lastTimestamp: Timestamp
+  readonly maxCommitTimestamp: Timestamp
   gcPoint(keyspace: KeyspaceId): Timestamp
   isCollected(keyspace: KeyspaceId, head: Version): boolean
 }
@@ -224,6 +227,22 @@ export class Garbage {
     this.writer.head(entry)
   }
 
+  /** Lists a new head, with timestamp `at`, that superseded no version. */
+  created(entry: HeadEntry, at: Timestamp): void {
+    this.writer.created(entry, at)
+  }
+
+  /** From now on, lists created heads too. Older releases cannot read such lists. */
+  listAllChanges(): void {
+    const { state } = this
+    state.listedSince ??= timestamp(Math.max(state.lastTimestamp, state.maxCommitTimestamp))
+  }
+
+  /** Reports that lists may be missing. Until `listAllChanges`, no search relies on them. */
+  listsLost(): void {
+    this.state.listedSince = undefined
+  }
+
   // ---- sweeping
 
   /**
@@ -256,6 +275,7 @@ export class Garbage {
     if (due > this.state.gcPoint(keyspace)) return false
     for (const row of decodeGarbageList(list.value)) {
       if (!rangeContains(descriptor.range, row.token)) continue
+      if (row.kind === 'created') continue
       if (row.kind === 'head') {
         sweep.addHead(row, headKey(segment, keyspace, row.token, row.key), due)
         continue

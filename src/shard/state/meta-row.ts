@@ -80,10 +80,17 @@ export interface MetaRow {
    * The rule for large values; undefined = no row of the replica holds a pointer. Not replicated.
    */
   readonly large: LargeRule | undefined
+  /**
+   * The garbage lists name every key with a version above this timestamp; undefined = they do not
+   * name created keys. Not replicated.
+   */
+  readonly listedSince?: Timestamp | undefined
 }
 
-/** Format 6 added separate rows for large versions. */
-export const META_FORMAT = 6
+/** Format 7 added created keys to the garbage lists. */
+export const META_FORMAT = 7
+/** Format 6 added separate rows for large versions. Written while created keys are not listed. */
+const FORMAT_WITH_LARGE = 6
 /**
  * Written while a replica has no rule for large values, so that older releases can still read it.
  */
@@ -94,8 +101,9 @@ const FORMAT_WITH_FIXED_MEMBERS = 3
 const metaWriter = new ByteWriter(1024)
 
 export function encodeMeta(meta: MetaRow): Buffer {
-  const { large } = meta
-  const format = large === undefined ? FORMAT_WITHOUT_LARGE : META_FORMAT
+  const { large, listedSince } = meta
+  const older = large === undefined ? FORMAT_WITHOUT_LARGE : FORMAT_WITH_LARGE
+  const format = listedSince === undefined ? older : META_FORMAT
   const writer = metaWriter.reset().u8(format).varint(meta.segment)
   writeDescriptor(writer, meta.descriptor)
   writeConfState(writer, meta.confState)
@@ -115,6 +123,7 @@ export function encodeMeta(meta: MetaRow): Buffer {
   for (const keyspace of meta.gcPoints.keys()) meta.usage.get(keyspace)!.write(writer)
   meta.dropped.write(writer)
   writeList(writer, meta.inherits, (to, shard) => to.varint(shard))
+  if (listedSince !== undefined) writer.varint(listedSince).bool(large !== undefined)
   if (large !== undefined) writer.varint(large.bytes).varint(large.since)
   return writer.finish()
 }
@@ -124,7 +133,7 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
   const hasFixedMembers = format === FORMAT_WITH_FIXED_MEMBERS
-  if (format !== META_FORMAT && format !== FORMAT_WITHOUT_LARGE && !hasFixedMembers) {
+  if ((format < FORMAT_WITHOUT_LARGE || format > META_FORMAT) && !hasFixedMembers) {
     throw new MalformedBytes(`unknown meta format ${format}`)
   }
   const row = {
@@ -148,10 +157,11 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
   for (const keyspace of row.gcPoints.keys()) usage.set(keyspace, KeyspaceUsage.read(reader))
   const dropped = DroppedKeyspaces.read(reader)
   const inherits = readList(reader, (from) => shardId(from.varint()))
-  const large =
-    format === META_FORMAT ? { bytes: reader.varint(), since: readTimestamp(reader) } : undefined
+  const listed = format === META_FORMAT ? { listedSince: readTimestamp(reader) } : {}
+  const hasLarge = format === META_FORMAT ? reader.bool() : format === FORMAT_WITH_LARGE
+  const large = hasLarge ? { bytes: reader.varint(), since: readTimestamp(reader) } : undefined
   reader.expectEnd()
-  return { ...row, usage, dropped, inherits, large }
+  return { ...row, usage, dropped, inherits, large, ...listed }
 }
 
 function writeDescriptor(writer: ByteWriter, descriptor: Descriptor): void {

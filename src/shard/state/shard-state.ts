@@ -79,6 +79,7 @@ export class ShardState {
   inherits: readonly ShardId[]
   /** See `MetaRow`. */
   large: LargeRule | undefined
+  listedSince: Timestamp | undefined
 
   /** @param parts the state that the right-hand shard of a split inherits; empty by default */
   constructor(meta: MetaRow, caches: HeadCacheBudget, parts?: SplitOffParts) {
@@ -101,6 +102,7 @@ export class ShardState {
     this.conflicts = parts?.conflicts ?? new ConflictLog(meta.segment, meta.descriptor.shard)
     this.inherits = meta.inherits
     this.large = meta.large
+    this.listedSince = meta.listedSince
     this.garbageLists = meta.garbageLists
     this.garbage = new Garbage(this)
     this.watcher = undefined
@@ -118,7 +120,7 @@ export class ShardState {
     const { segment, descriptor, confState, appliedIndex, appliedTerm } = this
     const { lastTimestamp, maxCommitTimestamp, readBound, replacedAt, gcPoints, garbageLists } =
       this
-    const { replaces, usage, dropped, inherits, large } = this
+    const { replaces, usage, dropped, inherits, large, listedSince } = this
     const closed = this.closed.at(appliedIndex)
     return {
       segment,
@@ -138,6 +140,7 @@ export class ShardState {
       dropped,
       inherits,
       large,
+      listedSince,
     }
   }
 

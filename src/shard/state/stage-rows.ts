@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts'
 import { timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import { timestampOf } from '../../versions/packed-version.ts'
+import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
 import {
   garbageBounds,
@@ -27,8 +27,12 @@ const NEVER = timestamp(0)
 /** @param sequence the batch's number, which must increase with each call */
 export function stageRows(state: ShardState, sequence: number, batch: WriteBatch): void {
   const { segment, shard, incarnation, garbage } = state
+  const listsCreated = state.listedSince !== undefined
   state.heads.stage(sequence, (entry, superseded) => {
-    putHead(batch, state, entry)
+    const head = putHead(batch, state, entry)
+    // A head that superseded a version is found through that version's history row.
+    const isCreated = superseded.length === 0 || superseded.at(-1)!.successor !== head
+    if (isCreated && listsCreated) garbage.created(entry, timestampOf(head))
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
@@ -50,7 +54,7 @@ export function stageRows(state: ShardState, sequence: number, batch: WriteBatch
   batch.put(metaKey(shard), encodeMeta(state.meta()))
 }
 
-function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): void {
+function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): PackedVersion {
   const { keyspace, token, key, packed: version } = entry
   assert(version !== undefined, 'a written head has no version')
   const rowKey = headKey(state.segment, keyspace, token, key)
@@ -58,6 +62,7 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): void {
   const pointer = pointerBy(state.large, entry)
   if (pointer === undefined) batch.put(rowKey, row)
   else batch.put(rowKey, encodePointer(pointer)).put(largeKeyFor(rowKey, pointer.at), row)
+  return version
 }
 
 /**

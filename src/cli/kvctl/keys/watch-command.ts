@@ -9,10 +9,12 @@ import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
 import { formatTimestamp, parseTime } from '../syntax/times.ts'
 import { displayValue, jsonOfValue } from '../syntax/values.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount, parseDuration } from '../syntax/units.ts'
 
 interface WatchFlags {
   readonly prefix?: string
+  readonly partitionOf?: string
+  readonly progressInterval?: string
   readonly from?: string
   readonly limit?: string
   readonly progress?: boolean
@@ -21,8 +23,9 @@ interface WatchFlags {
 export function addWatchCommand(program: Command, run: RunCommand): void {
   program
     .command('watch [key]')
-    .description('stream changes to a key, a prefix or the whole keyspace')
+    .description('stream changes to a key, a prefix, a partition or the whole keyspace')
     .option('--prefix <prefix>', 'watch all keys with this prefix')
+    .option('--partition-of <key>', 'watch only the partition of this key')
     .option(
       '--from <token|timestamp>',
       'start after this point instead of now: a token from -o json, or a time (-5m, a date, a timestamp)',
@@ -31,6 +34,10 @@ export function addWatchCommand(program: Command, run: RunCommand): void {
     .option(
       '--progress',
       'also print the resolved timestamp (all events up to it are delivered) about once per second',
+    )
+    .option(
+      '--progress-interval <duration>',
+      'advance the resolved timestamp of idle shards this often, from 1s to 30s (the default); implies --progress',
     )
     .addHelpText(
       'after',
@@ -46,7 +53,8 @@ scan for the current values. Expiry produces no event; the put event includes th
 Examples:
   kvctl watch greeting
   kvctl watch --prefix user: -o json
-  kvctl watch --prefix user: --from=-5m`,
+  kvctl watch --prefix user: --from=-5m
+  kvctl watch --partition-of '{user:17}' --progress-interval 2s`,
     )
     .action((key: string | undefined, flags: WatchFlags, self: Command) =>
       run(self, async (session) => {
@@ -66,12 +74,24 @@ function watchOptions(key: string | undefined, flags: WatchFlags, now: number): 
   if (key !== undefined && flags.prefix !== undefined) {
     throw usageError('specify a key or --prefix, not both')
   }
+  const { partitionOf, progressInterval } = flags
+  if (key !== undefined && partitionOf !== undefined) {
+    throw usageError('specify a key or --partition-of, not both')
+  }
   return {
+    ...(partitionOf === undefined ? {} : { partitionOf: keyOfArgument(partitionOf) }),
+    ...(progressInterval === undefined ? {} : { progressIntervalMs: intervalOf(progressInterval) }),
     ...(key === undefined ? {} : { key: keyOfArgument(key) }),
     ...(flags.prefix === undefined ? {} : { prefix: keyOfArgument(flags.prefix) }),
     ...(flags.from === undefined ? {} : { from: fromOf(flags.from, now) }),
     ...(flags.progress === true ? { progress: true } : {}),
   }
+}
+
+function intervalOf(text: string): number {
+  const ms = parseDuration(text)
+  if (ms < 1_000 || ms > 30_000) throw usageError('--progress-interval must be from 1s to 30s')
+  return ms
 }
 
 /** Tokens are base64 and never start like a time. */
