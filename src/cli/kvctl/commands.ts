@@ -22,6 +22,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   scan: async () => (await import('./keys/scan-command.ts')).addScanCommand,
   watch: async () => (await import('./keys/watch-command.ts')).addWatchCommand,
   load: async () => (await import('./load/load-command.ts')).addLoadCommand,
+  revert: async () => (await import('./revert/revert-command.ts')).addRevertCommand,
   status: async () => (await import('./cluster/status-command.ts')).addStatusCommand,
   doctor: async () => (await import('./doctor/doctor-command.ts')).addDoctorCommand,
   cluster: async () => (await import('./cluster/cluster-commands.ts')).addClusterCommands,
