@@ -40,6 +40,8 @@ interface VersionFeatures {
   readonly evaluation: number
   /** Size in bytes from which a value is stored in a separate row; undefined = never. */
   readonly largeBytes?: number
+  /** Garbage lists name every changed key, and watches take a partition and a progress interval. */
+  readonly listsChanges?: boolean
 }
 
 /** The cluster versions that a build supports. The simulator also runs older and newer releases. */
@@ -58,7 +60,8 @@ export const RELEASE: Release = releaseOf([
   // Operation ids are bound to users, and a revocation can name one certificate exactly.
   { software: '0.4.0', evaluation: 1, largeBytes: 65_536 },
   // The replication factor can be changed.
-  { software: '0.5.0', evaluation: 1, largeBytes: 65_536 },
+  // Backup and restore: the shard commands that import rows need evaluation version 2.
+  { software: '0.5.0', evaluation: 2, largeBytes: 65_536, listsChanges: true },
 ])
 
 /**

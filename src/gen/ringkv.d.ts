@@ -2764,6 +2764,70 @@ export namespace ringkv {
         }
 
         /**
+         * Properties of a RenameKeyspaceRequest.
+         * @deprecated Use ringkv.v1.RenameKeyspaceRequest.$Properties instead.
+         */
+        interface IRenameKeyspaceRequest extends ringkv.v1.RenameKeyspaceRequest.$Properties {
+        }
+
+        /** Represents a RenameKeyspaceRequest. */
+        class RenameKeyspaceRequest {
+
+            /**
+             * Constructs a new RenameKeyspaceRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.RenameKeyspaceRequest.$Properties);
+
+            /** RenameKeyspaceRequest name. */
+            name: string;
+
+            /** RenameKeyspaceRequest id. */
+            id: number;
+
+            /** RenameKeyspaceRequest newName. */
+            newName: string;
+
+            /**
+             * Encodes the specified RenameKeyspaceRequest message. Does not implicitly {@link ringkv.v1.RenameKeyspaceRequest.verify|verify} messages.
+             * @param message RenameKeyspaceRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.RenameKeyspaceRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RenameKeyspaceRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.RenameKeyspaceRequest & ringkv.v1.RenameKeyspaceRequest.$Shape} RenameKeyspaceRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.RenameKeyspaceRequest & ringkv.v1.RenameKeyspaceRequest.$Shape;
+        }
+
+        namespace RenameKeyspaceRequest {
+
+            /** Properties of a RenameKeyspaceRequest. */
+            interface $Properties {
+
+                /** RenameKeyspaceRequest name */
+                name?: (string|null);
+
+                /** RenameKeyspaceRequest id */
+                id?: (number|null);
+
+                /** RenameKeyspaceRequest newName */
+                newName?: (string|null);
+
+            }
+
+            /** Shape of a RenameKeyspaceRequest. */
+            type $Shape = ringkv.v1.RenameKeyspaceRequest.$Properties;
+        }
+
+        /**
          * Properties of a TakeHoldRequest.
          * @deprecated Use ringkv.v1.TakeHoldRequest.$Properties instead.
          */
@@ -7545,6 +7609,1692 @@ export namespace ringkv {
 
             /** Shape of a ListRevokedResponse. */
             type $Shape = ringkv.v1.ListRevokedResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ExportRowsRequest.
+         * @deprecated Use ringkv.v1.ExportRowsRequest.$Properties instead.
+         */
+        interface IExportRowsRequest extends ringkv.v1.ExportRowsRequest.$Properties {
+        }
+
+        /** Represents an ExportRowsRequest. */
+        class ExportRowsRequest {
+
+            /**
+             * Constructs a new ExportRowsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ExportRowsRequest.$Properties);
+
+            /** ExportRowsRequest format. */
+            format: number;
+
+            /** ExportRowsRequest keyspace. */
+            keyspace: number;
+
+            /** ExportRowsRequest start. */
+            start: number;
+
+            /** ExportRowsRequest end. */
+            end: number;
+
+            /** ExportRowsRequest at. */
+            at: number;
+
+            /** ExportRowsRequest after. */
+            after: number;
+
+            /** ExportRowsRequest cursor. */
+            cursor: Uint8Array;
+
+            /** ExportRowsRequest maxBytes. */
+            maxBytes: number;
+
+            /** ExportRowsRequest totalsOnly. */
+            totalsOnly: boolean;
+
+            /**
+             * Encodes the specified ExportRowsRequest message. Does not implicitly {@link ringkv.v1.ExportRowsRequest.verify|verify} messages.
+             * @param message ExportRowsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ExportRowsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportRowsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ExportRowsRequest & ringkv.v1.ExportRowsRequest.$Shape} ExportRowsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ExportRowsRequest & ringkv.v1.ExportRowsRequest.$Shape;
+        }
+
+        namespace ExportRowsRequest {
+
+            /** Properties of an ExportRowsRequest. */
+            interface $Properties {
+
+                /** ExportRowsRequest format */
+                format?: (number|null);
+
+                /** ExportRowsRequest keyspace */
+                keyspace?: (number|null);
+
+                /** ExportRowsRequest start */
+                start?: (number|null);
+
+                /** ExportRowsRequest end */
+                end?: (number|null);
+
+                /** ExportRowsRequest at */
+                at?: (number|null);
+
+                /** ExportRowsRequest after */
+                after?: (number|null);
+
+                /** ExportRowsRequest cursor */
+                cursor?: (Uint8Array|null);
+
+                /** ExportRowsRequest maxBytes */
+                maxBytes?: (number|null);
+
+                /** ExportRowsRequest totalsOnly */
+                totalsOnly?: (boolean|null);
+
+            }
+
+            /** Shape of an ExportRowsRequest. */
+            type $Shape = ringkv.v1.ExportRowsRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ExportRowsResponse.
+         * @deprecated Use ringkv.v1.ExportRowsResponse.$Properties instead.
+         */
+        interface IExportRowsResponse extends ringkv.v1.ExportRowsResponse.$Properties {
+        }
+
+        /** Represents an ExportRowsResponse. */
+        class ExportRowsResponse {
+
+            /**
+             * Constructs a new ExportRowsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ExportRowsResponse.$Properties);
+
+            /** ExportRowsResponse block. */
+            block: Uint8Array;
+
+            /** ExportRowsResponse cursor. */
+            cursor: Uint8Array;
+
+            /** ExportRowsResponse totals. */
+            totals?: (ringkv.v1.RowTotals.$Properties|null);
+
+            /**
+             * Encodes the specified ExportRowsResponse message. Does not implicitly {@link ringkv.v1.ExportRowsResponse.verify|verify} messages.
+             * @param message ExportRowsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ExportRowsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportRowsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ExportRowsResponse & ringkv.v1.ExportRowsResponse.$Shape} ExportRowsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ExportRowsResponse & ringkv.v1.ExportRowsResponse.$Shape;
+        }
+
+        namespace ExportRowsResponse {
+
+            /** Properties of an ExportRowsResponse. */
+            interface $Properties {
+
+                /** ExportRowsResponse block */
+                block?: (Uint8Array|null);
+
+                /** ExportRowsResponse cursor */
+                cursor?: (Uint8Array|null);
+
+                /** ExportRowsResponse totals */
+                totals?: (ringkv.v1.RowTotals.$Properties|null);
+
+            }
+
+            /** Shape of an ExportRowsResponse. */
+            type $Shape = ringkv.v1.ExportRowsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a RowTotals.
+         * @deprecated Use ringkv.v1.RowTotals.$Properties instead.
+         */
+        interface IRowTotals extends ringkv.v1.RowTotals.$Properties {
+        }
+
+        /** Represents a RowTotals. */
+        class RowTotals {
+
+            /**
+             * Constructs a new RowTotals.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.RowTotals.$Properties);
+
+            /** RowTotals rows. */
+            rows: number;
+
+            /** RowTotals bytes. */
+            bytes: number;
+
+            /** RowTotals checksum. */
+            checksum: string;
+
+            /**
+             * Encodes the specified RowTotals message. Does not implicitly {@link ringkv.v1.RowTotals.verify|verify} messages.
+             * @param message RowTotals message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.RowTotals.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RowTotals message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.RowTotals & ringkv.v1.RowTotals.$Shape} RowTotals
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.RowTotals & ringkv.v1.RowTotals.$Shape;
+        }
+
+        namespace RowTotals {
+
+            /** Properties of a RowTotals. */
+            interface $Properties {
+
+                /** RowTotals rows */
+                rows?: (number|null);
+
+                /** RowTotals bytes */
+                bytes?: (number|null);
+
+                /** RowTotals checksum */
+                checksum?: (string|null);
+
+            }
+
+            /** Shape of a RowTotals. */
+            type $Shape = ringkv.v1.RowTotals.$Properties;
+        }
+
+        /**
+         * Properties of an ExportMetadataRequest.
+         * @deprecated Use ringkv.v1.ExportMetadataRequest.$Properties instead.
+         */
+        interface IExportMetadataRequest extends ringkv.v1.ExportMetadataRequest.$Properties {
+        }
+
+        /** Represents an ExportMetadataRequest. */
+        class ExportMetadataRequest {
+
+            /**
+             * Constructs a new ExportMetadataRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ExportMetadataRequest.$Properties);
+
+            /** ExportMetadataRequest after. */
+            after: number;
+
+            /** ExportMetadataRequest at. */
+            at: number;
+
+            /**
+             * Encodes the specified ExportMetadataRequest message. Does not implicitly {@link ringkv.v1.ExportMetadataRequest.verify|verify} messages.
+             * @param message ExportMetadataRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ExportMetadataRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportMetadataRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ExportMetadataRequest & ringkv.v1.ExportMetadataRequest.$Shape} ExportMetadataRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ExportMetadataRequest & ringkv.v1.ExportMetadataRequest.$Shape;
+        }
+
+        namespace ExportMetadataRequest {
+
+            /** Properties of an ExportMetadataRequest. */
+            interface $Properties {
+
+                /** ExportMetadataRequest after */
+                after?: (number|null);
+
+                /** ExportMetadataRequest at */
+                at?: (number|null);
+
+            }
+
+            /** Shape of an ExportMetadataRequest. */
+            type $Shape = ringkv.v1.ExportMetadataRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ExportMetadataResponse.
+         * @deprecated Use ringkv.v1.ExportMetadataResponse.$Properties instead.
+         */
+        interface IExportMetadataResponse extends ringkv.v1.ExportMetadataResponse.$Properties {
+        }
+
+        /** Represents an ExportMetadataResponse. */
+        class ExportMetadataResponse {
+
+            /**
+             * Constructs a new ExportMetadataResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ExportMetadataResponse.$Properties);
+
+            /** ExportMetadataResponse json. */
+            json: string;
+
+            /**
+             * Encodes the specified ExportMetadataResponse message. Does not implicitly {@link ringkv.v1.ExportMetadataResponse.verify|verify} messages.
+             * @param message ExportMetadataResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ExportMetadataResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportMetadataResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ExportMetadataResponse & ringkv.v1.ExportMetadataResponse.$Shape} ExportMetadataResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ExportMetadataResponse & ringkv.v1.ExportMetadataResponse.$Shape;
+        }
+
+        namespace ExportMetadataResponse {
+
+            /** Properties of an ExportMetadataResponse. */
+            interface $Properties {
+
+                /** ExportMetadataResponse json */
+                json?: (string|null);
+
+            }
+
+            /** Shape of an ExportMetadataResponse. */
+            type $Shape = ringkv.v1.ExportMetadataResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ProtectBackupRequest.
+         * @deprecated Use ringkv.v1.ProtectBackupRequest.$Properties instead.
+         */
+        interface IProtectBackupRequest extends ringkv.v1.ProtectBackupRequest.$Properties {
+        }
+
+        /** Represents a ProtectBackupRequest. */
+        class ProtectBackupRequest {
+
+            /**
+             * Constructs a new ProtectBackupRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ProtectBackupRequest.$Properties);
+
+            /** ProtectBackupRequest name. */
+            name: string;
+
+            /** ProtectBackupRequest at. */
+            at: number;
+
+            /** ProtectBackupRequest maxAgeMs. */
+            maxAgeMs: number;
+
+            /** ProtectBackupRequest keyspaces. */
+            keyspaces: string[];
+
+            /** ProtectBackupRequest backedUpTo. */
+            backedUpTo: number;
+
+            /** ProtectBackupRequest staleAfterMs. */
+            staleAfterMs: number;
+
+            /**
+             * Encodes the specified ProtectBackupRequest message. Does not implicitly {@link ringkv.v1.ProtectBackupRequest.verify|verify} messages.
+             * @param message ProtectBackupRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ProtectBackupRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ProtectBackupRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ProtectBackupRequest & ringkv.v1.ProtectBackupRequest.$Shape} ProtectBackupRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ProtectBackupRequest & ringkv.v1.ProtectBackupRequest.$Shape;
+        }
+
+        namespace ProtectBackupRequest {
+
+            /** Properties of a ProtectBackupRequest. */
+            interface $Properties {
+
+                /** ProtectBackupRequest name */
+                name?: (string|null);
+
+                /** ProtectBackupRequest at */
+                at?: (number|null);
+
+                /** ProtectBackupRequest maxAgeMs */
+                maxAgeMs?: (number|null);
+
+                /** ProtectBackupRequest keyspaces */
+                keyspaces?: (string[]|null);
+
+                /** ProtectBackupRequest backedUpTo */
+                backedUpTo?: (number|null);
+
+                /** ProtectBackupRequest staleAfterMs */
+                staleAfterMs?: (number|null);
+
+            }
+
+            /** Shape of a ProtectBackupRequest. */
+            type $Shape = ringkv.v1.ProtectBackupRequest.$Properties;
+        }
+
+        /**
+         * Properties of a BackupInfo.
+         * @deprecated Use ringkv.v1.BackupInfo.$Properties instead.
+         */
+        interface IBackupInfo extends ringkv.v1.BackupInfo.$Properties {
+        }
+
+        /** Represents a BackupInfo. */
+        class BackupInfo {
+
+            /**
+             * Constructs a new BackupInfo.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.BackupInfo.$Properties);
+
+            /** BackupInfo name. */
+            name: string;
+
+            /** BackupInfo at. */
+            at: number;
+
+            /** BackupInfo maxAgeMs. */
+            maxAgeMs: number;
+
+            /** BackupInfo backedUpTo. */
+            backedUpTo: number;
+
+            /** BackupInfo staleAfterMs. */
+            staleAfterMs: number;
+
+            /** BackupInfo now. */
+            now: number;
+
+            /**
+             * Encodes the specified BackupInfo message. Does not implicitly {@link ringkv.v1.BackupInfo.verify|verify} messages.
+             * @param message BackupInfo message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.BackupInfo.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BackupInfo message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.BackupInfo & ringkv.v1.BackupInfo.$Shape} BackupInfo
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.BackupInfo & ringkv.v1.BackupInfo.$Shape;
+        }
+
+        namespace BackupInfo {
+
+            /** Properties of a BackupInfo. */
+            interface $Properties {
+
+                /** BackupInfo name */
+                name?: (string|null);
+
+                /** BackupInfo at */
+                at?: (number|null);
+
+                /** BackupInfo maxAgeMs */
+                maxAgeMs?: (number|null);
+
+                /** BackupInfo backedUpTo */
+                backedUpTo?: (number|null);
+
+                /** BackupInfo staleAfterMs */
+                staleAfterMs?: (number|null);
+
+                /** BackupInfo now */
+                now?: (number|null);
+
+            }
+
+            /** Shape of a BackupInfo. */
+            type $Shape = ringkv.v1.BackupInfo.$Properties;
+        }
+
+        /**
+         * Properties of a ReleaseBackupRequest.
+         * @deprecated Use ringkv.v1.ReleaseBackupRequest.$Properties instead.
+         */
+        interface IReleaseBackupRequest extends ringkv.v1.ReleaseBackupRequest.$Properties {
+        }
+
+        /** Represents a ReleaseBackupRequest. */
+        class ReleaseBackupRequest {
+
+            /**
+             * Constructs a new ReleaseBackupRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReleaseBackupRequest.$Properties);
+
+            /** ReleaseBackupRequest name. */
+            name: string;
+
+            /**
+             * Encodes the specified ReleaseBackupRequest message. Does not implicitly {@link ringkv.v1.ReleaseBackupRequest.verify|verify} messages.
+             * @param message ReleaseBackupRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReleaseBackupRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReleaseBackupRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReleaseBackupRequest & ringkv.v1.ReleaseBackupRequest.$Shape} ReleaseBackupRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReleaseBackupRequest & ringkv.v1.ReleaseBackupRequest.$Shape;
+        }
+
+        namespace ReleaseBackupRequest {
+
+            /** Properties of a ReleaseBackupRequest. */
+            interface $Properties {
+
+                /** ReleaseBackupRequest name */
+                name?: (string|null);
+
+            }
+
+            /** Shape of a ReleaseBackupRequest. */
+            type $Shape = ringkv.v1.ReleaseBackupRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ReleaseBackupResponse.
+         * @deprecated Use ringkv.v1.ReleaseBackupResponse.$Properties instead.
+         */
+        interface IReleaseBackupResponse extends ringkv.v1.ReleaseBackupResponse.$Properties {
+        }
+
+        /** Represents a ReleaseBackupResponse. */
+        class ReleaseBackupResponse {
+
+            /**
+             * Constructs a new ReleaseBackupResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReleaseBackupResponse.$Properties);
+
+            /**
+             * Encodes the specified ReleaseBackupResponse message. Does not implicitly {@link ringkv.v1.ReleaseBackupResponse.verify|verify} messages.
+             * @param message ReleaseBackupResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReleaseBackupResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReleaseBackupResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReleaseBackupResponse & ringkv.v1.ReleaseBackupResponse.$Shape} ReleaseBackupResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReleaseBackupResponse & ringkv.v1.ReleaseBackupResponse.$Shape;
+        }
+
+        namespace ReleaseBackupResponse {
+
+            /** Properties of a ReleaseBackupResponse. */
+            interface $Properties {
+
+            }
+
+            /** Shape of a ReleaseBackupResponse. */
+            type $Shape = ringkv.v1.ReleaseBackupResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListBackupsRequest.
+         * @deprecated Use ringkv.v1.ListBackupsRequest.$Properties instead.
+         */
+        interface IListBackupsRequest extends ringkv.v1.ListBackupsRequest.$Properties {
+        }
+
+        /** Represents a ListBackupsRequest. */
+        class ListBackupsRequest {
+
+            /**
+             * Constructs a new ListBackupsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListBackupsRequest.$Properties);
+
+            /**
+             * Encodes the specified ListBackupsRequest message. Does not implicitly {@link ringkv.v1.ListBackupsRequest.verify|verify} messages.
+             * @param message ListBackupsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListBackupsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListBackupsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListBackupsRequest & ringkv.v1.ListBackupsRequest.$Shape} ListBackupsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListBackupsRequest & ringkv.v1.ListBackupsRequest.$Shape;
+        }
+
+        namespace ListBackupsRequest {
+
+            /** Properties of a ListBackupsRequest. */
+            interface $Properties {
+
+            }
+
+            /** Shape of a ListBackupsRequest. */
+            type $Shape = ringkv.v1.ListBackupsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListBackupsResponse.
+         * @deprecated Use ringkv.v1.ListBackupsResponse.$Properties instead.
+         */
+        interface IListBackupsResponse extends ringkv.v1.ListBackupsResponse.$Properties {
+        }
+
+        /** Represents a ListBackupsResponse. */
+        class ListBackupsResponse {
+
+            /**
+             * Constructs a new ListBackupsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListBackupsResponse.$Properties);
+
+            /** ListBackupsResponse backups. */
+            backups: ringkv.v1.BackupInfo.$Properties[];
+
+            /**
+             * Encodes the specified ListBackupsResponse message. Does not implicitly {@link ringkv.v1.ListBackupsResponse.verify|verify} messages.
+             * @param message ListBackupsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListBackupsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListBackupsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListBackupsResponse & ringkv.v1.ListBackupsResponse.$Shape} ListBackupsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListBackupsResponse & ringkv.v1.ListBackupsResponse.$Shape;
+        }
+
+        namespace ListBackupsResponse {
+
+            /** Properties of a ListBackupsResponse. */
+            interface $Properties {
+
+                /** ListBackupsResponse backups */
+                backups?: (ringkv.v1.BackupInfo.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListBackupsResponse. */
+            type $Shape = ringkv.v1.ListBackupsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a BeginImportRequest.
+         * @deprecated Use ringkv.v1.BeginImportRequest.$Properties instead.
+         */
+        interface IBeginImportRequest extends ringkv.v1.BeginImportRequest.$Properties {
+        }
+
+        /** Represents a BeginImportRequest. */
+        class BeginImportRequest {
+
+            /**
+             * Constructs a new BeginImportRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.BeginImportRequest.$Properties);
+
+            /** BeginImportRequest label. */
+            label: string;
+
+            /** BeginImportRequest partition. */
+            partition?: (ringkv.v1.PartitionRule.$Properties|null);
+
+            /** BeginImportRequest policy. */
+            policy: ringkv.v1.ConflictPolicy;
+
+            /** BeginImportRequest retentionMs. */
+            retentionMs: number;
+
+            /** BeginImportRequest quotaBytes. */
+            quotaBytes: number;
+
+            /** BeginImportRequest asOf. */
+            asOf: number;
+
+            /** BeginImportRequest lastSourceId. */
+            lastSourceId: number;
+
+            /** BeginImportRequest note. */
+            note: string;
+
+            /**
+             * Encodes the specified BeginImportRequest message. Does not implicitly {@link ringkv.v1.BeginImportRequest.verify|verify} messages.
+             * @param message BeginImportRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.BeginImportRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BeginImportRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.BeginImportRequest & ringkv.v1.BeginImportRequest.$Shape} BeginImportRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.BeginImportRequest & ringkv.v1.BeginImportRequest.$Shape;
+        }
+
+        namespace BeginImportRequest {
+
+            /** Properties of a BeginImportRequest. */
+            interface $Properties {
+
+                /** BeginImportRequest label */
+                label?: (string|null);
+
+                /** BeginImportRequest partition */
+                partition?: (ringkv.v1.PartitionRule.$Properties|null);
+
+                /** BeginImportRequest policy */
+                policy?: (ringkv.v1.ConflictPolicy|null);
+
+                /** BeginImportRequest retentionMs */
+                retentionMs?: (number|null);
+
+                /** BeginImportRequest quotaBytes */
+                quotaBytes?: (number|null);
+
+                /** BeginImportRequest asOf */
+                asOf?: (number|null);
+
+                /** BeginImportRequest lastSourceId */
+                lastSourceId?: (number|null);
+
+                /** BeginImportRequest note */
+                note?: (string|null);
+
+            }
+
+            /** Shape of a BeginImportRequest. */
+            type $Shape = ringkv.v1.BeginImportRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ImportInfo.
+         * @deprecated Use ringkv.v1.ImportInfo.$Properties instead.
+         */
+        interface IImportInfo extends ringkv.v1.ImportInfo.$Properties {
+        }
+
+        /** Represents an ImportInfo. */
+        class ImportInfo {
+
+            /**
+             * Constructs a new ImportInfo.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ImportInfo.$Properties);
+
+            /** ImportInfo keyspace. */
+            keyspace: number;
+
+            /** ImportInfo label. */
+            label: string;
+
+            /** ImportInfo note. */
+            note: string;
+
+            /** ImportInfo asOf. */
+            asOf: number;
+
+            /** ImportInfo createdAt. */
+            createdAt: number;
+
+            /** ImportInfo updatedAt. */
+            updatedAt: number;
+
+            /**
+             * Encodes the specified ImportInfo message. Does not implicitly {@link ringkv.v1.ImportInfo.verify|verify} messages.
+             * @param message ImportInfo message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ImportInfo.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportInfo message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ImportInfo & ringkv.v1.ImportInfo.$Shape} ImportInfo
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ImportInfo & ringkv.v1.ImportInfo.$Shape;
+        }
+
+        namespace ImportInfo {
+
+            /** Properties of an ImportInfo. */
+            interface $Properties {
+
+                /** ImportInfo keyspace */
+                keyspace?: (number|null);
+
+                /** ImportInfo label */
+                label?: (string|null);
+
+                /** ImportInfo note */
+                note?: (string|null);
+
+                /** ImportInfo asOf */
+                asOf?: (number|null);
+
+                /** ImportInfo createdAt */
+                createdAt?: (number|null);
+
+                /** ImportInfo updatedAt */
+                updatedAt?: (number|null);
+
+            }
+
+            /** Shape of an ImportInfo. */
+            type $Shape = ringkv.v1.ImportInfo.$Properties;
+        }
+
+        /**
+         * Properties of a NoteImportRequest.
+         * @deprecated Use ringkv.v1.NoteImportRequest.$Properties instead.
+         */
+        interface INoteImportRequest extends ringkv.v1.NoteImportRequest.$Properties {
+        }
+
+        /** Represents a NoteImportRequest. */
+        class NoteImportRequest {
+
+            /**
+             * Constructs a new NoteImportRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.NoteImportRequest.$Properties);
+
+            /** NoteImportRequest keyspace. */
+            keyspace: number;
+
+            /** NoteImportRequest note. */
+            note: string;
+
+            /**
+             * Encodes the specified NoteImportRequest message. Does not implicitly {@link ringkv.v1.NoteImportRequest.verify|verify} messages.
+             * @param message NoteImportRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.NoteImportRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a NoteImportRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.NoteImportRequest & ringkv.v1.NoteImportRequest.$Shape} NoteImportRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.NoteImportRequest & ringkv.v1.NoteImportRequest.$Shape;
+        }
+
+        namespace NoteImportRequest {
+
+            /** Properties of a NoteImportRequest. */
+            interface $Properties {
+
+                /** NoteImportRequest keyspace */
+                keyspace?: (number|null);
+
+                /** NoteImportRequest note */
+                note?: (string|null);
+
+            }
+
+            /** Shape of a NoteImportRequest. */
+            type $Shape = ringkv.v1.NoteImportRequest.$Properties;
+        }
+
+        /**
+         * Properties of an AbortImportRequest.
+         * @deprecated Use ringkv.v1.AbortImportRequest.$Properties instead.
+         */
+        interface IAbortImportRequest extends ringkv.v1.AbortImportRequest.$Properties {
+        }
+
+        /** Represents an AbortImportRequest. */
+        class AbortImportRequest {
+
+            /**
+             * Constructs a new AbortImportRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.AbortImportRequest.$Properties);
+
+            /** AbortImportRequest keyspace. */
+            keyspace: number;
+
+            /**
+             * Encodes the specified AbortImportRequest message. Does not implicitly {@link ringkv.v1.AbortImportRequest.verify|verify} messages.
+             * @param message AbortImportRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.AbortImportRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AbortImportRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.AbortImportRequest & ringkv.v1.AbortImportRequest.$Shape} AbortImportRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.AbortImportRequest & ringkv.v1.AbortImportRequest.$Shape;
+        }
+
+        namespace AbortImportRequest {
+
+            /** Properties of an AbortImportRequest. */
+            interface $Properties {
+
+                /** AbortImportRequest keyspace */
+                keyspace?: (number|null);
+
+            }
+
+            /** Shape of an AbortImportRequest. */
+            type $Shape = ringkv.v1.AbortImportRequest.$Properties;
+        }
+
+        /**
+         * Properties of an AbortImportResponse.
+         * @deprecated Use ringkv.v1.AbortImportResponse.$Properties instead.
+         */
+        interface IAbortImportResponse extends ringkv.v1.AbortImportResponse.$Properties {
+        }
+
+        /** Represents an AbortImportResponse. */
+        class AbortImportResponse {
+
+            /**
+             * Constructs a new AbortImportResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.AbortImportResponse.$Properties);
+
+            /**
+             * Encodes the specified AbortImportResponse message. Does not implicitly {@link ringkv.v1.AbortImportResponse.verify|verify} messages.
+             * @param message AbortImportResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.AbortImportResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AbortImportResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.AbortImportResponse & ringkv.v1.AbortImportResponse.$Shape} AbortImportResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.AbortImportResponse & ringkv.v1.AbortImportResponse.$Shape;
+        }
+
+        namespace AbortImportResponse {
+
+            /** Properties of an AbortImportResponse. */
+            interface $Properties {
+
+            }
+
+            /** Shape of an AbortImportResponse. */
+            type $Shape = ringkv.v1.AbortImportResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListImportsRequest.
+         * @deprecated Use ringkv.v1.ListImportsRequest.$Properties instead.
+         */
+        interface IListImportsRequest extends ringkv.v1.ListImportsRequest.$Properties {
+        }
+
+        /** Represents a ListImportsRequest. */
+        class ListImportsRequest {
+
+            /**
+             * Constructs a new ListImportsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListImportsRequest.$Properties);
+
+            /**
+             * Encodes the specified ListImportsRequest message. Does not implicitly {@link ringkv.v1.ListImportsRequest.verify|verify} messages.
+             * @param message ListImportsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListImportsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListImportsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListImportsRequest & ringkv.v1.ListImportsRequest.$Shape} ListImportsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListImportsRequest & ringkv.v1.ListImportsRequest.$Shape;
+        }
+
+        namespace ListImportsRequest {
+
+            /** Properties of a ListImportsRequest. */
+            interface $Properties {
+
+            }
+
+            /** Shape of a ListImportsRequest. */
+            type $Shape = ringkv.v1.ListImportsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListImportsResponse.
+         * @deprecated Use ringkv.v1.ListImportsResponse.$Properties instead.
+         */
+        interface IListImportsResponse extends ringkv.v1.ListImportsResponse.$Properties {
+        }
+
+        /** Represents a ListImportsResponse. */
+        class ListImportsResponse {
+
+            /**
+             * Constructs a new ListImportsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListImportsResponse.$Properties);
+
+            /** ListImportsResponse imports. */
+            imports: ringkv.v1.ImportInfo.$Properties[];
+
+            /** ListImportsResponse keyspaces. */
+            keyspaces: string[];
+
+            /** ListImportsResponse replicas. */
+            replicas: number;
+
+            /** ListImportsResponse diskFreeBytes. */
+            diskFreeBytes: number;
+
+            /** ListImportsResponse keyBytesMax. */
+            keyBytesMax: number;
+
+            /** ListImportsResponse valueBytesMax. */
+            valueBytesMax: number;
+
+            /** ListImportsResponse secure. */
+            secure: boolean;
+
+            /** ListImportsResponse now. */
+            now: number;
+
+            /** ListImportsResponse shardStarts. */
+            shardStarts: number[];
+
+            /**
+             * Encodes the specified ListImportsResponse message. Does not implicitly {@link ringkv.v1.ListImportsResponse.verify|verify} messages.
+             * @param message ListImportsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListImportsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListImportsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListImportsResponse & ringkv.v1.ListImportsResponse.$Shape} ListImportsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListImportsResponse & ringkv.v1.ListImportsResponse.$Shape;
+        }
+
+        namespace ListImportsResponse {
+
+            /** Properties of a ListImportsResponse. */
+            interface $Properties {
+
+                /** ListImportsResponse imports */
+                imports?: (ringkv.v1.ImportInfo.$Properties[]|null);
+
+                /** ListImportsResponse keyspaces */
+                keyspaces?: (string[]|null);
+
+                /** ListImportsResponse replicas */
+                replicas?: (number|null);
+
+                /** ListImportsResponse diskFreeBytes */
+                diskFreeBytes?: (number|null);
+
+                /** ListImportsResponse keyBytesMax */
+                keyBytesMax?: (number|null);
+
+                /** ListImportsResponse valueBytesMax */
+                valueBytesMax?: (number|null);
+
+                /** ListImportsResponse secure */
+                secure?: (boolean|null);
+
+                /** ListImportsResponse now */
+                now?: (number|null);
+
+                /** ListImportsResponse shardStarts */
+                shardStarts?: (number[]|null);
+
+            }
+
+            /** Shape of a ListImportsResponse. */
+            type $Shape = ringkv.v1.ListImportsResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ImportRowsRequest.
+         * @deprecated Use ringkv.v1.ImportRowsRequest.$Properties instead.
+         */
+        interface IImportRowsRequest extends ringkv.v1.ImportRowsRequest.$Properties {
+        }
+
+        /** Represents an ImportRowsRequest. */
+        class ImportRowsRequest {
+
+            /**
+             * Constructs a new ImportRowsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ImportRowsRequest.$Properties);
+
+            /** ImportRowsRequest format. */
+            format: number;
+
+            /** ImportRowsRequest keyspace. */
+            keyspace: number;
+
+            /** ImportRowsRequest block. */
+            block: Uint8Array;
+
+            /**
+             * Encodes the specified ImportRowsRequest message. Does not implicitly {@link ringkv.v1.ImportRowsRequest.verify|verify} messages.
+             * @param message ImportRowsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ImportRowsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportRowsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ImportRowsRequest & ringkv.v1.ImportRowsRequest.$Shape} ImportRowsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ImportRowsRequest & ringkv.v1.ImportRowsRequest.$Shape;
+        }
+
+        namespace ImportRowsRequest {
+
+            /** Properties of an ImportRowsRequest. */
+            interface $Properties {
+
+                /** ImportRowsRequest format */
+                format?: (number|null);
+
+                /** ImportRowsRequest keyspace */
+                keyspace?: (number|null);
+
+                /** ImportRowsRequest block */
+                block?: (Uint8Array|null);
+
+            }
+
+            /** Shape of an ImportRowsRequest. */
+            type $Shape = ringkv.v1.ImportRowsRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ImportRowsResponse.
+         * @deprecated Use ringkv.v1.ImportRowsResponse.$Properties instead.
+         */
+        interface IImportRowsResponse extends ringkv.v1.ImportRowsResponse.$Properties {
+        }
+
+        /** Represents an ImportRowsResponse. */
+        class ImportRowsResponse {
+
+            /**
+             * Constructs a new ImportRowsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ImportRowsResponse.$Properties);
+
+            /**
+             * Encodes the specified ImportRowsResponse message. Does not implicitly {@link ringkv.v1.ImportRowsResponse.verify|verify} messages.
+             * @param message ImportRowsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ImportRowsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportRowsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ImportRowsResponse & ringkv.v1.ImportRowsResponse.$Shape} ImportRowsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ImportRowsResponse & ringkv.v1.ImportRowsResponse.$Shape;
+        }
+
+        namespace ImportRowsResponse {
+
+            /** Properties of an ImportRowsResponse. */
+            interface $Properties {
+
+            }
+
+            /** Shape of an ImportRowsResponse. */
+            type $Shape = ringkv.v1.ImportRowsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a FinishImportRequest.
+         * @deprecated Use ringkv.v1.FinishImportRequest.$Properties instead.
+         */
+        interface IFinishImportRequest extends ringkv.v1.FinishImportRequest.$Properties {
+        }
+
+        /** Represents a FinishImportRequest. */
+        class FinishImportRequest {
+
+            /**
+             * Constructs a new FinishImportRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.FinishImportRequest.$Properties);
+
+            /** FinishImportRequest keyspace. */
+            keyspace: number;
+
+            /** FinishImportRequest start. */
+            start: number;
+
+            /** FinishImportRequest end. */
+            end: number;
+
+            /** FinishImportRequest cursor. */
+            cursor: Uint8Array;
+
+            /**
+             * Encodes the specified FinishImportRequest message. Does not implicitly {@link ringkv.v1.FinishImportRequest.verify|verify} messages.
+             * @param message FinishImportRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.FinishImportRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a FinishImportRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.FinishImportRequest & ringkv.v1.FinishImportRequest.$Shape} FinishImportRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.FinishImportRequest & ringkv.v1.FinishImportRequest.$Shape;
+        }
+
+        namespace FinishImportRequest {
+
+            /** Properties of a FinishImportRequest. */
+            interface $Properties {
+
+                /** FinishImportRequest keyspace */
+                keyspace?: (number|null);
+
+                /** FinishImportRequest start */
+                start?: (number|null);
+
+                /** FinishImportRequest end */
+                end?: (number|null);
+
+                /** FinishImportRequest cursor */
+                cursor?: (Uint8Array|null);
+
+            }
+
+            /** Shape of a FinishImportRequest. */
+            type $Shape = ringkv.v1.FinishImportRequest.$Properties;
+        }
+
+        /**
+         * Properties of a FinishImportResponse.
+         * @deprecated Use ringkv.v1.FinishImportResponse.$Properties instead.
+         */
+        interface IFinishImportResponse extends ringkv.v1.FinishImportResponse.$Properties {
+        }
+
+        /** Represents a FinishImportResponse. */
+        class FinishImportResponse {
+
+            /**
+             * Constructs a new FinishImportResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.FinishImportResponse.$Properties);
+
+            /** FinishImportResponse totals. */
+            totals?: (ringkv.v1.RowTotals.$Properties|null);
+
+            /** FinishImportResponse cursor. */
+            cursor: Uint8Array;
+
+            /** FinishImportResponse finishedAt. */
+            finishedAt: number;
+
+            /**
+             * Encodes the specified FinishImportResponse message. Does not implicitly {@link ringkv.v1.FinishImportResponse.verify|verify} messages.
+             * @param message FinishImportResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.FinishImportResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a FinishImportResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.FinishImportResponse & ringkv.v1.FinishImportResponse.$Shape} FinishImportResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.FinishImportResponse & ringkv.v1.FinishImportResponse.$Shape;
+        }
+
+        namespace FinishImportResponse {
+
+            /** Properties of a FinishImportResponse. */
+            interface $Properties {
+
+                /** FinishImportResponse totals */
+                totals?: (ringkv.v1.RowTotals.$Properties|null);
+
+                /** FinishImportResponse cursor */
+                cursor?: (Uint8Array|null);
+
+                /** FinishImportResponse finishedAt */
+                finishedAt?: (number|null);
+
+            }
+
+            /** Shape of a FinishImportResponse. */
+            type $Shape = ringkv.v1.FinishImportResponse.$Properties;
+        }
+
+        /**
+         * Properties of a PublishImportsRequest.
+         * @deprecated Use ringkv.v1.PublishImportsRequest.$Properties instead.
+         */
+        interface IPublishImportsRequest extends ringkv.v1.PublishImportsRequest.$Properties {
+        }
+
+        /** Represents a PublishImportsRequest. */
+        class PublishImportsRequest {
+
+            /**
+             * Constructs a new PublishImportsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.PublishImportsRequest.$Properties);
+
+            /** PublishImportsRequest keyspaces. */
+            keyspaces: ringkv.v1.PublishedKeyspace.$Properties[];
+
+            /**
+             * Encodes the specified PublishImportsRequest message. Does not implicitly {@link ringkv.v1.PublishImportsRequest.verify|verify} messages.
+             * @param message PublishImportsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.PublishImportsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PublishImportsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.PublishImportsRequest & ringkv.v1.PublishImportsRequest.$Shape} PublishImportsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.PublishImportsRequest & ringkv.v1.PublishImportsRequest.$Shape;
+        }
+
+        namespace PublishImportsRequest {
+
+            /** Properties of a PublishImportsRequest. */
+            interface $Properties {
+
+                /** PublishImportsRequest keyspaces */
+                keyspaces?: (ringkv.v1.PublishedKeyspace.$Properties[]|null);
+
+            }
+
+            /** Shape of a PublishImportsRequest. */
+            type $Shape = ringkv.v1.PublishImportsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a PublishedKeyspace.
+         * @deprecated Use ringkv.v1.PublishedKeyspace.$Properties instead.
+         */
+        interface IPublishedKeyspace extends ringkv.v1.PublishedKeyspace.$Properties {
+        }
+
+        /** Represents a PublishedKeyspace. */
+        class PublishedKeyspace {
+
+            /**
+             * Constructs a new PublishedKeyspace.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.PublishedKeyspace.$Properties);
+
+            /** PublishedKeyspace keyspace. */
+            keyspace: number;
+
+            /** PublishedKeyspace name. */
+            name: string;
+
+            /** PublishedKeyspace replacedName. */
+            replacedName: string;
+
+            /** PublishedKeyspace finishedAt. */
+            finishedAt: number;
+
+            /**
+             * Encodes the specified PublishedKeyspace message. Does not implicitly {@link ringkv.v1.PublishedKeyspace.verify|verify} messages.
+             * @param message PublishedKeyspace message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.PublishedKeyspace.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PublishedKeyspace message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.PublishedKeyspace & ringkv.v1.PublishedKeyspace.$Shape} PublishedKeyspace
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.PublishedKeyspace & ringkv.v1.PublishedKeyspace.$Shape;
+        }
+
+        namespace PublishedKeyspace {
+
+            /** Properties of a PublishedKeyspace. */
+            interface $Properties {
+
+                /** PublishedKeyspace keyspace */
+                keyspace?: (number|null);
+
+                /** PublishedKeyspace name */
+                name?: (string|null);
+
+                /** PublishedKeyspace replacedName */
+                replacedName?: (string|null);
+
+                /** PublishedKeyspace finishedAt */
+                finishedAt?: (number|null);
+
+            }
+
+            /** Shape of a PublishedKeyspace. */
+            type $Shape = ringkv.v1.PublishedKeyspace.$Properties;
+        }
+
+        /**
+         * Properties of a PublishImportsResponse.
+         * @deprecated Use ringkv.v1.PublishImportsResponse.$Properties instead.
+         */
+        interface IPublishImportsResponse extends ringkv.v1.PublishImportsResponse.$Properties {
+        }
+
+        /** Represents a PublishImportsResponse. */
+        class PublishImportsResponse {
+
+            /**
+             * Constructs a new PublishImportsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.PublishImportsResponse.$Properties);
+
+            /**
+             * Encodes the specified PublishImportsResponse message. Does not implicitly {@link ringkv.v1.PublishImportsResponse.verify|verify} messages.
+             * @param message PublishImportsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.PublishImportsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PublishImportsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.PublishImportsResponse & ringkv.v1.PublishImportsResponse.$Shape} PublishImportsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.PublishImportsResponse & ringkv.v1.PublishImportsResponse.$Shape;
+        }
+
+        namespace PublishImportsResponse {
+
+            /** Properties of a PublishImportsResponse. */
+            interface $Properties {
+
+            }
+
+            /** Shape of a PublishImportsResponse. */
+            type $Shape = ringkv.v1.PublishImportsResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ImportAccessRequest.
+         * @deprecated Use ringkv.v1.ImportAccessRequest.$Properties instead.
+         */
+        interface IImportAccessRequest extends ringkv.v1.ImportAccessRequest.$Properties {
+        }
+
+        /** Represents an ImportAccessRequest. */
+        class ImportAccessRequest {
+
+            /**
+             * Constructs a new ImportAccessRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ImportAccessRequest.$Properties);
+
+            /** ImportAccessRequest accessJson. */
+            accessJson: string;
+
+            /**
+             * Encodes the specified ImportAccessRequest message. Does not implicitly {@link ringkv.v1.ImportAccessRequest.verify|verify} messages.
+             * @param message ImportAccessRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ImportAccessRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportAccessRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ImportAccessRequest & ringkv.v1.ImportAccessRequest.$Shape} ImportAccessRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ImportAccessRequest & ringkv.v1.ImportAccessRequest.$Shape;
+        }
+
+        namespace ImportAccessRequest {
+
+            /** Properties of an ImportAccessRequest. */
+            interface $Properties {
+
+                /** ImportAccessRequest accessJson */
+                accessJson?: (string|null);
+
+            }
+
+            /** Shape of an ImportAccessRequest. */
+            type $Shape = ringkv.v1.ImportAccessRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ImportAccessResponse.
+         * @deprecated Use ringkv.v1.ImportAccessResponse.$Properties instead.
+         */
+        interface IImportAccessResponse extends ringkv.v1.ImportAccessResponse.$Properties {
+        }
+
+        /** Represents an ImportAccessResponse. */
+        class ImportAccessResponse {
+
+            /**
+             * Constructs a new ImportAccessResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ImportAccessResponse.$Properties);
+
+            /**
+             * Encodes the specified ImportAccessResponse message. Does not implicitly {@link ringkv.v1.ImportAccessResponse.verify|verify} messages.
+             * @param message ImportAccessResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ImportAccessResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportAccessResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ImportAccessResponse & ringkv.v1.ImportAccessResponse.$Shape} ImportAccessResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ImportAccessResponse & ringkv.v1.ImportAccessResponse.$Shape;
+        }
+
+        namespace ImportAccessResponse {
+
+            /** Properties of an ImportAccessResponse. */
+            interface $Properties {
+
+            }
+
+            /** Shape of an ImportAccessResponse. */
+            type $Shape = ringkv.v1.ImportAccessResponse.$Properties;
         }
 
         /**

@@ -101,6 +101,8 @@ export const MESSAGES = {
  ],
  "DropKeyspaceRequest": [ [ 1, "name", "name", "string" ], [ 2, "id", "id", "uint32" ]
  ],
+ "RenameKeyspaceRequest": [ [ 1, "name", "name", "string" ], [ 2, "id", "id", "uint32" ], [ 3, "new_name", "newName", "string" ]
+ ],
  "TakeHoldRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "read_at", "readAt", "uint64" ], [ 3, "purpose", "purpose", "string" ], [ 4, "life_ms", "lifeMs", "uint64" ]
  ],
  "RenewHoldRequest": [ [ 1, "id", "id", "uint64" ], [ 2, "life_ms", "lifeMs", "uint64" ]
@@ -149,6 +151,32 @@ export const MESSAGES = {
  "RevokedCertificate": [ [ 1, "serial", "serial", "string" ], [ 2, "name", "name", "string" ], [ 3, "ends_at", "endsAt", "uint64" ], [ 4, "of_user", "ofUser", "bool" ], [ 5, "fingerprint", "fingerprint", "string" ]
  ],
  "ListRevokedRequest": [],
+ "ProtectBackupRequest": [ [ 1, "name", "name", "string" ], [ 2, "at", "at", "uint64" ], [ 3, "max_age_ms", "maxAgeMs", "uint64" ], [ 4, "keyspaces", "keyspaces", "string" ], [ 5, "backed_up_to", "backedUpTo", "uint64" ], [ 6, "stale_after_ms", "staleAfterMs", "uint64" ]
+ ],
+ "ReleaseBackupRequest": [ [ 1, "name", "name", "string" ]
+ ],
+ "ListBackupsRequest": [],
+ "ExportMetadataRequest": [ [ 1, "after", "after", "uint64" ], [ 2, "at", "at", "uint64" ]
+ ],
+ "ExportRowsRequest": [ [ 1, "format", "format", "uint32" ], [ 2, "keyspace", "keyspace", "uint32" ], [ 3, "start", "start", "uint64" ], [ 4, "end", "end", "uint64" ], [ 5, "at", "at", "uint64" ], [ 6, "after", "after", "uint64" ], [ 7, "cursor", "cursor", "bytes" ], [ 8, "max_bytes", "maxBytes", "uint32" ], [ 9, "totals_only", "totalsOnly", "bool" ]
+ ],
+ "BeginImportRequest": [ [ 1, "label", "label", "string" ], [ 2, "partition", "partition", "message PartitionRule" ], [ 3, "policy", "policy", "enum ConflictPolicy" ], [ 4, "retention_ms", "retentionMs", "uint64" ], [ 5, "quota_bytes", "quotaBytes", "uint64" ], [ 6, "as_of", "asOf", "uint64" ], [ 7, "last_source_id", "lastSourceId", "uint32" ], [ 8, "note", "note", "string" ]
+ ],
+ "NoteImportRequest": [ [ 1, "keyspace", "keyspace", "uint32" ], [ 2, "note", "note", "string" ]
+ ],
+ "ListImportsRequest": [],
+ "AbortImportRequest": [ [ 1, "keyspace", "keyspace", "uint32" ]
+ ],
+ "ImportRowsRequest": [ [ 1, "format", "format", "uint32" ], [ 2, "keyspace", "keyspace", "uint32" ], [ 3, "block", "block", "bytes" ]
+ ],
+ "FinishImportRequest": [ [ 1, "keyspace", "keyspace", "uint32" ], [ 2, "start", "start", "uint64" ], [ 3, "end", "end", "uint64" ], [ 4, "cursor", "cursor", "bytes" ]
+ ],
+ "PublishImportsRequest": [ [ 1, "keyspaces", "keyspaces", "message PublishedKeyspace" ]
+ ],
+ "PublishedKeyspace": [ [ 1, "keyspace", "keyspace", "uint32" ], [ 2, "name", "name", "string" ], [ 3, "replaced_name", "replacedName", "string" ], [ 4, "finished_at", "finishedAt", "uint64" ]
+ ],
+ "ImportAccessRequest": [ [ 1, "access_json", "accessJson", "string" ]
+ ],
  "Request": [ [ 1, "id", "id", "uint64" ], [ 2, "timeout_ms", "timeoutMs", "uint32" ], [ 3, "get", "get", "message GetRequest" ], [ 4, "batch_get", "batchGet", "message BatchGetRequest" ], [ 5, "scan", "scan", "message ScanRequest" ], [ 6, "put", "put", "message PutRequest" ], [ 7, "delete", "delete", "message DeleteRequest" ], [ 8, "increment", "increment", "message IncrementRequest" ], [ 9, "list_append", "listAppend", "message ListRequest" ], [ 10, "list_prepend", "listPrepend", "message ListRequest" ], [ 11, "list_remove", "listRemove", "message ListRequest" ], [ 12, "batch_put", "batchPut", "message BatchPutRequest" ], [ 13, "transact", "transact", "message TransactRequest" ], [ 14, "begin", "begin", "message BeginRequest" ], [ 15, "commit", "commit", "message CommitRequest" ], [ 16, "resolve", "resolve", "message ResolveRequest" ], [ 20, "conflicts", "conflicts", "message ConflictsRequest" ], [ 21, "history", "history", "message HistoryRequest" ], [ 22, "delete_range", "deleteRange", "message DeleteRangeRequest" ], [ 23, "watch", "watch", "message WatchRequest" ]
  ]
 }
@@ -210,6 +238,7 @@ export const REQUESTS = {
  "/ringkv.v1.Admin/AlterKeyspace": "AlterKeyspaceRequest",
  "/ringkv.v1.Admin/ShowKeyspace": "ShowKeyspaceRequest",
  "/ringkv.v1.Admin/DropKeyspace": "DropKeyspaceRequest",
+ "/ringkv.v1.Admin/RenameKeyspace": "RenameKeyspaceRequest",
  "/ringkv.v1.Admin/TakeHold": "TakeHoldRequest",
  "/ringkv.v1.Admin/RenewHold": "RenewHoldRequest",
  "/ringkv.v1.Admin/ReleaseHold": "ReleaseHoldRequest",
@@ -234,6 +263,19 @@ export const REQUESTS = {
  "/ringkv.v1.Admin/WithdrawInvitation": "WithdrawInvitationRequest",
  "/ringkv.v1.Admin/TakeInvitation": "TakeInvitationRequest",
  "/ringkv.v1.Admin/RevokeCertificates": "RevokeCertificatesRequest",
- "/ringkv.v1.Admin/ListRevoked": "ListRevokedRequest"
+ "/ringkv.v1.Admin/ListRevoked": "ListRevokedRequest",
+ "/ringkv.v1.Admin/ProtectBackup": "ProtectBackupRequest",
+ "/ringkv.v1.Admin/ReleaseBackup": "ReleaseBackupRequest",
+ "/ringkv.v1.Admin/ListBackups": "ListBackupsRequest",
+ "/ringkv.v1.Admin/ExportMetadata": "ExportMetadataRequest",
+ "/ringkv.v1.Admin/ExportRows": "ExportRowsRequest",
+ "/ringkv.v1.Admin/BeginImport": "BeginImportRequest",
+ "/ringkv.v1.Admin/NoteImport": "NoteImportRequest",
+ "/ringkv.v1.Admin/ListImports": "ListImportsRequest",
+ "/ringkv.v1.Admin/AbortImport": "AbortImportRequest",
+ "/ringkv.v1.Admin/ImportRows": "ImportRowsRequest",
+ "/ringkv.v1.Admin/FinishImport": "FinishImportRequest",
+ "/ringkv.v1.Admin/PublishImports": "PublishImportsRequest",
+ "/ringkv.v1.Admin/ImportAccess": "ImportAccessRequest"
 }
 

@@ -13,6 +13,9 @@ import { MalformedBytes } from '../base/bytes.ts'
 import type { KeyspaceId, NodeId, Timestamp } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import { changeAccess } from './commands/apply-access.ts'
+import { applyBackupCommand } from './commands/apply-backups.ts'
+import { isBackupCommand } from './commands/backup-command.ts'
+import { withKeyspaceEvents } from './commands/keyspace-events.ts'
 import { bootstrap, createInitialShards, setSettings } from './commands/apply-cluster.ts'
 import { finalizeMembership } from './commands/apply-group.ts'
 import {
@@ -48,6 +51,7 @@ import { snapshotProblem } from './map/delta-check.ts'
 import type { Maintenance } from './scheduler/observations.ts'
 import { startRecoveryEpoch, counterJump } from './state/recovery-epoch.ts'
 import { upgradeSnapshot } from './state/format-1.ts'
+import { NO_HISTORY, type KeyspaceHistory } from './state/keyspace-history.ts'
 import type { Operator } from './state/operator.ts'
 import type {
   ClusterRecord,
@@ -77,6 +81,8 @@ interface SnapshotRecord {
   readonly unheardNodes?: readonly IdRange[]
   /** Encrypted invitation packets; omitted if there are none. */
   readonly sealed?: readonly EncryptedPacket[]
+  /** Omitted before the first keyspace event or metadata export. */
+  readonly keyspaceHistory?: KeyspaceHistory
   readonly view: MapDelta
 }
 
@@ -98,6 +104,7 @@ export class PlacementMachine {
       unheardNodes: snapshot?.unheardNodes ?? [],
       maintenance: snapshot?.maintenance ?? [],
       sealed: snapshot?.sealed ?? [],
+      keyspaceHistory: snapshot?.keyspaceHistory ?? NO_HISTORY,
     }
     this.index = snapshot?.appliedIndex ?? 0
     this.log = new ChangeLog(view.version)
@@ -148,7 +155,9 @@ export class PlacementMachine {
    */
   apply(index: number, command: PlacementCommand): { reply: PlacementReply; changes: MapDelta } {
     this.advanceTo(index)
-    const { reply, changes } = this.evaluate(command)
+    const { reply, changes } = withKeyspaceEvents(this.state, command, (dated) =>
+      this.evaluate(dated),
+    )
     return { reply, changes: this.change(changes) }
   }
 
@@ -230,6 +239,7 @@ export class PlacementMachine {
       maintenance: this.state.maintenance,
       unheardNodes: this.state.unheardNodes,
       ...(this.state.sealed.length === 0 ? {} : { sealed: this.state.sealed }),
+      ...(this.state.keyspaceHistory.closed > 0 && { keyspaceHistory: this.state.keyspaceHistory }),
       view: this.state.view.toDelta(),
     }
     return Buffer.from(JSON.stringify(record), 'utf8')
@@ -256,6 +266,7 @@ export class PlacementMachine {
     if (state.cluster === undefined) {
       return reject('NOT_FOUND', 'the cluster has not been bootstrapped yet')
     }
+    if (isBackupCommand(command)) return applyBackupCommand(state, command)
     switch (command.kind) {
       case 'register-node':
         return registerNode(state, command)

@@ -9,14 +9,20 @@
 import { xxh64 } from '@node-rs/xxhash'
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import { timestamp, type Key, type Timestamp } from '../base/ids.ts'
-import { FLAG_EXPIRY, FLAG_TOMBSTONE, readVersion, writeVersion } from './version-codec.ts'
+import {
+  FLAG_EXPIRY,
+  FLAG_TOMBSTONE,
+  readVersion,
+  skipToValue,
+  writeVersion,
+} from './version-codec.ts'
 import type { Version } from './version.ts'
 
 /** Version of the encoding. Blocks do not contain it: requests and manifests name it. */
 export const ROW_FORMAT = 1
 
-/** Maximum size of an imported block, in bytes. One row of the largest value fits. */
-export const BLOCK_BYTES_MAX = 12 << 20
+/** Maximum size of an imported block, in bytes: what fits in one request to a node. */
+export const BLOCK_BYTES_MAX = (16 << 20) - 4096
 
 const scratch = new ByteWriter(4096)
 
@@ -24,6 +30,33 @@ const scratch = new ByteWriter(4096)
 export function writeRow(writer: ByteWriter, key: Key, version: Version, incarnation = ''): void {
   writeVersion(scratch.reset(), version, incarnation)
   writer.latin1(key).bytes(scratch.view())
+}
+
+/** The leading fields of an encoded version. */
+interface Outline {
+  readonly timestamp: Timestamp
+  /** 0 = never. */
+  readonly expiry: Timestamp
+  readonly isTombstone: boolean
+}
+
+/** @throws MalformedBytes */
+export function outlineOf(version: Uint8Array): Outline {
+  return readOutline(new ByteReader(version))
+}
+
+function readOutline(reader: ByteReader): Outline {
+  const flags = reader.u8()
+  return {
+    timestamp: timestamp(reader.u64be()),
+    expiry: timestamp((flags & FLAG_EXPIRY) === 0 ? 0 : reader.varint()),
+    isTombstone: (flags & FLAG_TOMBSTONE) !== 0,
+  }
+}
+
+/** Whether a version has a value that has not expired at `at`. */
+export function isLiveAt({ isTombstone, expiry }: Omit<Outline, 'timestamp'>, at: number): boolean {
+  return !isTombstone && (expiry === 0 || expiry > at)
 }
 
 /**
@@ -66,10 +99,10 @@ export class RowCursor {
     const size = reader.varint()
     this.versionStart = reader.offset
     this.end = this.versionStart + size
-    const flags = reader.u8()
-    this.isTombstone = (flags & FLAG_TOMBSTONE) !== 0
-    this.timestamp = timestamp(reader.u64be())
-    this.expiry = timestamp((flags & FLAG_EXPIRY) === 0 ? 0 : reader.varint())
+    const outline = readOutline(reader)
+    this.isTombstone = outline.isTombstone
+    this.timestamp = outline.timestamp
+    this.expiry = outline.expiry
     reader.skip(this.end - reader.offset)
     return true
   }
@@ -85,7 +118,21 @@ export class RowCursor {
 
   /** Whether the row has a value that has not expired at `at`. */
   isLiveAt(at: number): boolean {
-    return !this.isTombstone && (this.expiry === 0 || this.expiry > at)
+    return isLiveAt(this, at)
+  }
+
+  get keyBytes(): number {
+    return this.keyEnd - this.keyStart
+  }
+
+  /**
+   * The encoded size of the value.
+   * @throws MalformedBytes
+   */
+  valueBytes(): number {
+    const reader = new ByteReader(this.block, this.versionStart, this.end)
+    skipToValue(reader)
+    return reader.remaining
   }
 
   /**

@@ -89,6 +89,18 @@ export function readVersion(reader: ByteReader, incarnation: string): Version {
 }
 
 /**
+ * Moves the reader from the start of a version to its value.
+ * @throws MalformedBytes
+ */
+export function skipToValue(reader: ByteReader): void {
+  const flags = reader.u8()
+  reader.skip(TIMESTAMP_END - 1)
+  if ((flags & FLAG_EXPIRY) !== 0) reader.varint()
+  if ((flags & FLAG_AUTHOR) !== 0) reader.skip(reader.varint())
+  if ((flags & FLAG_PLAIN) === 0) readDot(reader, readClock(reader, ''), '')
+}
+
+/**
  * Whether the clock and the dot are a single event of the store, so that the timestamp alone
  * determines them.
  */

@@ -26,7 +26,7 @@ export interface AdminOptions extends LoginOptions {
 }
 
 /** Matches the read-only methods. */
-const READS = /^(List|Show|Status$|WhoAmI$|CheckRemoval$)/
+const READS = /^(List|Show|Export|Status$|WhoAmI$|CheckRemoval$)/
 /** The role that has every permission without listing any. */
 const ROOT = 'root'
 /** A call's timeout is divided among at most this many nodes, so that each gets enough time. */

@@ -204,6 +204,24 @@ export class AdminClient {
   }
 
   /**
+   * With an `id`, only if the keyspace has this id. Throws `KEYSPACE_UNKNOWN`, `ALREADY_EXISTS`, and
+   * `INVALID_ARGUMENT` for `default`.
+   */
+  renameKeyspace(name: string, newName: string, id = 0): Promise<wire.KeyspaceInfo.$Properties> {
+    return this.call('RenameKeyspace', { name, newName, id })
+  }
+
+  /** Lists the protected timestamps of backup repositories, including lapsed ones. */
+  async listBackups(): Promise<wire.BackupInfo.$Properties[]> {
+    return (await this.call('ListBackups', {})).backups
+  }
+
+  /** Lists the hidden keyspaces of unfinished restores. */
+  listImports(): Promise<wire.ListImportsResponse> {
+    return this.call('ListImports', {})
+  }
+
+  /**
    * Creates a protected timestamp: history from `readAt` (default now) on stays readable, in one
    * keyspace or all, until it is released or expires. Throws `SNAPSHOT_TOO_OLD` if that time is
    * already outside the retention.

@@ -237,6 +237,40 @@ export const ADMIN_SERVICE = {
     wire.RevokeCertificatesResponse,
   ),
   ListRevoked: checked(`${ADMIN}/ListRevoked`, wire.ListRevokedRequest, wire.ListRevokedResponse),
+  ProtectBackup: checked(`${ADMIN}/ProtectBackup`, wire.ProtectBackupRequest, wire.BackupInfo),
+  ReleaseBackup: checked(
+    `${ADMIN}/ReleaseBackup`,
+    wire.ReleaseBackupRequest,
+    wire.ReleaseBackupResponse,
+  ),
+  ListBackups: checked(`${ADMIN}/ListBackups`, wire.ListBackupsRequest, wire.ListBackupsResponse),
+  ExportMetadata: checked(
+    `${ADMIN}/ExportMetadata`,
+    wire.ExportMetadataRequest,
+    wire.ExportMetadataResponse,
+  ),
+  ExportRows: checked(`${ADMIN}/ExportRows`, wire.ExportRowsRequest, wire.ExportRowsResponse),
+  BeginImport: checked(`${ADMIN}/BeginImport`, wire.BeginImportRequest, wire.ImportInfo),
+  NoteImport: checked(`${ADMIN}/NoteImport`, wire.NoteImportRequest, wire.ImportInfo),
+  ListImports: checked(`${ADMIN}/ListImports`, wire.ListImportsRequest, wire.ListImportsResponse),
+  AbortImport: checked(`${ADMIN}/AbortImport`, wire.AbortImportRequest, wire.AbortImportResponse),
+  ImportRows: checked(`${ADMIN}/ImportRows`, wire.ImportRowsRequest, wire.ImportRowsResponse),
+  FinishImport: checked(
+    `${ADMIN}/FinishImport`,
+    wire.FinishImportRequest,
+    wire.FinishImportResponse,
+  ),
+  PublishImports: checked(
+    `${ADMIN}/PublishImports`,
+    wire.PublishImportsRequest,
+    wire.PublishImportsResponse,
+  ),
+  ImportAccess: checked(
+    `${ADMIN}/ImportAccess`,
+    wire.ImportAccessRequest,
+    wire.ImportAccessResponse,
+  ),
+  RenameKeyspace: checked(`${ADMIN}/RenameKeyspace`, wire.RenameKeyspaceRequest, wire.KeyspaceInfo),
 }
 
 const RAFT = '/ringkv.v1.Raft'

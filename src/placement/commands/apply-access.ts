@@ -45,7 +45,9 @@ export function changeAccess(
   if (by !== undefined && !isOwnPassword(change, by) && !hasSecurityPermission(rules, by)) {
     return reject('PERMISSION_DENIED', `user "${by}" no longer has the "security" permission`)
   }
-  const next = isAdmissionChange(change) ? changedAdmission(rules, change) : changed(rules, change)
+  const next = isAdmissionChange(change)
+    ? changedAdmission(rules, change)
+    : changed(rules, change, by)
   if ('reply' in next) return next
   if (next === rules) return replyOf(rules, encryptedPacketFor(state, change))
   if (!next.users.some(({ roles }) => roles.includes(ROOT))) {
@@ -100,6 +102,7 @@ function replyOf({ revision }: AccessRules, sealed?: string): Outcome {
 function changed(
   rules: AccessRules,
   change: Exclude<AccessChange, Change<'begin'> | AdmissionChange>,
+  by: string | undefined,
 ): Next {
   switch (change.kind) {
     case 'new-key': {
@@ -127,7 +130,30 @@ function changed(
     }
     case 'change-role':
       return changeRole(rules, change)
+    case 'import':
+      return importAccess(rules, change, by)
   }
+}
+
+/** The requesting user stays as it is, so that it can finish the restore. */
+function importAccess(rules: AccessRules, change: Change<'import'>, by: string | undefined): Next {
+  const roles = new Map(rules.roles.map((role) => [role.name, role]))
+  for (const { name, grants } of change.roles) roles.set(name, { name, grants: distinct(grants) })
+  const users = new Map(rules.users.map((user) => [user.name, user]))
+  for (const { name, roles: names, password: hashed } of change.users) {
+    if (name === by) continue
+    const missing = names.find((role) => role !== ROOT && !roles.has(role))
+    if (missing !== undefined) return unknownRole(missing)
+    const known = users.get(name)
+    const password = hashed && { salt: hashed.salt, hash: hashed.hash }
+    const since = known && isSame(known.password, password) ? known.since : rules.revision + 1
+    users.set(name, { name, roles: namesOf(names), password, since })
+  }
+  if (users.size > USERS_MAX || roles.size > ROLES_MAX) {
+    return reject('CONFLICT', `a cluster has at most ${USERS_MAX} users and ${ROLES_MAX} roles`)
+  }
+  const next = { ...rules, users: byName([...users.values()]), roles: byName([...roles.values()]) }
+  return isSame(next, rules) ? rules : next
 }
 
 function addUser(rules: AccessRules, { name, roles, password }: Change<'add-user'>): Next {

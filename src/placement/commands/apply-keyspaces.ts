@@ -1,9 +1,16 @@
-/** Applies the commands that create, alter and drop keyspaces, and that enforce their quotas. */
+/** Applies the commands that create, alter, rename and drop keyspaces, and that enforce their quotas. */
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
-import { DEFAULT_KEYSPACE, keyspaceId } from '../../base/ids.ts'
+import { keyspaceId } from '../../base/ids.ts'
 import type { PlacementCommand } from './command.ts'
 import type { Keyspace, KeyspaceSpec } from '../state/keyspaces.ts'
-import { differencesOf, fullBytesOf, keyspaceProblem, canonicalRule } from '../state/keyspaces.ts'
+import {
+  DEFAULT_KEYSPACE_SPEC,
+  differencesOf,
+  fullBytesOf,
+  keyspaceNameProblem,
+  keyspaceProblem,
+  canonicalRule,
+} from '../state/keyspaces.ts'
 import type { Outcome, PlacementState } from '../state/placement-state.ts'
 import { DONE, reject } from '../state/placement-state.ts'
 
@@ -60,12 +67,37 @@ export function dropKeyspace(state: PlacementState, command: Command<'drop-keysp
   const known = findKeyspace(state, command)
   if ('reply' in known) return known
   const { id, name } = known
-  if (id === DEFAULT_KEYSPACE) {
+  if (name === DEFAULT_KEYSPACE_SPEC.name) {
     return reject('INVALID_ARGUMENT', `the keyspace "${name}" cannot be dropped`)
   }
   return {
     reply: { kind: 'keyspace', keyspace: known, existed: true },
     changes: { droppedKeyspaces: [{ id, name, droppedAt: command.at }] },
+  }
+}
+
+/** With an id, a repeated command succeeds and changes nothing. */
+export function renameKeyspace(
+  state: PlacementState,
+  command: Command<'rename-keyspace'>,
+): Outcome {
+  const { newName: name } = command
+  const holder = state.view.keyspaceNamed(name)
+  if (holder?.id === command.id) {
+    return { reply: { kind: 'keyspace', keyspace: holder, existed: true } }
+  }
+  const known = findKeyspace(state, command)
+  if ('reply' in known) return known
+  if (known.name === DEFAULT_KEYSPACE_SPEC.name) {
+    return reject('INVALID_ARGUMENT', `the keyspace "${known.name}" cannot be renamed`)
+  }
+  const problem = keyspaceNameProblem(name)
+  if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
+  if (holder !== undefined) return reject('ALREADY_EXISTS', `keyspace "${name}" already exists`)
+  const keyspace = { ...known, name }
+  return {
+    reply: { kind: 'keyspace', keyspace, existed: true },
+    changes: { keyspaces: [keyspace] },
   }
 }
 

@@ -7,6 +7,7 @@ import type { PlacementCommand } from './command.ts'
 import {
   PROTECTION_MS_MAX,
   PROTECTED_TIMESTAMPS_MAX,
+  isRemovable,
   ttlProblem,
   purposeProblem,
   type ProtectedTimestamp,
@@ -73,6 +74,9 @@ export function renewProtectedTimestamp(
       `protected timestamp ${id} has expired or was released: its history may be garbage-collected`,
     )
   }
+  if (known.backup !== undefined) {
+    return reject('CONFLICT', `protected timestamp ${id} moves with its backup and has no lease`)
+  }
   const last = known.takenAt + PROTECTION_MS_MAX * 1000
   const wanted = Math.max(known.expiresAt, at + ttlMs * 1000)
   const record: ProtectedTimestamp = { ...known, expiresAt: timestamp(Math.min(wanted, last)) }
@@ -92,5 +96,5 @@ export function releaseProtectedTimestamp(
 }
 
 function unexpired({ view }: PlacementState, at: Timestamp): readonly ProtectedTimestamp[] {
-  return view.protectedTimestamps.filter(({ expiresAt }) => expiresAt > at)
+  return view.protectedTimestamps.filter((record) => !isRemovable(record, at))
 }

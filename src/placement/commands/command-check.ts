@@ -11,6 +11,7 @@ import { describeValue } from '../../base/describe-value.ts'
 import { descriptorProblem } from '../../shard/descriptor.ts'
 import { accessChangeProblem } from '../state/access.ts'
 import { MAINTENANCE_MS_MAX } from './apply-maintenance.ts'
+import { backupCommandProblem, isBackupCommand } from './backup-command.ts'
 import type { PlacementCommand } from './command.ts'
 import {
   bootProblem,
@@ -39,6 +40,7 @@ type Unchecked<T> = { readonly [Field in keyof T]: unknown }
 
 /** Validates the shape of a command. Returns the error message, or undefined if it is valid. */
 export function commandProblem(command: PlacementCommand): string | undefined {
+  if (isBackupCommand(command)) return backupCommandProblem(command)
   switch (command.kind) {
     case 'bootstrap':
       return bootstrapProblem(command)
@@ -65,7 +67,11 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     case 'create-keyspace':
       return timeProblem(command.at)
     case 'alter-keyspace':
-      return textProblem('keyspace name', command.name) ?? idProblem('keyspace', command.id, 0)
+      return (
+        timeProblem(command.at ?? 0) ??
+        textProblem('keyspace name', command.name) ??
+        idProblem('keyspace', command.id, 0)
+      )
     case 'drop-keyspace':
       return (
         timeProblem(command.at) ??

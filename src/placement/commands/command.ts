@@ -13,6 +13,8 @@ import { FatalError } from '../../base/errors.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
 import { RELEASE, type VersionRange } from '../../base/release.ts'
 import { upgradeCommand } from '../state/format-1.ts'
+import type { BackupMetadata } from '../../base/backup-metadata.ts'
+import type { BackupCommand } from './backup-command.ts'
 import { isKnownTo } from './feature-gates.ts'
 import type { AccessChange } from '../state/access.ts'
 import type { ProtectedTimestamp } from '../state/protected-timestamps.ts'
@@ -47,6 +49,7 @@ export interface InitialMember extends NodeProfile {
  * deterministic.
  */
 export type PlacementCommand =
+  | BackupCommand
   | {
       /** The first command of every cluster. Idempotent. */
       readonly kind: 'bootstrap'
@@ -95,6 +98,8 @@ export type PlacementCommand =
   | {
       /** Changes the options that are not undefined. The partition rule is immutable. */
       readonly kind: 'alter-keyspace'
+      /** Missing from software before cluster version 5. */
+      readonly at?: Timestamp
       readonly name: string
       /** The id that the named keyspace must have; 0 = any. */
       readonly id: KeyspaceId | 0
@@ -259,6 +264,7 @@ export type PlacementReply =
   /** Shards whose descriptor was accepted. */
   | { readonly kind: 'descriptors'; readonly accepted: readonly ShardId[] }
   | { readonly kind: 'hold'; readonly hold: ProtectedTimestamp }
+  | { readonly kind: 'metadata'; readonly metadata: BackupMetadata }
   | { readonly kind: 'lost-shard'; readonly lost: LostShard }
   | {
       readonly kind: 'access'

@@ -147,8 +147,13 @@ export class ClusterView {
     return this.droppedKeyspaces().findLast((keyspace) => keyspace.name === name)
   }
 
-  /** All keyspaces, sorted by id. */
+  /** The visible keyspaces, sorted by id. */
   keyspaces(): readonly Keyspace[] {
+    return this.allKeyspaces().filter(({ hidden }) => hidden === undefined)
+  }
+
+  /** All keyspaces including hidden ones, sorted by id. */
+  allKeyspaces(): readonly Keyspace[] {
     return [...this.keyspacesById.values()].sort((a, b) => a.id - b.id)
   }
 
@@ -172,8 +177,9 @@ export class ClusterView {
     for (const node of delta.nodes) this.nodesById.set(node.id, node)
     for (const dropped of delta.droppedKeyspaces) this.dropKeyspace(dropped)
     for (const keyspace of delta.keyspaces) {
+      this.forgetName(keyspace.id)
       this.keyspacesById.set(keyspace.id, keyspace)
-      this.keyspacesByName.set(keyspace.name, keyspace)
+      if (keyspace.hidden === undefined) this.keyspacesByName.set(keyspace.name, keyspace)
       this.greatestKeyspace = Math.max(this.greatestKeyspace, keyspace.id)
     }
     for (const descriptor of delta.descriptors) this.shards.upsert(descriptor)
@@ -189,7 +195,7 @@ export class ClusterView {
       full: true,
       descriptors: [...this.shards.descriptors()],
       nodes: this.nodes(),
-      keyspaces: this.keyspaces(),
+      keyspaces: this.allKeyspaces(),
       droppedKeyspaces: this.droppedKeyspaces(),
       settings: this.currentSettings,
       holds: this.currentProtectedTimestamps,
@@ -209,13 +215,18 @@ export class ClusterView {
     for (const { shard, isReplaced } of lost) if (isReplaced) this.shards.ban(shard)
   }
 
-  private dropKeyspace(dropped: DroppedKeyspace): void {
-    const { id } = dropped
+  /** Frees the keyspace's name, unless another keyspace has already taken it. */
+  private forgetName(id: KeyspaceId): void {
     const known = this.keyspacesById.get(id)
-    this.keyspacesById.delete(id)
     if (known !== undefined && this.keyspacesByName.get(known.name)?.id === id) {
       this.keyspacesByName.delete(known.name)
     }
+  }
+
+  private dropKeyspace(dropped: DroppedKeyspace): void {
+    const { id } = dropped
+    this.forgetName(id)
+    this.keyspacesById.delete(id)
     this.greatestKeyspace = Math.max(this.greatestKeyspace, id)
     this.droppedById.set(id, dropped)
     // Evict the lowest id. The highest must be retained, because `isDropped` depends on it.

@@ -63,7 +63,14 @@ export function snapshotProblem(snapshot: Readonly<Record<string, unknown>>): st
     const problem = listProblem(name, list, () => undefined)
     if (problem !== undefined) return problem
   }
-  return deltaProblem(view)
+  return historyProblem(snapshot['keyspaceHistory']) ?? deltaProblem(view)
+}
+
+function historyProblem(history: unknown): string | undefined {
+  if (history === undefined) return undefined
+  return isRecord(history) && isCount(history['since']) && isCount(history['closed'])
+    ? listProblem('keyspace events', history['events'], () => undefined)
+    : 'the keyspace history is incomplete'
 }
 
 function listProblem(name: string, list: unknown, check: Check): string | undefined {

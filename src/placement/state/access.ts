@@ -29,8 +29,9 @@ export type KeyPermission = (typeof KEY_PERMISSIONS)[number]
 /**
  * Cluster-wide permissions. `operate` covers nodes, shards and settings. `security` covers users
  * and roles, so its holder can grant itself anything. `observe` covers status and listings.
+ * `backup` allows reading all data and password hashes, and `restore` replacing any keyspace.
  */
-export const CLUSTER_PERMISSIONS = ['operate', 'security', 'observe'] as const
+export const CLUSTER_PERMISSIONS = ['operate', 'security', 'observe', 'backup', 'restore'] as const
 export type ClusterPermission = (typeof CLUSTER_PERMISSIONS)[number]
 
 export interface KeyGrant {
@@ -132,6 +133,12 @@ export type AccessChange =
     }
   /** Idempotent: adding an identical role again is a no-op. */
   | ({ readonly kind: 'add-role' } & Role)
+  /** Adds or overwrites these users and roles, except the requesting user. Idempotent. */
+  | {
+      readonly kind: 'import'
+      readonly users: readonly Pick<User, 'name' | 'roles' | 'password'>[]
+      readonly roles: readonly Role[]
+    }
   /** Also removes the role from all users. */
   | { readonly kind: 'drop-role'; readonly name: string }
   | {
@@ -178,6 +185,11 @@ export function accessChangeProblem(change: unknown): string | undefined {
       return nameProblem(name) ?? rolesProblem(change['grant']) ?? rolesProblem(change['revoke'])
     case 'add-role':
       return roleProblem(name) ?? grantsProblem(change['grants'])
+    case 'import':
+      return (
+        importProblem('add-user', change['users'], USERS_MAX) ??
+        importProblem('add-role', change['roles'], ROLES_MAX)
+      )
     case 'drop-role':
       return roleProblem(name)
     case 'change-role':
@@ -185,6 +197,25 @@ export function accessChangeProblem(change: unknown): string | undefined {
     default:
       return `unknown access control change ${describeValue(kind)}`
   }
+}
+
+/** Validates each element like the change that adds it. */
+function importProblem(kind: string, list: unknown, max: number): string | undefined {
+  if (!Array.isArray(list) || list.length > max || !list.every(isRecord)) {
+    return `an import needs lists of at most ${USERS_MAX} users and ${ROLES_MAX} roles`
+  }
+  return list.map((each) => accessChangeProblem({ ...each, kind })).find(Boolean)
+}
+
+/** Whether only software that has backups can apply the change. */
+export function needsBackups(change: AccessChange): boolean {
+  if (change.kind === 'add-role') return change.grants.some(isBackupGrant)
+  if (change.kind === 'change-role') return [...change.grant, ...change.revoke].some(isBackupGrant)
+  return change.kind === 'import'
+}
+
+function isBackupGrant({ right }: Grant): boolean {
+  return right === 'backup' || right === 'restore'
 }
 
 function nameProblem(name: unknown): string | undefined {

@@ -28,7 +28,20 @@ export interface Keyspace {
   readonly quotaBytes: number
   /** Usage in bytes when the keyspace was found to have reached its quota; 0 = not full. */
   readonly fullBytes: number
+  /** For a restored keyspace, this is when it was published. */
   readonly createdAt: Timestamp
+  /** Set while a restore loads the keyspace. Its `name` is then a placeholder. */
+  readonly hidden?: {
+    /** Identifies the import. */
+    readonly label: string
+    /** Free text of the caller. */
+    readonly note: string
+    /** The moment that is restored. */
+    readonly asOf: Timestamp
+    readonly updatedAt: Timestamp
+  }
+  /** Set once a restore has published the keyspace. */
+  readonly restored?: true
 }
 
 /** The record that remains of a dropped keyspace. */
@@ -36,10 +49,11 @@ export interface DroppedKeyspace {
   readonly id: KeyspaceId
   readonly name: string
   readonly droppedAt: Timestamp
+  readonly wasHidden?: true
 }
 
 /** The options that are chosen when a keyspace is created. */
-export type KeyspaceSpec = Omit<Keyspace, 'id' | 'createdAt' | 'fullBytes'>
+export type KeyspaceSpec = Omit<Keyspace, 'id' | 'createdAt' | 'fullBytes' | 'hidden' | 'restored'>
 
 export const DEFAULT_KEYSPACE_SPEC: KeyspaceSpec = Object.freeze({
   name: 'default',
@@ -89,15 +103,19 @@ const RETENTION_MS_MAX = 100 * 365 * 86_400_000
 
 /** Validates a keyspace's options. Returns the error message, or undefined if they are valid. */
 export function keyspaceProblem(spec: KeyspaceSpec, retentionMsMin: number): string | undefined {
-  if (typeof spec.name !== 'string' || !NAME.test(spec.name)) {
-    return 'a keyspace name must be a letter, then up to 63 letters, digits, dots, dashes or underscores'
-  }
   return (
+    keyspaceNameProblem(spec.name) ??
     partitionProblem(spec.partition) ??
     policyProblem(spec.policy) ??
     retentionProblem(spec.retentionMs, retentionMsMin) ??
     quotaProblem(spec.quotaBytes)
   )
+}
+
+export function keyspaceNameProblem(name: unknown): string | undefined {
+  return typeof name === 'string' && NAME.test(name)
+    ? undefined
+    : 'a keyspace name must be a letter, then up to 63 letters, digits, dots, dashes or underscores'
 }
 
 function partitionProblem(rule: PartitionRule | null | undefined): string | undefined {

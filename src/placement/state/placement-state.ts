@@ -11,6 +11,7 @@ import type { ErrorCode } from '../../base/errors.ts'
 import type { NodeId, Timestamp } from '../../base/ids.ts'
 import type { PlacementRejection, PlacementReply } from '../commands/command.ts'
 import type { Maintenance } from '../scheduler/observations.ts'
+import type { KeyspaceHistory } from './keyspace-history.ts'
 import type { Operator } from './operator.ts'
 import type { Task } from './task.ts'
 import type { ClusterView, MapDelta } from '../map/cluster-view.ts'
@@ -55,6 +56,7 @@ export interface PlacementState {
   maintenance: readonly Maintenance[]
   /** The encrypted packets of invitations, in base64. Only the placement group stores them. */
   sealed: readonly EncryptedPacket[]
+  keyspaceHistory: KeyspaceHistory
 }
 
 export interface EncryptedPacket {

@@ -22,6 +22,28 @@ export interface ProtectedTimestamp {
   readonly purpose: string
   readonly takenAt: Timestamp
   readonly expiresAt: Timestamp
+  /**
+   * Set if the record belongs to a backup repository, which `purpose` names. Such a record moves
+   * forward instead of being renewed, and expires when `readAt` reaches its maximum age.
+   */
+  readonly backup?: {
+    /** The keyspaces that are not backed up. */
+    readonly except: readonly KeyspaceId[]
+    /** The newest restorable moment; 0 = none yet. */
+    readonly backedUpTo: number
+    readonly staleAfterMs: number
+  }
+}
+
+/** Whether the record applies to the keyspace. */
+export function protects(record: ProtectedTimestamp, keyspace: KeyspaceId): boolean {
+  if (record.backup !== undefined) return !record.backup.except.includes(keyspace)
+  return record.keyspace === 0 || record.keyspace === keyspace
+}
+
+/** The record of a backup outlives its expiry, so that the lapse is reported until it is released. */
+export function isRemovable({ expiresAt, backup }: ProtectedTimestamp, at: number): boolean {
+  return expiresAt <= at && backup === undefined
 }
 
 /** Maximum lease duration between renewals, and in total, in milliseconds. */

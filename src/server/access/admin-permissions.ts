@@ -18,6 +18,11 @@ interface Rule<Request> {
   readonly check: Check<Request> | undefined
   /** Whether the RPC can mutate state, and is therefore recorded in the audit log. */
   readonly changes: boolean
+  /**
+   * Overrides `changes` for the audit log. `always`: the RPC reveals secrets. `sampled`: it moves
+   * rows in bulk, and is recorded once a minute per user and keyspace.
+   */
+  readonly audit?: 'always' | 'sampled'
 }
 
 const observeRule = {
@@ -32,6 +37,20 @@ const securityRule = {
   check: (authorizer: Authorizer) => authorizer.cluster('security'),
   changes: true,
 }
+const backupRule = {
+  check: (authorizer: Authorizer) => authorizer.cluster('backup'),
+  changes: true,
+}
+const restoreRule = {
+  check: (authorizer: Authorizer) => authorizer.cluster('restore'),
+  changes: true,
+}
+const observeOr = (permission: 'backup' | 'restore') => ({
+  check: (authorizer: Authorizer) => {
+    if (!authorizer.permissions.allows('observe')) authorizer.cluster(permission)
+  },
+  changes: false,
+})
 const keyspaceRule = {
   check: (authorizer: Authorizer, { name }: { readonly name: string }) => authorizer.keyspace(name),
   changes: true,
@@ -116,4 +135,34 @@ export const ADMIN_PERMISSIONS: { readonly [Name in keyof Service]: Rule<Request
   TakeInvitation: { check: undefined, changes: false },
   RevokeCertificates: securityRule,
   ListRevoked: { ...securityRule, changes: false },
+  ProtectBackup: backupRule,
+  ReleaseBackup: backupRule,
+  ListBackups: observeOr('backup'),
+  ExportMetadata: { ...backupRule, changes: false, audit: 'always' },
+  ExportRows: { ...backupRule, changes: false, audit: 'sampled' },
+  BeginImport: restoreRule,
+  NoteImport: { ...restoreRule, audit: 'sampled' },
+  ListImports: observeOr('restore'),
+  AbortImport: restoreRule,
+  ImportRows: { ...restoreRule, audit: 'sampled' },
+  FinishImport: { ...restoreRule, audit: 'sampled' },
+  PublishImports: restoreRule,
+  ImportAccess: {
+    check: (authorizer) => {
+      authorizer.cluster('restore')
+      authorizer.cluster('security')
+    },
+    changes: true,
+  },
+  RenameKeyspace: {
+    // Permissions are granted on names, so a rename changes who can read the keys. The caller must
+    // not gain anything by it.
+    check: (authorizer, { name, newName }) => {
+      authorizer.keyspace(name)
+      authorizer.keyspace(newName)
+      authorizer.range('read', { keyspace: name })
+      authorizer.range('write', { keyspace: name })
+    },
+    changes: true,
+  },
 }

@@ -16,6 +16,7 @@ import { isEvictingLeaders, type NodeRecord } from '../../placement/state/nodes.
 import { isVoting } from '../../shard/descriptor.ts'
 import { adoptClock, furthestLogAhead, clockOf, skewedClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
+import { backupMethods } from './backup-handlers.ts'
 import { clusterProblems } from './cluster-problems.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
 import {
@@ -82,23 +83,24 @@ export function adminService(
   node: Node,
   options: AdminServiceOptions,
 ): Handlers<typeof ADMIN_SERVICE> {
-  const reads = <In, Out>(handle: (request: In) => Out | Promise<Out>) =>
+  const reads = <In, Out>(handle: (request: In, timeoutMs: number) => Out | Promise<Out>) =>
     unary(options, node, handle, false)
   // Before bootstrap completes there is nothing to change, so early requests wait for it.
   const isBootstrapped = (): boolean => node.cluster.view.shards.size > 0
-  const changes = <In, Out>(handle: (request: In) => Out | Promise<Out>) =>
+  const changes = <In, Out>(handle: (request: In, timeoutMs: number) => Out | Promise<Out>) =>
     unary(
       options,
       node,
-      async (request: In) => {
+      async (request: In, timeoutMs) => {
         if (!isBootstrapped())
           await node.membership.placement.waitForMap(isBootstrapped, BOOTSTRAP_WAIT_MS)
-        return await handle(request)
+        return await handle(request, timeoutMs)
       },
       true,
     )
   const rebalancing = new Rebalancing(node)
   const invitations = new Invitations(node)
+  const backup = backupMethods(node)
   const handlers: Handlers<typeof ADMIN_SERVICE> = {
     Status: reads(() => clusterStatus(node)),
     ListNodes: reads(async () => ({ nodes: await listNodes(node) })),
@@ -163,6 +165,20 @@ export function adminService(
       revokeCertificates(node, request),
     ),
     ListRevoked: reads(() => ({ certificates: listRevoked(node) })),
+    ProtectBackup: changes(backup.ProtectBackup),
+    ReleaseBackup: changes(backup.ReleaseBackup),
+    ListBackups: reads(backup.ListBackups),
+    ExportMetadata: reads(backup.ExportMetadata),
+    ExportRows: reads(backup.ExportRows),
+    BeginImport: changes(backup.BeginImport),
+    NoteImport: changes(backup.NoteImport),
+    ListImports: reads(backup.ListImports),
+    AbortImport: changes(backup.AbortImport),
+    ImportRows: changes(backup.ImportRows),
+    FinishImport: changes(backup.FinishImport),
+    PublishImports: changes(backup.PublishImports),
+    ImportAccess: changes(backup.ImportAccess),
+    RenameKeyspace: changes(backup.RenameKeyspace),
   }
   return guarded(node, handlers, options.audit)
 }
@@ -175,7 +191,7 @@ export function adminService(
 function unary<In, Out>(
   { clock, scheduler }: AdminServiceOptions,
   node: Node,
-  handle: (request: In) => Out | Promise<Out>,
+  handle: (request: In, timeoutMs: number) => Out | Promise<Out>,
   changes: boolean,
 ): Unary<In, Out> {
   return (call, callback) => {
@@ -205,7 +221,7 @@ function unary<In, Out>(
       .then(() => {
         const { request } = call
         if (request instanceof UndecodableRequest) throw request.error
-        return handle(request)
+        return handle(request, timeoutMs)
       })
       .then((response) => respondOnce(() => callback(null, response)), fail)
       .catch(fail)

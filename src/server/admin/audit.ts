@@ -48,6 +48,8 @@ interface AdminCall {
 /** The header in which a caller supplies its request id. */
 const REQUEST_ID_HEADER = 'x-request-id'
 const REQUEST_ID_MAX = 64
+/** Request fields that contain stored data or password hashes. */
+const UNLOGGED_FIELDS = { block: undefined, cursor: undefined, accessJson: undefined }
 
 /**
  * The audit entry for an Admin call. Its action is the last part of the method path, such as
@@ -63,7 +65,7 @@ export function auditEntryOf(
     subject,
     address: call.getPeer(),
     action: call.getPath().split('/').at(-1)!,
-    target: call.request,
+    target: { ...(call.request as object), ...UNLOGGED_FIELDS },
     requestId: requestId?.toString().slice(0, REQUEST_ID_MAX) ?? audit.newRequestId(),
   }
 }

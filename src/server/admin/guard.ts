@@ -18,6 +18,7 @@ import { ADMIN_PERMISSIONS } from '../access/admin-permissions.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { Node } from '../node/node.ts'
 import { auditEntryOf, type Audit } from './audit.ts'
+import { AuditSampler } from './audit-sampler.ts'
 import { idOfInvitation } from './invitation-id.ts'
 
 type Name = keyof typeof ADMIN_SERVICE
@@ -58,7 +59,8 @@ export function guarded(
 
 function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | undefined): Handler {
   const { access } = node.requests
-  const { changes } = ADMIN_PERMISSIONS[name]
+  const { changes, audit: mode } = ADMIN_PERMISSIONS[name]
+  const sampler = mode === 'sampled' ? new AuditSampler(node.environment.clock) : undefined
   return (call, callback) => {
     const identity = access.isSecure ? access.identify(credentialsOf(call)) : undefined
     const user = identity?.user ?? ''
@@ -77,9 +79,11 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     }
     if (identity !== undefined) attachCaller(call, identity)
     let logOutcome: ReturnType<Audit['begin']> | undefined
-    if (changes && !(call.request instanceof UndecodableRequest)) {
+    const isAudited = sampler?.isDue(user, call.request) ?? (changes || mode === 'always')
+    if (isAudited && !(call.request instanceof UndecodableRequest)) {
       try {
         logOutcome = audit?.begin(auditEntryOf(call, user, audit))
+        sampler?.markRecorded(user, call.request)
       } catch (error) {
         reject(asRingKvError(error))
         return

@@ -108,6 +108,7 @@ export async function createKeyspace(
 export async function alterKeyspace(node: Node, request: wire.AlterKeyspaceRequest): Promise<Info> {
   const { keyspace } = await change(node, {
     kind: 'alter-keyspace',
+    at: node.clock.now(),
     name: request.name,
     id: keyspaceId(request.id),
     policy: decodePolicy(request.policy),
@@ -131,6 +132,25 @@ export async function dropKeyspace(node: Node, request: wire.DropKeyspaceRequest
   })
   await node.membership.placement.waitForMap(
     () => node.cluster.view.isDropped(keyspace.id),
+    PROPAGATION_TIMEOUT_MS,
+  )
+  return keyspaceInfo(keyspace)
+}
+
+/** @throws RingKvError KEYSPACE_UNKNOWN, ALREADY_EXISTS, INVALID_ARGUMENT */
+export async function renameKeyspace(
+  node: Node,
+  { name, id, newName }: wire.RenameKeyspaceRequest,
+): Promise<Info> {
+  const { keyspace } = await change(node, {
+    kind: 'rename-keyspace',
+    at: node.clock.now(),
+    name,
+    id: keyspaceId(id),
+    newName,
+  })
+  await node.membership.placement.waitForMap(
+    () => node.cluster.view.keyspace(keyspace.id)?.name === newName,
     PROPAGATION_TIMEOUT_MS,
   )
   return keyspaceInfo(keyspace)
@@ -161,7 +181,9 @@ function keyspaceInfo(keyspace: Keyspace): Info {
 }
 
 /** @throws RingKvError INVALID_ARGUMENT for a kind of rule that this server does not know */
-function decodePartition(rule: wire.PartitionRule.$Properties | null | undefined): PartitionRule {
+export function decodePartition(
+  rule: wire.PartitionRule.$Properties | null | undefined,
+): PartitionRule {
   const { KIND_ALL, KIND_FIRST, KIND_KEY } = wire.PartitionRule.Kind
   const kind = rule?.kind ?? KIND_KEY
   switch (kind) {

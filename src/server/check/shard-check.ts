@@ -112,7 +112,7 @@ export class ShardCheck {
     try {
       let state = await this.commitNoop()
       for (const keyspace of [...this.replica.machine.keyspaces()].sort((a, b) => a - b)) {
-        state = await this.compareKeyspace(keyspace, state)
+        if (this.isComparable(keyspace, state)) state = await this.compareKeyspace(keyspace, state)
       }
       this.state = 'done'
     } catch (error) {
@@ -120,6 +120,15 @@ export class ShardCheck {
       this.state = 'given-up'
       this.reason = error.message
     }
+  }
+
+  /**
+   * An import adds versions with old timestamps, so replicas at different log positions would seem
+   * to differ. A keyspace without rules may be hidden too.
+   */
+  private isComparable(keyspace: KeyspaceId, { settledAt }: ResolvedState): boolean {
+    const rules = this.options.settings().keyspaces.get(keyspace)
+    return rules !== undefined && (rules.readableFrom ?? 0) <= settledAt
   }
 
   private stateOf(node: NodeId): CheckedState {

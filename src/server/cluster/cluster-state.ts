@@ -23,6 +23,10 @@ export class ClusterState implements RequestContext {
    * new recovery epoch (see `recoveryEpochOf`).
    */
   formerShards: readonly Descriptor[] = []
+  /** When the newest visible keyspace was created or published. */
+  lastCreatedAt = 0
+  /** When the newest restored keyspace was published; 0 = there is none. */
+  lastRestoredAt = 0
   private readonly release: Release
   private byName = new Map<string, KeyspaceRef>()
   private readonly formerReplicas = new FormerReplicas()
@@ -122,11 +126,16 @@ export class ClusterState implements RequestContext {
     this.limits = limitsOf(this.view.settings)
     const rules = new Map<KeyspaceId, KeyspaceRules>()
     this.byName = new Map()
-    for (const keyspace of this.view.keyspaces()) {
+    this.lastCreatedAt = this.lastRestoredAt = 0
+    for (const keyspace of this.view.allKeyspaces()) {
       const { id, name, partition, policy, retentionMs } = keyspace
       const full = fullnessOf(keyspace)
-      rules.set(id, { id, partition, policy, retentionMicros: retentionMs * 1000, full })
+      const retentionMicros = retentionMs * 1000
+      rules.set(id, { id, partition, policy, retentionMicros, full, ...readability(keyspace) })
+      if (keyspace.hidden !== undefined) continue
       this.byName.set(name, { id, partition })
+      this.lastCreatedAt = Math.max(this.lastCreatedAt, keyspace.createdAt)
+      if (keyspace.restored) this.lastRestoredAt = Math.max(this.lastRestoredAt, keyspace.createdAt)
     }
     this.shardSettings = this.settingsWith(rules)
   }
@@ -137,6 +146,7 @@ export class ClusterState implements RequestContext {
       limits: this.limits,
       evaluationVersion: features.evaluation,
       largeBytes: features.largeBytes,
+      listsChanges: features.listsChanges,
       keyspaces,
       wasDropped: (id) => this.view.isDropped(id),
     }
@@ -156,6 +166,11 @@ const EMPTY_DELTA: MapDelta = {
   placement: undefined,
   lostShards: undefined,
   access: undefined,
+}
+
+function readability({ hidden, restored, createdAt }: Keyspace): { readableFrom?: number } {
+  if (hidden !== undefined) return { readableFrom: Infinity }
+  return restored ? { readableFrom: createdAt } : {}
 }
 
 function fullnessOf({ name, fullBytes, quotaBytes }: Keyspace): KeyspaceRules['full'] {

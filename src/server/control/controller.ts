@@ -40,6 +40,7 @@ import { Reachability, type ReachabilityOptions } from './reachability.ts'
 import { RejectedNodes } from './rejected-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
 import { SplitOperators, type SendSplit } from './split-operators.ts'
+import { isRemovable } from '../../placement/state/protected-timestamps.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 import { IdCutoff } from './id-cutoff.ts'
 import { VersionReconciler } from './version-reconciler.ts'
@@ -296,7 +297,7 @@ export class PlacementController {
     this.scheduling.tick(replica)
     this.updateLiveness(replica, now)
     const at = this.options.clock.peek()
-    if (view.protectedTimestamps.some(({ expiresAt }) => expiresAt <= at)) {
+    if (view.protectedTimestamps.some((record) => isRemovable(record, at))) {
       void replica.propose({ kind: 'release-hold', at, hold: 0 })
     }
   }

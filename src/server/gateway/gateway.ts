@@ -56,6 +56,8 @@ type RequestHandlers = {
 }
 
 export class Gateway implements SessionHandler {
+  /** Number of client requests since the node started. */
+  requestCount = 0
   private readonly context: GatewayContext
   private readonly watches: GatewayWatches
   private readonly handlers: RequestHandlers
@@ -140,6 +142,7 @@ export class Gateway implements SessionHandler {
   }
 
   request(from: Requester, request: wire.Request): void {
+    if (request.body !== 'watch') this.requestCount++
     // A watch is identified by its sender across requests, so the sender must not be wrapped. It
     // writes nothing.
     this.handleRequest(request.body === 'watch' ? from : this.context.writerOf(from), request)

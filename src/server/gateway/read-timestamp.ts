@@ -43,8 +43,11 @@ export function chooseReadTimestamp(
   tokens: Iterable<number>,
 ): Timestamp {
   const at = timestamp(requested.at ?? 0)
-  const minTimestamp = timestamp(requested.floor ?? 0)
-  context.checkReadTime(minTimestamp)
+  const floor = timestamp(requested.floor ?? 0)
+  context.checkReadTime(floor)
+  // A restored keyspace cannot be read before its publication.
+  const { clock, cluster } = context.options
+  const minTimestamp = Math.max(floor, Math.min(cluster.lastRestoredAt, clock.peek()))
   if (requested.consistency === CONSISTENCY_SNAPSHOT) {
     if (at !== 0) return at
     checkClockIsCurrent(context)

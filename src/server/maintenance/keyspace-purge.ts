@@ -5,10 +5,12 @@
  * every replica, so a node proposes only a few per second.
  *
  * The command has no effect while a transaction is prepared in the keyspace. It is retried a second
- * later.
+ * later. A keyspace that a backup still has to read is kept until the backup's protected timestamp
+ * has passed the drop or has lapsed.
  */
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
+import { protects } from '../../placement/state/protected-timestamps.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { KeyspaceRange } from '../../shard/state/dropped-keyspaces.ts'
 import { internalCall } from '../calls/calls.ts'
@@ -20,11 +22,13 @@ const SHARDS_PER_TICK = 8
 export class KeyspacePurge {
   private readonly view: ClusterView
   private readonly replicas: () => Iterable<KvReplica>
+  private readonly now: () => number
   /** Replicas with a command in flight. */
   private readonly inFlight = new Set<KvReplica>()
 
-  constructor(view: ClusterView, replicas: () => Iterable<KvReplica>) {
+  constructor(view: ClusterView, replicas: () => Iterable<KvReplica>, now: () => number) {
     this.view = view
+    this.now = now
     this.replicas = replicas
   }
 
@@ -43,17 +47,30 @@ export class KeyspacePurge {
 
   private droppedIn({ machine }: KvReplica): KeyspaceId | undefined {
     for (const keyspace of machine.keyspaces()) {
-      if (this.view.isDropped(keyspace)) return keyspace
+      if (this.isPurgeable(keyspace)) return keyspace
     }
     return undefined
+  }
+
+  private isPurgeable(keyspace: KeyspaceId): boolean {
+    const { view } = this
+    const dropped = view.dropped(keyspace)
+    if (dropped === undefined || dropped.wasHidden === true) return view.isDropped(keyspace)
+    return !view.protectedTimestamps.some(
+      (record) =>
+        record.backup !== undefined &&
+        protects(record, keyspace) &&
+        record.readAt < dropped.droppedAt &&
+        record.expiresAt > this.now(),
+    )
   }
 
   /** Extends the range over adjacent dropped keyspaces, so that shards have few ranges to store. */
   private rangeAround(keyspace: KeyspaceId): KeyspaceRange {
     let from: number = keyspace
     let to = keyspace + 1
-    while (from > 1 && this.view.isDropped(keyspaceId(from - 1))) from--
-    while (this.view.isDropped(keyspaceId(to))) to++
+    while (from > 1 && this.isPurgeable(keyspaceId(from - 1))) from--
+    while (this.isPurgeable(keyspaceId(to))) to++
     return { from: keyspaceId(from), to: keyspaceId(to) }
   }
 

@@ -50,7 +50,7 @@ export class Maintenance {
       markDirty: (shard) => driver.markDirty(shard),
     })
     this.compactions = new Compactions({ clock, engine, replicas, fatal })
-    this.purge = new KeyspacePurge(cluster.view, replicas)
+    this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
     this.digests = new RangeDigests({ engine, clock, scheduler, fatal })
     this.checks = new ReplicaChecks({
       ...{ self, clock, scheduler, transport, replicas, replicaOf, fatal },

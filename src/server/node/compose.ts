@@ -8,7 +8,7 @@
  */
 import { unreachable } from '../../base/assert.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
-import { nodeId, type NodeId, type ShardId } from '../../base/ids.ts'
+import { nodeId, timestamp, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type { NodeHandlers, Transport } from '../../net/peer/transport.ts'
 import { ClusterState } from '../cluster/cluster-state.ts'
@@ -91,6 +91,12 @@ export class ComposedNode implements Subsystems {
     const requests = new RequestPath(context, peers, store)
     const { router } = requests
     const maintenance = new Maintenance(context, { peers, driver, store, router })
+
+    // A backup looks for a keyspace's versions only above its creation timestamp.
+    cluster.onChange(({ keyspaces }) => {
+      if (keyspaces.length === 0 || !peers.time.known) return
+      peers.clock.mergeNear(timestamp(cluster.lastCreatedAt), cluster.limits.clockMaxAheadMicros)
+    })
 
     this.peers = peers
     this.driver = driver

@@ -18,7 +18,7 @@ import { LazySet } from '../../base/lazy-map.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
-import type { ProtectedTimestamp } from '../../placement/state/protected-timestamps.ts'
+import { protects, type ProtectedTimestamp } from '../../placement/state/protected-timestamps.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import { internalCall } from '../calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
@@ -108,10 +108,11 @@ export class GcPoints {
   /** The timestamp up to which history may be collected. */
   private maxGcPoint(keyspace: KeyspaceId, now: number): Timestamp {
     const rules = this.options.settings().keyspaces.get(keyspace)
-    if (rules === undefined) return timestamp(0)
+    // A GC point would close a hidden keyspace to imports.
+    if (rules === undefined || rules.readableFrom === Infinity) return timestamp(0)
     let point = Math.min(now, this.knownUpTo) - rules.retentionMicros
     for (const protection of this.options.protectedTimestamps()) {
-      const applies = protection.keyspace === 0 || protection.keyspace === keyspace
+      const applies = protects(protection, keyspace)
       if (applies && protection.expiresAt + SAFETY_MARGIN_MICROS > now)
         point = Math.min(point, protection.readAt)
     }

@@ -133,6 +133,8 @@ export class Proposals {
       return
     }
     if (command.kind === 'commit') this.replica.environment.clock.merge(command.at)
+    // Every later write must be above the restored versions.
+    if ('asOf' in command) this.replica.environment.clock.merge(command.asOf)
     if (command.kind === 'split') this.splitsOpen++
     this.open.push(call)
     this.replica.environment.commitBacklog.add()
@@ -267,6 +269,7 @@ export class Proposals {
     // Some replicas may not support the command yet.
     if (evaluationNeededBy(command) > conditions.settings.evaluationVersion)
       return NEEDS_NEWER_VERSION
+    if (command.kind === 'import') return diskRejection(this.replica)
     if (!isRecorded(command)) return undefined
     // Low-water marks arrive only with commands. Rejecting those too would keep the table full
     // until its entries expire.

@@ -25,7 +25,7 @@ import type { Timestamp } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/response-size.ts'
 import type { KeyspaceRules } from '../../shard/messages/command.ts'
-import type { Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
+import type { ExportRead, Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
 import type { ReadElsewhere, ReadTooOld } from '../../shard/reads/reads.ts'
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
 import { rejected, snapshotTooOld, type ReadCall, type ReadOutcome } from '../calls/calls.ts'
@@ -33,6 +33,7 @@ import { rowsBytes } from '../calls/row-bytes.ts'
 import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
 import { loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
+import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
 import { scanPage } from './scan-page.ts'
 
@@ -137,6 +138,7 @@ export class ShardRead {
     else if (read.kind === 'get') this.getAt(read)
     else if (read.kind === 'scan') this.scan(read)
     else if (read.kind === 'confirm') this.confirm(read)
+    else if (read.kind === 'export') this.exportRows(read)
   }
 
   /** Called when a heartbeat round has confirmed leadership as of `index`. */
@@ -279,6 +281,23 @@ export class ShardRead {
     )
   }
 
+  /** Needs no keyspace rules, because a backup also reads keyspaces that were just dropped. */
+  private exportRows(read: ExportRead): void {
+    const { machine, environment } = this.host.replica
+    if (isExportLocked(machine, read)) {
+      this.host.wait(this, 'lock')
+      return
+    }
+    exportPage(machine, environment.engine, read).then(
+      (outcome) =>
+        this.isolated(() => {
+          if (this.host.canServe) this.respond(outcome)
+          else this.redirect()
+        }),
+      (error: unknown) => readFailed(environment, error),
+    )
+  }
+
   /**
    * Validates a read set. All earlier proposals are applied, and later commands get timestamps
    * above the reads. A version that is unchanged now was therefore the latest when validation
@@ -378,9 +397,26 @@ export class ShardRead {
     const { machine, environment } = this.host.replica
     const { settings } = environment.conditions
     const rules = machine.wasDropped(keyspace) ? undefined : settings.keyspaces.get(keyspace)
-    if (rules === undefined) this.respond(unknownKeyspaceRejection(settings, keyspace))
-    return rules
+    const rejection =
+      rules === undefined
+        ? unknownKeyspaceRejection(settings, keyspace)
+        : incompleteRejection(rules, this.call.read.at)
+    if (rejection === undefined) return rules
+    this.respond(rejection)
+    return undefined
   }
+}
+
+/**
+ * Rejects a read of a restored keyspace at a timestamp before its publication. The imported rows
+ * have older timestamps, and a replica on which that timestamp is closed may still lack them.
+ */
+function incompleteRejection(rules: KeyspaceRules, at: Timestamp): ReadOutcome | undefined {
+  const { readableFrom = 0 } = rules
+  if (at === 0 || at >= readableFrom) return undefined
+  return readableFrom === Infinity
+    ? rejected('STALE_EPOCH', `this node does not know yet that keyspace ${rules.id} is restored`)
+    : snapshotTooOld(at, readableFrom as Timestamp)
 }
 
 /**

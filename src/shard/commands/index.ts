@@ -11,7 +11,9 @@ import { commit } from './commit.ts'
 import type { CommandDefinition } from './definition.ts'
 import { deleteRange } from './delete-range.ts'
 import { dropKeyspaces } from './drop-keyspaces.ts'
+import { finishImport } from './finish-import.ts'
 import { forget } from './forget.ts'
+import { importRows } from './import-rows.ts'
 import { prepare } from './prepare.ts'
 import { raiseReadBound } from './raise-read-bound.ts'
 import { resolve } from './resolve.ts'
@@ -34,6 +36,8 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   'delete-range': deleteRange,
   split,
   settle: finalizeMembership,
+  import: importRows,
+  'finish-import': finishImport,
 }
 
 /** The definitions, indexed by command number. */

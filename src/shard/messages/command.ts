@@ -9,7 +9,7 @@ import type { PartitionRule } from '../../base/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { AbortCode } from '../../txn/abort-codes.ts'
 import type { Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.ts'
-import type { Epoch } from '../descriptor.ts'
+import type { Epoch, TokenRange } from '../descriptor.ts'
 import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import type { Policy } from '../../versions/version.ts'
@@ -188,6 +188,23 @@ export type Command =
     }
   /** Finalizes the membership of configuration epoch `config`. */
   | { readonly kind: 'settle'; readonly config: number }
+  /** Writes rows of a backup, all live at `asOf`, into a hidden keyspace. */
+  | {
+      readonly kind: 'import'
+      readonly keyspace: KeyspaceId
+      readonly asOf: Timestamp
+      readonly block: Uint8Array
+    }
+  /** Closes a hidden keyspace to imports or, with `counted`, sets its usage. */
+  | {
+      readonly kind: 'finish-import'
+      readonly keyspace: KeyspaceId
+      readonly asOf: Timestamp
+      /** The command has no effect unless this is the shard's range. */
+      readonly range: TokenRange
+      /** An encoded `KeyspaceUsage`. */
+      readonly counted: Uint8Array | undefined
+    }
 
 /** The share of a keyspace's rows that a split moves to the child, in millionths. */
 export interface KeyspaceShare {
@@ -209,6 +226,11 @@ export interface KeyspaceRules {
   readonly retentionMicros: number
   /** Set while the keyspace has reached its quota and must not grow. */
   readonly full: FullKeyspace | undefined
+  /**
+   * For a keyspace that a restore loads: the oldest timestamp at which it is complete, or Infinity
+   * while it is hidden. Log entries do not contain it, so apply must not read it.
+   */
+  readonly readableFrom?: number
 }
 
 /** The details that the rejection of a write to a full keyspace reports. */
@@ -260,4 +282,4 @@ export interface Batch {
  * must check `Batch.evaluationVersion`. An entry with a newer version stops the node with upgrade
  * instructions.
  */
-export const EVALUATION_VERSION = 1
+export const EVALUATION_VERSION = 2

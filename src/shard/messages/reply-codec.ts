@@ -30,6 +30,7 @@ import {
   writeWriteResult,
 } from '../rows/field-codecs.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
+import { readExportPosition, writeExportPosition } from './export-codec.ts'
 import type { CommandReply, ReadReply, ReadRow } from './request.ts'
 
 /** The index is the wire value, so only append to these lists. */
@@ -57,7 +58,7 @@ const RESPONSES = [
 ] as const satisfies readonly ParticipantResponse['kind'][]
 
 const NO_VOTE_CODES = ['ALREADY_ANSWERED', 'OUTCOME_EXPIRED'] as const
-const READ_REPLIES = ['rows', 'page', 'confirmed', 'conflicts', 'changes'] as const
+const READ_REPLIES = ['rows', 'page', 'confirmed', 'conflicts', 'changes', 'export'] as const
 
 const writer = new ByteWriter(16384)
 
@@ -150,6 +151,10 @@ export function encodeReadReply(reply: ReadReply): Buffer {
     if (reply.changed !== undefined) writer.latin1(reply.changed)
     return writer.finish()
   }
+  if (reply.kind === 'export') {
+    writeExportPosition(writer, reply.next)
+    return writer.bytes(reply.block).finish()
+  }
   if (reply.kind === 'conflicts') {
     writer.varint(reply.since)
     writeList(writer, reply.records, writeConflict)
@@ -182,6 +187,9 @@ function readReadReply(
 ): ReadReply {
   if (kind === 'confirmed') {
     return { kind, changed: reader.bool() ? readKey(reader) : undefined, readAt }
+  }
+  if (kind === 'export') {
+    return { kind, next: readExportPosition(reader), block: reader.bytes(), readAt }
   }
   if (kind === 'conflicts') {
     const since = readTimestamp(reader)

@@ -12,10 +12,11 @@ import {
   writeRangeCheck,
   writeReadCheck,
 } from '../rows/field-codecs.ts'
+import { readExportRead, writeExportRead } from './export-codec.ts'
 import { allowsFollowerRead, type Read } from './request.ts'
 
 /** The index is the wire value, so only append to this list. */
-const KINDS = ['get', 'scan', 'confirm', 'conflicts', 'changes'] as const
+const KINDS = ['get', 'scan', 'confirm', 'conflicts', 'changes', 'export'] as const
 
 const HAS_TOKEN = 1
 const HAS_AFTER = 2
@@ -27,7 +28,7 @@ const ANY_REPLICA = 0x80
 const writer = new ByteWriter(1024)
 
 export function encodeRead(read: Read): Buffer {
-  const anyReplica = allowsFollowerRead(read)
+  const anyReplica = read.kind !== 'export' && allowsFollowerRead(read)
   writer
     .reset()
     .u8(KINDS.indexOf(read.kind) | (anyReplica ? ANY_REPLICA : 0))
@@ -51,6 +52,9 @@ export function encodeRead(read: Read): Buffer {
       writer.latin1(read.start).latin1(read.end).varint(read.limit).varint(read.maxBytes)
       break
     }
+    case 'export':
+      writeExportRead(writer, read)
+      break
     case 'confirm':
       writeList(writer, read.reads, writeReadCheck)
       writeList(writer, read.ranges, writeRangeCheck)
@@ -62,6 +66,7 @@ export function encodeRead(read: Read): Buffer {
       writer.varint(read.keyspace).varint(read.range.start).varint(read.range.end)
       writer.latin1(read.start).latin1(read.end)
       writer.utf8(read.watcher).varint(read.received).varint(read.maxBytes)
+      if (read.progressMs !== undefined) writer.varint(read.progressMs)
       break
     default:
       unreachable(read)
@@ -80,6 +85,7 @@ export function decodeRead(bytes: Uint8Array): Read {
 function readRead(reader: ByteReader): Read {
   const [kind, anyReplica] = readKind(reader)
   const at = readTimestamp(reader)
+  if (kind === 'export') return readExportRead(reader, at)
   if (kind === 'confirm') {
     const reads = readList(reader, readReadCheck)
     return { kind, at, reads, ranges: readList(reader, readRangeCheck) }
@@ -94,7 +100,9 @@ function readRead(reader: ByteReader): Read {
     const bounds = { start: readKey(reader), end: readKey(reader) }
     const watcher = reader.utf8()
     const received = reader.varint()
-    return { kind, keyspace, at, range, ...bounds, watcher, received, maxBytes: reader.varint() }
+    const maxBytes = reader.varint()
+    const progress = reader.done ? {} : { progressMs: reader.varint() }
+    return { kind, keyspace, at, range, ...bounds, watcher, received, maxBytes, ...progress }
   }
   const flags = reader.u8()
   if (flags > FLAGS_ALL) throw new MalformedBytes(`invalid scan flags ${flags}`)

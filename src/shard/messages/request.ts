@@ -14,7 +14,33 @@ import type { Value } from '../../versions/value.ts'
 import type { ConflictRecord } from '../rows/conflict-codec.ts'
 import type { TokenRange } from '../descriptor.ts'
 
+/**
+ * Where an export continues: all earlier keys are done, and so are this key's versions up to
+ * `since`.
+ */
+export interface ExportPosition {
+  readonly token: number
+  readonly key: Key
+  readonly since: Timestamp | undefined
+}
+
+/** One page of rows for a backup. Any replica on which `at` is closed may serve it. */
+export interface ExportRead {
+  readonly kind: 'export'
+  readonly keyspace: KeyspaceId
+  readonly at: Timestamp
+  /** 0 = the keys that are live at `at`. Otherwise every version in (`after`, `at`]. */
+  readonly after: Timestamp
+  /** The time at which expiry is evaluated for live keys. */
+  readonly liveAt: Timestamp
+  readonly from: ExportPosition
+  /** Exclusive token. The page also ends with the shard. */
+  readonly end: number
+  readonly maxBytes: number
+}
+
 export type Read =
+  | ExportRead
   | {
       /**
        * Point reads: the newest versions if `at` is 0, otherwise the versions at snapshot timestamp
@@ -90,6 +116,8 @@ export type Read =
       /** Sequence number of the last response received; 0 = none. */
       readonly received: number
       readonly maxBytes: number
+      /** How often an idle shard advances its resolved timestamp. Needs cluster version 5. */
+      readonly progressMs?: number | undefined
     }
   | {
       /**
@@ -105,6 +133,7 @@ export type Read =
 
 /** Whether a follower may serve the read. */
 export function allowsFollowerRead(read: Read): boolean {
+  if (read.kind === 'export') return true
   return (read.kind === 'get' || read.kind === 'scan') && read.anyReplica === true
 }
 
@@ -121,6 +150,13 @@ export interface ReadRow {
 }
 
 export type ReadReply =
+  | {
+      readonly kind: 'export'
+      readonly block: Uint8Array
+      /** After the last page of a shard, this is the start of the next shard. */
+      readonly next: ExportPosition
+      readonly readAt: Timestamp
+    }
   | { readonly kind: 'rows'; readonly rows: readonly ReadRow[]; readonly readAt: Timestamp }
   | {
       readonly kind: 'page'

@@ -141,6 +141,24 @@ export class HeadCache {
     if (supersedes && pages.hasCapacity && entry.isSimple && packsAsSimple(version, incarnation)) {
       entry.bufferHead(version, (this.versionBuffer ??= new VersionBuffer(pages, incarnation)))
     } else entry.setHead(version, supersedes)
+    this.markPending(entry, headBytes)
+  }
+
+  /**
+   * Makes an encoded version the key's head without knowing the previous one. Only for imports: the
+   * key must have no version other than this one.
+   */
+  load(place: HeadPlace, packed: string, valueBytes: number): void {
+    const entry = this.peek(place.keyspace, place.key) ?? this.insert(place)
+    const { headBytes } = entry
+    this.changes += 1
+    entry.changed = this.changes
+    entry.loadHead(packed, valueBytes)
+    this.markPending(entry, headBytes)
+  }
+
+  /** @param headBytes the size of the entry's head before it changed */
+  private markPending(entry: HeadEntry, headBytes: number): void {
     this.grow(entry, entry.headBytes - headBytes)
     this.pendingBytes += entry.valueBytes
     if (entry.sequence === PENDING) return
@@ -194,13 +212,20 @@ export class HeadCache {
     // An entry that changed after the read started has been evicted. It may have been this key's,
     // so the result may be stale.
     if (this.evictedChange > beganAt) return
+    const entry = this.insert(place)
+    if (version !== undefined) entry.setHead(version, false)
+    this.grow(entry, entry.headBytes)
+    if (pin) this.pin(entry)
+  }
+
+  private insert(place: HeadPlace): HeadEntry {
+    const { keyspace, key } = place
     let entries = this.entriesOf(keyspace)
     if (entries === undefined) this.keyspaces.set(keyspace, (entries = new Map<Key, HeadEntry>()))
     const entry = new HeadEntry(place, this.incarnation)
     entries.set(key, entry)
-    if (version !== undefined) entry.setHead(version, false)
-    this.grow(entry, ENTRY_BYTES + key.length + entry.headBytes)
-    if (pin) this.pin(entry)
+    this.grow(entry, ENTRY_BYTES + key.length)
+    return entry
   }
 
   private pin(entry: HeadEntry): void {

@@ -137,6 +137,13 @@ export class HeadEntry implements HeadPlace, BufferedKey {
     this.headBytes = packedBytes(packed, this.valueBytes)
   }
 
+  /** Makes an encoded version the head, and discards the previous one. */
+  loadHead(packed: string, valueBytes: number): void {
+    this.head = packed
+    this.valueBytes = valueBytes
+    this.headBytes = stringBytes(packed.length)
+  }
+
   /**
    * Like `setHead`, but through the version buffer. Both versions must be simple, and the previous
    * one is kept.

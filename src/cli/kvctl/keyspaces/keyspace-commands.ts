@@ -1,4 +1,4 @@
-/** `kvctl keyspace`: list, show, create, alter and drop. */
+/** `kvctl keyspace`: list, show, create, alter, rename and drop. */
 import { Option, type Command } from 'commander'
 import type { PartitionRule } from '../../../base/token.ts'
 import { encodePolicy } from '../../../client/api/options.ts'
@@ -34,6 +34,7 @@ export function addKeyspaceCommands(program: Command, run: RunCommand): void {
   addShow(keyspace, run)
   addCreate(keyspace, run)
   addAlter(keyspace, run)
+  addRename(keyspace, run)
   addDrop(keyspace, run)
 }
 
@@ -137,6 +138,29 @@ Examples:
         }
         const rows = [await session.admin().alterKeyspace({ name, ...changes })]
         session.output.list({ ...KEYSPACES, rows })
+      }),
+    )
+}
+
+function addRename(keyspace: Command, run: RunCommand): void {
+  keyspace
+    .command('rename <keyspace> <new-name>')
+    .description('give a keyspace another name')
+    .addHelpText(
+      'after',
+      `
+Requests and watches that use the old name fail from then on. Permissions are granted on names, so
+those on the new name apply to the keyspace. "default" cannot be renamed.
+
+Example:
+  kvctl keyspace rename users-restored users`,
+    )
+    .action((name: string, newName: string, _flags: object, self: Command) =>
+      run(self, async (session) => {
+        // With the id, a call that is repeated on another node succeeds.
+        const { keyspace: found } = await session.admin().showKeyspace(name)
+        const renamed = await session.admin().renameKeyspace(name, newName, found!.id ?? 0)
+        session.output.list({ ...KEYSPACES, rows: [{ ...found, name: renamed.name ?? newName }] })
       }),
     )
 }

@@ -13,7 +13,7 @@ interface PrefixFlags {
 }
 
 const ON_KEYS = ['read', 'write', 'admin']
-const ON_CLUSTER = ['operate', 'security', 'observe']
+const ON_CLUSTER = ['operate', 'security', 'observe', 'backup', 'restore']
 
 const PERMISSIONS_HELP = `
 Permissions on keys apply to --keyspace ('*' for all keyspaces), optionally limited by --prefix:
@@ -23,6 +23,8 @@ Permissions on keys apply to --keyspace ('*' for all keyspaces), optionally limi
 Permissions on the cluster:
   observe    view status and listings
   operate    manage nodes, shards and settings
+  backup     take backups, which contain all keys and password hashes
+  restore    restore keyspaces from a backup, and replace existing ones
   security   manage users and roles; this allows granting oneself any other permission`
 
 export function addRoleCommands(program: Command, run: RunCommand): void {

@@ -1,0 +1,39 @@
+/** Dates the commands that change visible keyspaces, and records their events for backups. */
+import { timestamp } from '../../base/ids.ts'
+import { withEvents } from '../state/keyspace-history.ts'
+import type { Outcome, PlacementState } from '../state/placement-state.ts'
+import { commandProblem } from './command-check.ts'
+import type { PlacementCommand } from './command.ts'
+import { isKnownTo } from './feature-gates.ts'
+
+const KINDS = [
+  'create-keyspace',
+  'alter-keyspace',
+  'rename-keyspace',
+  'drop-keyspace',
+  'publish-imports',
+] as const
+
+type KeyspaceCommand = Extract<PlacementCommand, { kind: (typeof KINDS)[number] }>
+
+/** Evaluates a command. One that changes keyspaces is dated above the closed timestamp first. */
+export function withKeyspaceEvents(
+  state: PlacementState,
+  command: PlacementCommand,
+  evaluate: (command: PlacementCommand) => Outcome,
+): Outcome {
+  const { view, keyspaceHistory: history } = state
+  // Replicas of older software keep no history, and all replicas must have the same state.
+  const keepsHistory = isKnownTo(view.clusterVersion.number, 'export-metadata')
+  if (!keepsHistory || !changesKeyspaces(command) || commandProblem(command) !== undefined) {
+    return evaluate(command)
+  }
+  const at = timestamp(Math.max(command.at ?? 0, history.closed + 1))
+  const outcome = evaluate({ ...command, at })
+  state.keyspaceHistory = withEvents(history, view, at, outcome.changes ?? {})
+  return outcome
+}
+
+function changesKeyspaces(command: PlacementCommand): command is KeyspaceCommand {
+  return (KINDS as readonly string[]).includes(command.kind)
+}

@@ -1,0 +1,78 @@
+/**
+ * A bounded log of keyspace events, from which a backup learns the keyspaces as they were at any
+ * moment since its last run. It is kept from cluster version 5 on, and only by the placement group.
+ *
+ * A command carries its proposer's clock reading, and may be committed after a backup has read the
+ * log up to a later time. Each read therefore closes its timestamp, and later events are dated above
+ * it.
+ */
+import type { BackupKeyspace, KeyspaceEvent } from '../../base/backup-metadata.ts'
+import type { ClusterView, MapDelta } from '../map/cluster-view.ts'
+import type { Keyspace } from './keyspaces.ts'
+
+export interface KeyspaceHistory {
+  /** Every event after this timestamp is in `events`. */
+  readonly since: number
+  /** No further event is dated at or before this timestamp. */
+  readonly closed: number
+  /** Oldest first. */
+  readonly events: readonly KeyspaceEvent[]
+}
+
+export const NO_HISTORY: KeyspaceHistory = { since: 0, closed: 0, events: [] }
+
+export const EVENTS_MAX = 2048
+/** Minimum time for which an event is kept if no backup needs it, in microseconds. */
+const KEPT_MICROS = 3_600_000_000
+
+/** Appends the events that `changes` cause in `view`, and drops those that are no longer needed. */
+export function withEvents(
+  history: KeyspaceHistory,
+  view: ClusterView,
+  at: number,
+  changes: Partial<Pick<MapDelta, 'keyspaces' | 'droppedKeyspaces'>>,
+): KeyspaceHistory {
+  const added = [
+    ...(changes.keyspaces ?? []).map((next) => eventOf(at, next.id, view.keyspace(next.id), next)),
+    ...(changes.droppedKeyspaces ?? []).map(({ id }) => eventOf(at, id, view.keyspace(id))),
+  ].filter(({ before, after }) => before !== undefined || after !== undefined)
+  if (added.length === 0) return history
+  const backups = view.protectedTimestamps.filter(({ backup }) => backup !== undefined)
+  const needed = Math.min(at - KEPT_MICROS, ...backups.map(({ readAt }) => readAt))
+  const all = [...history.events, ...added]
+  const events = all.filter((event) => event.at > needed).slice(-EVENTS_MAX)
+  const since = all[all.length - events.length - 1]?.at ?? history.since
+  return { since, closed: at, events }
+}
+
+/** The visible keyspaces at `at`, which must not be below `history.since`, sorted by id. */
+export function keyspacesAt(
+  history: KeyspaceHistory,
+  view: ClusterView,
+  at: number,
+): BackupKeyspace[] {
+  const keyspaces = new Map<number, BackupKeyspace>(
+    view.keyspaces().map((keyspace) => [keyspace.id, described(keyspace)]),
+  )
+  for (const { id, before } of history.events.filter((event) => event.at > at).reverse()) {
+    if (before === undefined) keyspaces.delete(id)
+    else keyspaces.set(id, before)
+  }
+  return [...keyspaces.values()].sort((a, b) => a.id - b.id)
+}
+
+/** A hidden keyspace counts as absent. */
+function eventOf(at: number, id: number, before?: Keyspace, after?: Keyspace): KeyspaceEvent {
+  return {
+    at,
+    id,
+    ...(before && !before.hidden && { before: described(before) }),
+    ...(after && !after.hidden && { after: described(after) }),
+  }
+}
+
+function described(keyspace: Keyspace): BackupKeyspace {
+  const { id, name, partition, policy, retentionMs, quotaBytes, createdAt } = keyspace
+  const restored = keyspace.restored === true
+  return { id, name, partition, policy, retentionMs, quotaBytes, createdAt, restored }
+}

@@ -1,0 +1,79 @@
+/**
+ * Validates a block before any of it is proposed. Replicas store its versions without decoding them,
+ * so a version that a later read or write could not handle must not get past this check.
+ */
+import { ByteWriter, MalformedBytes } from '../../base/bytes.ts'
+import { RingKvError } from '../../base/errors.ts'
+import { keyText } from '../../base/ids.ts'
+import { truncated } from '../../base/text.ts'
+import { invalid } from '../../net/wire/request-context.ts'
+import type { Limits } from '../../shard/messages/command.ts'
+import { actorProblem, storeActor } from '../../versions/actor.ts'
+import { BLOCK_BYTES_MAX, RowCursor } from '../../versions/row-block.ts'
+import { greatestCounter } from '../../versions/vector-clock.ts'
+import { writeVersion } from '../../versions/version-codec.ts'
+import type { Version } from '../../versions/version.ts'
+
+/** Sorts among other actors like any incarnation, because only the store's actor starts with `@`. */
+const INCARNATION = ''
+/** How far an offline edit's counter may be ahead of its version: a year, in microseconds. */
+const COUNTER_AHEAD_MAX = 365 * 86_400_000_000
+const KEY_CHARS_MAX = 100
+
+const scratch = new ByteWriter(4096)
+
+/**
+ * @param asOf the restored moment, at which every row must be live
+ * @throws RingKvError INVALID_ARGUMENT, KEY_INVALID, VALUE_TOO_LARGE
+ */
+export function checkBlock(block: Uint8Array, asOf: number, limits: Limits): void {
+  if (block.length > BLOCK_BYTES_MAX) {
+    throw invalid(`a block has at most ${BLOCK_BYTES_MAX} bytes, this one has ${block.length}`)
+  }
+  const row = new RowCursor(block)
+  try {
+    while (row.next()) checkRow(row, asOf, limits)
+  } catch (error) {
+    if (!(error instanceof MalformedBytes)) throw error
+    throw invalid(`the row at offset ${row.start} of the block is malformed: ${error.message}`)
+  }
+}
+
+function checkRow(row: RowCursor, asOf: number, limits: Limits): void {
+  const { key } = row
+  const name = (): string => `key "${truncated(keyText(key), KEY_CHARS_MAX)}"`
+  if (key.length > limits.keyBytes) {
+    throw new RingKvError(
+      'KEY_INVALID',
+      `${name()} has ${key.length} bytes, more than the setting keyBytes, ${limits.keyBytes}`,
+    )
+  }
+  if (row.timestamp === 0 || row.timestamp > asOf || !row.isLiveAt(asOf)) {
+    throw invalid(`${name()} is not live at the restored moment, ${asOf}`)
+  }
+  const version = row.version(INCARNATION)
+  const problem = versionProblem(version)
+  if (problem !== undefined) throw new MalformedBytes(problem)
+  // Replicas must agree on the bytes, whether they store a version as it came or encode it again.
+  writeVersion(scratch.reset(), version, INCARNATION)
+  if (!scratch.view().equals(row.block.subarray(row.versionStart, row.end))) {
+    throw new MalformedBytes('the version is not in its canonical encoding')
+  }
+  const valueBytes = row.valueBytes()
+  if (valueBytes > limits.valueBytes) {
+    throw new RingKvError(
+      'VALUE_TOO_LARGE',
+      `the value of ${name()} has ${valueBytes} bytes, more than the setting valueBytes, ${limits.valueBytes}`,
+    )
+  }
+}
+
+function versionProblem({ clock, dot, author, timestamp }: Version): string | undefined {
+  if (Math.max(greatestCounter(clock), dot.counter) > timestamp + COUNTER_AHEAD_MAX) {
+    return 'its clock is far ahead of its timestamp'
+  }
+  const store = storeActor(INCARNATION)
+  const names = [...clock.actors, dot.actor].filter((actor) => actor !== store)
+  if (author !== '') names.push(author)
+  return names.map(actorProblem).find((problem) => problem !== undefined)
+}
