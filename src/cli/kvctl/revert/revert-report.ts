@@ -61,8 +61,10 @@ export class RevertReport {
   applied(writer: RevertWriter, isComplete: boolean): void {
     const { output, counts } = this
     const undo = this.undoCommand(writer)
+    // A new plan, because the keys that were written have changed since this one.
+    const finish = isComplete ? undefined : this.command(this.scope.to, undefined)
     if (output.structured) {
-      output.dataLine({ ...this.summary(isComplete ? 'complete' : 'incomplete'), undo })
+      output.dataLine({ ...this.summary(isComplete ? 'complete' : 'incomplete'), undo, finish })
       return
     }
     const print = (line: string): void => {
@@ -74,7 +76,7 @@ export class RevertReport {
       return
     }
     const done = `${keys(counts.restore)} restored, ${count(counts.overwrite)} overwritten, ${count(counts.delete)} deleted, ${count(counts.skipped)} skipped`
-    if (!isComplete) print(`Incomplete: ${done}. Run the revert again to finish it.`)
+    if (finish !== undefined) print(`Incomplete: ${done}. To finish it: ${finish}`)
     else print(counts.skipped > 0 ? done : `${output.paint('green', 'OK')} ${done}`)
     if (undo === undefined) return
     print(NOT_ATOMIC)

@@ -1,0 +1,148 @@
+/** The plan and the conditional writes of `kvctl revert`, through the SDK. */
+import assert from 'node:assert/strict'
+import { DEFAULT_KEYSPACE } from '../../src/base/ids.ts'
+import { SeededRandom } from '../../src/base/random.ts'
+import {
+  currentTimestamp,
+  planRevert,
+  type RevertScope,
+} from '../../src/cli/kvctl/revert/revert-plan.ts'
+import { RevertWriter } from '../../src/cli/kvctl/revert/revert-writer.ts'
+import type { Client } from '../../src/client/api/client.ts'
+import { RigCluster } from './rig/rig-cluster.ts'
+import { RigSdk } from './rig/rig-sdk.ts'
+
+const PREFIX = Buffer.from('p:')
+const text = (key: Uint8Array): string => Buffer.from(key).toString()
+
+describe('a revert', () => {
+  let cluster: RigCluster
+  let kv: Client
+
+  beforeEach(async () => {
+    cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 4 } })
+    kv = await new RigSdk(cluster).connect('admin')
+  })
+
+  afterEach(() => cluster.assertHealthy())
+
+  const run = <Result>(work: () => Promise<Result>): Promise<Result> =>
+    cluster.waitFor(work(), 120_000)
+
+  async function now(): Promise<number> {
+    await cluster.time.pass(10)
+    return run(() => currentTimestamp(kv, 'default', PREFIX))
+  }
+
+  function scopeOf(to: number, plannedAt: number): RevertScope {
+    const keyspace = { name: 'default', id: DEFAULT_KEYSPACE, partition: { kind: 'key' } } as const
+    return { keyspace, prefix: PREFIX, to, plannedAt }
+  }
+
+  const contents = (): Promise<object> =>
+    run(async () => {
+      const rows: Record<string, unknown> = {}
+      for await (const { key, value, expiry } of kv.scan()) rows[key] = [value, expiry]
+      return rows
+    })
+
+  async function revert(scope: RevertScope) {
+    const writer = new RevertWriter(kv, scope)
+    const steps: string[] = []
+    await run(() =>
+      writer.apply(planRevert(kv, scope), ({ action, key }, isSkipped) =>
+        steps.push(`${isSkipped ? 'skipped' : action} ${text(key)}`),
+      ),
+    )
+    return { steps: steps.sort(), written: writer.written }
+  }
+
+  /** Random writes of every type to 150 keys. */
+  const scramble = (random: SeededRandom): Promise<unknown> =>
+    run(() =>
+      Promise.all(
+        Array.from({ length: 150 }, (_, i) => {
+          const key = `p:${i}`
+          const draw = random.integer(0, 5)
+          if (draw <= 1) return draw === 0 ? kv.delete(key) : Promise.resolve()
+          if (i % 4 === 0) return kv.increment(key, draw)
+          if (i % 4 === 1) return kv.listAppend(key, [`${draw}`, BigInt(draw)])
+          if (i % 4 === 2) return kv.put(key, Uint8Array.of(255, draw))
+          return kv.put(key, 'same', draw > 3 ? { ttlMs: 3_600_000 } : {})
+        }),
+      ),
+    )
+
+  it('brings back values of every type with their expiry, and can be undone', async () => {
+    const random = new SeededRandom(1)
+    await scramble(random)
+    const [to, good] = [await now(), await contents()]
+    for (let round = 0; round < 2; round++) await scramble(random)
+    await run(() => kv.put('outside', 'kept'))
+    const bad = await contents()
+    const { written } = await revert(scopeOf(to, await now()))
+    assert.deepEqual(await contents(), { ...good, outside: ['kept', 0] })
+    assert.deepEqual((await revert(scopeOf(to, await now()))).steps, [], 'a second run is a no-op')
+    await revert(scopeOf(written!.first - 1, written!.last))
+    assert.deepEqual(await contents(), bad)
+  })
+
+  it('skips every key that changed after the plan, even back to the same state', async () => {
+    await run(() =>
+      kv.batchPut(['a', 'b', 'c', 'd'].map((key) => ({ key: `p:${key}`, value: 'good' }))),
+    )
+    const to = await now()
+    await run(async () => {
+      await Promise.all([kv.put('p:a', 'bad'), kv.put('p:b', 'bad'), kv.put('p:e', 'bad')])
+      await Promise.all([kv.delete('p:c'), kv.delete('p:d')])
+    })
+    const plannedAt = await now()
+    await run(async () => {
+      await Promise.all([kv.put('p:a', 'bad'), kv.put('p:c', 'brief'), kv.put('p:e', 'wanted')])
+      await kv.delete('p:c')
+    })
+    assert.deepEqual((await revert(scopeOf(to, plannedAt))).steps, [
+      ...['overwrite p:b', 'restore p:d'],
+      ...['skipped p:a', 'skipped p:c', 'skipped p:e'],
+    ])
+    const good = ['good', 0]
+    assert.deepEqual(await contents(), {
+      'p:a': ['bad', 0],
+      'p:b': good,
+      'p:d': good,
+      'p:e': ['wanted', 0],
+    })
+  })
+
+  it('does not revive a value that has expired since', async () => {
+    for (const key of ['p:gone', 'p:replaced'])
+      await run(() => kv.put(key, 'old', { ttlMs: 2_000 }))
+    const to = await now()
+    await run(() => kv.put('p:replaced', 'new'))
+    await cluster.time.pass(3_000)
+    assert.deepEqual((await revert(scopeOf(to, await now()))).steps, ['delete p:replaced'])
+    assert.deepEqual(await contents(), {})
+  })
+
+  it('fails if the rows do not come in the order of the planned keyspace', async () => {
+    await scramble(new SeededRandom(2))
+    const at = await now()
+    const scope = scopeOf(at, at)
+    const keyspace = { ...scope.keyspace, partition: { kind: 'all' } } as const
+    await assert.rejects(revert({ ...scope, keyspace }), { code: 'KEYSPACE_UNKNOWN' })
+  })
+
+  it('completes when a node crashes while it writes', async () => {
+    await scramble(new SeededRandom(3))
+    const [to, good] = [await now(), await contents()]
+    await scramble(new SeededRandom(4))
+    const scope = scopeOf(to, await now())
+    const skipped: boolean[] = []
+    await run(() =>
+      new RevertWriter(kv, scope).apply(planRevert(kv, scope), (_, isSkipped) => {
+        if (skipped.push(isSkipped) === 5) cluster.crash(2)
+      }),
+    )
+    assert.deepEqual([skipped.includes(true), await contents()], [false, good])
+  })
+})
