@@ -74,6 +74,6 @@ describe('large values beside a prefix', () => {
       watch!.events!.map((row) => row.value!.string === value),
       [true],
     )
-    assert.equal(rowsRead, 1)
+    assert.equal(rowsRead, 2, 'the head and the large row of the one key')
   })
 })

@@ -213,7 +213,7 @@ export class ShardPoller {
   }
 
   private changesRead(since: Timestamp, maxBytes: number): Read {
-    const { keyspace, start, end } = this.owner.watch
+    const { keyspace, start, end, progressMs } = this.owner.watch
     const range = { start: this.start, end: this.end }
     const { name: watcher, lastResponseNumber } = this
     return {
@@ -226,6 +226,7 @@ export class ShardPoller {
       watcher,
       received: lastResponseNumber,
       maxBytes,
+      progressMs,
     }
   }
 }

@@ -17,6 +17,8 @@ import { scanPages, type Engine, type EngineReader } from '../../storage/engine.
 
 /** Number of listed keys whose rows are read at once. Each row can hold a value of 1 MiB. */
 const KEYS_PER_READ = 16
+/** Number of concurrent searches of one shard whose listed keys are kept between pages. */
+const UNFINISHED_MAX = 8
 
 export interface ChangesPage {
   readonly changes: readonly Change[]
@@ -39,8 +41,8 @@ export interface ChangesQuery {
   readonly maxBytes: number
 }
 
-/** For each shard, the last query of `readChangePage` that has a next page, and its listed keys. */
-const unfinished = new WeakMap<ShardMachine, { query: ChangesQuery; listed: ListedKeys }>()
+/** For each shard, the last queries of `readChangePage` that have a next page, oldest first. */
+const unfinished = new WeakMap<ShardMachine, { query: ChangesQuery; listed: ListedKeys }[]>()
 
 /**
  * One page of the versions in (`since`, `until`], for a caller that keeps no state between pages.
@@ -54,14 +56,15 @@ export async function readChangePage(
   const { filter, since, until = Infinity, from, maxBytes } = query
   const plan = machine.planChanges(filter, since, from)
   if (plan.kind === 'too-old') return plan
-  const last = unfinished.get(machine)
-  unfinished.delete(machine)
-  const listed = last !== undefined && continues(query, last.query) ? last.listed : new ListedKeys()
+  const searches = unfinished.get(machine) ?? []
+  unfinished.set(machine, searches)
+  const index = searches.findIndex((last) => continues(query, last.query))
+  const listed = index < 0 ? new ListedKeys() : searches.splice(index, 1)[0]!.listed
   const snapshot = engine.snapshot()
   const { changes, next } = await readChanges(plan, snapshot, maxBytes, listed).finally(() =>
     snapshot.close(),
   )
-  if (next !== undefined) unfinished.set(machine, { query, listed })
+  if (next !== undefined && searches.push({ query, listed }) > UNFINISHED_MAX) searches.shift()
   return {
     kind: 'page',
     changes: changes.filter(({ version }) => version.timestamp <= until),

@@ -114,6 +114,7 @@ export class ShardWatches {
     if (watcher === undefined) return
     watcher.call?.onReadOutcome(rejected('DEADLINE', 'superseded by a new request of this watcher'))
     watcher.call = call
+    watcher.progressMs = read.progressMs
     watcher.requestedMs = monotonic.monotonicMs()
     if (!watcher.reading) watched.searches.release(watcher)
     // A new watcher receives its start timestamp immediately.

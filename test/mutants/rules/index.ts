@@ -22,6 +22,7 @@ import { REPLICA_CHECKS } from './replica-checks.ts'
 import { SPLITS } from './splits.ts'
 import { STORAGE } from './storage.ts'
 import { VERSIONS } from './versions.ts'
+import { CHANGE_FEED } from './change-feed.ts'
 import { WATCHES_GROUP } from './watches.ts'
 
 export const GROUPS: readonly MutantGroup[] = [
@@ -38,6 +39,7 @@ export const GROUPS: readonly MutantGroup[] = [
   LARGE_VALUES_GROUP,
   KEYSPACES,
   WATCHES_GROUP,
+  CHANGE_FEED,
   SPLITS,
   MEMBERS,
   LOST_SHARDS,

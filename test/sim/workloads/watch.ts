@@ -1,6 +1,7 @@
 /**
  * Workload: watches. Writers put, delete and transact while watchers record all events. Some
- * watchers periodically stop and resume from their token, and some are slow. Under any fault, no
+ * watchers periodically stop and resume from their token, some are slow, and one watches a single
+ * partition. Many keys are written only once, so that only the change index can find them. Under any fault, no
  * acknowledged write may be missing, the new versions of a key must arrive in order, and no new
  * event may arrive at or below the resolved timestamp.
  */
@@ -15,7 +16,9 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 const PREFIX = 'watched:'
 const KEYS = 8
 const WRITERS = 3
-const WATCHERS = 3
+const WATCHERS = 5
+/** The partition that watcher 4 watches. */
+const TAG = '{watched}'
 const PAUSE_MS = 120
 const POLL_MS = 500
 
@@ -67,9 +70,11 @@ class Log {
     this.newest.set(key, timestamp)
   }
 
-  check(written: readonly Written[], from: number): void {
+  check(written: readonly Written[], from: number, isWatched: (key: string) => boolean): void {
+    for (const key of this.seen.keys())
+      assert(isWatched(key), `${this.name}: ${key} is not watched`)
     for (const { key, timestamp, value } of written) {
-      if (timestamp <= from) continue
+      if (timestamp <= from || !isWatched(key)) continue
       const versions = this.seen.get(key)
       assert(versions?.has(timestamp) === true, `${this.name}: ${key} at ${timestamp} never came`)
       assert.equal(versions.get(timestamp), value, `${this.name}: ${key} at ${timestamp}`)
@@ -86,6 +91,7 @@ export class Watch implements Workload {
   private readonly stops: (() => void)[] = []
   /** Watches start after this timestamp. */
   private from = 0
+  private newKeys = 0
 
   constructor(world: World) {
     this.world = world
@@ -115,18 +121,21 @@ export class Watch implements Workload {
     }
     this.stopped = true
     for (const stop of this.stops) stop()
-    for (const log of this.logs) log.check(this.written, this.from)
+    for (const [kind, log] of this.logs.entries()) {
+      log.check(this.written, this.from, (key) => kind !== 4 || key.includes(TAG))
+    }
   }
 
   /**
    * Watcher 0 runs continuously, 1 periodically stops and resumes as another client, and 2 is slow.
+   * 3 and 4 ask for a progress interval, and stop for so long that they catch up from the engine.
    */
   private async follow(random: SeededRandom, log: Log, kind: number): Promise<void> {
     while (!this.stopped) {
       const clientProcess = await this.world.newClientProcess()
       const part = new AbortController()
       this.stops[kind] = () => part.abort()
-      if (kind === 1 && this.world.active) {
+      if ((kind === 1 || kind >= 3) && this.world.active) {
         void this.world.pause(exponential(random, 1_500)).then(() => part.abort())
       }
       try {
@@ -135,7 +144,7 @@ export class Watch implements Workload {
       } catch (error) {
         if (!(error instanceof ClientCrashed)) throw error
       }
-      await this.world.pause(exponential(random, 300))
+      await this.world.pause(exponential(random, kind >= 3 ? 4_000 : 300))
     }
   }
 
@@ -150,6 +159,8 @@ export class Watch implements Workload {
       prefix: PREFIX,
       from: log.token ?? this.from,
       progress: true,
+      ...(kind >= 3 ? { progressIntervalMs: 1_000 } : {}),
+      ...(kind === 4 ? { partitionOf: TAG } : {}),
       signal,
     })
     try {
@@ -197,6 +208,8 @@ export class Watch implements Workload {
   }
 
   private key({ random }: Worker): string {
-    return `${PREFIX}${choose(random, [...Array(KEYS).keys()])}`
+    const name =
+      random.float() < 0.3 ? `new-${++this.newKeys}` : choose(random, [...Array(KEYS).keys()])
+    return `${PREFIX}${random.float() < 0.3 ? TAG : ''}${name}`
   }
 }
