@@ -28,7 +28,19 @@ const TABLE = {
   ],
   client: ['base', 'versions', 'net', 'gen', 'security'],
   deploy: ['base', 'config', 'client', 'security'],
-  cli: ['base', 'client', 'server', 'config', 'net', 'gen', 'versions', 'security', 'deploy'],
+  backup: ['base', 'versions', 'client'],
+  cli: [
+    'base',
+    'backup',
+    'client',
+    'server',
+    'config',
+    'net',
+    'gen',
+    'versions',
+    'security',
+    'deploy',
+  ],
 }
 
 // The layers inside a folder, lowest first. A key is a subdirectory, a file, or '' for the files
@@ -75,7 +87,8 @@ const LAYERS = {
       ...['access', 'cluster', 'context', 'gateway', 'maintenance', 'membership'],
       ...['multiraft', 'peers', 'replica', 'routing', 'store'],
     ],
-    admin: ['access', 'node', 'peers'],
+    backup: ['cluster', 'routing'],
+    admin: ['access', 'backup', 'node', 'peers'],
     process: ['admin', 'context', 'membership', 'node', 'store'],
   },
   deploy: {
@@ -86,6 +99,12 @@ const LAYERS = {
     plan: ['topology', 'remote', 'certificates', 'check'],
     cluster: ['topology'],
     rolling: ['topology', 'remote', 'plan'],
+  },
+  backup: {
+    store: [''],
+    repository: ['', 'store'],
+    write: ['', 'store', 'repository'],
+    restore: ['', 'repository'],
   },
   client: { wire: [], dispatch: ['wire'], api: ['wire', 'dispatch'], offline: ['wire', 'api'] },
 }

@@ -17,8 +17,8 @@ export type BackupErrorKind =
   | 'rejected'
   /** The store did not respond, or failed in a way that may pass. */
   | 'unavailable'
-  /** The repository does not hold the requested moment or keyspace. */
-  | 'not-restorable'
+  /** The requested moment or keyspace does not exist. */
+  | 'not-found'
   /** The state of the target cluster prevents a restore. */
   | 'blocked'
   /** The restored rows differ from those in the repository. */

@@ -11,6 +11,14 @@ export interface Runtime {
   readonly notify: (message: string) => void
 }
 
+/** Updated by a long operation, for its caller to display. */
+export interface Progress {
+  step: string
+  rows: number
+  /** The value that `rows` is expected to reach; undefined if unknown. */
+  expectedRows?: number | undefined
+}
+
 export function checkInterrupted({ signal }: Runtime): void {
   if (signal.aborted) throw new BackupError('interrupted', 'interrupted')
 }
@@ -69,6 +77,12 @@ export class RateLimit {
     this.runtime = runtime
     this.bytesPerSecond = bytesPerSecond
     this.paidMs = runtime.clock.monotonicMs()
+  }
+
+  /** The size of one request: `preferred`, or less if that would make a low rate bursty. */
+  stepBytes(preferred: number): number {
+    if (this.bytesPerSecond === 0) return preferred
+    return Math.min(preferred, Math.ceil(this.bytesPerSecond / 4))
   }
 
   /** Waits until these bytes fit the rate. */

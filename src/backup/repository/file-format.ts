@@ -1,6 +1,6 @@
 /**
  * The container of every file but `repository.json`: compressed blocks, optionally encrypted, and a
- * checksum. See docs/internals/backup.md "Files".
+ * checksum. See docs/internals/repository.md "Files".
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'

@@ -4,7 +4,7 @@
  * compared: a contender watches the lock, and takes it over if it is not renewed for a whole lease.
  *
  * The lock prevents duplicate work. The repository stays intact without it, since a paused writer
- * can always wake up after losing it (docs/internals/backup.md "Concurrent writers").
+ * can always wake up after losing it (docs/internals/repository.md "Concurrent writers").
  */
 import { z } from 'zod'
 import { isoTime, type Timer } from '../../base/clock.ts'

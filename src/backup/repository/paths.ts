@@ -1,4 +1,4 @@
-/** The names of a repository's files. See docs/internals/backup.md "Layout". */
+/** The names of a repository's files. See docs/internals/repository.md "Layout". */
 import { randomBytes } from 'node:crypto'
 
 export const DESCRIPTOR_PATH = 'repository.json'

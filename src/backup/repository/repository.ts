@@ -50,21 +50,19 @@ export class Repository {
     return new Repository(store, parseDescriptor(store, file), key)
   }
 
-  /** Opens the repository, after creating it if the location is empty. */
-  static async openOrCreate(
+  /** Creates a repository in an empty location. */
+  static async create(
     store: Store,
     key: EncryptionKey | undefined,
     content: Pick<Descriptor, 'clusterId' | 'keyspaces'>,
   ): Promise<Repository> {
-    if ((await store.read(DESCRIPTOR_PATH)) === undefined) {
-      await checkEmpty(store)
-      await checkCreateOnly(store)
-      const id = randomBytes(8).toString('hex')
-      const fields = { format: REPOSITORY_FORMAT, id, keyId: key?.id ?? null, ...content }
-      const text = JSON.stringify({ ...fields, sha256: checksumOf(fields) }, undefined, 2)
-      // If another process wins the race, its descriptor is opened.
-      await store.create(DESCRIPTOR_PATH, Buffer.from(`${text}\n`))
-    }
+    await checkEmpty(store)
+    await checkCreateOnly(store)
+    const id = randomBytes(8).toString('hex')
+    const fields = { format: REPOSITORY_FORMAT, id, keyId: key?.id ?? null, ...content }
+    const text = JSON.stringify({ ...fields, sha256: checksumOf(fields) }, undefined, 2)
+    // If another process wins the race, its descriptor is opened.
+    await store.create(DESCRIPTOR_PATH, Buffer.from(`${text}\n`))
     return Repository.open(store, key)
   }
 
@@ -139,7 +137,11 @@ function parseJson(path: string, bytes: Buffer): unknown {
   }
 }
 
-function validated<Document>(path: string, schema: z.ZodType<Document>, json: unknown): Document {
+export function validated<Document>(
+  path: string,
+  schema: z.ZodType<Document>,
+  json: unknown,
+): Document {
   const result = schema.safeParse(json)
   if (result.success) return result.data
   const issue = result.error.issues[0]!

@@ -23,6 +23,8 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   watch: async () => (await import('./keys/watch-command.ts')).addWatchCommand,
   load: async () => (await import('./load/load-command.ts')).addLoadCommand,
   revert: async () => (await import('./revert/revert-command.ts')).addRevertCommand,
+  backup: async () => (await import('./backup/backup-commands.ts')).addBackupCommands,
+  restore: async () => (await import('./backup/restore-command.ts')).addRestoreCommand,
   status: async () => (await import('./cluster/status-command.ts')).addStatusCommand,
   doctor: async () => (await import('./doctor/doctor-command.ts')).addDoctorCommand,
   cluster: async () => (await import('./cluster/cluster-commands.ts')).addClusterCommands,

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Command } from 'commander'
 import { addressProblem } from '../../../base/address.ts'
+import type { AdminOptions } from '../../../client/api/admin-caller.ts'
 import { AdminClient } from '../../../client/api/admin-client.ts'
 import type { RingKvClient } from '../../../client/index.ts'
 import type { LoginOptions } from '../../../client/api/login-options.ts'
@@ -97,14 +98,18 @@ export class CliSession {
   }
 
   admin(): AdminClient {
-    this.adminClient ??= new AdminClient(this.endpoints, {
+    this.adminClient ??= new AdminClient(this.endpoints, this.adminOptions)
+    return this.adminClient
+  }
+
+  get adminOptions(): AdminOptions {
+    return {
       timeoutMs: this.timeoutMs,
       tls: this.tls,
       clusterId: this.kvClient?.clusterId,
       discover: true,
       ...this.login,
-    })
-    return this.adminClient
+    }
   }
 
   /** Path of the trusted CA bundle; undefined if the cluster is insecure. */

@@ -1,0 +1,117 @@
+/**
+ * The manifest of a snapshot or a change segment. It is written last, and lists the metadata and
+ * the data files. See docs/internals/repository.md "Manifests".
+ */
+import { z } from 'zod'
+import { RowTally, type RowTotals } from '../../versions/row-block.ts'
+import { DATA_FILE, type Span } from './paths.ts'
+
+const COUNT = z.int().min(0)
+export const TOTALS = z.object({
+  rows: COUNT,
+  bytes: COUNT,
+  checksum: z.string().regex(/^[0-9a-f]{16}$/),
+})
+
+export const FILE = z.object({
+  name: z.string().regex(DATA_FILE, "not the name of a data file in the manifest's directory"),
+  bytes: COUNT,
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+  totals: TOTALS,
+})
+
+const ROW_SET = z.object({ keyspace: COUNT, totals: TOTALS, files: z.array(FILE) })
+
+const KEYSPACE = z.object({
+  id: COUNT,
+  name: z.string(),
+  partition: z.union([
+    z.object({ kind: z.enum(['key', 'all']) }),
+    z.object({ kind: z.literal('first'), parts: COUNT, separator: z.string() }),
+  ]),
+  policy: z.enum(['auto', 'lww', 'abort', 'text']),
+  retentionMs: COUNT,
+  quotaBytes: COUNT,
+})
+
+/** Users and roles pass through unchanged: the cluster validates them when they are restored. */
+const NAMED = z.array(z.looseObject({ name: z.string() }))
+
+const CLUSTER_STATE = z.object({
+  at: COUNT,
+  settings: z.record(z.string(), z.number()),
+  access: z.looseObject({ users: NAMED, roles: NAMED }).optional(),
+})
+
+export const MANIFEST_SCHEMA = z
+  .object({
+    from: COUNT,
+    to: COUNT,
+    rowFormat: COUNT,
+    /** How many rounds of merging produced the segment. */
+    level: COUNT,
+    /** As in `BackupMetadata`. */
+    lineage: z.string(),
+    lastKeyspaceId: COUNT,
+    /** The keyspaces at `from`, and after each later change. */
+    keyspaces: z.array(z.object({ at: COUNT, list: z.array(KEYSPACE) })),
+    /** The settings, users and roles at `from`, and whenever a backup found them changed. */
+    cluster: z.array(CLUSTER_STATE),
+    /**
+     * The live rows of a keyspace at one moment. A snapshot has one for each keyspace, and a
+     * segment for each keyspace that appears in its interval.
+     */
+    copies: z.array(ROW_SET.extend({ at: COUNT })),
+    /** The versions in `(from, to]`, for each keyspace that has any. */
+    changes: z.array(ROW_SET),
+  })
+  .refine(
+    ({ from, keyspaces, cluster }) => keyspaces[0]?.at === from && cluster[0]?.at === from,
+    'the metadata does not begin at the start of the interval',
+  )
+
+/** Takes the place of the manifest of a snapshot that must never be completed. */
+export const ABANDONED = z.object({ abandoned: z.literal(true) })
+
+export type Manifest = z.infer<typeof MANIFEST_SCHEMA>
+export type DataFile = z.infer<typeof FILE>
+export type RowSet = z.infer<typeof ROW_SET>
+export type Keyspace = z.infer<typeof KEYSPACE>
+export type ClusterState = z.infer<typeof CLUSTER_STATE>
+
+export function rowSetOf(keyspace: number, files: readonly DataFile[]): RowSet {
+  return { keyspace, totals: totalsOf(files), files: [...files] }
+}
+
+export function totalsOf(parts: readonly { readonly totals: RowTotals }[]): RowTotals {
+  return parts.reduce<RowTally>((tally, { totals }) => tally.addTotals(totals), new RowTally())
+    .totals
+}
+
+export function filesOf({ copies, changes }: Manifest): DataFile[] {
+  return [...copies, ...changes].flatMap(({ files }) => files)
+}
+
+export function storedBytesOf(files: readonly DataFile[]): number {
+  return files.reduce((sum, { bytes }) => sum + bytes, 0)
+}
+
+/** The entry of a timeline that is in effect at `at`, which must not precede the first one. */
+export function stateAt<State extends { readonly at: number }>(
+  timeline: readonly State[],
+  at: number,
+): State {
+  return timeline.findLast((state) => state.at <= at)!
+}
+
+/** Drops each entry that differs from its predecessor only in its time. */
+export function withoutRepeats<State extends { readonly at: number }>(
+  timeline: readonly State[],
+): State[] {
+  const texts = timeline.map((state) => JSON.stringify({ ...state, at: 0 }))
+  return timeline.filter((_, index) => texts[index] !== texts[index - 1])
+}
+
+export function isSameSpan(a: Span, b: Span): boolean {
+  return a.from === b.from && a.to === b.to
+}

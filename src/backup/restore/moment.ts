@@ -1,0 +1,120 @@
+/** Finds the metadata and the data files that make up one moment of a repository. */
+import { describeTime } from '../../versions/describe.ts'
+import { BackupError, damagedFile } from '../errors.ts'
+import type { Catalog } from '../repository/catalog.ts'
+import { chainTo, describeInterval } from '../repository/intervals.ts'
+import { stateAt } from '../repository/manifest.ts'
+import type { ClusterState, DataFile, Keyspace, Manifest } from '../repository/manifest.ts'
+import { directoryOf, MANIFEST, type Span } from '../repository/paths.ts'
+
+const DAMAGE_SHOWN_MAX = 5
+
+/** Data files of one snapshot or segment. */
+export interface Files {
+  readonly span: Span
+  readonly files: readonly DataFile[]
+}
+
+/** Changes, of which only those in `(after, upTo]` count: segments can overlap. */
+export interface Changes extends Files {
+  readonly after: number
+  readonly upTo: number
+}
+
+/** A keyspace at a moment: a copy of its rows, and the changes since. */
+export interface KeyspaceSource {
+  readonly keyspace: Keyspace
+  readonly copy: Files & { readonly at: number }
+  readonly changes: readonly Changes[]
+}
+
+export interface Moment {
+  readonly at: number
+  readonly sources: readonly KeyspaceSource[]
+  readonly cluster: ClusterState
+  /** The greatest keyspace id in the whole repository. */
+  readonly lastKeyspaceId: number
+}
+
+/**
+ * @param at undefined = the newest restorable moment
+ * @param names undefined = all keyspaces
+ */
+export function findMoment(
+  catalog: Catalog,
+  at: number | undefined,
+  names: readonly string[] | undefined,
+): Moment {
+  const time = at ?? catalog.end?.to
+  if (time === undefined) throw notRestorable(catalog, 'the repository has no complete snapshot')
+  const readable = catalog.entries.flatMap(({ manifest }) => manifest ?? [])
+  // A lost file of one keyspace need not prevent the restore of another.
+  const chain = chainTo(catalog.intact, time) ?? chainTo(readable, time)
+  const failure = () => notRestorable(catalog, `${describeTime(time)} cannot be restored`)
+  if (chain === undefined) throw failure()
+  const last = chain.at(-1)!
+  const sources = select(stateAt(last.keyspaces, time).list, names, time).map((keyspace) =>
+    sourceOf(chain, keyspace, time),
+  )
+  const damaged = new Set(catalog.entries.flatMap(({ damage }) => damage.map(({ path }) => path)))
+  const isDamaged = ({ span, files }: Files) =>
+    files.some(({ name }) => damaged.has(directoryOf(span) + name))
+  if (sources.some(({ copy, changes }) => [copy, ...changes].some(isDamaged))) throw failure()
+  return {
+    at: time,
+    sources,
+    cluster: stateAt(last.cluster, time),
+    lastKeyspaceId: readable.reduce((max, { lastKeyspaceId }) => Math.max(max, lastKeyspaceId), 0),
+  }
+}
+
+export function filesOfSource({ copy, changes }: KeyspaceSource): DataFile[] {
+  return [copy, ...changes].flatMap(({ files }) => files)
+}
+
+function select(
+  all: readonly Keyspace[],
+  names: readonly string[] | undefined,
+  at: number,
+): readonly Keyspace[] {
+  if (names === undefined) return all
+  return [...new Set(names)].map((name) => {
+    const keyspace = all.find((it) => it.name === name)
+    if (keyspace !== undefined) return keyspace
+    throw new BackupError(
+      'not-found',
+      `the repository has no keyspace ${JSON.stringify(name)} at ${describeTime(at)}; it has: ${all.map((it) => it.name).join(', ') || 'none'}`,
+    )
+  })
+}
+
+function sourceOf(chain: readonly Manifest[], keyspace: Keyspace, at: number): KeyspaceSource {
+  const copy = chain
+    .flatMap((span) => span.copies.map((set) => ({ span, ...set })))
+    .filter((set) => set.keyspace === keyspace.id && set.at <= at)
+    .sort((a, b) => a.at - b.at)
+    .at(-1)
+  if (copy === undefined) {
+    throw damagedFile(
+      directoryOf(chain.at(-1)!) + MANIFEST,
+      `keyspace ${keyspace.name} has no rows`,
+    )
+  }
+  const changes = chain.slice(1).flatMap((span, index) => {
+    const [after, upTo] = [Math.max(chain[index]!.to, copy.at), Math.min(span.to, at)]
+    const set = span.changes.find((it) => it.keyspace === keyspace.id)
+    return set === undefined || upTo <= after ? [] : [{ span, files: set.files, after, upTo }]
+  })
+  return { keyspace, copy, changes }
+}
+
+function notRestorable(catalog: Catalog, problem: string): BackupError {
+  const intervals = catalog.intervals.map((interval) => `\n  ${describeInterval(interval)}`)
+  const damage = catalog.entries.flatMap((entry) => entry.damage).slice(0, DAMAGE_SHOWN_MAX)
+  return new BackupError(
+    damage.length === 0 ? 'not-found' : 'damaged',
+    problem +
+      (intervals.length === 0 ? '' : `; the restorable moments are:${intervals.join('')}`) +
+      damage.map(({ message }) => `\n${message}`).join(''),
+  )
+}

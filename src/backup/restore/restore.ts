@@ -1,0 +1,128 @@
+/** Executes a restore plan. Nothing becomes visible until every keyspace is loaded and verified. */
+import type { BackupAccess } from '../../base/backup-metadata.ts'
+import type { ImportInfo } from '../../client/api/backup-client.ts'
+import type { RowTotals } from '../../versions/row-block.ts'
+import { BackupError, isBackupError } from '../errors.ts'
+import { Catalog } from '../repository/catalog.ts'
+import type { Repository } from '../repository/repository.ts'
+import { FILE_BYTES } from '../repository/row-files.ts'
+import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
+import { loadKeyspace, type Checkpoint, type LoadContext } from './load-keyspace.ts'
+import { findMoment } from './moment.ts'
+import { namesInTheWay } from './plan.ts'
+import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan.ts'
+
+/** A running backup can merge the segments of a load once per level. */
+const LOAD_ATTEMPTS = 4
+
+export interface RestoreOptions extends RestoreRequest {
+  readonly runtime: Runtime
+  readonly progress: Progress
+  readonly workers: number
+  /** 0 = unlimited. */
+  readonly bytesPerSecond: number
+  readonly checkpointBytes?: number
+}
+
+export interface RestoredKeyspace extends PlannedKeyspace {
+  readonly totals: RowTotals
+  /** The rows among `totals` that have expired since the restored moment. */
+  readonly expired: number
+}
+
+export async function restore(
+  repository: Repository,
+  target: Target,
+  plan: RestorePlan,
+  options: RestoreOptions,
+): Promise<RestoredKeyspace[]> {
+  const { client } = target
+  const { runtime, progress, workers, checkpointBytes = FILE_BYTES } = options
+  refuse(plan.obstacles)
+  // Finds a missing permission before the load instead of after it.
+  if (options.withUsers) await client.importAccess({ users: [], roles: [] })
+  // The rows may need the limits of their cluster.
+  if (options.withSettings && Object.keys(plan.settings).length > 0) {
+    await target.changeSettings(plan.settings)
+  }
+  const rate = new RateLimit(runtime, options.bytesPerSecond)
+  const context = {
+    repository,
+    client,
+    runtime,
+    progress,
+    workers,
+    checkpointBytes,
+    rate,
+    now: plan.now,
+  }
+  progress.expectedRows = plan.keyspaces.reduce((sum, { rows }) => sum + rows, 0)
+  const restored = []
+  for (const keyspace of plan.keyspaces) restored.push(await restoreHidden(context, plan, keyspace))
+  if (!options.replace) refuse(await namesInTheWay(target, plan.keyspaces))
+  // Before publishing, so that repeating the command completes a restore that fails in between.
+  if (options.withUsers)
+    await client.importAccess(plan.moment.cluster.access as unknown as BackupAccess)
+  await client.publish(
+    restored.map(({ keyspace, name, replacedName = '', finishedAt }) => {
+      return { keyspace, name, replacedName, finishedAt }
+    }),
+  )
+  return restored
+}
+
+function refuse(obstacles: readonly string[]): void {
+  if (obstacles.length > 0)
+    throw new BackupError('blocked', `cannot restore: ${obstacles.join('\n  ')}`)
+}
+
+async function restoreHidden(
+  context: LoadContext,
+  plan: RestorePlan,
+  planned: PlannedKeyspace,
+): Promise<RestoredKeyspace & { readonly keyspace: number; readonly finishedAt: number }> {
+  const { client, progress } = context
+  const { hidden, loaded } = await load(context, plan, planned)
+  progress.step = `verifying ${planned.name}`
+  const { totals, finishedAt } = await client.finishImport(hidden.keyspace)
+  if (totals.rows !== loaded.totals.rows || totals.checksum !== loaded.totals.checksum) {
+    await client.abortImport(hidden.keyspace)
+    throw new BackupError(
+      'mismatch',
+      `the cluster stored ${describe(totals)} for keyspace ${planned.name}, but the repository has ${describe(loaded.totals)}; the rows were discarded`,
+    )
+  }
+  return { ...planned, totals, expired: loaded.expired, keyspace: hidden.keyspace, finishedAt }
+}
+
+async function load(
+  context: LoadContext,
+  { moment }: RestorePlan,
+  { source, label, rows }: PlannedKeyspace,
+): Promise<{ readonly hidden: ImportInfo; readonly loaded: Checkpoint }> {
+  const { client, repository, progress } = context
+  const { name, partition, policy, retentionMs, quotaBytes } = source.keyspace
+  const rules = { partition, policy, retentionMs, quotaBytes }
+  const rowsBefore = progress.rows
+  for (let attempt = 1, current = source; ; attempt++) {
+    const hidden = await client.beginImport({
+      ...rules,
+      label,
+      asOf: moment.at,
+      lastSourceId: moment.lastKeyspaceId,
+    })
+    try {
+      const loaded = await loadKeyspace(context, current, hidden)
+      progress.rows = rowsBefore + rows
+      return { hidden, loaded }
+    } catch (error) {
+      if (!isBackupError(error, 'missing') || attempt === LOAD_ATTEMPTS) throw error
+      current = findMoment(await Catalog.load(repository), moment.at, [name]).sources[0]!
+      progress.rows = rowsBefore
+    }
+  }
+}
+
+function describe({ rows, checksum }: RowTotals): string {
+  return `${rows} rows with checksum ${checksum}`
+}

@@ -1,0 +1,100 @@
+/** Deletes what a repository no longer needs. */
+import { Catalog, type Entry } from '../repository/catalog.ts'
+import { expiredEntries, leftoverPaths, supersededEntries } from '../repository/garbage.ts'
+import type { Interval } from '../repository/intervals.ts'
+import { directoryOf, isSnapshot, MANIFEST } from '../repository/paths.ts'
+import type { Repository } from '../repository/repository.ts'
+import { checkInterrupted, inParallel, type Runtime } from '../runtime.ts'
+import { abandonSnapshot } from './snapshot.ts'
+
+const DELETERS = 8
+
+export interface ExpireOptions {
+  readonly before: number
+  /** Only reports what would be deleted. */
+  readonly isPlan: boolean
+  /** For a caller that may be taking a snapshot itself. */
+  readonly keepsUnfinished?: boolean
+}
+
+export interface Expiry {
+  readonly snapshots: number
+  readonly segments: number
+  readonly bytes: number
+  /** What is restorable afterwards. */
+  readonly intervals: readonly Interval[]
+}
+
+/** Deletes the data that only moments before `before` need, and older unfinished snapshots. */
+export async function expire(
+  repository: Repository,
+  runtime: Runtime,
+  { before, isPlan, keepsUnfinished = false }: ExpireOptions,
+): Promise<Expiry> {
+  const catalog = await Catalog.load(repository)
+  const expired = expiredEntries(catalog, before)
+  const kept = new Catalog(catalog.entries.filter((entry) => !expired.includes(entry)))
+  const unfinished = unfinishedSnapshots(kept).filter(({ to }) => to < before && !keepsUnfinished)
+  if (!isPlan) {
+    await deleteEntries(repository, runtime, expired)
+    for (const entry of unfinished) await abandonSnapshot(repository, entry)
+    await deleteGarbage(repository, runtime, await Catalog.load(repository))
+  }
+  const removed = [...expired, ...unfinished]
+  const counted = removed.filter(({ state }) => state !== 'abandoned')
+  return {
+    snapshots: counted.filter(isSnapshot).length,
+    segments: counted.filter((entry) => !isSnapshot(entry)).length,
+    bytes: removed.flatMap(({ files }) => [...files.values()]).reduce((a, b) => a + b, 0),
+    intervals: kept.intervals,
+  }
+}
+
+export function unfinishedSnapshots({ entries }: Catalog): Entry[] {
+  return entries.filter((entry) => isSnapshot(entry) && entry.state === 'unfinished')
+}
+
+/** Deletes superseded segments and leftover files. Returns the catalog without them. */
+export async function deleteGarbage(
+  repository: Repository,
+  runtime: Runtime,
+  catalog: Catalog,
+): Promise<Catalog> {
+  const superseded = supersededEntries(catalog)
+  const leftovers = leftoverPaths(catalog)
+  await deleteEntries(repository, runtime, superseded)
+  await deletePaths(repository, runtime, leftovers)
+  return catalog.without([...superseded.flatMap(pathsOf), ...leftovers])
+}
+
+async function deleteEntries(
+  repository: Repository,
+  runtime: Runtime,
+  entries: readonly Entry[],
+): Promise<void> {
+  for (const entry of entries) {
+    // The manifest goes first, so that an interruption leaves unlisted files and not damage.
+    const manifest = directoryOf(entry) + MANIFEST
+    await deletePaths(repository, runtime, [manifest])
+    await deletePaths(
+      repository,
+      runtime,
+      pathsOf(entry).filter((path) => path !== manifest),
+    )
+  }
+}
+
+function deletePaths(
+  { store }: Repository,
+  runtime: Runtime,
+  paths: readonly string[],
+): Promise<void> {
+  return inParallel(paths, DELETERS, (path) => {
+    checkInterrupted(runtime)
+    return store.delete(path)
+  })
+}
+
+function pathsOf(entry: Entry): string[] {
+  return [...entry.files.keys()].map((name) => directoryOf(entry) + name)
+}

@@ -1,0 +1,50 @@
+/** Converts the cluster's metadata into the parts of a manifest. */
+import type { BackupKeyspace, BackupMetadata } from '../../base/backup-metadata.ts'
+import { ROW_FORMAT } from '../../versions/row-block.ts'
+import { BackupError } from '../errors.ts'
+import type { Keyspace, Manifest } from '../repository/manifest.ts'
+import type { Repository } from '../repository/repository.ts'
+import type { WriteContext } from './export-rows.ts'
+
+/** The cluster no longer has the history that would continue a snapshot or the repository. */
+export class HistoryLost extends Error {
+  override readonly name = 'HistoryLost'
+}
+
+export function checkCluster({ descriptor, store }: Repository, clusterId: string): void {
+  if (clusterId === descriptor.clusterId) return
+  throw new BackupError(
+    'wrong-cluster',
+    `${store.location} belongs to cluster ${descriptor.clusterId}, not to ${clusterId}; use a new repository for this cluster`,
+  )
+}
+
+/** Throws `HistoryLost` if the cluster was recovered from a lost quorum since `lineage` was read. */
+export async function checkLineage({ client }: WriteContext, lineage: string): Promise<void> {
+  if ((await client.metadata()).lineage === lineage) return
+  throw new HistoryLost('the cluster was recovered from a lost quorum, which can lose writes')
+}
+
+export function isSelected({ descriptor }: Repository, { name }: BackupKeyspace): boolean {
+  return descriptor.keyspaces?.includes(name) ?? true
+}
+
+export function keyspaceOf(keyspace: BackupKeyspace): Keyspace {
+  const { id, name, partition, policy, retentionMs, quotaBytes } = keyspace
+  return { id, name, partition, policy, retentionMs, quotaBytes }
+}
+
+/** The manifest of a snapshot at the time of `metadata`, without its rows. */
+export function manifestOf(repository: Repository, metadata: BackupMetadata): Manifest {
+  checkCluster(repository, metadata.clusterId)
+  const { at, lineage, lastKeyspaceId, settings, access } = metadata
+  const list = metadata.keyspaces.filter((it) => isSelected(repository, it)).map(keyspaceOf)
+  const accessCopy = access && { users: [...access.users], roles: [...access.roles] }
+  return {
+    ...{ from: at, to: at, rowFormat: ROW_FORMAT, level: 0, lineage, lastKeyspaceId },
+    keyspaces: [{ at, list }],
+    cluster: [{ at, settings, access: accessCopy }],
+    copies: [],
+    changes: [],
+  }
+}

@@ -1,0 +1,214 @@
+/**
+ * The holder of a repository's lock. It appends snapshots and segments, and keeps the repository's
+ * protected timestamp at the oldest moment that it still has to read.
+ */
+import type { BackupClient } from '../../client/api/backup-client.ts'
+import { describeTime } from '../../versions/describe.ts'
+import { hasCode } from '../cluster.ts'
+import { BackupError } from '../errors.ts'
+import { Catalog } from '../repository/catalog.ts'
+import type { EncryptionKey } from '../repository/encryption-key.ts'
+import { WriterLock, type Contender } from '../repository/lock.ts'
+import type { Manifest } from '../repository/manifest.ts'
+import { DESCRIPTOR_PATH } from '../repository/paths.ts'
+import { Repository } from '../repository/repository.ts'
+import { FILE_BYTES } from '../repository/row-files.ts'
+import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
+import type { Store } from '../store/store.ts'
+import { deleteGarbage, unfinishedSnapshots } from './expire.ts'
+import type { WriteContext } from './export-rows.ts'
+import { checkCluster, HistoryLost } from './metadata.ts'
+import { writeSegment } from './segment.ts'
+import { abandonSnapshot, finishSnapshot, loadSnapshot, startSnapshot } from './snapshot.ts'
+import type { StartedSnapshot } from './snapshot.ts'
+
+export interface WriterOptions {
+  readonly store: Store
+  readonly key: EncryptionKey | undefined
+  readonly client: BackupClient
+  readonly runtime: Runtime
+  readonly progress: Progress
+  readonly contender: Contender
+  /** Whether an empty location becomes a new repository. */
+  readonly mayCreate: boolean
+  /** Undefined = what the repository holds, and all keyspaces for a new one. */
+  readonly keyspaces: readonly string[] | undefined
+  readonly workers: number
+  /** Limits snapshots and changes separately; 0 = unlimited. */
+  readonly bytesPerSecond: number
+  readonly readBackAll: boolean
+  /** The age at which the protected timestamp lapses; 0 = the cluster's default. */
+  readonly maxAgeMs: number
+  /** The age at which `doctor` reports the backup as stale; 0 = the cluster's default. */
+  readonly staleAfterMs: number
+  readonly fileBytes?: number
+}
+
+/** The name of a repository's protected timestamp in its cluster. */
+export function protectionName({ descriptor }: Repository): string {
+  return `backup-${descriptor.id}`
+}
+
+export class Writer {
+  readonly context: WriteContext
+  catalog = new Catalog([])
+  private readonly options: WriterOptions
+  private readonly lock: WriterLock
+  /** The timestamp of the snapshot in progress. */
+  private snapshotAt: number | undefined
+
+  private constructor(options: WriterOptions, repository: Repository, lock: WriterLock) {
+    const { client, runtime, progress, workers, readBackAll, fileBytes = FILE_BYTES } = options
+    this.options = options
+    this.lock = lock
+    this.context = {
+      ...{ repository, client, runtime, progress, workers, readBackAll, fileBytes },
+      rate: new RateLimit(runtime, options.bytesPerSecond),
+      checkLock: () => lock.check(),
+    }
+  }
+
+  /** Runs `work` while holding the repository's lock. */
+  static async with<Result>(
+    options: WriterOptions,
+    work: (writer: Writer) => Promise<Result>,
+  ): Promise<Result> {
+    const repository = await openForCluster(options)
+    const lock = await WriterLock.acquire(repository, options.runtime, options.contender)
+    try {
+      const writer = new Writer(options, repository, lock)
+      await writer.refresh()
+      return await work(writer)
+    } finally {
+      await lock.release()
+    }
+  }
+
+  async refresh(): Promise<void> {
+    this.catalog = await Catalog.load(this.context.repository)
+  }
+
+  async deleteGarbage(): Promise<void> {
+    const { repository, runtime } = this.context
+    this.catalog = await deleteGarbage(repository, runtime, this.catalog)
+  }
+
+  /** Extends the newest interval to now. Returns `lost` if only a new snapshot can follow it. */
+  async saveChanges(): Promise<Manifest | 'lost' | undefined> {
+    const { end } = this.catalog
+    if (end === undefined) return 'lost'
+    const segment = await this.unlessLost(`the changes since ${describeTime(end.to)}`, async () => {
+      await this.protect(end.to)
+      return writeSegment(this.context, end)
+    })
+    if (segment === undefined || segment === 'lost') return segment
+    this.catalog = this.catalog.with(segment)
+    await this.protectEnd()
+    return segment
+  }
+
+  /** Finds an interrupted snapshot that can be continued, and abandons all others. */
+  async interruptedSnapshot(): Promise<StartedSnapshot | undefined> {
+    const { repository, runtime } = this.context
+    const unfinished = unfinishedSnapshots(this.catalog)
+    const newest = unfinished.at(-1)
+    if (newest === undefined) return undefined
+    let started: StartedSnapshot | undefined
+    this.snapshotAt = undefined
+    if (newest.to > (this.catalog.newestSnapshot?.to ?? 0)) {
+      const at = await this.unlessLost('the interrupted snapshot', () => this.protect(newest.to))
+      if (at !== 'lost' && at <= newest.to) started = await loadSnapshot(repository, newest)
+    }
+    if (started !== undefined) {
+      unfinished.pop()
+      this.snapshotAt = newest.to
+      runtime.notify(`resuming the snapshot at ${describeTime(newest.to)}`)
+    }
+    for (const entry of unfinished) await abandonSnapshot(repository, entry)
+    if (unfinished.length > 0) await this.refresh()
+    await this.deleteGarbage()
+    return started
+  }
+
+  /** @param at the repository's end, to stay within its interval; by default, now */
+  async startSnapshot(at?: number): Promise<StartedSnapshot> {
+    const started = await startSnapshot(this.context, at ?? (await this.protect(0)))
+    this.snapshotAt = started.plan.to
+    return started
+  }
+
+  /** May run beside `saveChanges`. It leaves the catalog alone: call `afterSnapshot` next. */
+  async finishSnapshot(started: StartedSnapshot): Promise<Manifest | 'lost'> {
+    const { repository, runtime } = this.context
+    const context = { ...this.context, rate: new RateLimit(runtime, this.options.bytesPerSecond) }
+    const what = `the snapshot at ${describeTime(started.plan.to)}`
+    const snapshot = await this.unlessLost(what, () => finishSnapshot(context, started))
+    if (snapshot === 'lost')
+      await abandonSnapshot(repository, { ...started.plan, files: new Map() })
+    this.snapshotAt = undefined
+    return snapshot
+  }
+
+  async afterSnapshot(): Promise<void> {
+    await this.refresh()
+    await this.protectEnd()
+    await this.deleteGarbage()
+  }
+
+  private async protectEnd(): Promise<void> {
+    const { end } = this.catalog
+    if (end !== undefined) await this.unlessLost('the next changes', () => this.protect(end.to))
+  }
+
+  /** Moves the protected timestamp forward to `at` (0 = now), and returns where it is. */
+  private async protect(at: number): Promise<number> {
+    const { repository, client } = this.context
+    const { maxAgeMs, staleAfterMs } = this.options
+    this.lock.check()
+    const protection = await client.protect({
+      ...{ name: protectionName(repository), maxAgeMs, staleAfterMs },
+      at: at === 0 ? 0 : Math.min(at, this.snapshotAt ?? at),
+      keyspaces: repository.descriptor.keyspaces ?? [],
+      backedUpTo: this.catalog.end?.to ?? 0,
+    })
+    return protection.at
+  }
+
+  private async unlessLost<Result>(
+    what: string,
+    work: () => Promise<Result>,
+  ): Promise<Result | 'lost'> {
+    try {
+      return await work()
+    } catch (error) {
+      const isLost =
+        error instanceof HistoryLost || hasCode(error, 'SNAPSHOT_TOO_OLD', 'KEYSPACE_UNKNOWN')
+      if (!isLost) throw error
+      this.context.runtime.notify(`cannot save ${what}: ${(error as Error).message}`)
+      return 'lost'
+    }
+  }
+}
+
+async function openForCluster(options: WriterOptions): Promise<Repository> {
+  const { store, key, client, mayCreate } = options
+  const wanted = options.keyspaces && [...new Set(options.keyspaces)].sort()
+  const isNew = mayCreate && (await store.read(DESCRIPTOR_PATH)) === undefined
+  const existing = isNew ? undefined : await Repository.open(store, key)
+  const { clusterId, keyspaces } = await client.metadata()
+  const unknown = wanted?.find((name) => !keyspaces.some((keyspace) => keyspace.name === name))
+  if (isNew && unknown !== undefined) {
+    throw new BackupError('not-found', `the cluster has no keyspace ${JSON.stringify(unknown)}`)
+  }
+  const repository =
+    existing ?? (await Repository.create(store, key, { clusterId, keyspaces: wanted ?? null }))
+  checkCluster(repository, clusterId)
+  const held = repository.descriptor.keyspaces
+  if (wanted !== undefined && wanted.join() !== held?.join()) {
+    throw new BackupError(
+      'invalid',
+      `${store.location} holds ${held === null ? 'all keyspaces' : `the keyspaces ${held.join(', ')}`}; omit --keyspace, or use another repository`,
+    )
+  }
+  return repository
+}

@@ -1,0 +1,110 @@
+/** `kvctl backup`: its subcommands and options. Each implementation is loaded when it runs. */
+import type { Command } from 'commander'
+import { usageError } from '../common/exit.ts'
+import type { Environment, RunCommand } from '../common/session.ts'
+import { collectKeyspaces, withKeyFile, withTransferOptions } from './flags.ts'
+import type { RepositoryFlags } from './flags.ts'
+import type { Job } from './job.ts'
+import type { CreateFlags, ExpireFlags, RunFlags } from './write-actions.ts'
+
+const WORKERS = 2
+
+const writing = () => import('./write-actions.ts')
+const reading = () => import('./read-actions.ts')
+
+export function addBackupCommands(
+  program: Command,
+  run: RunCommand,
+  environment: Environment,
+): void {
+  const keyspaces = collectKeyspaces(program)
+  const selecting = (command: Command, work: (job: Job) => Promise<void>): Promise<void> =>
+    run(command, async (session) => (await import('./job.ts')).Job.run(session, environment, work))
+  const whole: typeof selecting = (command, work) => {
+    if (keyspaces() === undefined) return selecting(command, work)
+    throw usageError(`"backup ${command.name()}" does not take --keyspace`)
+  }
+  const backup = program
+    .command('backup')
+    .description('back up the cluster to a directory or to S3')
+    .addHelpText(
+      'after',
+      `
+A repository is a directory or s3://bucket/prefix. S3 credentials, region and endpoint come from
+the AWS_* variables or the profile files in ~/.aws.
+
+Examples:
+  kvctl backup create /backups/prod
+  kvctl backup run s3://backups/prod --snapshot-every 1d --keep 14d --key-file backup.key
+  kvctl backup list /backups/prod
+  kvctl restore /backups/prod --at -5m --keyspace orders --into orders-before`,
+    )
+
+  withWriterOptions(backup.command('create <repository>'))
+    .description('take a consistent snapshot, or resume an interrupted one')
+    .option('--incremental', 'save only the changes since the end of the repository')
+    .option(
+      '--no-protection',
+      'release the protected timestamp afterwards: no increment will follow',
+    )
+    .action((location: string, flags: CreateFlags, self: Command) =>
+      selecting(self, async (job) => (await writing()).create(job, location, flags, keyspaces())),
+    )
+
+  withWriterOptions(backup.command('run <repository>'))
+    .description('back up continuously: save changes, take snapshots and expire old data')
+    .option('--segment-every <duration>', 'interval between change segments', '10s')
+    .option('--snapshot-every <duration>', 'interval between snapshots', '1d')
+    .option('--keep <duration>', 'how far back moments stay restorable (default: forever)')
+    .action((location: string, flags: RunFlags, self: Command) =>
+      selecting(self, async (job) =>
+        (await writing()).runContinuously(job, location, flags, keyspaces()),
+      ),
+    )
+
+  withKeyFile(backup.command('list <repository>'))
+    .description('list the snapshots and the restorable intervals')
+    .action((location: string, flags: RepositoryFlags, self: Command) =>
+      whole(self, async (job) => (await reading()).list(job, location, flags)),
+    )
+
+  withKeyFile(backup.command('verify <repository>'))
+    .description('read every file, check all checksums, and report what any damage costs')
+    .action((location: string, flags: RepositoryFlags, self: Command) =>
+      whole(self, async (job) => (await reading()).verifyRepository(job, location, flags)),
+    )
+
+  withKeyFile(backup.command('expire <repository>'))
+    .description('delete the data that only earlier moments need')
+    .requiredOption('--before <time>', 'oldest moment to keep: -14d, or 2027-01-31T12:00:00Z')
+    .option('--plan', 'show what would be deleted')
+    .action((location: string, flags: ExpireFlags, self: Command) =>
+      whole(self, async (job) => (await writing()).expireRepository(job, location, flags)),
+    )
+
+  backup
+    .command('status')
+    .description("list the cluster's backups and their protected timestamps")
+    .action((_flags: object, self: Command) =>
+      whole(self, async (job) => (await reading()).status(job)),
+    )
+
+  backup
+    .command('release <name>')
+    .description('release the protected timestamp of a repository that is no longer written')
+    .action((name: string, _flags: object, self: Command) =>
+      whole(self, async (job) => (await writing()).release(job, name)),
+    )
+}
+
+function withWriterOptions(command: Command): Command {
+  return withTransferOptions(command, WORKERS)
+    .option('--verify', 'read every file back after writing it (default: manifests and a sample)')
+    .option('--max-age <duration>', 'how long the cluster keeps history for the next backup', '3d')
+    .addHelpText(
+      'after',
+      `
+A new repository holds all keyspaces, or those given with --keyspace NAME[,NAME…], and is encrypted
+if a key file is given. Neither can be changed later.`,
+    )
+}
