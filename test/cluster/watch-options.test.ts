@@ -101,6 +101,23 @@ describe('watch options', () => {
     })
   }
 
+  it('name a keyspace, and the watch ends when another keyspace takes that name', async () => {
+    const { node } = cluster.node(1)
+    const rules = { partition: { kind: 'key' }, policy: 'auto', retentionMs: 3_600_000 } as const
+    const create = { kind: 'create-keyspace', name: 'jobs', ...rules, quotaBytes: 0 } as const
+    await cluster.waitFor(node.membership.placement.propose({ ...create, at: node.clock.now() }))
+    await cluster.time.pass(2_000)
+    const watch = await new Watching(cluster, 2, { keyspace: 'jobs' }).established()
+    const rename = { kind: 'rename-keyspace', name: 'jobs', id: 0, newName: 'old' } as const
+    const reply = await cluster.waitFor(
+      node.membership.placement.propose({ ...rename, at: node.clock.now() }),
+    )
+    assert.equal(reply.kind, 'keyspace', JSON.stringify(reply))
+    await cluster.waitFor(node.membership.placement.propose({ ...create, at: node.clock.now() }))
+    await cluster.time.until(() => watch.error !== undefined, 'the end of the watch')
+    assert.equal(watch.error!.code, 'KEYSPACE_UNKNOWN')
+  })
+
   it('are rejected if they are out of range or contradictory', async () => {
     for (const request of [
       { progressIntervalMs: 999 },

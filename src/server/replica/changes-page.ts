@@ -77,7 +77,11 @@ function continues({ filter, since, from }: ChangesQuery, last: ChangesQuery): b
   if (from === undefined || since !== last.since) return false
   if (last.from !== undefined && isBefore(from.token, from.key, last.from)) return false
   const { keyspace, range, start, end } = last.filter
-  const isSameRange = filter.range.start === range.start && filter.range.end === range.end
+  // A caller may move the start of the range along with its position.
+  const isSameRange =
+    filter.range.end === range.end &&
+    filter.range.start >= range.start &&
+    filter.range.start <= from.token
   return isSameRange && filter.keyspace === keyspace && filter.start === start && filter.end === end
 }
 

@@ -73,7 +73,10 @@ class Search {
 
   /** Returns whether another page follows. */
   async page(maxBytes: number): Promise<boolean> {
-    const { filter, from } = this
+    const { from } = this
+    // Like an export, which has no other record of where its range began.
+    const range = { ...this.filter.range, start: from?.token ?? this.filter.range.start }
+    const filter = { ...this.filter, range }
     const query = { filter, since: timestamp(this.since), from, maxBytes }
     const engine = { snapshot: () => this.snapshot() }
     const page = await readChangePage(this.shard.machine, engine, query)
