@@ -1,5 +1,6 @@
 /** A fuzz target: a decoder and a generator of valid input for it. */
 import fc from 'fast-check'
+import { BackupError } from '../../src/backup/errors.ts'
 import { MalformedBytes } from '../../src/base/bytes.ts'
 import { FatalError, RingKvError } from '../../src/base/errors.ts'
 import type { Random } from '../../src/base/random.ts'
@@ -26,7 +27,7 @@ export interface Target {
 
 const TYPED_ERRORS = [
   ...[CliError, FatalError, MalformedBytes, MalformedMessage, RingKvError],
-  ...[SnapshotDamaged, TopologyError],
+  ...[BackupError, SnapshotDamaged, TopologyError],
 ] as const
 
 /** Whether the error reports invalid input. Any other error is a bug. */

@@ -6,6 +6,7 @@ import { chainTo, describeInterval } from '../repository/intervals.ts'
 import { stateAt } from '../repository/manifest.ts'
 import type { ClusterState, DataFile, Keyspace, Manifest } from '../repository/manifest.ts'
 import { directoryOf, MANIFEST, type Span } from '../repository/paths.ts'
+import { problemsOf } from '../repository/verify.ts'
 
 const DAMAGE_SHOWN_MAX = 5
 
@@ -110,7 +111,7 @@ function sourceOf(chain: readonly Manifest[], keyspace: Keyspace, at: number): K
 
 function notRestorable(catalog: Catalog, problem: string): BackupError {
   const intervals = catalog.intervals.map((interval) => `\n  ${describeInterval(interval)}`)
-  const damage = catalog.entries.flatMap((entry) => entry.damage).slice(0, DAMAGE_SHOWN_MAX)
+  const damage = problemsOf(catalog).slice(0, DAMAGE_SHOWN_MAX)
   return new BackupError(
     damage.length === 0 ? 'not-found' : 'damaged',
     problem +

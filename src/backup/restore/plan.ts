@@ -198,9 +198,10 @@ function warningsOf(
       `resuming the interrupted restore to ${describeTime(plan.moment.at)}; "kvctl restore --abort" discards it`,
     )
   }
-  if (imports.some(({ label }) => plan.keyspaces.every((it) => it.label !== label))) {
+  const others = imports.filter(({ label }) => plan.keyspaces.every((it) => it.label !== label))
+  for (const at of new Set(others.map(({ asOf }) => asOf))) {
     warnings.push(
-      'another restore is running or was interrupted; "kvctl restore --abort" discards it',
+      `another restore, with --at ${describeTime(at)}, is running or was interrupted; "kvctl restore --abort" discards it`,
     )
   }
   if (plan.diskFreeBytes > 0 && plan.diskBytes > plan.diskFreeBytes) {

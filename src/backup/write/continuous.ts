@@ -47,7 +47,7 @@ export class ContinuousBackup {
     try {
       for (;;) {
         const dueMs = runtime.clock.monotonicMs() + this.schedule.segmentEveryMs
-        // Separate steps, because expiry must still run when a full store fails the backup.
+        // Separate attempts, so that a step that keeps failing does not block the others.
         await this.attempt(() => this.backUp())
         await this.attempt(() => this.expire())
         await this.attempt(() => this.merge())
