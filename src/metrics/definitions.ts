@@ -17,6 +17,8 @@ export interface NodeMeasures {
   readonly logBytes: number
   readonly diskFreeBytes: number
   readonly closedLagSeconds: number
+  readonly backupAgeSeconds: number
+  readonly backupProtectionRatio: number
 }
 
 /** A keyspace's usage in the shards that this node leads. */
@@ -48,6 +50,14 @@ const HELP: Readonly<Record<keyof NodeMeasures, readonly [name: string, help: st
   closedLagSeconds: [
     'ringkv_closed_lag_seconds',
     'Maximum lag of closed timestamps behind the applied state on this node.',
+  ],
+  backupAgeSeconds: [
+    'ringkv_backup_age_seconds',
+    'Time since the newest restorable moment of the backup repository that is furthest behind; 0 if there is none.',
+  ],
+  backupProtectionRatio: [
+    'ringkv_backup_protection_age_ratio',
+    "Greatest age of a backup's protected timestamp, as a fraction of its maximum age. Alert above 0.5; at 1 it lapses.",
   ],
 }
 

@@ -134,6 +134,8 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   CheckRemoval: { problems: [] },
   ListKeyspaces: { keyspaces: KEYSPACES },
   ShowKeyspace: { keyspace: KEYSPACES[1], shards: [{ shard: 3, keys: 3, bytes: 2 ** 20 }] },
+  ListBackups: { backups: [] },
+  ListImports: { imports: [] },
   ShowVersion: {
     ...{ version: 2, software: '0.2.0', held: true, reachable: 2 },
     holders: [

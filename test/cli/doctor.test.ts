@@ -29,6 +29,22 @@ describe('kvctl doctor', () => {
     assert.deepEqual(found({ version: { ...version, reachable: 2 } }), [])
   })
 
+  it('reports a stale backup, and its protected timestamp from half its maximum age on', () => {
+    const backup = { name: 'nightly', at: 1e6, maxAgeMs: 100_000, backedUpTo: 1e6 }
+    const after = (seconds: number, staleAfterMs = 1e9) =>
+      found({ backups: [{ ...backup, staleAfterMs, now: (1 + seconds) * 1e6 }] })
+    assert.deepEqual(after(50), [])
+    assert.deepEqual(after(20, 10_000), ['warning|backup-stale||'])
+    assert.deepEqual(after(51), ['warning|backup-protection-aging||'])
+    assert.deepEqual(after(100), ['error|backup-protection-lapsed||'])
+  })
+
+  it('reports a restore that has made no progress for an hour', () => {
+    const imports = [{ keyspace: 2, updatedAt: 1 }]
+    assert.deepEqual(found({ imports: { imports, now: 3e9 } }), [])
+    assert.deepEqual(found({ imports: { imports, now: 4e9 } }), ['warning|restore-abandoned||'])
+  })
+
   it('reports the certificate and audit log problems of nodes', () => {
     const problems = ['certificate', 'audit'].map((kind) => ({ kind, node: 2, text: 'node 2: …' }))
     assert.deepEqual(found({ status: { ...STATUS, problems } }), [

@@ -12,6 +12,8 @@ const MEASURES: NodeMeasures = {
   logBytes: 7,
   diskFreeBytes: 8,
   closedLagSeconds: 9,
+  backupAgeSeconds: 10,
+  backupProtectionRatio: 11,
 }
 
 const USERS: KeyspaceMeasures = { name: 'users', keys: 1, bytes: 2, historyBytes: 3 }

@@ -140,6 +140,33 @@ const anyRequest = fc.oneof(
  * Generates commands that are mostly meaningful in a small cluster: valid, late, repeated and
  * invalid ones.
  */
+const anyKeyspaceId = fc.nat(4)
+
+const anyBackupCommand = fc.oneof(
+  fc.record({
+    ...{ kind: fc.constant('protect-backup'), at: anyAt, name: anyName, readAt: anyAt },
+    ...{ maxAgeMs: fc.constant(1000), keyspaces: fc.array(anyName, { maxLength: 2 }) },
+    ...{ backedUpTo: anyAt, staleAfterMs: fc.nat(2) },
+  }),
+  fc.record({ kind: fc.constant('release-backup'), at: anyAt, name: anyName }),
+  fc.record({ kind: fc.constant('export-metadata'), at: anyAt, after: anyAt }),
+  fc
+    .record({ label: anyName, note: anyName, asOf: anyAt, lastSourceId: anyKeyspaceId })
+    .map((fields) => ({ ...keyspaceCommand(''), kind: 'begin-import', ...fields })),
+  fc.record({ kind: fc.constant('note-import'), at: anyAt, id: anyKeyspaceId, note: anyName }),
+  fc.record({ kind: fc.constant('abort-import'), at: anyAt, id: anyKeyspaceId }),
+  fc.record({
+    ...{ kind: fc.constant('publish-imports'), at: anyAt },
+    keyspaces: fc.array(fc.record({ id: anyKeyspaceId, name: anyName, replacedName: anyName }), {
+      maxLength: 2,
+    }),
+  }),
+  fc.record({
+    ...{ kind: fc.constant('rename-keyspace'), at: anyAt, id: anyKeyspaceId },
+    ...{ name: anyName, newName: anyName },
+  }),
+)
+
 export const anyCommand = fc.oneof(
   fc.constant(bootstrapCommand),
   fc.constant({ kind: 'create-initial-shards' }),
@@ -233,6 +260,7 @@ export const anyCommand = fc.oneof(
     forMs: fc.constantFrom(0, 1, 1000),
   }),
   fc.record({ kind: fc.constant('release-hold'), at: anyAt, hold: fc.nat(4) }),
+  anyBackupCommand,
   fc.record({
     kind: fc.constant('set-settings'),
     changes: fc.record(

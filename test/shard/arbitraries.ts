@@ -1,6 +1,7 @@
 /** Generators of random commands, batches, reads and replies. */
 import fc from 'fast-check'
 import { ABORT_CODES } from '../../src/txn/abort-codes.ts'
+import { ByteWriter } from '../../src/base/bytes.ts'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
 import {
   keyspaceId,
@@ -32,6 +33,8 @@ import type {
   Rejection,
   WriteResult,
 } from '../../src/txn/types.ts'
+import { blindVersion } from '../../src/versions/evaluate.ts'
+import { writeRow } from '../../src/versions/row-block.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
 import {
   POLICIES,
@@ -194,6 +197,21 @@ const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<K
   collect: plain({ kind: fc.constant('collect'), keyspace: aKeyspace, point: aTimestamp }),
   'drop-keyspaces': plain({ kind: fc.constant('drop-keyspaces'), from: aKeyspace, to: aKeyspace }),
   settle: plain({ kind: fc.constant('settle'), config: fc.nat(2 ** 31 - 1) }),
+  import: fc.tuple(aKeyspace, few(fc.tuple(aKey, aValue))).map(([keyspace, rows]) => {
+    const writer = new ByteWriter()
+    const asOf = timestamp(1_000)
+    for (const [key, value] of rows) {
+      writeRow(writer, `k${key}` as Key, blindVersion(undefined, value, timestamp(0), asOf, '', ''))
+    }
+    return { kind: 'import', keyspace, asOf, block: Buffer.from(writer.finish()) }
+  }),
+  'finish-import': plain({
+    kind: fc.constant('finish-import'),
+    keyspace: aKeyspace,
+    asOf: aTimestamp,
+    range: plain({ start: aToken, end: aToken }),
+    counted: fc.constantFrom(undefined, Buffer.from([1, 2, 8, 0, 0])),
+  }),
   split: plain({
     kind: fc.constant('split'),
     child: fc.integer({ min: 1, max: 2 ** 31 - 1 }).map(shardId),
@@ -247,7 +265,23 @@ export const aBatch: fc.Arbitrary<Batch> = plain({
   commands: few(aCommand),
 })
 
+const aPosition = plain({
+  token: aToken,
+  key: aKey,
+  since: fc.constantFrom(undefined, timestamp(7)),
+})
+
 export const aRead = fc.oneof(
+  plain({
+    kind: fc.constant('export'),
+    keyspace: aKeyspace,
+    at: aTimestamp.filter((at) => at > 0),
+    after: aTimestamp,
+    liveAt: aTimestamp,
+    from: aPosition,
+    end: fc.constant(2 ** 32),
+    maxBytes: fc.integer({ min: 1 }),
+  }),
   plain({
     kind: fc.constant('get'),
     keyspace: aKeyspace,
@@ -403,6 +437,7 @@ export const aReply = fc.oneof(
 ) as fc.Arbitrary<CommandReply>
 
 export const aReadReply = fc.oneof(
+  plain({ kind: fc.constant('export'), block: someBytes, next: aPosition, readAt: aTimestamp }),
   plain({ kind: fc.constant('rows'), rows: few(aRow), readAt: aTimestamp }),
   plain({
     kind: fc.constant('page'),

@@ -519,8 +519,13 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
     })
-  const names = Object.keys(WORKLOADS) as WorkloadName[]
-  const workloads = shuffled(forWorkloads, names).slice(0, forWorkloads.integer(1, 3))
+  // A backup reads the keys of the other workloads, so it runs in addition to them.
+  const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter((name) => name !== 'backup')
+  const workloads: WorkloadName[] = shuffled(forWorkloads, names).slice(
+    0,
+    forWorkloads.integer(1, 3),
+  )
+  if (options.seed % 7 === 6) workloads.push('backup')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])
   const largeValues = options.largeValues ?? options.seed % 3 === 2
   return { nodes, shards, settings, plan, workloads, pace, largeValues }

@@ -55,7 +55,19 @@ export class NodeStats {
       logBytes: raftLog.totalBytes,
       diskFreeBytes: resources().diskFreeBytes,
       closedLagSeconds: this.closedLagMs() / 1000,
+      ...this.ofBackups(),
     }
+  }
+
+  private ofBackups(): Pick<NodeMeasures, 'backupAgeSeconds' | 'backupProtectionRatio'> {
+    const now = this.sources.peers.time.wallMicros()
+    let [ageMicros, ratio] = [0, 0]
+    for (const { backup, readAt, expiresAt } of this.context.cluster.view.protectedTimestamps) {
+      if (backup === undefined) continue
+      if (backup.backedUpTo > 0) ageMicros = Math.max(ageMicros, now - backup.backedUpTo)
+      ratio = Math.max(ratio, (now - readAt) / (expiresAt - readAt))
+    }
+    return { backupAgeSeconds: ageMicros / 1e6, backupProtectionRatio: ratio }
   }
 
   /** The usage of each keyspace, summed over the shards that this node leads. */

@@ -1,4 +1,5 @@
 import type { Target } from '../target.ts'
+import { BACKUP_TARGETS } from './backup.ts'
 import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
@@ -13,6 +14,7 @@ export const TARGETS: readonly Target[] = [
   ...RESPONSE_TARGETS,
   ...PEER_TARGETS,
   ...SHARD_TARGETS,
+  ...BACKUP_TARGETS,
   ...PLACEMENT_TARGETS,
   ...STORAGE_TARGETS,
   ...TEXT_TARGETS,

@@ -24,6 +24,8 @@ import { Authorizer } from '../../../src/server/access/authorizer.ts'
 import { REQUEST_PERMISSIONS } from '../../../src/server/access/request-permissions.ts'
 
 type Body = Omit<wire.Request.$Properties, 'id'>
+type Needed =
+  ClusterPermission | `observe or ${ClusterPermission}` | 'admin' | 'several' | 'nothing'
 type Needs = readonly KeyPermission[]
 
 const PROTO = join(import.meta.dirname, '../../../proto/ringkv/v1')
@@ -245,30 +247,34 @@ describe('permissions of client requests', () => {
 })
 
 /** The permission that each Admin RPC needs: a cluster permission, or `admin` on the keyspace. */
-const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterPermission | 'admin' | 'nothing'>> =
-  {
-    ...{ Status: 'observe', ListNodes: 'observe', ListShards: 'observe', CheckRemoval: 'observe' },
-    ...{ ListTasks: 'observe', ListEvents: 'observe', ListMaintenance: 'observe' },
-    ...{ ListKeyspaces: 'observe', ShowKeyspace: 'observe', ListHolds: 'observe' },
-    ...{
-      ListSettings: 'observe',
-      SplitShard: 'operate',
-      DrainNode: 'operate',
-      RestNode: 'operate',
-    },
-    ...{ UndrainNode: 'operate', MoveReplica: 'operate', Rebalance: 'operate' },
-    ...{ TransferLeader: 'operate', CancelTask: 'operate', SetMaintenance: 'operate' },
-    ...{ CheckShard: 'operate', RecoverShard: 'operate', ListUndecided: 'operate' },
-    ...{ DecideTransaction: 'operate', AdoptClock: 'operate', ChangeSettings: 'operate' },
-    ...{ ShowVersion: 'observe', FinalizeVersion: 'operate' },
-    ...{ CreateKeyspace: 'admin', AlterKeyspace: 'admin', DropKeyspace: 'admin' },
-    ...{ TakeHold: 'admin', RenewHold: 'admin', ReleaseHold: 'admin' },
-    ...{ Login: 'nothing', WhoAmI: 'nothing', ListUsers: 'security', AddUser: 'security' },
-    ...{ InviteNode: 'security', ListInvitations: 'security', WithdrawInvitation: 'security' },
-    ...{ TakeInvitation: 'nothing', RevokeCertificates: 'security', ListRevoked: 'security' },
-    ...{ DropUser: 'security', SetPassword: 'security', ChangeUser: 'security' },
-    ...{ ListRoles: 'security', AddRole: 'security', DropRole: 'security', ChangeRole: 'security' },
-  }
+const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, Needed>> = {
+  ...{ ProtectBackup: 'backup', ReleaseBackup: 'backup', ListBackups: 'observe or backup' },
+  ...{ ExportMetadata: 'backup', ExportRows: 'backup', ListImports: 'observe or restore' },
+  ...{ BeginImport: 'restore', NoteImport: 'restore', AbortImport: 'restore' },
+  ...{ ImportRows: 'restore', FinishImport: 'restore', PublishImports: 'restore' },
+  ...{ ImportAccess: 'several', RenameKeyspace: 'several' },
+  ...{ Status: 'observe', ListNodes: 'observe', ListShards: 'observe', CheckRemoval: 'observe' },
+  ...{ ListTasks: 'observe', ListEvents: 'observe', ListMaintenance: 'observe' },
+  ...{ ListKeyspaces: 'observe', ShowKeyspace: 'observe', ListHolds: 'observe' },
+  ...{
+    ListSettings: 'observe',
+    SplitShard: 'operate',
+    DrainNode: 'operate',
+    RestNode: 'operate',
+  },
+  ...{ UndrainNode: 'operate', MoveReplica: 'operate', Rebalance: 'operate' },
+  ...{ TransferLeader: 'operate', CancelTask: 'operate', SetMaintenance: 'operate' },
+  ...{ CheckShard: 'operate', RecoverShard: 'operate', ListUndecided: 'operate' },
+  ...{ DecideTransaction: 'operate', AdoptClock: 'operate', ChangeSettings: 'operate' },
+  ...{ ShowVersion: 'observe', FinalizeVersion: 'operate' },
+  ...{ CreateKeyspace: 'admin', AlterKeyspace: 'admin', DropKeyspace: 'admin' },
+  ...{ TakeHold: 'admin', RenewHold: 'admin', ReleaseHold: 'admin' },
+  ...{ Login: 'nothing', WhoAmI: 'nothing', ListUsers: 'security', AddUser: 'security' },
+  ...{ InviteNode: 'security', ListInvitations: 'security', WithdrawInvitation: 'security' },
+  ...{ TakeInvitation: 'nothing', RevokeCertificates: 'security', ListRevoked: 'security' },
+  ...{ DropUser: 'security', SetPassword: 'security', ChangeUser: 'security' },
+  ...{ ListRoles: 'security', AddRole: 'security', DropRole: 'security', ChangeRole: 'security' },
+}
 
 describe('permissions of Admin RPCs', () => {
   type Check = (authorizer: Authorizer, request: unknown, view: ClusterView) => void
@@ -307,6 +313,23 @@ describe('permissions of Admin RPCs', () => {
     assert(!allows(ada, 'SetPassword', { ...change, name: 'bob' }))
   })
 
+  it('include both restore and security for importing users', () => {
+    assert(
+      allows(userWith([{ right: 'restore' }, { right: 'security' }]), 'ImportAccess', {}),
+      'denied',
+    )
+  })
+
+  it('let no one gain access to keys by renaming their keyspace', () => {
+    const all = KEY_PERMISSIONS.map((right): Grant => ({ right, keyspace: KEYSPACE, prefix: '' }))
+    const grants = [...all, on('other', '')]
+    const renames = (some: Grant[]) =>
+      allows(userWith(some), 'RenameKeyspace', { name: KEYSPACE, newName: 'other' })
+    assert.equal(renames(grants), true)
+    for (const missing of grants)
+      assert.equal(renames(grants.filter((it) => it !== missing)), false)
+  })
+
   it('are exactly the one that the RPC needs', () => {
     for (const [name, needed] of Object.entries(ADMIN) as [keyof typeof ADMIN, string][]) {
       const request = {
@@ -314,9 +337,10 @@ describe('permissions of Admin RPCs', () => {
         keyspace: KEYSPACE,
         id: PROTECTED_TIMESTAMP,
         oldPassword: '',
+        newName: 'other',
       }
       for (const permission of CLUSTER_PERMISSIONS) {
-        const expected = needed === permission || needed === 'nothing'
+        const expected = needed.split(' or ').includes(permission) || needed === 'nothing'
         assert.equal(
           allows(userWith([{ right: permission }]), name, request),
           expected,

@@ -28,10 +28,26 @@ const put = {
   ifAbsent: true,
 } as const
 
+const ROW = '016b0c080000000000000006010176'
+
 type Recorded<Kind extends CommandKind> = readonly [command: CommandOf<Kind>, bytes: string]
 
 const RECORDED: { readonly [Kind in CommandKind]: Recorded<Kind> } = {
   write: [{ kind: 'write', ...identity, write: put }, '00016303ac020203616e6e0001016b08010176'],
+  import: [
+    { kind: 'import', keyspace, asOf: timestamp(7), block: Buffer.from(ROW, 'hex') },
+    `0d01070f${ROW}`,
+  ],
+  'finish-import': [
+    {
+      kind: 'finish-import',
+      keyspace,
+      asOf: timestamp(7),
+      range: { start: 0, end: 9 },
+      counted: Buffer.from([1, 2, 8, 0, 0]),
+    },
+    '0e0107000901050102080000',
+  ],
   transact: [
     {
       kind: 'transact',

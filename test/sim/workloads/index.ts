@@ -1,6 +1,7 @@
 /** All workloads by name. Options of the run can select a subset. */
 import type { World } from '../world.ts'
 import { Aging } from './aging.ts'
+import { Backup } from './backup.ts'
 import { Bank } from './bank.ts'
 import { Brief } from './brief.ts'
 import { Bulk } from './bulk.ts'
@@ -37,6 +38,7 @@ export const WORKLOADS = {
   watch: (world) => new Watch(world),
   twice: (world) => new Twice(world),
   unary: (world) => new Unary(world),
+  backup: (world) => new Backup(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { RingKvError } from '../../../base/errors.ts'
 import { printable } from '../../../base/printable.ts'
 import { EXIT_UNHEALTHY } from '../common/exit.ts'
+import { backupFindings } from './backup-findings.ts'
 import { SEVERITIES, type Cluster, type Finding } from './finding.ts'
 import { nodeFindings } from './node-findings.ts'
 import { placementFindings } from './placement-findings.ts'
@@ -32,7 +33,9 @@ Examples:
     const nodes = await admin.listNodes()
     const shards = await admin.listShards()
     const version = await admin.showVersion().catch(unlessOlder)
-    const found = findingsOf({ status, nodes, shards, version })
+    const backups = await admin.listBackups().catch(unlessOlder)
+    const imports = await admin.listImports().catch(unlessOlder)
+    const found = findingsOf({ status, nodes, shards, version, backups, imports })
     return {
       print: (output) => printFindings(output, found),
       exitCode: found.some(({ severity }) => severity === 'error') ? EXIT_UNHEALTHY : undefined,
@@ -40,7 +43,7 @@ Examples:
   })
 }
 
-/** Nodes that predate cluster versions do not implement the call. */
+/** Nodes of older releases do not implement the call. */
 function unlessOlder(error: unknown): undefined {
   if (!(error instanceof RingKvError && error.code === 'UNIMPLEMENTED')) throw error
 }
@@ -55,6 +58,7 @@ export function findingsOf(seen: Cluster): Finding[] {
     ...placementFindings(cluster),
     ...nodeFindings(cluster),
     ...versionFindings(cluster),
+    ...backupFindings(cluster),
   ]
   return found.sort((left, right) => rank(left) - rank(right))
 }

@@ -31,6 +31,9 @@ export interface Cluster {
   readonly shards: readonly Shard[]
   /** Undefined if the nodes predate cluster versions. */
   readonly version?: wire.VersionInfo.$Properties | undefined
+  /** This and `imports` are undefined if the nodes predate backups. */
+  readonly backups?: readonly wire.BackupInfo.$Properties[] | undefined
+  readonly imports?: wire.ListImportsResponse.$Properties | undefined
 }
 
 type Details = Partial<Pick<Finding, 'nodes' | 'shards'>> &

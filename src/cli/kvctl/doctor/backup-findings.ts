@@ -1,0 +1,61 @@
+/** `kvctl doctor` rules for backups and unfinished restores. */
+import { isoTime } from '../../../base/clock.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { counted, finding, type Cluster, type Finding } from './finding.ts'
+
+/** A restore counts as abandoned after this time without a checkpoint, in microseconds. */
+const ABANDONED_MICROS = 3_600_000_000
+
+export function backupFindings({ backups = [], imports }: Cluster): Finding[] {
+  return [...backups.flatMap(findingsOfBackup), ...abandonedRestores(imports)]
+}
+
+function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
+  const { name, at, maxAgeMs, backedUpTo, staleAfterMs, now } = info as wire.BackupInfo
+  const lapsesAt = at + maxAgeMs * 1000
+  const next = 'kvctl backup status'
+  const retire = 'If the repository is no longer used, run "kvctl backup release" with its name.'
+  const findings: Finding[] = []
+  if (backedUpTo > 0 && now - backedUpTo > staleAfterMs * 1000) {
+    findings.push(
+      finding('warning', 'backup-stale', {
+        problem: `the backup "${name}" ends at ${isoTime(backedUpTo)}`,
+        advice: 'Later writes cannot be restored. Check the process or the job that takes it.',
+        next,
+      }),
+    )
+  }
+  if (now >= lapsesAt) {
+    findings.push(
+      finding('error', 'backup-protection-lapsed', {
+        problem: `the protected timestamp of the backup "${name}" lapsed at ${isoTime(lapsesAt)}`,
+        advice: `Take a new snapshot; the repository will have a gap before it. ${retire}`,
+        next,
+      }),
+    )
+  } else if (now - at > maxAgeMs * 500) {
+    findings.push(
+      finding('warning', 'backup-protection-aging', {
+        problem: `the backup "${name}" has kept all history since ${isoTime(at)}`,
+        advice: `That history takes disk space. Run the backup before ${isoTime(lapsesAt)} to avoid a gap. ${retire}`,
+        next,
+      }),
+    )
+  }
+  return findings
+}
+
+function abandonedRestores(listed: Cluster['imports']): Finding[] {
+  const now = listed?.now ?? 0
+  const idle = (listed?.imports ?? []).filter(
+    ({ updatedAt }) => now - (updatedAt ?? 0) > ABANDONED_MICROS,
+  )
+  if (idle.length === 0) return []
+  return [
+    finding('warning', 'restore-abandoned', {
+      problem: `a restore of ${counted(idle.length, 'keyspace')} has made no progress for over an hour`,
+      advice: 'Its hidden data takes disk space. Repeat the restore to resume it, or abort it.',
+      next: 'kvctl restore --abort',
+    }),
+  ]
+}

@@ -1,0 +1,115 @@
+/** The nodes' part of backup and restore. */
+import type { Mutant, MutantGroup } from '../mutant.ts'
+
+const CLUSTER: Mutant['caughtBy'] = { tests: ['test/cluster/backup.test.ts'] }
+const PLACEMENT: Mutant['caughtBy'] = { tests: ['test/placement/commands/backups.test.ts'] }
+
+export const BACKUP_NODES: MutantGroup = {
+  title: 'Export and import',
+  mutants: [
+    {
+      name: 'export-ignores-locks',
+      rule: 'an export waits for transactions that may commit at or below its timestamp',
+      where: 'src/server/replica/shard-read.ts',
+      find: 'if (isExportLocked(machine, read)) {',
+      put: 'if (false) {',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'export-below-the-gc-point',
+      rule: 'a snapshot is not exported below the GC point',
+      where: 'src/server/replica/export-page.ts',
+      find: '(after || liveAt) < gcPoint ?',
+      put: 'false ?',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'export-across-a-shard-recovery',
+      rule: 'a recovered shard exports nothing from before its recovery',
+      where: 'src/server/replica/export-page.ts',
+      find: 'if ((after || at) < machine.replacedAt) {',
+      put: 'if (false) {',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'purge-ignores-backups',
+      rule: 'a dropped keyspace is kept until backups have read it',
+      where: 'src/server/maintenance/keyspace-purge.ts',
+      find: 'record.readAt < dropped.droppedAt &&',
+      put: 'false &&',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'import-after-close',
+      rule: 'a closed keyspace accepts no imported rows',
+      where: 'src/shard/commands/import-rows.ts',
+      find: 'if (state.gcPoint(keyspace) > 0)',
+      put: 'if (false)',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'import-of-foreign-rows',
+      rule: 'a shard imports only rows in its range',
+      where: 'src/shard/commands/import-rows.ts',
+      find: 'if (!rangeContains(state.descriptor.range, token)) return STALE_EPOCH',
+      put: '',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'import-ahead-of-the-clock',
+      rule: 'a leader assigns timestamps above every imported version',
+      where: 'src/server/replica/proposals.ts',
+      find: "if ('asOf' in command) this.replica.environment.clock.merge(command.asOf)",
+      put: '',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'import-counted-twice',
+      rule: 'the usage of an import is stored only once',
+      where: 'src/shard/commands/finish-import.ts',
+      find: 'else if (state.gcPoint(keyspace) === closedPoint) {',
+      put: 'else {',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'hidden-keyspace-collected',
+      rule: 'a hidden keyspace is not garbage-collected',
+      where: 'src/server/replica/gc-points.ts',
+      find: ' || rules.readableFrom === Infinity',
+      put: '',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'read-before-publication',
+      rule: 'a restored keyspace is not read at a timestamp before its publication',
+      where: 'src/server/replica/shard-read.ts',
+      find: 'if (at === 0 || at >= readableFrom) return undefined',
+      put: 'if (at >= 0) return undefined',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'keyspace-event-in-an-exported-interval',
+      rule: 'a keyspace event is dated after every exported interval',
+      where: 'src/placement/commands/apply-backups.ts',
+      find: 'closed: Math.max(history.closed, at)',
+      put: 'closed: history.closed',
+      caughtBy: PLACEMENT,
+    },
+    {
+      name: 'restored-keyspace-reuses-an-id',
+      rule: 'a restored keyspace gets no id that the source cluster had',
+      where: 'src/placement/commands/apply-imports.ts',
+      find: 'next.keyspace = Math.max(next.keyspace, command.lastSourceId + 1)',
+      put: '',
+      caughtBy: PLACEMENT,
+    },
+    {
+      name: 'lapsed-protection-continues',
+      rule: 'a lapsed protected timestamp is not revived outside the retention',
+      where: 'src/placement/commands/apply-backups.ts',
+      find: 'known !== undefined && known.expiresAt > at ? known : undefined',
+      put: 'known',
+      caughtBy: PLACEMENT,
+    },
+  ],
+}

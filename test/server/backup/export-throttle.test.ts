@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict'
+import { ExportThrottle } from '../../../src/server/backup/export-throttle.ts'
+import { NodeTime, RigTime } from '../../cluster/rig/rig-time.ts'
+
+const MIB = 1 << 20
+
+describe('the export throttle', () => {
+  /** Reads six pages of 5 ms each, and returns their sizes and the times at which they started. */
+  async function pagesOf(requestCount: () => number): Promise<[bytes: number, atMs: number][]> {
+    const rig = new RigTime()
+    const time = new NodeTime(rig)
+    const throttle = new ExportThrottle({ clock: time, scheduler: time, requestCount })
+    const startMs = rig.nowMs
+    const pages: [number, number][] = []
+    const read = async (bytes: number) => {
+      pages.push([bytes, Math.round(rig.nowMs - startMs)])
+      await new Promise<void>((resolve) => time.after(5, resolve))
+      return { block: Buffer.alloc(bytes) }
+    }
+    const all = Array.from({ length: 6 }, () => throttle.run(MIB, read))
+    await rig.waitFor(Promise.all(all), 'the pages')
+    return pages
+  }
+
+  it('reads two full pages at a time on an idle node', async () => {
+    assert.deepEqual(
+      await pagesOf(() => 0),
+      [0, 0, 5, 5, 10, 10].map((atMs) => [MIB, atMs]),
+    )
+  })
+
+  it('reads small pages with pauses while clients send requests', async () => {
+    let requests = 0
+    assert.deepEqual(
+      await pagesOf(() => requests++),
+      [0, 0, 15, 15, 30, 30].map((atMs) => [MIB / 8, atMs]),
+    )
+  })
+})
