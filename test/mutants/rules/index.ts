@@ -2,6 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 import { ACCESS_GROUP } from './access.ts'
 import { DEDUPLICATION, LOCKS, TIMESTAMPS } from './apply.ts'
+import { BACKUP_NODES } from './backup.ts'
 import { CERTIFICATES_GROUP } from './certificates.ts'
 import { CLIENTS } from './clients.ts'
 import { CLOCKS } from './clocks.ts'
@@ -22,6 +23,7 @@ import { REPLICA_CHECKS } from './replica-checks.ts'
 import { SPLITS } from './splits.ts'
 import { STORAGE } from './storage.ts'
 import { VERSIONS } from './versions.ts'
+import { BACKUP_REPOSITORY } from './backup-repository.ts'
 import { CHANGE_FEED } from './change-feed.ts'
 import { WATCHES_GROUP } from './watches.ts'
 
@@ -38,6 +40,7 @@ export const GROUPS: readonly MutantGroup[] = [
   GARBAGE_GROUP,
   LARGE_VALUES_GROUP,
   KEYSPACES,
+  BACKUP_NODES,
   WATCHES_GROUP,
   CHANGE_FEED,
   SPLITS,
@@ -51,6 +54,7 @@ export const GROUPS: readonly MutantGroup[] = [
   ACCESS_GROUP,
   CONNECTION_LIMITS,
   PROCESS_GROUP,
+  BACKUP_REPOSITORY,
   CLIENTS,
 ]
 
