@@ -58,14 +58,20 @@ export class BackupRig {
     return Math.max(...(await this.wait(Promise.all(writes))).map(({ timestamp }) => timestamp))
   }
 
-  contents(keyspace: string): Promise<Map<string, Stored>> {
+  /** Waits until the last change of the cluster map has reached every node. */
+  propagated(): Promise<void> {
+    const versions = () => this.cluster.running.map(({ node }) => node.cluster.view.version)
+    return this.cluster.time.until(() => new Set(versions()).size === 1, 'one cluster map')
+  }
+
+  async contents(keyspace: string): Promise<Map<string, Stored>> {
+    await this.propagated()
     return this.wait(contentsOf(this.client, keyspace))
   }
 
   /** The names of the visible keyspaces, and the number of hidden ones. */
   async keyspaces(): Promise<{ visible: string[]; hidden: number }> {
-    // Lets the last change reach every node.
-    await this.cluster.time.pass(100)
+    await this.propagated()
     const { keyspaces, imports } = await this.wait(this.kvctl().client.listImports())
     return { visible: keyspaces.toSorted(), hidden: imports.length }
   }

@@ -79,7 +79,7 @@ describe('opening a backup repository', () => {
 
   it('fails for a newer format', async () => {
     const store = new MemoryStore([['repository.json', Buffer.from('{"format":2}')]])
-    await failsWith(Repository.open(store, undefined), 'newer-format', /format 2.*newer kvctl/)
+    await failsWith(Repository.open(store, undefined), 'newer-format', /format 2.*newer release/)
   })
 
   it('fails after a bit flip anywhere in its descriptor', async () => {

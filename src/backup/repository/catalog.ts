@@ -125,7 +125,7 @@ async function readManifest(repository: Repository, span: Span): Promise<Manifes
     if (manifest.rowFormat > ROW_FORMAT) {
       throw new BackupError(
         'newer-format',
-        `${path} has row format ${manifest.rowFormat}, and this kvctl reads formats up to ${ROW_FORMAT}; use a newer kvctl`,
+        `${path} has row format ${manifest.rowFormat}, and this release reads formats up to ${ROW_FORMAT}; use a newer release`,
       )
     }
     return isSameSpan(manifest, span) ? manifest : damagedFile(path, 'it describes another time')

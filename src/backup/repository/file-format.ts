@@ -79,7 +79,7 @@ export function checkFormat(what: string, format: number): void {
   if (format <= REPOSITORY_FORMAT) return
   throw new BackupError(
     'newer-format',
-    `${what} has backup format ${format}, and this kvctl reads formats up to ${REPOSITORY_FORMAT}; use a newer kvctl`,
+    `${what} has backup format ${format}, and this release reads formats up to ${REPOSITORY_FORMAT}; use a newer release`,
   )
 }
 
