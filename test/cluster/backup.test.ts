@@ -12,6 +12,7 @@ import { createKeyspace, dropKeyspace, renameKeyspace } from '../../src/server/a
 import { checkShard } from '../../src/server/admin/shard-checks.ts'
 import { internalCall, type CommandOutcome } from '../../src/server/calls/calls.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
+import { tableBounds } from '../../src/shard/rows/keys.ts'
 import { blindVersion } from '../../src/versions/evaluate.ts'
 import { writeRow } from '../../src/versions/row-block.ts'
 import { BEFORE, withLargeFrom } from './rig/releases.ts'
@@ -22,7 +23,7 @@ import { RigSdk } from './rig/rig-sdk.ts'
 import { splitShard } from './rig/split-shard.ts'
 
 const RING = { start: 0, end: TOKEN_END }
-const RETENTION_MS = 60_000
+const RETENTION_MS = 10_000
 
 class Setup {
   readonly cluster: RigCluster
@@ -39,6 +40,9 @@ class Setup {
 
   static async started(options: Partial<RigOptions> = {}): Promise<Setup> {
     const cluster = await RigCluster.started({ nodes: 3, ...options })
+    const changes = { transactionLifetimeMs: RETENTION_MS }
+    const { placement } = cluster.node(1).node.membership
+    await cluster.waitFor(placement.propose({ kind: 'set-settings', changes }))
     const sdk = new RigSdk(cluster)
     return new Setup(cluster, sdk, await sdk.connect('ada'))
   }
@@ -257,7 +261,7 @@ describe('the protected timestamp of a backup', () => {
     const s = await Setup.started()
     const keyspace = await s.create('data')
     await s.fill(10, 'data')
-    const request = { name: 'repository', maxAgeMs: 30_000 }
+    const request = { name: 'repository', maxAgeMs: 5_000 }
     const { at } = await s.run(s.backup.protect(request))
     await s.fill(10, 'data')
     await s.cluster.time.pass(2 * RETENTION_MS)
@@ -275,7 +279,7 @@ describe('an import', () => {
     const s = await Setup.started({ release: withLargeFrom(200) })
     await s.fill(60)
     await s.run(s.kv.put('brief', 'x', { ttlMs: 20_000 }))
-    const offline = new OfflineSession({ actor: 'ada' })
+    const offline = new OfflineSession({ actor: 'ada', wallMicros: () => s.now })
     offline.put('edited', ['a', 1n])
     await s.run(offline.commit(s.kv))
     const asOf = s.now
@@ -297,8 +301,9 @@ describe('an import', () => {
     assert.deepEqual(s.usageOf(keyspace), s.usageOf(1))
     await s.fill(60, 'copy')
     await s.run(s.kv.listAppend('edited', ['b'], { keyspace: 'copy' }))
-    await s.cluster.time.pass(4 * RETENTION_MS)
-    assert.equal(s.usageOf(keyspace).keys, 61, 'the expired key is collected')
+    assert.equal(s.usageOf(keyspace).keys, 62)
+    const isCollected = () => s.usageOf(keyspace).keys === 61
+    await s.cluster.time.until(isCollected, 'the collection of the expired key', 120_000)
     await s.assertConsistent()
   })
 
@@ -344,6 +349,32 @@ describe('an import', () => {
     await s.rejects(s.backup.importRows(keyspace, block), 'CONFLICT')
     await s.rejects(s.backup.importRows(1, block), 'CONFLICT')
     await s.rejects(s.backup.abortImport(keyspace), 'CONFLICT')
+  })
+
+  it('leaves no large row behind if a duplicate is overwritten before it is flushed', async () => {
+    const s = await Setup.started({ release: withLargeFrom(200), settings: { initialShards: 1 } })
+    await s.fill(1)
+    await s.cluster.time.pass(5_000)
+    const asOf = s.now
+    const block = rowOf('a', 'x'.repeat(300), asOf)
+    const keyspace = await s.begin(asOf)
+    const largeRows = async () => {
+      const { engine } = s.node.environment
+      return (await s.run(engine.iterate(tableBounds('large')))).length
+    }
+    await s.run(s.backup.importRows(keyspace, block))
+    await s.cluster.time.pass(5_000)
+    assert.equal(await largeRows(), 1)
+    await s.run(s.backup.importRows(keyspace, block))
+    await s.publish(keyspace, [block], 'copy')
+    await s.run(s.kv.put('a', 'small', { keyspace: 'copy' }))
+    await s.cluster.time.pass(5_000)
+    assert.equal(await largeRows(), 0)
+    const history = await s.run(s.kv.history('a', { keyspace: 'copy' }))
+    assert.deepEqual(
+      history.versions.map(({ value }) => value),
+      ['small', 'x'.repeat(300)],
+    )
   })
 
   it('has no effect in a shard that does not own all its rows or the counted range', async () => {

@@ -8,6 +8,7 @@
 import { PLACEMENT_SHARD, type KeyspaceId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { FIRST_VERSION, type ClusterVersion } from '../../base/release.ts'
 import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
+import { isKnownTo } from '../commands/feature-gates.ts'
 import { RULES_BEFORE_USERS, type AccessRules } from '../state/access.ts'
 import type { ProtectedTimestamp } from '../state/protected-timestamps.ts'
 import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from '../state/keyspaces.ts'
@@ -229,12 +230,18 @@ export class ClusterView {
     this.keyspacesById.delete(id)
     this.greatestKeyspace = Math.max(this.greatestKeyspace, id)
     this.droppedById.set(id, dropped)
-    // Evict the lowest id. The highest must be retained, because `isDropped` depends on it.
-    const [oldest] = this.droppedById.size > DROPPED_KEYSPACES_MAX ? this.droppedKeyspaces() : []
-    if (oldest !== undefined) this.droppedById.delete(oldest.id)
+    if (this.droppedById.size <= DROPPED_KEYSPACES_MAX) return
+    // The highest id must be retained, because `isDropped` depends on it.
+    const candidates = this.droppedKeyspaces().slice(0, -1)
+    // Backups need the latest drops. Older software evicts the lowest id, and replicas must agree.
+    if (isKnownTo(this.currentClusterVersion.number, 'protect-backup')) {
+      candidates.sort((a, b) => a.droppedAt - b.droppedAt)
+    }
+    this.droppedById.delete(candidates[0]!.id)
   }
 
-  private droppedKeyspaces(): readonly DroppedKeyspace[] {
+  /** The retained records of dropped keyspaces, sorted by id. */
+  droppedKeyspaces(): readonly DroppedKeyspace[] {
     return [...this.droppedById.values()].sort((a, b) => a.id - b.id)
   }
 

@@ -63,10 +63,7 @@ export const DEFAULT_KEYSPACE_SPEC: KeyspaceSpec = Object.freeze({
   quotaBytes: 0,
 })
 
-/**
- * Maximum number of dropped keyspaces remembered by name. Those with the lowest ids are evicted
- * first.
- */
+/** Maximum number of dropped keyspaces that are remembered by name and kept for backups. */
 export const DROPPED_KEYSPACES_MAX = 256
 
 /** The value of `fullBytes` for a keyspace that has `usedBytes`. */

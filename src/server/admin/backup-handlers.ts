@@ -86,7 +86,7 @@ export function backupMethods(node: Node) {
 async function checkReady({ cluster, membership, peers }: Node): Promise<void> {
   const { view } = cluster
   await membership.placement.waitForMap(() => view.shards.size > 0, PROPAGATION_TIMEOUT_MS)
-  if (view.shards.size === 0 || !peers.time.known || peers.time.guessed) {
+  if (view.shards.size === 0 || !peers.time.known) {
     throw new RingKvError('NO_QUORUM', 'this node does not know the shard map or cluster time yet')
   }
   const problem = gateProblem('protect-backup', view.clusterVersion.number)

@@ -6,14 +6,13 @@ import { keyspaceId, TOKEN_END } from '../../base/ids.ts'
 import { isRecord } from '../../base/is-record.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { invalid } from '../../net/wire/request-context.ts'
-import { decodePolicy } from '../../net/wire/write-codec.ts'
 import type { AccessChange } from '../../placement/state/access.ts'
-import { DEFAULT_KEYSPACE_SPEC, type Keyspace } from '../../placement/state/keyspaces.ts'
+import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { pastTimestamp, PROPAGATION_TIMEOUT_MS, proposeFor } from './backups.ts'
 import { callerOf } from './guard.ts'
-import { decodePartition } from './keyspaces.ts'
+import { requestedRules } from './keyspaces.ts'
 
 type Info = wire.ImportInfo.$Properties
 
@@ -22,15 +21,13 @@ const RING_PARTS_MAX = 8
 
 /** @throws RingKvError INVALID_ARGUMENT, ALREADY_EXISTS, CLOCK_AHEAD */
 export async function beginImport(node: Node, request: wire.BeginImportRequest): Promise<Info> {
-  const { label, note, lastSourceId, quotaBytes } = request
+  const { label, note, lastSourceId } = request
   if (request.asOf === 0) throw invalid('an import must name the moment that it restores')
   const asOf = pastTimestamp(node, request.asOf)
   const { keyspace } = await proposeFor(node, 'keyspace', {
     kind: 'begin-import',
-    ...{ at: node.clock.now(), label, note, asOf, lastSourceId, quotaBytes },
-    partition: decodePartition(request.partition),
-    policy: decodePolicy(request.policy) ?? DEFAULT_KEYSPACE_SPEC.policy,
-    retentionMs: request.retentionMs || DEFAULT_KEYSPACE_SPEC.retentionMs,
+    ...{ at: node.clock.now(), label, note, asOf, lastSourceId },
+    ...requestedRules(request),
   })
   await awaitKeyspace(node, keyspace.id)
   return infoOf(keyspace)

@@ -11,7 +11,11 @@ import type { ClusterReports } from '../../net/peer/transport.ts'
 import { invalid, unknownKeyspace } from '../../net/wire/request-context.ts'
 import { decodePolicy, encodePolicy } from '../../net/wire/write-codec.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
-import { DEFAULT_KEYSPACE_SPEC, type Keyspace } from '../../placement/state/keyspaces.ts'
+import {
+  DEFAULT_KEYSPACE_SPEC,
+  type Keyspace,
+  type KeyspaceSpec,
+} from '../../placement/state/keyspaces.ts'
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { Node } from '../node/node.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
@@ -91,10 +95,7 @@ export async function createKeyspace(
     kind: 'create-keyspace',
     at: node.clock.now(),
     name: request.name,
-    partition: decodePartition(request.partition),
-    policy: decodePolicy(request.policy) ?? DEFAULT_KEYSPACE_SPEC.policy,
-    retentionMs: request.retentionMs || DEFAULT_KEYSPACE_SPEC.retentionMs,
-    quotaBytes: request.quotaBytes,
+    ...requestedRules(request),
   })
   const { view } = node.cluster
   await node.membership.placement.waitForMap(
@@ -180,10 +181,20 @@ function keyspaceInfo(keyspace: Keyspace): Info {
   }
 }
 
+/** The rules of a new keyspace, with defaults for those that the request omits. */
+export function requestedRules(
+  request: wire.CreateKeyspaceRequest | wire.BeginImportRequest,
+): Omit<KeyspaceSpec, 'name'> {
+  return {
+    partition: decodePartition(request.partition),
+    policy: decodePolicy(request.policy) ?? DEFAULT_KEYSPACE_SPEC.policy,
+    retentionMs: request.retentionMs || DEFAULT_KEYSPACE_SPEC.retentionMs,
+    quotaBytes: request.quotaBytes,
+  }
+}
+
 /** @throws RingKvError INVALID_ARGUMENT for a kind of rule that this server does not know */
-export function decodePartition(
-  rule: wire.PartitionRule.$Properties | null | undefined,
-): PartitionRule {
+function decodePartition(rule: wire.PartitionRule.$Properties | null | undefined): PartitionRule {
   const { KIND_ALL, KIND_FIRST, KIND_KEY } = wire.PartitionRule.Kind
   const kind = rule?.kind ?? KIND_KEY
   switch (kind) {

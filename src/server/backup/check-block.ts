@@ -18,6 +18,7 @@ import type { Version } from '../../versions/version.ts'
 const INCARNATION = ''
 /** How far an offline edit's counter may be ahead of its version: a year, in microseconds. */
 const COUNTER_AHEAD_MAX = 365 * 86_400_000_000
+const AUTHOR_CHARS_MAX = 1024
 const KEY_CHARS_MAX = 100
 
 const scratch = new ByteWriter(4096)
@@ -72,8 +73,8 @@ function versionProblem({ clock, dot, author, timestamp }: Version): string | un
   if (Math.max(greatestCounter(clock), dot.counter) > timestamp + COUNTER_AHEAD_MAX) {
     return 'its clock is far ahead of its timestamp'
   }
+  if (author.length > AUTHOR_CHARS_MAX) return 'its author is too long'
   const store = storeActor(INCARNATION)
   const names = [...clock.actors, dot.actor].filter((actor) => actor !== store)
-  if (author !== '') names.push(author)
   return names.map(actorProblem).find((problem) => problem !== undefined)
 }

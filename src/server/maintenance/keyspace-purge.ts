@@ -67,10 +67,11 @@ export class KeyspacePurge {
 
   /** Extends the range over adjacent dropped keyspaces, so that shards have few ranges to store. */
   private rangeAround(keyspace: KeyspaceId): KeyspaceRange {
-    let from: number = keyspace
-    let to = keyspace + 1
-    while (from > 1 && this.isPurgeable(keyspaceId(from - 1))) from--
-    while (this.isPurgeable(keyspaceId(to))) to++
+    // Recoveries and restores leave gaps of millions of ids, so ids are not tried one by one.
+    const known = [...this.view.allKeyspaces(), ...this.view.droppedKeyspaces()].map(({ id }) => id)
+    const kept = known.filter((id) => !this.isPurgeable(id))
+    const from = Math.max(0, ...kept.filter((id) => id < keyspace)) + 1
+    const to = Math.min(Math.max(...known) + 1, ...kept.filter((id) => id > keyspace))
     return { from: keyspaceId(from), to: keyspaceId(to) }
   }
 

@@ -259,6 +259,7 @@ export class HeadCache {
       const superseded = pendingHistoryOf(entry)
       for (const row of superseded) row.sequence = sequence
       visit(entry, superseded)
+      entry.loadedAt = undefined
     }
     this.pendingHeads = []
     this.pendingHistoryRows = this.pendingBytes = 0

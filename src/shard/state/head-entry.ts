@@ -71,6 +71,11 @@ export class HeadEntry implements HeadPlace, BufferedKey {
   hasPendingHistory = false
   /** While the head is pending: the large-value pointer that the key's row still holds, if any. */
   replaced: Pointer | undefined = undefined
+  /**
+   * While the head is pending: the timestamp of the version that an import loaded. The engine may
+   * or may not have that version from an earlier copy of the import.
+   */
+  loadedAt: Timestamp | undefined = undefined
   bytes = 0
   /** CLOCK reference count: the number of eviction passes that the entry will survive. */
   chances = 0
@@ -140,6 +145,7 @@ export class HeadEntry implements HeadPlace, BufferedKey {
   /** Makes an encoded version the head, and discards the previous one. */
   loadHead(packed: string, valueBytes: number): void {
     this.head = packed
+    this.loadedAt = timestampOf(packed)
     this.valueBytes = valueBytes
     this.headBytes = stringBytes(packed.length)
   }

@@ -1,4 +1,5 @@
 import type { Target } from '../target.ts'
+import { BACKUP_FILE_TARGETS } from './backup-files.ts'
 import { BACKUP_TARGETS } from './backup.ts'
 import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
@@ -15,6 +16,7 @@ export const TARGETS: readonly Target[] = [
   ...PEER_TARGETS,
   ...SHARD_TARGETS,
   ...BACKUP_TARGETS,
+  ...BACKUP_FILE_TARGETS,
   ...PLACEMENT_TARGETS,
   ...STORAGE_TARGETS,
   ...TEXT_TARGETS,

@@ -72,6 +72,14 @@ export const BACKUP_NODES: MutantGroup = {
       caughtBy: CLUSTER,
     },
     {
+      name: 'import-leaks-a-large-row',
+      rule: 'the large row of a duplicate import is deleted with its pointer',
+      where: 'src/shard/state/stage-rows.ts',
+      find: 'batch.delete(largeKeyFor(rowKey, loadedAt))',
+      put: '',
+      caughtBy: CLUSTER,
+    },
+    {
       name: 'hidden-keyspace-collected',
       rule: 'a hidden keyspace is not garbage-collected',
       where: 'src/server/replica/gc-points.ts',

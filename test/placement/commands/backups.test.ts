@@ -5,7 +5,10 @@ import type { PlacementCommand, PlacementReply } from '../../../src/placement/co
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { ClusterView } from '../../../src/placement/map/cluster-view.ts'
 import { EVENTS_MAX } from '../../../src/placement/state/keyspace-history.ts'
-import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts'
+import {
+  DEFAULT_KEYSPACE_SPEC,
+  DROPPED_KEYSPACES_MAX,
+} from '../../../src/placement/state/keyspaces.ts'
 import { protects } from '../../../src/placement/state/protected-timestamps.ts'
 import { keyspaceCommand, send, started, type CommandOf } from '../sample-commands.ts'
 
@@ -107,6 +110,21 @@ describe('the protected timestamp of a backup', () => {
     )
     assert.equal(codeOf(machine, protect(5, 1)), 'SNAPSHOT_TOO_OLD')
     assert.equal(codeOf(machine, protect(5, 1, { name: '' })), 'INVALID_ARGUMENT')
+  })
+})
+
+describe('the record of a dropped keyspace', () => {
+  it('outlasts those of earlier drops, even if its id is the lowest', () => {
+    const machine = atVersion()
+    send(machine, keyspaceCommand('old'))
+    const drop = (name: string) => send(machine, { kind: 'drop-keyspace', at: at(1), name, id: 0 })
+    for (let i = 0; i < DROPPED_KEYSPACES_MAX; i++) {
+      send(machine, keyspaceCommand('scratch'))
+      drop('scratch')
+    }
+    drop('old')
+    assert.equal(machine.view.dropped(keyspaceId(2))?.name, 'old')
+    assert.equal(machine.view.droppedKeyspaces().length, DROPPED_KEYSPACES_MAX)
   })
 })
 
