@@ -156,7 +156,7 @@ async function* eventsOf(
         yield { ...change, token: before }
       }
       interruption.check()
-      if ((options.progress ?? options.progressIntervalMs !== undefined) !== true) continue
+      if (!(options.progress ?? options.progressIntervalMs !== undefined)) continue
       yield { type: 'progress', resolved, token, ...(uncovered.length > 0 ? { uncovered } : {}) }
     }
   } catch (error) {

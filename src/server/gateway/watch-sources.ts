@@ -1,10 +1,10 @@
 /**
  * Chooses the event source for each watch of a gateway.
  *
- * A watch of one key or partition has one poller of its own. A range watch needs a poller for every shard. While
- * the gateway has few range watches, each gets its own pollers, so that leaders send only the
- * matching events. Beyond that, the range watches of a keyspace share a feed. A watch that is
- * behind the feed's log first catches up with its own pollers. Only a bounded number do so at a
+ * A watch of one key or partition has one poller of its own. A range watch needs a poller for every
+ * shard. While the gateway has few range watches, each gets its own pollers, so that leaders send
+ * only the matching events. Beyond that, the range watches of a keyspace share a feed. A watch that
+ * is behind the feed's log first catches up with its own pollers. Only a bounded number do so at a
  * time, and the others queue. While a new feed is still reading history, up-to-date watches use
  * their own pollers if the limit allows.
  *

@@ -203,7 +203,7 @@ export class GatewayWatches implements WatchHost {
     )
   }
 
-  /** Ends a watch whose keyspace has lost its name. The leaders report a keyspace that is dropped. */
+  /** Ends a watch whose keyspace has lost its name. A drop is reported by the leaders. */
   private checkName({ clientWatch, name }: WatchEntry): void {
     const { cluster } = this.context
     const { keyspace } = clientWatch.keys

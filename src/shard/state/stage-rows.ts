@@ -31,7 +31,9 @@ export function stageRows(state: ShardState, sequence: number, batch: WriteBatch
   state.heads.stage(sequence, (entry, superseded) => {
     const head = putHead(batch, state, entry)
     // A head that superseded a version is found through that version's history row.
-    const isCreated = superseded.length === 0 || superseded.at(-1)!.successor !== head
+    const supersedesNone = superseded.length === 0 || superseded.at(-1)!.successor !== head
+    // An imported version ends up below the keyspace's GC point, so no reader of changes needs it.
+    const isCreated = supersedesNone && entry.loadedAt !== timestampOf(head)
     if (isCreated && listsCreated) garbage.created(entry, timestampOf(head))
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
@@ -59,6 +61,11 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): Packed
   assert(version !== undefined, 'a written head has no version')
   const rowKey = headKey(state.segment, keyspace, token, key)
   const row = encodeHead(version, state.incarnation)
+  const { loadedAt } = entry
+  // An overwritten import moves to history inline, but an earlier copy may have a large row.
+  if (loadedAt !== undefined && loadedAt !== entry.timestamp) {
+    batch.delete(largeKeyFor(rowKey, loadedAt))
+  }
   const pointer = pointerBy(state.large, entry)
   if (pointer === undefined) batch.put(rowKey, row)
   else batch.put(rowKey, encodePointer(pointer)).put(largeKeyFor(rowKey, pointer.at), row)

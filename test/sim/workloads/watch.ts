@@ -1,9 +1,9 @@
 /**
  * Workload: watches. Writers put, delete and transact while watchers record all events. Some
  * watchers periodically stop and resume from their token, some are slow, and one watches a single
- * partition. Many keys are written only once, so that only the change index can find them. Under any fault, no
- * acknowledged write may be missing, the new versions of a key must arrive in order, and no new
- * event may arrive at or below the resolved timestamp.
+ * partition. Many keys are written only once, so that only the change index can find them. Under
+ * any fault, no acknowledged write may be missing, the new versions of a key must arrive in order,
+ * and no new event may arrive at or below the resolved timestamp.
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
