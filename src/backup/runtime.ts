@@ -1,4 +1,4 @@
-/** What backup and restore take from their process, so that tests can run them in simulated time. */
+/** What backup and restore take from their process, so that tests can simulate it. */
 import type { Clock, Scheduler } from '../base/clock.ts'
 import { BackupError } from './errors.ts'
 
@@ -39,8 +39,8 @@ export async function sleep(runtime: Runtime, ms: number): Promise<void> {
 }
 
 /**
- * Calls `work` for each item, `workers` at a time. After a failure no item is started, and the first
- * error is thrown once all calls have ended, so that nothing runs on behind the caller.
+ * Calls `work` for each item, `workers` at a time. After a failure no item is started. The first
+ * error is thrown once all calls have ended, so that none outlives the caller.
  */
 export async function inParallel<Item>(
   items: Iterable<Item>,

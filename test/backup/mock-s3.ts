@@ -21,7 +21,10 @@ export class MockS3 {
   private readonly server = createServer((request, response) => {
     void buffer(request).then((body) => {
       const fault = this.faults.shift()
-      if (fault !== undefined) return fault(response, () => this.serve(request, body))
+      if (fault !== undefined) {
+        fault(response, () => this.serve(request, body))
+        return
+      }
       const [status, content] = this.serve(request, body)
       response.writeHead(status).end(content)
     })

@@ -103,7 +103,9 @@ export class WriterLock {
   }
 
   private scheduleRenewal(): void {
-    this.timer = this.runtime.scheduler.after(RENEW_MS, () => (this.renewal = this.renew()))
+    this.timer = this.runtime.scheduler.after(RENEW_MS, () => {
+      this.renewal = this.renew()
+    })
   }
 
   private async renew(): Promise<void> {

@@ -80,21 +80,37 @@ export function problemsOf(catalog: Catalog): Problem[] {
     const cost = subtract(undamaged, intervalsOf(finished.filter((other) => other !== entry)))
     return entry.damage.map((damage) => ({ ...damage, lost: gain.length > 0 ? gain : cost }))
   })
+  return [...damaged, ...vanishedBefore(catalog, finished, undamaged)]
+}
+
+/** Segments that no snapshot leads to show that the manifest before them has vanished. */
+function vanishedBefore(
+  catalog: Catalog,
+  finished: readonly Entry[],
+  reached: readonly Interval[],
+): Problem[] {
   const segments = finished.filter((entry) => !isSnapshot(entry))
   const covered = intervalsOf(segments.flatMap((it) => [it, { from: it.from, to: it.from }]))
-  const newestBefore = (at: number) => catalog.entries.findLast(({ to }) => to <= at)
-  const orphaned = subtract(covered, undamaged).flatMap((lost) => {
+  return subtract(covered, reached).flatMap((lost) => {
     // The oldest segment may begin before the oldest snapshot that `expire` has left.
-    const isStraddling = segments.some(
-      ({ from, to }) => from === lost.from && to > lost.to && undamaged[0]?.from === lost.to + 1,
+    const isStraddling = segments.some(({ from, to }) => from === lost.from && to > lost.to)
+    if (isStraddling && reached[0]?.from === lost.to + 1) return []
+    const remains = catalog.entries.findLast(
+      (it) => it.state === 'unfinished' && it.to === lost.from,
     )
-    if (isStraddling) return []
-    const before = newestBefore(lost.from)
-    const path = before?.state === 'unfinished' ? directoryOf(before) + MANIFEST : ''
-    const what = path || `the snapshot or segment before ${describeTime(lost.from)}`
-    return [{ path, message: `${what} is missing`, lost: [lost] }]
+    if (remains === undefined) {
+      const message = `the snapshot or segment that ends at ${describeTime(lost.from)} is missing`
+      return [{ path: '', message, lost: [lost] }]
+    }
+    const path = directoryOf(remains) + MANIFEST
+    return [
+      {
+        path,
+        message: `${path} is missing`,
+        lost: subtract([{ from: remains.from, to: lost.to }], reached),
+      },
+    ]
   })
-  return [...damaged, ...orphaned]
 }
 
 function checkTotals(entry: Entry): Damage[] {

@@ -1,6 +1,6 @@
 /** Plans a restore: what it would load, and what is in the way. Changes nothing. */
 import { isoTime } from '../../base/clock.ts'
-import type { BackupClient, ImportInfo } from '../../client/api/backup-client.ts'
+import type { BackupClient } from '../../client/api/backup-client.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { BackupError } from '../errors.ts'
 import { Catalog } from '../repository/catalog.ts'
@@ -66,6 +66,21 @@ export interface RestorePlan {
 
 type Facts = Awaited<ReturnType<BackupClient['listImports']>>
 
+/** The hidden keyspace of an unfinished restore. */
+export interface Import {
+  readonly keyspace: number
+  readonly label: string
+  readonly asOf: number
+}
+
+export function importsOf({ imports }: Facts): Import[] {
+  return imports.map(({ keyspace, label, asOf }) => ({
+    keyspace: keyspace!,
+    label: label!,
+    asOf: asOf!,
+  }))
+}
+
 export async function planRestore(
   repository: Repository,
   target: Target,
@@ -74,7 +89,7 @@ export async function planRestore(
   checkRequest(request)
   const catalog = await Catalog.load(repository)
   const facts = await target.client.listImports()
-  const imports = facts.imports as ImportInfo[]
+  const imports = importsOf(facts)
   const at = request.at ?? interruptedAt(repository, imports, request)
   const moment = findMoment(catalog, at, request.keyspaces)
   const taken = new Set([
@@ -148,7 +163,7 @@ function checkRequest({ into, keyspaces }: RestoreRequest): void {
 /** The moment of the newest unfinished restore of these keyspaces from this repository. */
 function interruptedAt(
   { descriptor }: Repository,
-  imports: readonly ImportInfo[],
+  imports: readonly Import[],
   { into, keyspaces }: RestoreRequest,
 ): number | undefined {
   const names = into === undefined ? keyspaces : [into]
@@ -187,11 +202,7 @@ function obstaclesOf(
   return obstacles
 }
 
-function warningsOf(
-  plan: Draft,
-  request: RestoreRequest,
-  imports: readonly ImportInfo[],
-): string[] {
+function warningsOf(plan: Draft, request: RestoreRequest, imports: readonly Import[]): string[] {
   const warnings: string[] = []
   if (plan.keyspaces.some(({ isResumed }) => isResumed)) {
     warnings.push(

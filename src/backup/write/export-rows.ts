@@ -6,7 +6,7 @@ import type { Repository } from '../repository/repository.ts'
 import { FileBuilder } from '../repository/row-files.ts'
 import { inParallel, type Progress, type RateLimit, type Runtime } from '../runtime.ts'
 
-/** Without `readBackAll`, the first data file of an export and then every this many are read back. */
+/** Without `readBackAll`, one data file in this many is read back, starting with the first. */
 const READ_BACK_EVERY = 16
 
 export interface WriteContext {
@@ -33,7 +33,7 @@ export interface Export {
   /** The snapshot or segment that receives the files. */
   readonly span: Span
   readonly cursors: Cursors
-  /** Called in order for each stored file. The files so far hold exactly the rows before `cursors`. */
+  /** Called for each stored file, in order. The files hold exactly the rows before `cursors`. */
   readonly onFile: (file: DataFile, cursors: Cursors) => Promise<void> | void
 }
 

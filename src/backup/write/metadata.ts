@@ -19,7 +19,7 @@ export function checkCluster({ descriptor, store }: Repository, clusterId: strin
   )
 }
 
-/** Throws `HistoryLost` if the cluster was recovered from a lost quorum since `lineage` was read. */
+/** Throws `HistoryLost` if a lost quorum was recovered since `lineage` was read. */
 export async function checkLineage({ client }: WriteContext, lineage: string): Promise<void> {
   if ((await client.metadata()).lineage === lineage) return
   throw new HistoryLost('the cluster was recovered from a lost quorum, which can lose writes')

@@ -74,15 +74,19 @@ export async function list(job: Job, location: string, flags: RepositoryFlags): 
   const problems = problemsOf(catalog)
   const name = protectionName(repository)
   if (output.structured) {
-    return output.data({
+    output.data({
       ...{ name, format, clusterId, keyId, keyspaces, bytes: bytesOf(entries) },
       intervals: intervals.map(intervalData),
       snapshots: snapshots.map(SNAPSHOT.data),
       segments: { count: segments.length, rows, bytes: bytesOf(segments) },
       problems: problems.map(problemData),
     })
+    return
   }
-  if (output.format === 'name') return output.list({ ...SNAPSHOT, rows: snapshots })
+  if (output.format === 'name') {
+    output.list({ ...SNAPSHOT, rows: snapshots })
+    return
+  }
   output.fields([
     ['name', name],
     ['cluster', clusterId],

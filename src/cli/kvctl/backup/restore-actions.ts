@@ -1,11 +1,10 @@
 /** `kvctl restore`. */
 import { hasCode } from '../../../backup/cluster.ts'
-import { planRestore } from '../../../backup/restore/plan.ts'
+import { importsOf, planRestore } from '../../../backup/restore/plan.ts'
 import type { PlannedKeyspace, RestorePlan, Target } from '../../../backup/restore/plan.ts'
 import { restore, type RestoredKeyspace } from '../../../backup/restore/restore.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable } from '../../../base/printable.ts'
-import type { ImportInfo } from '../../../client/api/backup-client.ts'
 import { CliError, EXIT_CONFLICT } from '../common/exit.ts'
 import type { Layout, Output } from '../output/output.ts'
 import { formatTimestamp, parseTime } from '../syntax/times.ts'
@@ -68,12 +67,15 @@ export async function restoreRepository(
 export async function abortRestores({ client, session }: Job, flags: RestoreFlags): Promise<void> {
   const { output } = session
   const { plan = false } = flags
-  const imports = (await client.listImports()).imports as ImportInfo[]
+  const imports = importsOf(await client.listImports())
   if (!plan) for (const { keyspace } of imports) await client.abortImport(keyspace)
   const discarded = imports.map(({ label, asOf }) => {
     return { into: label.split('/').at(-1)!, at: formatTimestamp(asOf) }
   })
-  if (output.structured) return output.data({ plan, discarded })
+  if (output.structured) {
+    output.data({ plan, discarded })
+    return
+  }
   if (discarded.length === 0) output.line('there is no unfinished restore')
   for (const { into, at } of discarded) {
     output.line(
@@ -148,7 +150,7 @@ function printPlan(output: Output, plan: RestorePlan, flags: RestoreFlags): void
   const at = formatTimestamp(plan.moment.at)
   if (output.structured) {
     const keyspaces = plan.keyspaces.map(PLANNED.data)
-    return output.data({
+    output.data({
       at,
       keyspaces,
       ...extrasOf(plan, flags),
@@ -157,8 +159,12 @@ function printPlan(output: Output, plan: RestorePlan, flags: RestoreFlags): void
       obstacles,
       warnings,
     })
+    return
   }
-  if (output.format === 'name') return output.list({ ...PLANNED, rows: plan.keyspaces })
+  if (output.format === 'name') {
+    output.list({ ...PLANNED, rows: plan.keyspaces })
+    return
+  }
   const free = diskFreeBytes === 0 ? '' : `; ${formatBytes(diskFreeBytes)} are free`
   output.fields([
     ['moment', at],
@@ -179,9 +185,13 @@ function printResult(
   const at = formatTimestamp(plan.moment.at)
   if (output.structured) {
     const keyspaces = restored.map((it) => ({ ...namesOf(it), ...it.totals, expired: it.expired }))
-    return output.data({ at, keyspaces, ...extrasOf(plan, flags), warnings: plan.warnings })
+    output.data({ at, keyspaces, ...extrasOf(plan, flags), warnings: plan.warnings })
+    return
   }
-  if (output.format === 'name') return output.list({ ...PLANNED, rows: restored })
+  if (output.format === 'name') {
+    output.list({ ...PLANNED, rows: restored })
+    return
+  }
   for (const { name, replacedName, totals, expired } of restored) {
     const lapsed =
       expired === 0 ? '' : `, of which ${expired.toLocaleString('en-US')} have expired since`

@@ -61,10 +61,11 @@ export async function create(
     }),
   )
   if (output.structured) {
-    return output.data({
+    output.data({
       written: written.map(manifestData),
       intervals: intervals.map(intervalData),
     })
+    return
   }
   for (const manifest of written) output.line(`saved ${describeManifest(manifest)}`)
   printIntervals(output, intervals.slice(-1))
@@ -128,7 +129,8 @@ export async function expireRepository(
   )
   const { snapshots, segments, bytes, intervals } = expiry
   if (output.structured) {
-    return output.data({ plan: isPlan, ...expiry, intervals: intervals.map(intervalData) })
+    output.data({ plan: isPlan, ...expiry, intervals: intervals.map(intervalData) })
+    return
   }
   output.line(
     `${isPlan ? 'would delete' : 'deleted'} ${counted(snapshots, 'snapshot')} and ${counted(segments, 'segment')}, ${formatBytes(bytes)}`,
