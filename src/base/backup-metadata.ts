@@ -26,7 +26,9 @@ export interface BackupKeyspace extends KeyspaceOptions {
   readonly restored: boolean
 }
 
-/** The creation, alteration, renaming or drop of a keyspace. Events of one swap share their `at`. */
+/**
+ * The creation, alteration, renaming or drop of a keyspace. Events of one swap share their `at`.
+ */
 export interface KeyspaceEvent {
   readonly at: number
   readonly id: number

@@ -204,8 +204,8 @@ export class AdminClient {
   }
 
   /**
-   * With an `id`, only if the keyspace has this id. Throws `KEYSPACE_UNKNOWN`, `ALREADY_EXISTS`, and
-   * `INVALID_ARGUMENT` for `default`.
+   * With an `id`, only if the keyspace has this id. Throws `KEYSPACE_UNKNOWN`, `ALREADY_EXISTS`,
+   * and `INVALID_ARGUMENT` for `default`.
    */
   renameKeyspace(name: string, newName: string, id = 0): Promise<wire.KeyspaceInfo.$Properties> {
     return this.call('RenameKeyspace', { name, newName, id })

@@ -59,7 +59,10 @@ export interface FinishedImport {
   readonly finishedAt: number
 }
 
-export type BackupInfo = wire.BackupInfo
+export type BackupInfo = Pick<
+  wire.BackupInfo,
+  'name' | 'at' | 'maxAgeMs' | 'backedUpTo' | 'staleAfterMs' | 'now'
+>
 export type ImportInfo = wire.ImportInfo
 
 /** Divides the ring into `parts` equal ranges, for parallel exports. */

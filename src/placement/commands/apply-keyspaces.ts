@@ -1,4 +1,7 @@
-/** Applies the commands that create, alter, rename and drop keyspaces, and that enforce their quotas. */
+/**
+ * Applies the commands that create, alter, rename and drop keyspaces, and that enforce their
+ * quotas.
+ */
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { keyspaceId } from '../../base/ids.ts'
 import type { PlacementCommand } from './command.ts'

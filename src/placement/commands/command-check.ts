@@ -67,17 +67,9 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     case 'create-keyspace':
       return timeProblem(command.at)
     case 'alter-keyspace':
-      return (
-        timeProblem(command.at ?? 0) ??
-        textProblem('keyspace name', command.name) ??
-        idProblem('keyspace', command.id, 0)
-      )
+      return timeProblem(command.at ?? 0) ?? namedKeyspaceProblem(command)
     case 'drop-keyspace':
-      return (
-        timeProblem(command.at) ??
-        textProblem('keyspace name', command.name) ??
-        idProblem('keyspace', command.id, 0)
-      )
+      return timeProblem(command.at) ?? namedKeyspaceProblem(command)
     case 'take-hold':
       return (
         timeProblem(command.at) ??
@@ -184,6 +176,10 @@ function bootstrapProblem(
     ids.add(member['id'])
   }
   return timeProblem(at)
+}
+
+function namedKeyspaceProblem({ name, id }: { name: unknown; id: unknown }): string | undefined {
+  return textProblem('keyspace name', name) ?? idProblem('keyspace', id, 0)
 }
 
 function livenessProblem({ from, to }: { from: unknown; to: unknown }): string | undefined {

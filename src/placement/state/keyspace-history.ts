@@ -3,8 +3,8 @@
  * moment since its last run. It is kept from cluster version 5 on, and only by the placement group.
  *
  * A command carries its proposer's clock reading, and may be committed after a backup has read the
- * log up to a later time. Each read therefore closes its timestamp, and later events are dated above
- * it.
+ * log up to a later time. Each read therefore closes its timestamp, and later events are dated
+ * above it.
  */
 import type { BackupKeyspace, KeyspaceEvent } from '../../base/backup-metadata.ts'
 import type { ClusterView, MapDelta } from '../map/cluster-view.ts'

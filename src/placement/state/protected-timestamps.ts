@@ -41,7 +41,9 @@ export function protects(record: ProtectedTimestamp, keyspace: KeyspaceId): bool
   return record.keyspace === 0 || record.keyspace === keyspace
 }
 
-/** The record of a backup outlives its expiry, so that the lapse is reported until it is released. */
+/**
+ * The record of a backup outlives its expiry, so that the lapse is reported until it is released.
+ */
 export function isRemovable({ expiresAt, backup }: ProtectedTimestamp, at: number): boolean {
   return expiresAt <= at && backup === undefined
 }

@@ -1,6 +1,6 @@
 /**
- * The Admin RPCs for taking backups: named protected timestamps and the export of metadata. Rows are
- * exported by src/server/backup/.
+ * The Admin RPCs for taking backups: named protected timestamps and the export of metadata. Rows
+ * are exported by src/server/backup/.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'

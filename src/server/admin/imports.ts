@@ -1,6 +1,6 @@
 /**
- * The Admin RPCs for restoring: hidden keyspaces, their publication, and users. Rows are imported by
- * src/server/backup/.
+ * The Admin RPCs for restoring: hidden keyspaces, their publication, and users. Rows are imported
+ * by src/server/backup/.
  */
 import { keyspaceId, TOKEN_END } from '../../base/ids.ts'
 import { isRecord } from '../../base/is-record.ts'

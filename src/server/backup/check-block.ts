@@ -1,6 +1,6 @@
 /**
- * Validates a block before any of it is proposed. Replicas store its versions without decoding them,
- * so a version that a later read or write could not handle must not get past this check.
+ * Validates a block before any of it is proposed. Replicas store its versions without decoding
+ * them, so a version that a later read or write could not handle must not get past this check.
  */
 import { ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -14,7 +14,9 @@ import { greatestCounter } from '../../versions/vector-clock.ts'
 import { writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 
-/** Sorts among other actors like any incarnation, because only the store's actor starts with `@`. */
+/**
+ * Sorts among other actors like any incarnation, because only the store's actor starts with `@`.
+ */
 const INCARNATION = ''
 /** How far an offline edit's counter may be ahead of its version: a year, in microseconds. */
 const COUNTER_AHEAD_MAX = 365 * 86_400_000_000

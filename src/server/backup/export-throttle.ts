@@ -1,7 +1,7 @@
 /**
- * Admission control for exports on one node. Only a few pages are read at a time, which bounds their
- * memory. While clients are sending requests, pages are small and each is followed by a pause, so
- * that an export delays a request by at most one short step.
+ * Admission control for exports on one node. Only a few pages are read at a time, which bounds
+ * their memory. While clients are sending requests, pages are small and each is followed by a
+ * pause, so that an export delays a request by at most one short step.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'

@@ -1,4 +1,6 @@
-/** Serves `ImportRows`: validates a block, groups its rows by shard, and proposes them in parallel. */
+/**
+ * Serves `ImportRows`: validates a block, groups its rows by shard, and proposes them in parallel.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import { keyspaceId, token, type Token } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'

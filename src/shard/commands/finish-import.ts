@@ -3,8 +3,8 @@
  *
  * 1. Without `counted`, it closes the keyspace to further rows, by setting its GC point to just
  *    below the restored moment.
- * 2. The gateway then reads and counts the rows. With `counted`, the command replaces the keyspace's
- *    usage and moves the GC point to the restored moment.
+ * 2. The gateway then reads and counts the rows. With `counted`, the command replaces the
+ *    keyspace's usage and moves the GC point to the restored moment.
  *
  * The GC point thus records the progress, and a duplicate of either step has no effect.
  */

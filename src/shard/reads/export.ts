@@ -1,7 +1,7 @@
 /**
- * Exports the keys that are live at a timestamp as rows of a block. As in a scan (scan.ts), the plan
- * freezes the dirty heads in the event-loop turn that takes the engine snapshot. Unlike a scan, it
- * copies the encoded version of a stored head instead of decoding it.
+ * Exports the keys that are live at a timestamp as rows of a block. As in a scan (scan.ts), the
+ * plan freezes the dirty heads in the event-loop turn that takes the engine snapshot. Unlike a
+ * scan, it copies the encoded version of a stored head instead of decoding it.
  */
 import type { ByteWriter } from '../../base/bytes.ts'
 import type { Key, Segment } from '../../base/ids.ts'

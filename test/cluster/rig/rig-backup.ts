@@ -19,7 +19,9 @@ type Methods = Record<string, (request: object, timeoutMs: number) => object | P
 const TIMEOUT_MS = 5_000
 const METHODS = new WeakMap<object, Methods>()
 
-/** Sends each call, encoded as on the wire, to the node that `choose` returns. It does not retry. */
+/**
+ * Sends each call, encoded as on the wire, to the node that `choose` returns. It does not retry.
+ */
 export function rigTransport(choose: () => RigNode): AdminTransport {
   return {
     async call<Name extends AdminMethod>(name: Name, request: object) {

@@ -1,5 +1,6 @@
 /** `kvctl doctor` rules for backups and unfinished restores. */
 import { isoTime } from '../../../base/clock.ts'
+import type { BackupInfo } from '../../../client/api/backup-client.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { counted, finding, type Cluster, type Finding } from './finding.ts'
 
@@ -11,7 +12,7 @@ export function backupFindings({ backups = [], imports }: Cluster): Finding[] {
 }
 
 function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
-  const { name, at, maxAgeMs, backedUpTo, staleAfterMs, now } = info as wire.BackupInfo
+  const { name, at, maxAgeMs, backedUpTo, staleAfterMs, now } = info as BackupInfo
   const lapsesAt = at + maxAgeMs * 1000
   const next = 'kvctl backup status'
   const retire = 'If the repository is no longer used, run "kvctl backup release" with its name.'
