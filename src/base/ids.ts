@@ -23,7 +23,7 @@ export type ShardId = Brand<number, 'ShardId'>
  * reused.
  */
 export type ReplicaId = Brand<number, 'ReplicaId'>
-/** Identifies a keyspace. Positive and never reused; 1 is `default`. */
+/** Identifies a keyspace. Positive and never reused. */
 export type KeyspaceId = Brand<number, 'KeyspaceId'>
 /** A node-local number that prefixes a replica's rows in the engine. Never reused on a node. */
 export type Segment = Brand<number, 'Segment'>
@@ -48,6 +48,7 @@ export const token = (value: number): Token => value as Token
 export const timestamp = (value: number): Timestamp => value as Timestamp
 
 export const PLACEMENT_SHARD = shardId(0)
+/** @internal The id of `default` until a restore replaces that keyspace. */
 export const DEFAULT_KEYSPACE = keyspaceId(1)
 /** End of the token space: exclusive upper bound of the last shard's range. */
 export const TOKEN_END = 2 ** 32
