@@ -16,7 +16,7 @@ import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts
 import { exportAll, liveAt, opened, rigTransport, totalsOf } from '../../cluster/rig/rig-backup.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
-import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
+import { startWorkers, type Worker, type Workload } from './workload.ts'
 
 const KEYS = 24
 const WRITERS = 2
@@ -57,9 +57,9 @@ export class Backup implements Workload {
   }
 
   async verify(): Promise<void> {
-    const client = await this.world.newClient()
+    const [worker] = await startWorkers(this.world, 1, 1910)
     if (this.end === 0) await this.advance()
-    await this.restore(await this.advance(), client)
+    await this.restore(await this.advance(), worker!)
     await this.client.release(NAME)
     for (const { key, at } of this.written) {
       if (at <= this.start || at > this.end) continue
@@ -68,7 +68,7 @@ export class Backup implements Workload {
   }
 
   private async write(worker: Worker): Promise<void> {
-    const { random, client } = worker
+    const { random } = worker
     const [key, other] = [0, 1].map((i) => `backup-${i}-${random.integer(1, KEYS / 2)}`) as [
       string,
       string,
@@ -77,6 +77,7 @@ export class Backup implements Workload {
     const kind = choose(random, ['put', 'expiring', 'both', 'both', 'delete'] as const)
     const value = `${random.integer(0, 1e6)}`.repeat(random.integer(1, 40))
     const ended = await worker.ask(`${kind} ${key}`, options.timeoutMs, async () => {
+      const { client } = worker
       if (kind === 'delete') return client.delete(key, options)
       if (kind === 'put') return client.put(key, value, options)
       if (kind === 'expiring') return client.put(key, value, { ...options, ttlMs: 700 })
@@ -90,7 +91,7 @@ export class Backup implements Workload {
 
   private async backUp(worker: Worker): Promise<void> {
     const moment = await this.advance()
-    if (worker.random.float() < 0.4) await this.restore(moment, await this.world.newClient())
+    if (worker.random.float() < 0.4) await this.restore(moment, worker)
     worker.okCount++
   }
 
@@ -117,7 +118,7 @@ export class Backup implements Workload {
     return { asOf, rows: liveAt(known, asOf) }
   }
 
-  private async restore({ asOf, rows }: { asOf: number; rows: Buffer[] }, kv: Client) {
+  private async restore({ asOf, rows }: { asOf: number; rows: Buffer[] }, worker: Worker) {
     const { client, world } = this
     const name = `restored-${++this.restores}`
     const options = { ...DEFAULT_KEYSPACE_SPEC, label: name, asOf, lastSourceId: 1 }
@@ -135,26 +136,33 @@ export class Backup implements Workload {
     assert.deepEqual(totals, totalsOf(rows), `the import of ${name}`)
     await client.publish([{ keyspace, name, finishedAt }])
     const permanent = rows.map(opened).filter(({ expiry }) => expiry === 0)
-    if (permanent.length > 0) await this.use(kv, name, choose(world.random, permanent), duplicates)
+    if (permanent.length > 0)
+      await this.use(worker, name, choose(world.random, permanent), duplicates)
     await Promise.all(duplicates)
   }
 
   /** Reads a restored key from a follower, and overwrites it while duplicates may still arrive. */
   private async use(
-    kv: Client,
+    worker: Worker,
     keyspace: string,
     row: ReturnType<typeof opened>,
     duplicates: readonly Promise<void>[],
   ): Promise<void> {
-    const { world } = this
+    const insist = async <Response>(request: (kv: Client) => Promise<Response>) => {
+      for (;;) {
+        const ended = await worker.ask(`use ${keyspace}`, 5_000, () => request(worker.client))
+        if (ended.type === 'ok') return ended.response
+        await this.world.pause(100)
+      }
+    }
     const key = keyBytes(row.key)
     const options = { keyspace, timeoutMs: 5_000 }
-    const stale = await retryUntilOk(world, () => kv.get(key, { ...options, consistency: 'stale' }))
+    const stale = await insist((kv) => kv.get(key, { ...options, consistency: 'stale' }))
     assert.equal(stale?.timestamp, row.timestamp, `a stale read of ${row.key} in ${keyspace}`)
-    const { timestamp } = await retryUntilOk(world, () => kv.put(key, 'new', options))
+    const { timestamp } = await insist((kv) => kv.put(key, 'new', options))
     assert(timestamp > row.timestamp, `a write to ${keyspace} is not above the restored version`)
     await Promise.all(duplicates)
-    const read = await retryUntilOk(world, () => kv.get(key, options))
+    const read = await insist((kv) => kv.get(key, options))
     assert.equal(read?.value, 'new', `${row.key} in ${keyspace} after a write`)
   }
 
