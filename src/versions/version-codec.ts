@@ -30,8 +30,8 @@ import { readValue, writeValue } from './value-codec.ts'
 import { clockProblem } from './vector-clock.ts'
 import type { Dot, VectorClock, Version } from './version.ts'
 
-const FLAG_TOMBSTONE = 1
-const FLAG_EXPIRY = 2
+export const FLAG_TOMBSTONE = 1
+export const FLAG_EXPIRY = 2
 const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
 const FLAGS_ALL = 15
@@ -86,6 +86,18 @@ export function readVersion(reader: ByteReader, incarnation: string): Version {
   const dot = event ?? readDot(reader, clock, incarnation)
   const value = (flags & FLAG_TOMBSTONE) === 0 ? readValue(reader) : undefined
   return { timestamp: at, clock, dot, author, expiry, value }
+}
+
+/**
+ * Moves the reader from the start of a version to its value.
+ * @throws MalformedBytes
+ */
+export function skipToValue(reader: ByteReader): void {
+  const flags = reader.u8()
+  reader.skip(TIMESTAMP_END - 1)
+  if ((flags & FLAG_EXPIRY) !== 0) reader.varint()
+  if ((flags & FLAG_AUTHOR) !== 0) reader.skip(reader.varint())
+  if ((flags & FLAG_PLAIN) === 0) readDot(reader, readClock(reader, ''), '')
 }
 
 /**

@@ -5,7 +5,7 @@ import { wire } from '../../src/net/wire/protobuf.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import { assertDistinctHosts } from '../sim/failure-domains.ts'
 import { CheckedLoad } from './rig/checked-load.ts'
-import { BEFORE } from './rig/releases.ts'
+import { releaseAt } from './rig/releases.ts'
 import { RigCluster, type RigOptions } from './rig/rig-cluster.ts'
 import { RigOperator } from './rig/rig-operator.ts'
 
@@ -122,7 +122,7 @@ describe('a cluster of three hosts with two nodes each', function () {
   })
 
   it('refuses the setting and a new replication factor before cluster version 5', async () => {
-    await start({ release: BEFORE })
+    await start({ release: releaseAt(4) })
     await assert.rejects(allowSharing(1), /requires cluster version 5/)
     const request = new wire.SetReplicasRequest({ replicas: 1, lower: true })
     await assert.rejects(admin.call('SetReplicas', request), /requires cluster version 5/)

@@ -8,6 +8,7 @@
 import { PLACEMENT_SHARD, type KeyspaceId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { FIRST_VERSION, type ClusterVersion } from '../../base/release.ts'
 import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
+import { isKnownTo } from '../commands/feature-gates.ts'
 import { RULES_BEFORE_USERS, type AccessRules } from '../state/access.ts'
 import type { ProtectedTimestamp } from '../state/protected-timestamps.ts'
 import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from '../state/keyspaces.ts'
@@ -147,8 +148,13 @@ export class ClusterView {
     return this.droppedKeyspaces().findLast((keyspace) => keyspace.name === name)
   }
 
-  /** All keyspaces, sorted by id. */
+  /** The visible keyspaces, sorted by id. */
   keyspaces(): readonly Keyspace[] {
+    return this.allKeyspaces().filter(({ hidden }) => hidden === undefined)
+  }
+
+  /** All keyspaces including hidden ones, sorted by id. */
+  allKeyspaces(): readonly Keyspace[] {
     return [...this.keyspacesById.values()].sort((a, b) => a.id - b.id)
   }
 
@@ -172,8 +178,9 @@ export class ClusterView {
     for (const node of delta.nodes) this.nodesById.set(node.id, node)
     for (const dropped of delta.droppedKeyspaces) this.dropKeyspace(dropped)
     for (const keyspace of delta.keyspaces) {
+      this.forgetName(keyspace.id)
       this.keyspacesById.set(keyspace.id, keyspace)
-      this.keyspacesByName.set(keyspace.name, keyspace)
+      if (keyspace.hidden === undefined) this.keyspacesByName.set(keyspace.name, keyspace)
       this.greatestKeyspace = Math.max(this.greatestKeyspace, keyspace.id)
     }
     for (const descriptor of delta.descriptors) this.shards.upsert(descriptor)
@@ -189,7 +196,7 @@ export class ClusterView {
       full: true,
       descriptors: [...this.shards.descriptors()],
       nodes: this.nodes(),
-      keyspaces: this.keyspaces(),
+      keyspaces: this.allKeyspaces(),
       droppedKeyspaces: this.droppedKeyspaces(),
       settings: storedSettings(this.currentSettings),
       holds: this.currentProtectedTimestamps,
@@ -209,21 +216,32 @@ export class ClusterView {
     for (const { shard, isReplaced } of lost) if (isReplaced) this.shards.ban(shard)
   }
 
-  private dropKeyspace(dropped: DroppedKeyspace): void {
-    const { id } = dropped
+  /** Frees the keyspace's name, unless another keyspace has already taken it. */
+  private forgetName(id: KeyspaceId): void {
     const known = this.keyspacesById.get(id)
-    this.keyspacesById.delete(id)
     if (known !== undefined && this.keyspacesByName.get(known.name)?.id === id) {
       this.keyspacesByName.delete(known.name)
     }
-    this.greatestKeyspace = Math.max(this.greatestKeyspace, id)
-    this.droppedById.set(id, dropped)
-    // Evict the lowest id. The highest must be retained, because `isDropped` depends on it.
-    const [oldest] = this.droppedById.size > DROPPED_KEYSPACES_MAX ? this.droppedKeyspaces() : []
-    if (oldest !== undefined) this.droppedById.delete(oldest.id)
   }
 
-  private droppedKeyspaces(): readonly DroppedKeyspace[] {
+  private dropKeyspace(dropped: DroppedKeyspace): void {
+    const { id } = dropped
+    this.forgetName(id)
+    this.keyspacesById.delete(id)
+    this.greatestKeyspace = Math.max(this.greatestKeyspace, id)
+    this.droppedById.set(id, dropped)
+    if (this.droppedById.size <= DROPPED_KEYSPACES_MAX) return
+    // The highest id must be retained, because `isDropped` depends on it.
+    const candidates = this.droppedKeyspaces().slice(0, -1)
+    // Backups need the latest drops. Older software evicts the lowest id, and replicas must agree.
+    if (isKnownTo(this.currentClusterVersion.number, 'protect-backup')) {
+      candidates.sort((a, b) => a.droppedAt - b.droppedAt)
+    }
+    this.droppedById.delete(candidates[0]!.id)
+  }
+
+  /** The retained records of dropped keyspaces, sorted by id. */
+  droppedKeyspaces(): readonly DroppedKeyspace[] {
     return [...this.droppedById.values()].sort((a, b) => a.id - b.id)
   }
 

@@ -11,7 +11,11 @@ import type { ClusterReports } from '../../net/peer/transport.ts'
 import { invalid, unknownKeyspace } from '../../net/wire/request-context.ts'
 import { decodePolicy, encodePolicy } from '../../net/wire/write-codec.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
-import { DEFAULT_KEYSPACE_SPEC, type Keyspace } from '../../placement/state/keyspaces.ts'
+import {
+  DEFAULT_KEYSPACE_SPEC,
+  type Keyspace,
+  type KeyspaceSpec,
+} from '../../placement/state/keyspaces.ts'
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { Node } from '../node/node.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
@@ -91,10 +95,7 @@ export async function createKeyspace(
     kind: 'create-keyspace',
     at: node.clock.now(),
     name: request.name,
-    partition: decodePartition(request.partition),
-    policy: decodePolicy(request.policy) ?? DEFAULT_KEYSPACE_SPEC.policy,
-    retentionMs: request.retentionMs || DEFAULT_KEYSPACE_SPEC.retentionMs,
-    quotaBytes: request.quotaBytes,
+    ...requestedRules(request),
   })
   const { view } = node.cluster
   await node.membership.placement.waitForMap(
@@ -108,6 +109,7 @@ export async function createKeyspace(
 export async function alterKeyspace(node: Node, request: wire.AlterKeyspaceRequest): Promise<Info> {
   const { keyspace } = await change(node, {
     kind: 'alter-keyspace',
+    at: node.clock.now(),
     name: request.name,
     id: keyspaceId(request.id),
     policy: decodePolicy(request.policy),
@@ -136,6 +138,25 @@ export async function dropKeyspace(node: Node, request: wire.DropKeyspaceRequest
   return keyspaceInfo(keyspace)
 }
 
+/** @throws RingKvError KEYSPACE_UNKNOWN, ALREADY_EXISTS, INVALID_ARGUMENT */
+export async function renameKeyspace(
+  node: Node,
+  { name, id, newName }: wire.RenameKeyspaceRequest,
+): Promise<Info> {
+  const { keyspace } = await change(node, {
+    kind: 'rename-keyspace',
+    at: node.clock.now(),
+    name,
+    id: keyspaceId(id),
+    newName,
+  })
+  await node.membership.placement.waitForMap(
+    () => node.cluster.view.keyspace(keyspace.id)?.name === newName,
+    PROPAGATION_TIMEOUT_MS,
+  )
+  return keyspaceInfo(keyspace)
+}
+
 async function change(
   node: Node,
   command: PlacementCommand,
@@ -157,6 +178,18 @@ function keyspaceInfo(keyspace: Keyspace): Info {
     quotaBytes,
     full: fullBytes > 0,
     createdAt,
+  }
+}
+
+/** The rules of a new keyspace, with defaults for those that the request omits. */
+export function requestedRules(
+  request: wire.CreateKeyspaceRequest | wire.BeginImportRequest,
+): Omit<KeyspaceSpec, 'name'> {
+  return {
+    partition: decodePartition(request.partition),
+    policy: decodePolicy(request.policy) ?? DEFAULT_KEYSPACE_SPEC.policy,
+    retentionMs: request.retentionMs || DEFAULT_KEYSPACE_SPEC.retentionMs,
+    quotaBytes: request.quotaBytes,
   }
 }
 

@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts'
 import { timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import { timestampOf } from '../../versions/packed-version.ts'
+import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
 import {
   garbageBounds,
@@ -27,8 +27,14 @@ const NEVER = timestamp(0)
 /** @param sequence the batch's number, which must increase with each call */
 export function stageRows(state: ShardState, sequence: number, batch: WriteBatch): void {
   const { segment, shard, incarnation, garbage } = state
+  const listsCreated = state.listedSince !== undefined
   state.heads.stage(sequence, (entry, superseded) => {
-    putHead(batch, state, entry)
+    const head = putHead(batch, state, entry)
+    // A head that superseded a version is found through that version's history row.
+    const supersedesNone = superseded.length === 0 || superseded.at(-1)!.successor !== head
+    // An imported version ends up below the keyspace's GC point, so no reader of changes needs it.
+    const isCreated = supersedesNone && entry.loadedAt !== timestampOf(head)
+    if (isCreated && listsCreated) garbage.created(entry, timestampOf(head))
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
@@ -50,14 +56,20 @@ export function stageRows(state: ShardState, sequence: number, batch: WriteBatch
   batch.put(metaKey(shard), encodeMeta(state.meta()))
 }
 
-function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): void {
+function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): PackedVersion {
   const { keyspace, token, key, packed: version } = entry
   assert(version !== undefined, 'a written head has no version')
   const rowKey = headKey(state.segment, keyspace, token, key)
   const row = encodeHead(version, state.incarnation)
+  const { loadedAt } = entry
+  // An overwritten import moves to history inline, but an earlier copy may have a large row.
+  if (loadedAt !== undefined && loadedAt !== entry.timestamp) {
+    batch.delete(largeKeyFor(rowKey, loadedAt))
+  }
   const pointer = pointerBy(state.large, entry)
   if (pointer === undefined) batch.put(rowKey, row)
   else batch.put(rowKey, encodePointer(pointer)).put(largeKeyFor(rowKey, pointer.at), row)
+  return version
 }
 
 /**

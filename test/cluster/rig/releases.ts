@@ -2,11 +2,16 @@
 import { RELEASE, releaseOf, type Release } from '../../../src/base/release.ts'
 import { EVALUATION_VERSION } from '../../../src/shard/messages/command.ts'
 
+/** The release whose newest cluster version is `version`. */
+export function releaseAt(version: number): Release {
+  return releaseOf(RELEASE.versions.slice(0, version))
+}
+
 /** The first release, which has no cluster versions or commands that need one. */
-export const FIRST = releaseOf(RELEASE.versions.slice(0, 1))
+export const FIRST = releaseAt(1)
 
 /** The previous release, which lacks the newest cluster version. */
-export const BEFORE = releaseOf(RELEASE.versions.slice(0, -1))
+export const BEFORE = releaseAt(RELEASE.supported.newest - 1)
 
 /** The current release, with the large-value threshold lowered to `largeBytes`. */
 export function withLargeFrom(largeBytes: number): Release {
