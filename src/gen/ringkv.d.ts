@@ -14351,6 +14351,2286 @@ export namespace ringkv {
         }
 
         /**
+         * Properties of a MissingNode.
+         * @deprecated Use ringkv.v1.MissingNode.$Properties instead.
+         */
+        interface IMissingNode extends ringkv.v1.MissingNode.$Properties {
+        }
+
+        /** Represents a MissingNode. */
+        class MissingNode {
+
+            /**
+             * Constructs a new MissingNode.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.MissingNode.$Properties);
+
+            /** MissingNode node. */
+            node: number;
+
+            /** MissingNode reason. */
+            reason: string;
+
+            /**
+             * Encodes the specified MissingNode message. Does not implicitly {@link ringkv.v1.MissingNode.verify|verify} messages.
+             * @param message MissingNode message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.MissingNode.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MissingNode message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.MissingNode & ringkv.v1.MissingNode.$Shape} MissingNode
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.MissingNode & ringkv.v1.MissingNode.$Shape;
+        }
+
+        namespace MissingNode {
+
+            /** Properties of a MissingNode. */
+            interface $Properties {
+
+                /** MissingNode node */
+                node?: (number|null);
+
+                /** MissingNode reason */
+                reason?: (string|null);
+
+            }
+
+            /** Shape of a MissingNode. */
+            type $Shape = ringkv.v1.MissingNode.$Properties;
+        }
+
+        /**
+         * Properties of an ObservedKey.
+         * @deprecated Use ringkv.v1.ObservedKey.$Properties instead.
+         */
+        interface IObservedKey extends ringkv.v1.ObservedKey.$Properties {
+        }
+
+        /** Represents an ObservedKey. */
+        class ObservedKey {
+
+            /**
+             * Constructs a new ObservedKey.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ObservedKey.$Properties);
+
+            /** ObservedKey keyspace. */
+            keyspace: string;
+
+            /** ObservedKey key. */
+            key: Uint8Array;
+
+            /** ObservedKey hidden. */
+            hidden: boolean;
+
+            /**
+             * Encodes the specified ObservedKey message. Does not implicitly {@link ringkv.v1.ObservedKey.verify|verify} messages.
+             * @param message ObservedKey message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ObservedKey.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ObservedKey message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ObservedKey & ringkv.v1.ObservedKey.$Shape} ObservedKey
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ObservedKey & ringkv.v1.ObservedKey.$Shape;
+        }
+
+        namespace ObservedKey {
+
+            /** Properties of an ObservedKey. */
+            interface $Properties {
+
+                /** ObservedKey keyspace */
+                keyspace?: (string|null);
+
+                /** ObservedKey key */
+                key?: (Uint8Array|null);
+
+                /** ObservedKey hidden */
+                hidden?: (boolean|null);
+
+            }
+
+            /** Shape of an ObservedKey. */
+            type $Shape = ringkv.v1.ObservedKey.$Properties;
+        }
+
+        /**
+         * Properties of a ListNodeMetricsRequest.
+         * @deprecated Use ringkv.v1.ListNodeMetricsRequest.$Properties instead.
+         */
+        interface IListNodeMetricsRequest extends ringkv.v1.ListNodeMetricsRequest.$Properties {
+        }
+
+        /** Represents a ListNodeMetricsRequest. */
+        class ListNodeMetricsRequest {
+
+            /**
+             * Constructs a new ListNodeMetricsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListNodeMetricsRequest.$Properties);
+
+            /** ListNodeMetricsRequest nodes. */
+            nodes: number[];
+
+            /**
+             * Encodes the specified ListNodeMetricsRequest message. Does not implicitly {@link ringkv.v1.ListNodeMetricsRequest.verify|verify} messages.
+             * @param message ListNodeMetricsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListNodeMetricsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListNodeMetricsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListNodeMetricsRequest & ringkv.v1.ListNodeMetricsRequest.$Shape} ListNodeMetricsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListNodeMetricsRequest & ringkv.v1.ListNodeMetricsRequest.$Shape;
+        }
+
+        namespace ListNodeMetricsRequest {
+
+            /** Properties of a ListNodeMetricsRequest. */
+            interface $Properties {
+
+                /** ListNodeMetricsRequest nodes */
+                nodes?: (number[]|null);
+
+            }
+
+            /** Shape of a ListNodeMetricsRequest. */
+            type $Shape = ringkv.v1.ListNodeMetricsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a NodeMetrics.
+         * @deprecated Use ringkv.v1.NodeMetrics.$Properties instead.
+         */
+        interface INodeMetrics extends ringkv.v1.NodeMetrics.$Properties {
+        }
+
+        /** Represents a NodeMetrics. */
+        class NodeMetrics {
+
+            /**
+             * Constructs a new NodeMetrics.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.NodeMetrics.$Properties);
+
+            /** NodeMetrics node. */
+            node: number;
+
+            /** NodeMetrics values. */
+            values: { [k: string]: number };
+
+            /**
+             * Encodes the specified NodeMetrics message. Does not implicitly {@link ringkv.v1.NodeMetrics.verify|verify} messages.
+             * @param message NodeMetrics message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.NodeMetrics.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a NodeMetrics message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.NodeMetrics & ringkv.v1.NodeMetrics.$Shape} NodeMetrics
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.NodeMetrics & ringkv.v1.NodeMetrics.$Shape;
+        }
+
+        namespace NodeMetrics {
+
+            /** Properties of a NodeMetrics. */
+            interface $Properties {
+
+                /** NodeMetrics node */
+                node?: (number|null);
+
+                /** NodeMetrics values */
+                values?: ({ [k: string]: number }|null);
+
+            }
+
+            /** Shape of a NodeMetrics. */
+            type $Shape = ringkv.v1.NodeMetrics.$Properties;
+        }
+
+        /**
+         * Properties of a ListNodeMetricsResponse.
+         * @deprecated Use ringkv.v1.ListNodeMetricsResponse.$Properties instead.
+         */
+        interface IListNodeMetricsResponse extends ringkv.v1.ListNodeMetricsResponse.$Properties {
+        }
+
+        /** Represents a ListNodeMetricsResponse. */
+        class ListNodeMetricsResponse {
+
+            /**
+             * Constructs a new ListNodeMetricsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListNodeMetricsResponse.$Properties);
+
+            /** ListNodeMetricsResponse nodes. */
+            nodes: ringkv.v1.NodeMetrics.$Properties[];
+
+            /** ListNodeMetricsResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ListNodeMetricsResponse message. Does not implicitly {@link ringkv.v1.ListNodeMetricsResponse.verify|verify} messages.
+             * @param message ListNodeMetricsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListNodeMetricsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListNodeMetricsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListNodeMetricsResponse & ringkv.v1.ListNodeMetricsResponse.$Shape} ListNodeMetricsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListNodeMetricsResponse & ringkv.v1.ListNodeMetricsResponse.$Shape;
+        }
+
+        namespace ListNodeMetricsResponse {
+
+            /** Properties of a ListNodeMetricsResponse. */
+            interface $Properties {
+
+                /** ListNodeMetricsResponse nodes */
+                nodes?: (ringkv.v1.NodeMetrics.$Properties[]|null);
+
+                /** ListNodeMetricsResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListNodeMetricsResponse. */
+            type $Shape = ringkv.v1.ListNodeMetricsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ShowHistoryRequest.
+         * @deprecated Use ringkv.v1.ShowHistoryRequest.$Properties instead.
+         */
+        interface IShowHistoryRequest extends ringkv.v1.ShowHistoryRequest.$Properties {
+        }
+
+        /** Represents a ShowHistoryRequest. */
+        class ShowHistoryRequest {
+
+            /**
+             * Constructs a new ShowHistoryRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowHistoryRequest.$Properties);
+
+            /** ShowHistoryRequest nodes. */
+            nodes: number[];
+
+            /** ShowHistoryRequest names. */
+            names: string[];
+
+            /** ShowHistoryRequest seconds. */
+            seconds: number;
+
+            /**
+             * Encodes the specified ShowHistoryRequest message. Does not implicitly {@link ringkv.v1.ShowHistoryRequest.verify|verify} messages.
+             * @param message ShowHistoryRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowHistoryRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowHistoryRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowHistoryRequest & ringkv.v1.ShowHistoryRequest.$Shape} ShowHistoryRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowHistoryRequest & ringkv.v1.ShowHistoryRequest.$Shape;
+        }
+
+        namespace ShowHistoryRequest {
+
+            /** Properties of a ShowHistoryRequest. */
+            interface $Properties {
+
+                /** ShowHistoryRequest nodes */
+                nodes?: (number[]|null);
+
+                /** ShowHistoryRequest names */
+                names?: (string[]|null);
+
+                /** ShowHistoryRequest seconds */
+                seconds?: (number|null);
+
+            }
+
+            /** Shape of a ShowHistoryRequest. */
+            type $Shape = ringkv.v1.ShowHistoryRequest.$Properties;
+        }
+
+        /**
+         * Properties of a MetricSeries.
+         * @deprecated Use ringkv.v1.MetricSeries.$Properties instead.
+         */
+        interface IMetricSeries extends ringkv.v1.MetricSeries.$Properties {
+        }
+
+        /** Represents a MetricSeries. */
+        class MetricSeries {
+
+            /**
+             * Constructs a new MetricSeries.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.MetricSeries.$Properties);
+
+            /** MetricSeries name. */
+            name: string;
+
+            /** MetricSeries values. */
+            values: number[];
+
+            /**
+             * Encodes the specified MetricSeries message. Does not implicitly {@link ringkv.v1.MetricSeries.verify|verify} messages.
+             * @param message MetricSeries message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.MetricSeries.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MetricSeries message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.MetricSeries & ringkv.v1.MetricSeries.$Shape} MetricSeries
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.MetricSeries & ringkv.v1.MetricSeries.$Shape;
+        }
+
+        namespace MetricSeries {
+
+            /** Properties of a MetricSeries. */
+            interface $Properties {
+
+                /** MetricSeries name */
+                name?: (string|null);
+
+                /** MetricSeries values */
+                values?: (number[]|null);
+
+            }
+
+            /** Shape of a MetricSeries. */
+            type $Shape = ringkv.v1.MetricSeries.$Properties;
+        }
+
+        /**
+         * Properties of a ShowHistoryResponse.
+         * @deprecated Use ringkv.v1.ShowHistoryResponse.$Properties instead.
+         */
+        interface IShowHistoryResponse extends ringkv.v1.ShowHistoryResponse.$Properties {
+        }
+
+        /** Represents a ShowHistoryResponse. */
+        class ShowHistoryResponse {
+
+            /**
+             * Constructs a new ShowHistoryResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowHistoryResponse.$Properties);
+
+            /** ShowHistoryResponse start. */
+            start: number;
+
+            /** ShowHistoryResponse stepMs. */
+            stepMs: number;
+
+            /** ShowHistoryResponse series. */
+            series: ringkv.v1.MetricSeries.$Properties[];
+
+            /** ShowHistoryResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ShowHistoryResponse message. Does not implicitly {@link ringkv.v1.ShowHistoryResponse.verify|verify} messages.
+             * @param message ShowHistoryResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowHistoryResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowHistoryResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowHistoryResponse & ringkv.v1.ShowHistoryResponse.$Shape} ShowHistoryResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowHistoryResponse & ringkv.v1.ShowHistoryResponse.$Shape;
+        }
+
+        namespace ShowHistoryResponse {
+
+            /** Properties of a ShowHistoryResponse. */
+            interface $Properties {
+
+                /** ShowHistoryResponse start */
+                start?: (number|null);
+
+                /** ShowHistoryResponse stepMs */
+                stepMs?: (number|null);
+
+                /** ShowHistoryResponse series */
+                series?: (ringkv.v1.MetricSeries.$Properties[]|null);
+
+                /** ShowHistoryResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ShowHistoryResponse. */
+            type $Shape = ringkv.v1.ShowHistoryResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListSlowRequestsRequest.
+         * @deprecated Use ringkv.v1.ListSlowRequestsRequest.$Properties instead.
+         */
+        interface IListSlowRequestsRequest extends ringkv.v1.ListSlowRequestsRequest.$Properties {
+        }
+
+        /** Represents a ListSlowRequestsRequest. */
+        class ListSlowRequestsRequest {
+
+            /**
+             * Constructs a new ListSlowRequestsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListSlowRequestsRequest.$Properties);
+
+            /** ListSlowRequestsRequest nodes. */
+            nodes: number[];
+
+            /** ListSlowRequestsRequest limit. */
+            limit: number;
+
+            /** ListSlowRequestsRequest hideKeys. */
+            hideKeys: boolean;
+
+            /**
+             * Encodes the specified ListSlowRequestsRequest message. Does not implicitly {@link ringkv.v1.ListSlowRequestsRequest.verify|verify} messages.
+             * @param message ListSlowRequestsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListSlowRequestsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListSlowRequestsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListSlowRequestsRequest & ringkv.v1.ListSlowRequestsRequest.$Shape} ListSlowRequestsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListSlowRequestsRequest & ringkv.v1.ListSlowRequestsRequest.$Shape;
+        }
+
+        namespace ListSlowRequestsRequest {
+
+            /** Properties of a ListSlowRequestsRequest. */
+            interface $Properties {
+
+                /** ListSlowRequestsRequest nodes */
+                nodes?: (number[]|null);
+
+                /** ListSlowRequestsRequest limit */
+                limit?: (number|null);
+
+                /** ListSlowRequestsRequest hideKeys */
+                hideKeys?: (boolean|null);
+
+            }
+
+            /** Shape of a ListSlowRequestsRequest. */
+            type $Shape = ringkv.v1.ListSlowRequestsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a StageTime.
+         * @deprecated Use ringkv.v1.StageTime.$Properties instead.
+         */
+        interface IStageTime extends ringkv.v1.StageTime.$Properties {
+        }
+
+        /** Represents a StageTime. */
+        class StageTime {
+
+            /**
+             * Constructs a new StageTime.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.StageTime.$Properties);
+
+            /** StageTime name. */
+            name: string;
+
+            /** StageTime ms. */
+            ms: number;
+
+            /**
+             * Encodes the specified StageTime message. Does not implicitly {@link ringkv.v1.StageTime.verify|verify} messages.
+             * @param message StageTime message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.StageTime.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a StageTime message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.StageTime & ringkv.v1.StageTime.$Shape} StageTime
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.StageTime & ringkv.v1.StageTime.$Shape;
+        }
+
+        namespace StageTime {
+
+            /** Properties of a StageTime. */
+            interface $Properties {
+
+                /** StageTime name */
+                name?: (string|null);
+
+                /** StageTime ms */
+                ms?: (number|null);
+
+            }
+
+            /** Shape of a StageTime. */
+            type $Shape = ringkv.v1.StageTime.$Properties;
+        }
+
+        /**
+         * Properties of a SlowRequestInfo.
+         * @deprecated Use ringkv.v1.SlowRequestInfo.$Properties instead.
+         */
+        interface ISlowRequestInfo extends ringkv.v1.SlowRequestInfo.$Properties {
+        }
+
+        /** Represents a SlowRequestInfo. */
+        class SlowRequestInfo {
+
+            /**
+             * Constructs a new SlowRequestInfo.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.SlowRequestInfo.$Properties);
+
+            /** SlowRequestInfo at. */
+            at: number;
+
+            /** SlowRequestInfo node. */
+            node: number;
+
+            /** SlowRequestInfo kind. */
+            kind: string;
+
+            /** SlowRequestInfo code. */
+            code: string;
+
+            /** SlowRequestInfo totalMs. */
+            totalMs: number;
+
+            /** SlowRequestInfo stages. */
+            stages: ringkv.v1.StageTime.$Properties[];
+
+            /** SlowRequestInfo shard. */
+            shard: number;
+
+            /** SlowRequestInfo key. */
+            key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+            /**
+             * Encodes the specified SlowRequestInfo message. Does not implicitly {@link ringkv.v1.SlowRequestInfo.verify|verify} messages.
+             * @param message SlowRequestInfo message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.SlowRequestInfo.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SlowRequestInfo message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.SlowRequestInfo & ringkv.v1.SlowRequestInfo.$Shape} SlowRequestInfo
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.SlowRequestInfo & ringkv.v1.SlowRequestInfo.$Shape;
+        }
+
+        namespace SlowRequestInfo {
+
+            /** Properties of a SlowRequestInfo. */
+            interface $Properties {
+
+                /** SlowRequestInfo at */
+                at?: (number|null);
+
+                /** SlowRequestInfo node */
+                node?: (number|null);
+
+                /** SlowRequestInfo kind */
+                kind?: (string|null);
+
+                /** SlowRequestInfo code */
+                code?: (string|null);
+
+                /** SlowRequestInfo totalMs */
+                totalMs?: (number|null);
+
+                /** SlowRequestInfo stages */
+                stages?: (ringkv.v1.StageTime.$Properties[]|null);
+
+                /** SlowRequestInfo shard */
+                shard?: (number|null);
+
+                /** SlowRequestInfo key */
+                key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+            }
+
+            /** Shape of a SlowRequestInfo. */
+            type $Shape = ringkv.v1.SlowRequestInfo.$Properties;
+        }
+
+        /**
+         * Properties of a ListSlowRequestsResponse.
+         * @deprecated Use ringkv.v1.ListSlowRequestsResponse.$Properties instead.
+         */
+        interface IListSlowRequestsResponse extends ringkv.v1.ListSlowRequestsResponse.$Properties {
+        }
+
+        /** Represents a ListSlowRequestsResponse. */
+        class ListSlowRequestsResponse {
+
+            /**
+             * Constructs a new ListSlowRequestsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListSlowRequestsResponse.$Properties);
+
+            /** ListSlowRequestsResponse requests. */
+            requests: ringkv.v1.SlowRequestInfo.$Properties[];
+
+            /** ListSlowRequestsResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ListSlowRequestsResponse message. Does not implicitly {@link ringkv.v1.ListSlowRequestsResponse.verify|verify} messages.
+             * @param message ListSlowRequestsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListSlowRequestsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListSlowRequestsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListSlowRequestsResponse & ringkv.v1.ListSlowRequestsResponse.$Shape} ListSlowRequestsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListSlowRequestsResponse & ringkv.v1.ListSlowRequestsResponse.$Shape;
+        }
+
+        namespace ListSlowRequestsResponse {
+
+            /** Properties of a ListSlowRequestsResponse. */
+            interface $Properties {
+
+                /** ListSlowRequestsResponse requests */
+                requests?: (ringkv.v1.SlowRequestInfo.$Properties[]|null);
+
+                /** ListSlowRequestsResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListSlowRequestsResponse. */
+            type $Shape = ringkv.v1.ListSlowRequestsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListHotKeysRequest.
+         * @deprecated Use ringkv.v1.ListHotKeysRequest.$Properties instead.
+         */
+        interface IListHotKeysRequest extends ringkv.v1.ListHotKeysRequest.$Properties {
+        }
+
+        /** Represents a ListHotKeysRequest. */
+        class ListHotKeysRequest {
+
+            /**
+             * Constructs a new ListHotKeysRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListHotKeysRequest.$Properties);
+
+            /** ListHotKeysRequest order. */
+            order: string;
+
+            /** ListHotKeysRequest limit. */
+            limit: number;
+
+            /** ListHotKeysRequest hideKeys. */
+            hideKeys: boolean;
+
+            /**
+             * Encodes the specified ListHotKeysRequest message. Does not implicitly {@link ringkv.v1.ListHotKeysRequest.verify|verify} messages.
+             * @param message ListHotKeysRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListHotKeysRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListHotKeysRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListHotKeysRequest & ringkv.v1.ListHotKeysRequest.$Shape} ListHotKeysRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListHotKeysRequest & ringkv.v1.ListHotKeysRequest.$Shape;
+        }
+
+        namespace ListHotKeysRequest {
+
+            /** Properties of a ListHotKeysRequest. */
+            interface $Properties {
+
+                /** ListHotKeysRequest order */
+                order?: (string|null);
+
+                /** ListHotKeysRequest limit */
+                limit?: (number|null);
+
+                /** ListHotKeysRequest hideKeys */
+                hideKeys?: (boolean|null);
+
+            }
+
+            /** Shape of a ListHotKeysRequest. */
+            type $Shape = ringkv.v1.ListHotKeysRequest.$Properties;
+        }
+
+        /**
+         * Properties of a HotSpot.
+         * @deprecated Use ringkv.v1.HotSpot.$Properties instead.
+         */
+        interface IHotSpot extends ringkv.v1.HotSpot.$Properties {
+        }
+
+        /** Represents a HotSpot. */
+        class HotSpot {
+
+            /**
+             * Constructs a new HotSpot.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.HotSpot.$Properties);
+
+            /** HotSpot shard. */
+            shard: number;
+
+            /** HotSpot node. */
+            node: number;
+
+            /** HotSpot key. */
+            key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+            /** HotSpot requests. */
+            requests: number;
+
+            /** HotSpot lockWaits. */
+            lockWaits: number;
+
+            /** HotSpot conflicts. */
+            conflicts: number;
+
+            /**
+             * Encodes the specified HotSpot message. Does not implicitly {@link ringkv.v1.HotSpot.verify|verify} messages.
+             * @param message HotSpot message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.HotSpot.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a HotSpot message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.HotSpot & ringkv.v1.HotSpot.$Shape} HotSpot
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.HotSpot & ringkv.v1.HotSpot.$Shape;
+        }
+
+        namespace HotSpot {
+
+            /** Properties of a HotSpot. */
+            interface $Properties {
+
+                /** HotSpot shard */
+                shard?: (number|null);
+
+                /** HotSpot node */
+                node?: (number|null);
+
+                /** HotSpot key */
+                key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+                /** HotSpot requests */
+                requests?: (number|null);
+
+                /** HotSpot lockWaits */
+                lockWaits?: (number|null);
+
+                /** HotSpot conflicts */
+                conflicts?: (number|null);
+
+            }
+
+            /** Shape of a HotSpot. */
+            type $Shape = ringkv.v1.HotSpot.$Properties;
+        }
+
+        /**
+         * Properties of a ListHotKeysResponse.
+         * @deprecated Use ringkv.v1.ListHotKeysResponse.$Properties instead.
+         */
+        interface IListHotKeysResponse extends ringkv.v1.ListHotKeysResponse.$Properties {
+        }
+
+        /** Represents a ListHotKeysResponse. */
+        class ListHotKeysResponse {
+
+            /**
+             * Constructs a new ListHotKeysResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListHotKeysResponse.$Properties);
+
+            /** ListHotKeysResponse keys. */
+            keys: ringkv.v1.HotSpot.$Properties[];
+
+            /** ListHotKeysResponse shards. */
+            shards: ringkv.v1.HotSpot.$Properties[];
+
+            /** ListHotKeysResponse requests. */
+            requests: number;
+
+            /** ListHotKeysResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ListHotKeysResponse message. Does not implicitly {@link ringkv.v1.ListHotKeysResponse.verify|verify} messages.
+             * @param message ListHotKeysResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListHotKeysResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListHotKeysResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListHotKeysResponse & ringkv.v1.ListHotKeysResponse.$Shape} ListHotKeysResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListHotKeysResponse & ringkv.v1.ListHotKeysResponse.$Shape;
+        }
+
+        namespace ListHotKeysResponse {
+
+            /** Properties of a ListHotKeysResponse. */
+            interface $Properties {
+
+                /** ListHotKeysResponse keys */
+                keys?: (ringkv.v1.HotSpot.$Properties[]|null);
+
+                /** ListHotKeysResponse shards */
+                shards?: (ringkv.v1.HotSpot.$Properties[]|null);
+
+                /** ListHotKeysResponse requests */
+                requests?: (number|null);
+
+                /** ListHotKeysResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListHotKeysResponse. */
+            type $Shape = ringkv.v1.ListHotKeysResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListConflictsRequest.
+         * @deprecated Use ringkv.v1.ListConflictsRequest.$Properties instead.
+         */
+        interface IListConflictsRequest extends ringkv.v1.ListConflictsRequest.$Properties {
+        }
+
+        /** Represents a ListConflictsRequest. */
+        class ListConflictsRequest {
+
+            /**
+             * Constructs a new ListConflictsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListConflictsRequest.$Properties);
+
+            /** ListConflictsRequest limit. */
+            limit: number;
+
+            /**
+             * Encodes the specified ListConflictsRequest message. Does not implicitly {@link ringkv.v1.ListConflictsRequest.verify|verify} messages.
+             * @param message ListConflictsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListConflictsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListConflictsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListConflictsRequest & ringkv.v1.ListConflictsRequest.$Shape} ListConflictsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListConflictsRequest & ringkv.v1.ListConflictsRequest.$Shape;
+        }
+
+        namespace ListConflictsRequest {
+
+            /** Properties of a ListConflictsRequest. */
+            interface $Properties {
+
+                /** ListConflictsRequest limit */
+                limit?: (number|null);
+
+            }
+
+            /** Shape of a ListConflictsRequest. */
+            type $Shape = ringkv.v1.ListConflictsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ConflictedKey.
+         * @deprecated Use ringkv.v1.ConflictedKey.$Properties instead.
+         */
+        interface IConflictedKey extends ringkv.v1.ConflictedKey.$Properties {
+        }
+
+        /** Represents a ConflictedKey. */
+        class ConflictedKey {
+
+            /**
+             * Constructs a new ConflictedKey.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ConflictedKey.$Properties);
+
+            /** ConflictedKey key. */
+            key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+            /** ConflictedKey shard. */
+            shard: number;
+
+            /** ConflictedKey at. */
+            at: number;
+
+            /** ConflictedKey count. */
+            count: number;
+
+            /**
+             * Encodes the specified ConflictedKey message. Does not implicitly {@link ringkv.v1.ConflictedKey.verify|verify} messages.
+             * @param message ConflictedKey message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ConflictedKey.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ConflictedKey message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ConflictedKey & ringkv.v1.ConflictedKey.$Shape} ConflictedKey
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ConflictedKey & ringkv.v1.ConflictedKey.$Shape;
+        }
+
+        namespace ConflictedKey {
+
+            /** Properties of a ConflictedKey. */
+            interface $Properties {
+
+                /** ConflictedKey key */
+                key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+                /** ConflictedKey shard */
+                shard?: (number|null);
+
+                /** ConflictedKey at */
+                at?: (number|null);
+
+                /** ConflictedKey count */
+                count?: (number|null);
+
+            }
+
+            /** Shape of a ConflictedKey. */
+            type $Shape = ringkv.v1.ConflictedKey.$Properties;
+        }
+
+        /**
+         * Properties of a ListConflictsResponse.
+         * @deprecated Use ringkv.v1.ListConflictsResponse.$Properties instead.
+         */
+        interface IListConflictsResponse extends ringkv.v1.ListConflictsResponse.$Properties {
+        }
+
+        /** Represents a ListConflictsResponse. */
+        class ListConflictsResponse {
+
+            /**
+             * Constructs a new ListConflictsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListConflictsResponse.$Properties);
+
+            /** ListConflictsResponse keys. */
+            keys: ringkv.v1.ConflictedKey.$Properties[];
+
+            /** ListConflictsResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ListConflictsResponse message. Does not implicitly {@link ringkv.v1.ListConflictsResponse.verify|verify} messages.
+             * @param message ListConflictsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListConflictsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListConflictsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListConflictsResponse & ringkv.v1.ListConflictsResponse.$Shape} ListConflictsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListConflictsResponse & ringkv.v1.ListConflictsResponse.$Shape;
+        }
+
+        namespace ListConflictsResponse {
+
+            /** Properties of a ListConflictsResponse. */
+            interface $Properties {
+
+                /** ListConflictsResponse keys */
+                keys?: (ringkv.v1.ConflictedKey.$Properties[]|null);
+
+                /** ListConflictsResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListConflictsResponse. */
+            type $Shape = ringkv.v1.ListConflictsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListOperatorsRequest.
+         * @deprecated Use ringkv.v1.ListOperatorsRequest.$Properties instead.
+         */
+        interface IListOperatorsRequest extends ringkv.v1.ListOperatorsRequest.$Properties {
+        }
+
+        /** Represents a ListOperatorsRequest. */
+        class ListOperatorsRequest {
+
+            /**
+             * Constructs a new ListOperatorsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListOperatorsRequest.$Properties);
+
+            /**
+             * Encodes the specified ListOperatorsRequest message. Does not implicitly {@link ringkv.v1.ListOperatorsRequest.verify|verify} messages.
+             * @param message ListOperatorsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListOperatorsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListOperatorsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListOperatorsRequest & ringkv.v1.ListOperatorsRequest.$Shape} ListOperatorsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListOperatorsRequest & ringkv.v1.ListOperatorsRequest.$Shape;
+        }
+
+        namespace ListOperatorsRequest {
+
+            /** Properties of a ListOperatorsRequest. */
+            interface $Properties {
+
+            }
+
+            /** Shape of a ListOperatorsRequest. */
+            type $Shape = ringkv.v1.ListOperatorsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a RunningOperator.
+         * @deprecated Use ringkv.v1.RunningOperator.$Properties instead.
+         */
+        interface IRunningOperator extends ringkv.v1.RunningOperator.$Properties {
+        }
+
+        /** Represents a RunningOperator. */
+        class RunningOperator {
+
+            /**
+             * Constructs a new RunningOperator.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.RunningOperator.$Properties);
+
+            /** RunningOperator id. */
+            id: number;
+
+            /** RunningOperator shard. */
+            shard: number;
+
+            /** RunningOperator kind. */
+            kind: string;
+
+            /** RunningOperator from. */
+            from: number;
+
+            /** RunningOperator to. */
+            to: number;
+
+            /** RunningOperator step. */
+            step: string;
+
+            /** RunningOperator reason. */
+            reason: string;
+
+            /** RunningOperator createdAt. */
+            createdAt: number;
+
+            /** RunningOperator text. */
+            text: string;
+
+            /**
+             * Encodes the specified RunningOperator message. Does not implicitly {@link ringkv.v1.RunningOperator.verify|verify} messages.
+             * @param message RunningOperator message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.RunningOperator.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RunningOperator message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.RunningOperator & ringkv.v1.RunningOperator.$Shape} RunningOperator
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.RunningOperator & ringkv.v1.RunningOperator.$Shape;
+        }
+
+        namespace RunningOperator {
+
+            /** Properties of a RunningOperator. */
+            interface $Properties {
+
+                /** RunningOperator id */
+                id?: (number|null);
+
+                /** RunningOperator shard */
+                shard?: (number|null);
+
+                /** RunningOperator kind */
+                kind?: (string|null);
+
+                /** RunningOperator from */
+                from?: (number|null);
+
+                /** RunningOperator to */
+                to?: (number|null);
+
+                /** RunningOperator step */
+                step?: (string|null);
+
+                /** RunningOperator reason */
+                reason?: (string|null);
+
+                /** RunningOperator createdAt */
+                createdAt?: (number|null);
+
+                /** RunningOperator text */
+                text?: (string|null);
+
+            }
+
+            /** Shape of a RunningOperator. */
+            type $Shape = ringkv.v1.RunningOperator.$Properties;
+        }
+
+        /**
+         * Properties of a ListOperatorsResponse.
+         * @deprecated Use ringkv.v1.ListOperatorsResponse.$Properties instead.
+         */
+        interface IListOperatorsResponse extends ringkv.v1.ListOperatorsResponse.$Properties {
+        }
+
+        /** Represents a ListOperatorsResponse. */
+        class ListOperatorsResponse {
+
+            /**
+             * Constructs a new ListOperatorsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListOperatorsResponse.$Properties);
+
+            /** ListOperatorsResponse operators. */
+            operators: ringkv.v1.RunningOperator.$Properties[];
+
+            /**
+             * Encodes the specified ListOperatorsResponse message. Does not implicitly {@link ringkv.v1.ListOperatorsResponse.verify|verify} messages.
+             * @param message ListOperatorsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListOperatorsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListOperatorsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListOperatorsResponse & ringkv.v1.ListOperatorsResponse.$Shape} ListOperatorsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListOperatorsResponse & ringkv.v1.ListOperatorsResponse.$Shape;
+        }
+
+        namespace ListOperatorsResponse {
+
+            /** Properties of a ListOperatorsResponse. */
+            interface $Properties {
+
+                /** ListOperatorsResponse operators */
+                operators?: (ringkv.v1.RunningOperator.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListOperatorsResponse. */
+            type $Shape = ringkv.v1.ListOperatorsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListShardLoadsRequest.
+         * @deprecated Use ringkv.v1.ListShardLoadsRequest.$Properties instead.
+         */
+        interface IListShardLoadsRequest extends ringkv.v1.ListShardLoadsRequest.$Properties {
+        }
+
+        /** Represents a ListShardLoadsRequest. */
+        class ListShardLoadsRequest {
+
+            /**
+             * Constructs a new ListShardLoadsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListShardLoadsRequest.$Properties);
+
+            /**
+             * Encodes the specified ListShardLoadsRequest message. Does not implicitly {@link ringkv.v1.ListShardLoadsRequest.verify|verify} messages.
+             * @param message ListShardLoadsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListShardLoadsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListShardLoadsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListShardLoadsRequest & ringkv.v1.ListShardLoadsRequest.$Shape} ListShardLoadsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListShardLoadsRequest & ringkv.v1.ListShardLoadsRequest.$Shape;
+        }
+
+        namespace ListShardLoadsRequest {
+
+            /** Properties of a ListShardLoadsRequest. */
+            interface $Properties {
+
+            }
+
+            /** Shape of a ListShardLoadsRequest. */
+            type $Shape = ringkv.v1.ListShardLoadsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListShardLoadsResponse.
+         * @deprecated Use ringkv.v1.ListShardLoadsResponse.$Properties instead.
+         */
+        interface IListShardLoadsResponse extends ringkv.v1.ListShardLoadsResponse.$Properties {
+        }
+
+        /** Represents a ListShardLoadsResponse. */
+        class ListShardLoadsResponse {
+
+            /**
+             * Constructs a new ListShardLoadsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListShardLoadsResponse.$Properties);
+
+            /** ListShardLoadsResponse shards. */
+            shards: number[];
+
+            /** ListShardLoadsResponse requests. */
+            requests: number[];
+
+            /** ListShardLoadsResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ListShardLoadsResponse message. Does not implicitly {@link ringkv.v1.ListShardLoadsResponse.verify|verify} messages.
+             * @param message ListShardLoadsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListShardLoadsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListShardLoadsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListShardLoadsResponse & ringkv.v1.ListShardLoadsResponse.$Shape} ListShardLoadsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListShardLoadsResponse & ringkv.v1.ListShardLoadsResponse.$Shape;
+        }
+
+        namespace ListShardLoadsResponse {
+
+            /** Properties of a ListShardLoadsResponse. */
+            interface $Properties {
+
+                /** ListShardLoadsResponse shards */
+                shards?: (number[]|null);
+
+                /** ListShardLoadsResponse requests */
+                requests?: (number[]|null);
+
+                /** ListShardLoadsResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListShardLoadsResponse. */
+            type $Shape = ringkv.v1.ListShardLoadsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ShowShardRequest.
+         * @deprecated Use ringkv.v1.ShowShardRequest.$Properties instead.
+         */
+        interface IShowShardRequest extends ringkv.v1.ShowShardRequest.$Properties {
+        }
+
+        /** Represents a ShowShardRequest. */
+        class ShowShardRequest {
+
+            /**
+             * Constructs a new ShowShardRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowShardRequest.$Properties);
+
+            /** ShowShardRequest shard. */
+            shard: number;
+
+            /**
+             * Encodes the specified ShowShardRequest message. Does not implicitly {@link ringkv.v1.ShowShardRequest.verify|verify} messages.
+             * @param message ShowShardRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowShardRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowShardRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowShardRequest & ringkv.v1.ShowShardRequest.$Shape} ShowShardRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowShardRequest & ringkv.v1.ShowShardRequest.$Shape;
+        }
+
+        namespace ShowShardRequest {
+
+            /** Properties of a ShowShardRequest. */
+            interface $Properties {
+
+                /** ShowShardRequest shard */
+                shard?: (number|null);
+
+            }
+
+            /** Shape of a ShowShardRequest. */
+            type $Shape = ringkv.v1.ShowShardRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ReplicaState.
+         * @deprecated Use ringkv.v1.ReplicaState.$Properties instead.
+         */
+        interface IReplicaState extends ringkv.v1.ReplicaState.$Properties {
+        }
+
+        /** Represents a ReplicaState. */
+        class ReplicaState {
+
+            /**
+             * Constructs a new ReplicaState.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReplicaState.$Properties);
+
+            /** ReplicaState node. */
+            node: number;
+
+            /** ReplicaState replica. */
+            replica: number;
+
+            /** ReplicaState role. */
+            role: string;
+
+            /** ReplicaState term. */
+            term: number;
+
+            /** ReplicaState commitIndex. */
+            commitIndex: number;
+
+            /** ReplicaState appliedIndex. */
+            appliedIndex: number;
+
+            /** ReplicaState lag. */
+            lag: number;
+
+            /**
+             * Encodes the specified ReplicaState message. Does not implicitly {@link ringkv.v1.ReplicaState.verify|verify} messages.
+             * @param message ReplicaState message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReplicaState.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReplicaState message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReplicaState & ringkv.v1.ReplicaState.$Shape} ReplicaState
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReplicaState & ringkv.v1.ReplicaState.$Shape;
+        }
+
+        namespace ReplicaState {
+
+            /** Properties of a ReplicaState. */
+            interface $Properties {
+
+                /** ReplicaState node */
+                node?: (number|null);
+
+                /** ReplicaState replica */
+                replica?: (number|null);
+
+                /** ReplicaState role */
+                role?: (string|null);
+
+                /** ReplicaState term */
+                term?: (number|null);
+
+                /** ReplicaState commitIndex */
+                commitIndex?: (number|null);
+
+                /** ReplicaState appliedIndex */
+                appliedIndex?: (number|null);
+
+                /** ReplicaState lag */
+                lag?: (number|null);
+
+            }
+
+            /** Shape of a ReplicaState. */
+            type $Shape = ringkv.v1.ReplicaState.$Properties;
+        }
+
+        /**
+         * Properties of a LockInfo.
+         * @deprecated Use ringkv.v1.LockInfo.$Properties instead.
+         */
+        interface ILockInfo extends ringkv.v1.LockInfo.$Properties {
+        }
+
+        /** Represents a LockInfo. */
+        class LockInfo {
+
+            /**
+             * Constructs a new LockInfo.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.LockInfo.$Properties);
+
+            /** LockInfo transaction. */
+            transaction: string;
+
+            /** LockInfo preparedAt. */
+            preparedAt: number;
+
+            /** LockInfo writes. */
+            writes: number;
+
+            /** LockInfo reads. */
+            reads: number;
+
+            /** LockInfo ranges. */
+            ranges: number;
+
+            /** LockInfo key. */
+            key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+            /**
+             * Encodes the specified LockInfo message. Does not implicitly {@link ringkv.v1.LockInfo.verify|verify} messages.
+             * @param message LockInfo message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.LockInfo.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LockInfo message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.LockInfo & ringkv.v1.LockInfo.$Shape} LockInfo
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.LockInfo & ringkv.v1.LockInfo.$Shape;
+        }
+
+        namespace LockInfo {
+
+            /** Properties of a LockInfo. */
+            interface $Properties {
+
+                /** LockInfo transaction */
+                transaction?: (string|null);
+
+                /** LockInfo preparedAt */
+                preparedAt?: (number|null);
+
+                /** LockInfo writes */
+                writes?: (number|null);
+
+                /** LockInfo reads */
+                reads?: (number|null);
+
+                /** LockInfo ranges */
+                ranges?: (number|null);
+
+                /** LockInfo key */
+                key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+            }
+
+            /** Shape of a LockInfo. */
+            type $Shape = ringkv.v1.LockInfo.$Properties;
+        }
+
+        /**
+         * Properties of a ShowShardResponse.
+         * @deprecated Use ringkv.v1.ShowShardResponse.$Properties instead.
+         */
+        interface IShowShardResponse extends ringkv.v1.ShowShardResponse.$Properties {
+        }
+
+        /** Represents a ShowShardResponse. */
+        class ShowShardResponse {
+
+            /**
+             * Constructs a new ShowShardResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowShardResponse.$Properties);
+
+            /** ShowShardResponse replicas. */
+            replicas: ringkv.v1.ReplicaState.$Properties[];
+
+            /** ShowShardResponse locks. */
+            locks: ringkv.v1.LockInfo.$Properties[];
+
+            /** ShowShardResponse lockHolders. */
+            lockHolders: number;
+
+            /** ShowShardResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ShowShardResponse message. Does not implicitly {@link ringkv.v1.ShowShardResponse.verify|verify} messages.
+             * @param message ShowShardResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowShardResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowShardResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowShardResponse & ringkv.v1.ShowShardResponse.$Shape} ShowShardResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowShardResponse & ringkv.v1.ShowShardResponse.$Shape;
+        }
+
+        namespace ShowShardResponse {
+
+            /** Properties of a ShowShardResponse. */
+            interface $Properties {
+
+                /** ShowShardResponse replicas */
+                replicas?: (ringkv.v1.ReplicaState.$Properties[]|null);
+
+                /** ShowShardResponse locks */
+                locks?: (ringkv.v1.LockInfo.$Properties[]|null);
+
+                /** ShowShardResponse lockHolders */
+                lockHolders?: (number|null);
+
+                /** ShowShardResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ShowShardResponse. */
+            type $Shape = ringkv.v1.ShowShardResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListSymptomsRequest.
+         * @deprecated Use ringkv.v1.ListSymptomsRequest.$Properties instead.
+         */
+        interface IListSymptomsRequest extends ringkv.v1.ListSymptomsRequest.$Properties {
+        }
+
+        /** Represents a ListSymptomsRequest. */
+        class ListSymptomsRequest {
+
+            /**
+             * Constructs a new ListSymptomsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListSymptomsRequest.$Properties);
+
+            /** ListSymptomsRequest hideKeys. */
+            hideKeys: boolean;
+
+            /**
+             * Encodes the specified ListSymptomsRequest message. Does not implicitly {@link ringkv.v1.ListSymptomsRequest.verify|verify} messages.
+             * @param message ListSymptomsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListSymptomsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListSymptomsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListSymptomsRequest & ringkv.v1.ListSymptomsRequest.$Shape} ListSymptomsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListSymptomsRequest & ringkv.v1.ListSymptomsRequest.$Shape;
+        }
+
+        namespace ListSymptomsRequest {
+
+            /** Properties of a ListSymptomsRequest. */
+            interface $Properties {
+
+                /** ListSymptomsRequest hideKeys */
+                hideKeys?: (boolean|null);
+
+            }
+
+            /** Shape of a ListSymptomsRequest. */
+            type $Shape = ringkv.v1.ListSymptomsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a Symptom.
+         * @deprecated Use ringkv.v1.Symptom.$Properties instead.
+         */
+        interface ISymptom extends ringkv.v1.Symptom.$Properties {
+        }
+
+        /** Represents a Symptom. */
+        class Symptom {
+
+            /**
+             * Constructs a new Symptom.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.Symptom.$Properties);
+
+            /** Symptom kind. */
+            kind: string;
+
+            /** Symptom node. */
+            node: number;
+
+            /** Symptom shard. */
+            shard: number;
+
+            /** Symptom key. */
+            key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+            /** Symptom since. */
+            since: number;
+
+            /** Symptom value. */
+            value: number;
+
+            /** Symptom reference. */
+            reference: number;
+
+            /** Symptom detail. */
+            detail: string;
+
+            /**
+             * Encodes the specified Symptom message. Does not implicitly {@link ringkv.v1.Symptom.verify|verify} messages.
+             * @param message Symptom message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.Symptom.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Symptom message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.Symptom & ringkv.v1.Symptom.$Shape} Symptom
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.Symptom & ringkv.v1.Symptom.$Shape;
+        }
+
+        namespace Symptom {
+
+            /** Properties of a Symptom. */
+            interface $Properties {
+
+                /** Symptom kind */
+                kind?: (string|null);
+
+                /** Symptom node */
+                node?: (number|null);
+
+                /** Symptom shard */
+                shard?: (number|null);
+
+                /** Symptom key */
+                key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+                /** Symptom since */
+                since?: (number|null);
+
+                /** Symptom value */
+                value?: (number|null);
+
+                /** Symptom reference */
+                reference?: (number|null);
+
+                /** Symptom detail */
+                detail?: (string|null);
+
+            }
+
+            /** Shape of a Symptom. */
+            type $Shape = ringkv.v1.Symptom.$Properties;
+        }
+
+        /**
+         * Properties of a ListSymptomsResponse.
+         * @deprecated Use ringkv.v1.ListSymptomsResponse.$Properties instead.
+         */
+        interface IListSymptomsResponse extends ringkv.v1.ListSymptomsResponse.$Properties {
+        }
+
+        /** Represents a ListSymptomsResponse. */
+        class ListSymptomsResponse {
+
+            /**
+             * Constructs a new ListSymptomsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListSymptomsResponse.$Properties);
+
+            /** ListSymptomsResponse symptoms. */
+            symptoms: ringkv.v1.Symptom.$Properties[];
+
+            /** ListSymptomsResponse now. */
+            now: number;
+
+            /** ListSymptomsResponse missing. */
+            missing: ringkv.v1.MissingNode.$Properties[];
+
+            /**
+             * Encodes the specified ListSymptomsResponse message. Does not implicitly {@link ringkv.v1.ListSymptomsResponse.verify|verify} messages.
+             * @param message ListSymptomsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListSymptomsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListSymptomsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListSymptomsResponse & ringkv.v1.ListSymptomsResponse.$Shape} ListSymptomsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListSymptomsResponse & ringkv.v1.ListSymptomsResponse.$Shape;
+        }
+
+        namespace ListSymptomsResponse {
+
+            /** Properties of a ListSymptomsResponse. */
+            interface $Properties {
+
+                /** ListSymptomsResponse symptoms */
+                symptoms?: (ringkv.v1.Symptom.$Properties[]|null);
+
+                /** ListSymptomsResponse now */
+                now?: (number|null);
+
+                /** ListSymptomsResponse missing */
+                missing?: (ringkv.v1.MissingNode.$Properties[]|null);
+
+            }
+
+            /** Shape of a ListSymptomsResponse. */
+            type $Shape = ringkv.v1.ListSymptomsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListLogLinesRequest.
+         * @deprecated Use ringkv.v1.ListLogLinesRequest.$Properties instead.
+         */
+        interface IListLogLinesRequest extends ringkv.v1.ListLogLinesRequest.$Properties {
+        }
+
+        /** Represents a ListLogLinesRequest. */
+        class ListLogLinesRequest {
+
+            /**
+             * Constructs a new ListLogLinesRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListLogLinesRequest.$Properties);
+
+            /** ListLogLinesRequest node. */
+            node: number;
+
+            /**
+             * Encodes the specified ListLogLinesRequest message. Does not implicitly {@link ringkv.v1.ListLogLinesRequest.verify|verify} messages.
+             * @param message ListLogLinesRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListLogLinesRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListLogLinesRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListLogLinesRequest & ringkv.v1.ListLogLinesRequest.$Shape} ListLogLinesRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListLogLinesRequest & ringkv.v1.ListLogLinesRequest.$Shape;
+        }
+
+        namespace ListLogLinesRequest {
+
+            /** Properties of a ListLogLinesRequest. */
+            interface $Properties {
+
+                /** ListLogLinesRequest node */
+                node?: (number|null);
+
+            }
+
+            /** Shape of a ListLogLinesRequest. */
+            type $Shape = ringkv.v1.ListLogLinesRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListLogLinesResponse.
+         * @deprecated Use ringkv.v1.ListLogLinesResponse.$Properties instead.
+         */
+        interface IListLogLinesResponse extends ringkv.v1.ListLogLinesResponse.$Properties {
+        }
+
+        /** Represents a ListLogLinesResponse. */
+        class ListLogLinesResponse {
+
+            /**
+             * Constructs a new ListLogLinesResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListLogLinesResponse.$Properties);
+
+            /** ListLogLinesResponse lines. */
+            lines: string[];
+
+            /**
+             * Encodes the specified ListLogLinesResponse message. Does not implicitly {@link ringkv.v1.ListLogLinesResponse.verify|verify} messages.
+             * @param message ListLogLinesResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListLogLinesResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListLogLinesResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListLogLinesResponse & ringkv.v1.ListLogLinesResponse.$Shape} ListLogLinesResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListLogLinesResponse & ringkv.v1.ListLogLinesResponse.$Shape;
+        }
+
+        namespace ListLogLinesResponse {
+
+            /** Properties of a ListLogLinesResponse. */
+            interface $Properties {
+
+                /** ListLogLinesResponse lines */
+                lines?: (string[]|null);
+
+            }
+
+            /** Shape of a ListLogLinesResponse. */
+            type $Shape = ringkv.v1.ListLogLinesResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ShowConfigRequest.
+         * @deprecated Use ringkv.v1.ShowConfigRequest.$Properties instead.
+         */
+        interface IShowConfigRequest extends ringkv.v1.ShowConfigRequest.$Properties {
+        }
+
+        /** Represents a ShowConfigRequest. */
+        class ShowConfigRequest {
+
+            /**
+             * Constructs a new ShowConfigRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowConfigRequest.$Properties);
+
+            /** ShowConfigRequest node. */
+            node: number;
+
+            /**
+             * Encodes the specified ShowConfigRequest message. Does not implicitly {@link ringkv.v1.ShowConfigRequest.verify|verify} messages.
+             * @param message ShowConfigRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowConfigRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowConfigRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowConfigRequest & ringkv.v1.ShowConfigRequest.$Shape} ShowConfigRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowConfigRequest & ringkv.v1.ShowConfigRequest.$Shape;
+        }
+
+        namespace ShowConfigRequest {
+
+            /** Properties of a ShowConfigRequest. */
+            interface $Properties {
+
+                /** ShowConfigRequest node */
+                node?: (number|null);
+
+            }
+
+            /** Shape of a ShowConfigRequest. */
+            type $Shape = ringkv.v1.ShowConfigRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ShowConfigResponse.
+         * @deprecated Use ringkv.v1.ShowConfigResponse.$Properties instead.
+         */
+        interface IShowConfigResponse extends ringkv.v1.ShowConfigResponse.$Properties {
+        }
+
+        /** Represents a ShowConfigResponse. */
+        class ShowConfigResponse {
+
+            /**
+             * Constructs a new ShowConfigResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowConfigResponse.$Properties);
+
+            /** ShowConfigResponse settings. */
+            settings: { [k: string]: string };
+
+            /**
+             * Encodes the specified ShowConfigResponse message. Does not implicitly {@link ringkv.v1.ShowConfigResponse.verify|verify} messages.
+             * @param message ShowConfigResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowConfigResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowConfigResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowConfigResponse & ringkv.v1.ShowConfigResponse.$Shape} ShowConfigResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowConfigResponse & ringkv.v1.ShowConfigResponse.$Shape;
+        }
+
+        namespace ShowConfigResponse {
+
+            /** Properties of a ShowConfigResponse. */
+            interface $Properties {
+
+                /** ShowConfigResponse settings */
+                settings?: ({ [k: string]: string }|null);
+
+            }
+
+            /** Shape of a ShowConfigResponse. */
+            type $Shape = ringkv.v1.ShowConfigResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ShowProfileRequest.
+         * @deprecated Use ringkv.v1.ShowProfileRequest.$Properties instead.
+         */
+        interface IShowProfileRequest extends ringkv.v1.ShowProfileRequest.$Properties {
+        }
+
+        /** Represents a ShowProfileRequest. */
+        class ShowProfileRequest {
+
+            /**
+             * Constructs a new ShowProfileRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowProfileRequest.$Properties);
+
+            /** ShowProfileRequest node. */
+            node: number;
+
+            /** ShowProfileRequest seconds. */
+            seconds: number;
+
+            /**
+             * Encodes the specified ShowProfileRequest message. Does not implicitly {@link ringkv.v1.ShowProfileRequest.verify|verify} messages.
+             * @param message ShowProfileRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowProfileRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowProfileRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowProfileRequest & ringkv.v1.ShowProfileRequest.$Shape} ShowProfileRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowProfileRequest & ringkv.v1.ShowProfileRequest.$Shape;
+        }
+
+        namespace ShowProfileRequest {
+
+            /** Properties of a ShowProfileRequest. */
+            interface $Properties {
+
+                /** ShowProfileRequest node */
+                node?: (number|null);
+
+                /** ShowProfileRequest seconds */
+                seconds?: (number|null);
+
+            }
+
+            /** Shape of a ShowProfileRequest. */
+            type $Shape = ringkv.v1.ShowProfileRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ShowProfileResponse.
+         * @deprecated Use ringkv.v1.ShowProfileResponse.$Properties instead.
+         */
+        interface IShowProfileResponse extends ringkv.v1.ShowProfileResponse.$Properties {
+        }
+
+        /** Represents a ShowProfileResponse. */
+        class ShowProfileResponse {
+
+            /**
+             * Constructs a new ShowProfileResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShowProfileResponse.$Properties);
+
+            /** ShowProfileResponse profile. */
+            profile: Uint8Array;
+
+            /**
+             * Encodes the specified ShowProfileResponse message. Does not implicitly {@link ringkv.v1.ShowProfileResponse.verify|verify} messages.
+             * @param message ShowProfileResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShowProfileResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShowProfileResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShowProfileResponse & ringkv.v1.ShowProfileResponse.$Shape} ShowProfileResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShowProfileResponse & ringkv.v1.ShowProfileResponse.$Shape;
+        }
+
+        namespace ShowProfileResponse {
+
+            /** Properties of a ShowProfileResponse. */
+            interface $Properties {
+
+                /** ShowProfileResponse profile */
+                profile?: (Uint8Array|null);
+
+            }
+
+            /** Shape of a ShowProfileResponse. */
+            type $Shape = ringkv.v1.ShowProfileResponse.$Properties;
+        }
+
+        /**
          * Properties of a ChangeMembersRequest.
          * @deprecated Use ringkv.v1.ChangeMembersRequest.$Properties instead.
          */

@@ -179,6 +179,28 @@ export const MESSAGES = {
  ],
  "ImportAccessRequest": [ [ 1, "access_json", "accessJson", "string" ]
  ],
+ "ListNodeMetricsRequest": [ [ 1, "nodes", "nodes", "uint32" ]
+ ],
+ "ShowHistoryRequest": [ [ 1, "nodes", "nodes", "uint32" ], [ 2, "names", "names", "string" ], [ 3, "seconds", "seconds", "uint32" ]
+ ],
+ "ListSlowRequestsRequest": [ [ 1, "nodes", "nodes", "uint32" ], [ 2, "limit", "limit", "uint32" ], [ 3, "hide_keys", "hideKeys", "bool" ]
+ ],
+ "ListHotKeysRequest": [ [ 1, "order", "order", "string" ], [ 2, "limit", "limit", "uint32" ], [ 3, "hide_keys", "hideKeys", "bool" ]
+ ],
+ "ListConflictsRequest": [ [ 1, "limit", "limit", "uint32" ]
+ ],
+ "ListOperatorsRequest": [],
+ "ListShardLoadsRequest": [],
+ "ShowShardRequest": [ [ 1, "shard", "shard", "uint32" ]
+ ],
+ "ListSymptomsRequest": [ [ 1, "hide_keys", "hideKeys", "bool" ]
+ ],
+ "ListLogLinesRequest": [ [ 1, "node", "node", "uint32" ]
+ ],
+ "ShowConfigRequest": [ [ 1, "node", "node", "uint32" ]
+ ],
+ "ShowProfileRequest": [ [ 1, "node", "node", "uint32" ], [ 2, "seconds", "seconds", "uint32" ]
+ ],
  "Request": [ [ 1, "id", "id", "uint64" ], [ 2, "timeout_ms", "timeoutMs", "uint32" ], [ 3, "get", "get", "message GetRequest" ], [ 4, "batch_get", "batchGet", "message BatchGetRequest" ], [ 5, "scan", "scan", "message ScanRequest" ], [ 6, "put", "put", "message PutRequest" ], [ 7, "delete", "delete", "message DeleteRequest" ], [ 8, "increment", "increment", "message IncrementRequest" ], [ 9, "list_append", "listAppend", "message ListRequest" ], [ 10, "list_prepend", "listPrepend", "message ListRequest" ], [ 11, "list_remove", "listRemove", "message ListRequest" ], [ 12, "batch_put", "batchPut", "message BatchPutRequest" ], [ 13, "transact", "transact", "message TransactRequest" ], [ 14, "begin", "begin", "message BeginRequest" ], [ 15, "commit", "commit", "message CommitRequest" ], [ 16, "resolve", "resolve", "message ResolveRequest" ], [ 20, "conflicts", "conflicts", "message ConflictsRequest" ], [ 21, "history", "history", "message HistoryRequest" ], [ 22, "delete_range", "deleteRange", "message DeleteRangeRequest" ], [ 23, "watch", "watch", "message WatchRequest" ]
  ]
 }
@@ -279,6 +301,18 @@ export const REQUESTS = {
  "/ringkv.v1.Admin/ImportRows": "ImportRowsRequest",
  "/ringkv.v1.Admin/FinishImport": "FinishImportRequest",
  "/ringkv.v1.Admin/PublishImports": "PublishImportsRequest",
- "/ringkv.v1.Admin/ImportAccess": "ImportAccessRequest"
+ "/ringkv.v1.Admin/ImportAccess": "ImportAccessRequest",
+ "/ringkv.v1.Admin/ListNodeMetrics": "ListNodeMetricsRequest",
+ "/ringkv.v1.Admin/ShowHistory": "ShowHistoryRequest",
+ "/ringkv.v1.Admin/ListSlowRequests": "ListSlowRequestsRequest",
+ "/ringkv.v1.Admin/ListHotKeys": "ListHotKeysRequest",
+ "/ringkv.v1.Admin/ListConflicts": "ListConflictsRequest",
+ "/ringkv.v1.Admin/ListOperators": "ListOperatorsRequest",
+ "/ringkv.v1.Admin/ListShardLoads": "ListShardLoadsRequest",
+ "/ringkv.v1.Admin/ShowShard": "ShowShardRequest",
+ "/ringkv.v1.Admin/ListSymptoms": "ListSymptomsRequest",
+ "/ringkv.v1.Admin/ListLogLines": "ListLogLinesRequest",
+ "/ringkv.v1.Admin/ShowConfig": "ShowConfigRequest",
+ "/ringkv.v1.Admin/ShowProfile": "ShowProfileRequest"
 }
 

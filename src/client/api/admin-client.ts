@@ -132,6 +132,11 @@ export class AdminClient {
     return this.call('CancelTask', request)
   }
 
+  /** Returns the running replica moves and splits. */
+  async listOperators(): Promise<wire.RunningOperator.$Properties[]> {
+    return (await this.call('ListOperators', {})).operators
+  }
+
   /** Returns recently finished tasks and operators, oldest first. */
   async listEvents(): Promise<wire.EventInfo.$Properties[]> {
     return (await this.call('ListEvents', {})).events
@@ -341,6 +346,57 @@ export class AdminClient {
   /** Grants and revokes permissions of a role. Throws `NOT_FOUND`. */
   changeRole(request: wire.ChangeRoleRequest.$Properties): Promise<wire.RoleInfo> {
     return this.call('ChangeRole', request)
+  }
+
+  /** This and the following calls return partial results, which name the `missing` nodes. */
+  listNodeMetrics(nodes: number[] = []): Promise<wire.ListNodeMetricsResponse> {
+    return this.call('ListNodeMetrics', { nodes })
+  }
+
+  /** Throws `INVALID_ARGUMENT` for an unknown series. */
+  showHistory(request: wire.ShowHistoryRequest.$Properties): Promise<wire.ShowHistoryResponse> {
+    return this.call('ShowHistory', request)
+  }
+
+  listSlowRequests(
+    request: wire.ListSlowRequestsRequest.$Properties,
+  ): Promise<wire.ListSlowRequestsResponse> {
+    return this.call('ListSlowRequests', request)
+  }
+
+  listHotKeys(request: wire.ListHotKeysRequest.$Properties): Promise<wire.ListHotKeysResponse> {
+    return this.call('ListHotKeys', request)
+  }
+
+  listConflicts(limit = 0): Promise<wire.ListConflictsResponse> {
+    return this.call('ListConflicts', { limit })
+  }
+
+  listShardLoads(): Promise<wire.ListShardLoadsResponse> {
+    return this.call('ListShardLoads', {})
+  }
+
+  /** Throws `NOT_FOUND`. */
+  showShard(shard: number): Promise<wire.ShowShardResponse> {
+    return this.call('ShowShard', { shard })
+  }
+
+  listSymptoms(request: wire.ListSymptomsRequest.$Properties): Promise<wire.ListSymptomsResponse> {
+    return this.call('ListSymptoms', request)
+  }
+
+  /** This and the next two calls throw `NOT_FOUND`, and `NO_QUORUM` if the node does not respond. */
+  async listLogLines(node: number): Promise<string[]> {
+    return (await this.call('ListLogLines', { node })).lines
+  }
+
+  async showConfig(node: number): Promise<Record<string, string>> {
+    return (await this.call('ShowConfig', { node })).settings
+  }
+
+  /** Returns a gzipped CPU profile. The client's timeout must be longer than `seconds`. */
+  async showProfile(node: number, seconds: number): Promise<Uint8Array> {
+    return (await this.call('ShowProfile', { node, seconds })).profile
   }
 
   /** Ends all calls in flight and their connections. A later call connects again. */

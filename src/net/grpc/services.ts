@@ -272,6 +272,46 @@ export const ADMIN_SERVICE = {
     wire.ImportAccessResponse,
   ),
   RenameKeyspace: checked(`${ADMIN}/RenameKeyspace`, wire.RenameKeyspaceRequest, wire.KeyspaceInfo),
+  ListNodeMetrics: checked(
+    `${ADMIN}/ListNodeMetrics`,
+    wire.ListNodeMetricsRequest,
+    wire.ListNodeMetricsResponse,
+  ),
+  ShowHistory: checked(`${ADMIN}/ShowHistory`, wire.ShowHistoryRequest, wire.ShowHistoryResponse),
+  ListSlowRequests: checked(
+    `${ADMIN}/ListSlowRequests`,
+    wire.ListSlowRequestsRequest,
+    wire.ListSlowRequestsResponse,
+  ),
+  ListHotKeys: checked(`${ADMIN}/ListHotKeys`, wire.ListHotKeysRequest, wire.ListHotKeysResponse),
+  ListConflicts: checked(
+    `${ADMIN}/ListConflicts`,
+    wire.ListConflictsRequest,
+    wire.ListConflictsResponse,
+  ),
+  ListOperators: checked(
+    `${ADMIN}/ListOperators`,
+    wire.ListOperatorsRequest,
+    wire.ListOperatorsResponse,
+  ),
+  ListShardLoads: checked(
+    `${ADMIN}/ListShardLoads`,
+    wire.ListShardLoadsRequest,
+    wire.ListShardLoadsResponse,
+  ),
+  ShowShard: checked(`${ADMIN}/ShowShard`, wire.ShowShardRequest, wire.ShowShardResponse),
+  ListSymptoms: checked(
+    `${ADMIN}/ListSymptoms`,
+    wire.ListSymptomsRequest,
+    wire.ListSymptomsResponse,
+  ),
+  ListLogLines: checked(
+    `${ADMIN}/ListLogLines`,
+    wire.ListLogLinesRequest,
+    wire.ListLogLinesResponse,
+  ),
+  ShowConfig: checked(`${ADMIN}/ShowConfig`, wire.ShowConfigRequest, wire.ShowConfigResponse),
+  ShowProfile: checked(`${ADMIN}/ShowProfile`, wire.ShowProfileRequest, wire.ShowProfileResponse),
 }
 
 const RAFT = '/ringkv.v1.Raft'

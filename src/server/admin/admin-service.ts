@@ -46,7 +46,7 @@ import { changeSettings, listSettings } from './settings.ts'
 import { listRevoked, revokeCertificates } from './revocation.ts'
 import { recoverShard } from './shard-recovery.ts'
 import { splitShard } from './splits.ts'
-import { cancelTask, listEvents, listTasks } from './tasks.ts'
+import { cancelTask, listEvents, listOperators, listTasks } from './tasks.ts'
 import {
   addRole,
   addUser,
@@ -182,6 +182,18 @@ export function adminService(
     PublishImports: changes(backup.PublishImports),
     ImportAccess: changes(backup.ImportAccess),
     RenameKeyspace: changes(backup.RenameKeyspace),
+    ListNodeMetrics: reads(unimplemented),
+    ShowHistory: reads(unimplemented),
+    ListSlowRequests: reads(unimplemented),
+    ListHotKeys: reads(unimplemented),
+    ListConflicts: reads(unimplemented),
+    ListOperators: reads(async () => ({ operators: await listOperators(node) })),
+    ListShardLoads: reads(unimplemented),
+    ShowShard: reads(unimplemented),
+    ListSymptoms: reads(unimplemented),
+    ListLogLines: reads(unimplemented),
+    ShowConfig: reads(unimplemented),
+    ShowProfile: reads(unimplemented),
   }
   return guarded(node, handlers, options.audit)
 }
@@ -377,4 +389,8 @@ async function listShards(node: Node): Promise<wire.ShardInfo.$Properties[]> {
       approximateBytes: sizes.get(shard) ?? 0,
     }
   })
+}
+
+function unimplemented(): never {
+  throw new RingKvError('UNIMPLEMENTED', 'this node does not serve diagnostics')
 }

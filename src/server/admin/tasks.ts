@@ -1,6 +1,6 @@
 /** The Admin RPCs for tasks and the event history, based on the placement leader's work report. */
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { Operator } from '../../placement/state/operator.ts'
+import { currentStep, type Operator } from '../../placement/state/operator.ts'
 import { shardName } from '../../placement/state/shard-name.ts'
 import { displayNote } from '../../placement/state/stored-notes.ts'
 import type { Task, TaskRequest } from '../../placement/state/task.ts'
@@ -52,6 +52,20 @@ export async function listEvents(node: Node): Promise<wire.EventInfo.$Properties
     }),
   ]
   return events.filter(({ state }) => state !== 'running').sort((a, b) => a.at - b.at)
+}
+
+/** @throws RingKvError NO_QUORUM */
+export async function listOperators(node: Node): Promise<wire.RunningOperator.$Properties[]> {
+  const { operators } = await node.membership.placement.work()
+  return operators.flatMap((operator) => {
+    const { id, shard, action, reason, createdAt } = operator
+    const step = currentStep(operator)
+    if (step === undefined) return []
+    const { add = 0, remove = 0 } = action.kind === 'replace' ? action : {}
+    const from = remove === 0 ? 0 : (node.cluster.nodeOfReplica(shard, remove) ?? 0)
+    const text = operatorText(operator, node.cluster)
+    return { id, shard, kind: action.kind, from, to: add, step, reason, createdAt, text }
+  })
 }
 
 export function taskInfo(task: Task): wire.TaskInfo.$Properties {
