@@ -34,3 +34,8 @@ function isEmpty(value: unknown): boolean {
   }
   return value === null || value === undefined || value === false || value === 0
 }
+
+/** Whether a field with this name and value must not be logged. */
+export function isSecret(name: string, value: unknown): boolean {
+  return SECRET_NAME.test(name) || (typeof value === 'string' && SECRET_TEXT.test(value))
+}

@@ -53,7 +53,8 @@ export function isTimedOut(state: RaftState): boolean {
 
 export function campaignAfterTimeout(state: RaftState): void {
   state.electionElapsed = 0
-  startElection(state, false)
+  const hasKnownLeader = state.lead !== NONE || state.previousLead !== NONE
+  startElection(state, hasKnownLeader ? 'timeout' : 'startup')
 }
 
 /** A low-priority replica waits longer, so that any other electable replica wins first. */

@@ -27,7 +27,7 @@ import { allVoters, isVoter } from './membership.ts'
 import { message, NONE, type Message, type MessageType } from './messages.ts'
 import { stopWaitingForSuccessor } from './hibernation.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
-import type { RaftState } from './state.ts'
+import type { ElectionCause, RaftState } from './state.ts'
 
 export type CampaignKind = 'pre-vote' | 'election' | 'transfer'
 
@@ -35,7 +35,8 @@ export type CampaignKind = 'pre-vote' | 'election' | 'transfer'
 const SCAN_BYTES = 1 << 20
 
 /** Starts an election if this replica is eligible. */
-export function startElection(state: RaftState, isTransfer: boolean): void {
+export function startElection(state: RaftState, cause: ElectionCause): void {
+  const isTransfer = cause === 'transfer'
   if (state.isLeader) {
     state.debug(() => `${hexId(state.id)} ignoring MsgHup because already leader`)
     return
@@ -54,6 +55,7 @@ export function startElection(state: RaftState, isTransfer: boolean): void {
     return
   }
   state.info(() => `${hexId(state.id)} is starting a new election at term ${state.term}`)
+  state.electionCause = cause
   if (isTransfer) campaign(state, 'transfer')
   else campaign(state, state.config.preVote ? 'pre-vote' : 'election')
 }

@@ -6,6 +6,7 @@ import { handleAppend, handleHeartbeat, handleSnapshot } from './leader-messages
 import { hexId } from './describe.ts'
 import { startElection } from './election.ts'
 import { message, NONE, type Message } from './messages.ts'
+import { forgetLead } from './roles.ts'
 import type { RaftState } from './state.ts'
 
 /** Returns false if a proposal was dropped. */
@@ -34,7 +35,7 @@ export function stepFollower(state: RaftState, incoming: Message): boolean {
           `${hexId(incoming.from)} and starts an election to get leadership.`,
       )
       // Skip pre-vote even if it is enabled: the leader itself requested this election.
-      startElection(state, true)
+      startElection(state, 'transfer')
       return true
     default:
       return true
@@ -80,5 +81,5 @@ function forgetLeader(state: RaftState): void {
   state.info(
     () => `${hexId(state.id)} forgetting leader ${hexId(state.lead)} at term ${state.term}`,
   )
-  state.lead = NONE
+  forgetLead(state)
 }

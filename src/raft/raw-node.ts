@@ -47,7 +47,7 @@ import {
 } from './hibernation.ts'
 import { sendPending } from './replication.ts'
 import { becomeFollower } from './roles.ts'
-import { RaftState, type Role } from './state.ts'
+import { RaftState, type ElectionCause, type Role } from './state.ts'
 import { abortTransfer, forceTransfer } from './transfer.ts'
 
 /** Why `step` rejected a message. */
@@ -118,6 +118,11 @@ export class RawNode {
 
   get isLeader(): boolean {
     return this.state.isLeader
+  }
+
+  /** Why this replica last campaigned, and which leader it knew before; NONE if it knew none. */
+  get lastElection(): { readonly cause: ElectionCause; readonly previousLeader: ReplicaId } {
+    return { cause: this.state.electionCause, previousLeader: this.state.previousLead }
   }
 
   get term(): number {
@@ -255,7 +260,7 @@ export class RawNode {
    */
   campaign(nowMs: number): void {
     this.observe(nowMs)
-    if (!this.passive) startElection(this.state, false)
+    if (!this.passive) startElection(this.state, 'new-shard')
   }
 
   /**

@@ -12,7 +12,7 @@ export function reset(state: RaftState, term: number): void {
     state.term = term
     state.vote = NONE
   }
-  state.lead = NONE
+  forgetLead(state)
   state.electionElapsed = 0
   state.heartbeatElapsed = 0
   const { electionTicks, random } = state.config
@@ -26,6 +26,11 @@ export function reset(state: RaftState, term: number): void {
   state.roundQueued = false
   const { lastIndex } = state.log
   for (const peer of state.peers) peer.reset(peer.id === state.id ? lastIndex : 0, lastIndex + 1)
+}
+
+export function forgetLead(state: RaftState): void {
+  if (state.lead !== NONE) state.previousLead = state.lead
+  state.lead = NONE
 }
 
 export function becomeFollower(state: RaftState, term: number, lead: ReplicaId): void {
@@ -51,7 +56,7 @@ export function becomeCandidate(state: RaftState): void {
 export function becomePreCandidate(state: RaftState): void {
   assert(state.role !== 'leader', 'invalid transition from leader to pre-candidate')
   state.votes.clear()
-  state.lead = NONE
+  forgetLead(state)
   state.role = 'pre-candidate'
   state.info(() => `${hexId(state.id)} became pre-candidate at term ${state.term}`)
 }

@@ -27,6 +27,14 @@ import { Progress } from './progress.ts'
 import { quorumReached } from './quorum.ts'
 import { HeartbeatRounds, type ReadState } from './read-index.ts'
 
+/**
+ * Why an election started: the leader fell silent or lost its quorum (`timeout`), the leader asked
+ * for it (`transfer`), the replica has known no leader since it started (`startup`), or the group
+ * was just created (`new-shard`).
+ */
+export const ELECTION_CAUSES = ['timeout', 'transfer', 'startup', 'new-shard'] as const
+export type ElectionCause = (typeof ELECTION_CAUSES)[number]
+
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
 export class RaftState {
@@ -52,6 +60,10 @@ export class RaftState {
   randomizedElectionTicks = 0
   /** Number of campaigns since this replica last knew a leader. */
   campaigns = 0
+  /** Why this replica started its latest election. For diagnostics only. */
+  electionCause: ElectionCause = 'startup'
+  /** The last leader that this replica has lost, possibly itself; NONE if it has lost none. */
+  previousLead: ReplicaId = NONE
   /** Whether this replica should lead only if no other can. */
   lowPriority = false
   /** Time of the newest event, in monotonic milliseconds. */

@@ -1,7 +1,7 @@
 /** Parses and formats the lines of a node's log, which pino writes as JSON. */
 import { levels } from 'pino'
 
-/** Fields present in every line: pino's own, and `self`, the node id. */
+/** Fields present in every line: pino's own, and `self`, which repeats the node id in `node`. */
 const COMMON = ['level', 'time', 'self', 'msg']
 
 export interface LogLine {

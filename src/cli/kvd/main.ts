@@ -9,9 +9,10 @@ import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { StartCancelled } from '../../server/membership/join.ts'
 import { fitToHeap, startHeapTuning } from '../../server/process/heap-tuning.ts'
 import { FORMATS } from '../../server/process/formats.ts'
+import { withPriority } from '../../server/process/log-format.ts'
 import { standardErrorOutput } from '../../server/process/log-output.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
-import { ProcessLog, writeBeforeExit } from '../../server/process/process-log.ts'
+import { isRemoval, ProcessLog, writeBeforeExit } from '../../server/process/process-log.ts'
 import { offlineConfig, placementRecover, type RecoverFlags } from './placement-recover.ts'
 import { buildProgram } from './program.ts'
 import { notifyServiceManager } from './service-manager.ts'
@@ -150,6 +151,8 @@ function reportError(error: unknown): number {
   const text = isKnown
     ? error.message.replaceAll(/^/gm, 'kvd: ')
     : `kvd: internal error: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`
-  writeBeforeExit(standardError, Buffer.from(`${text}\n`))
+  const level = isRemoval(error) ? 'info' : 'error'
+  const lines = text.split('\n').map((line) => withPriority(standardError, level, `${line}\n`))
+  writeBeforeExit(standardError, Buffer.from(lines.join('')))
   return isKnown ? error.exitCode : EXIT_BUG
 }

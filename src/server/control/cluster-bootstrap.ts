@@ -6,6 +6,7 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
+import type { NodeLog } from '../context/environment.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 export interface ClusterBootstrapOptions {
@@ -17,7 +18,7 @@ export interface ClusterBootstrapOptions {
   readonly version: string
   /** Whether the cluster version has been determined, so that the initial shards may be created. */
   readonly mayCreateShards: (replica: PlacementReplica) => boolean
-  readonly log: (message: string, fields: Record<string, unknown>) => void
+  readonly log: NodeLog
 }
 
 export class ClusterBootstrap {
@@ -42,8 +43,8 @@ export class ClusterBootstrap {
     this.isProposing = true
     void replica.propose(command).then((reply) => {
       this.isProposing = false
-      if (reply?.kind === 'error') log(`${step} was rejected: ${reply.message}`, { what })
-      else if (reply !== undefined) log(`${step} completed`, { what })
+      if (reply?.kind === 'error') log('warn', `${step} was rejected: ${reply.message}`, { what })
+      else if (reply !== undefined) log('info', `${step} completed`, { what })
     })
   }
 

@@ -41,6 +41,7 @@ import { RejectedNodes } from './rejected-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
 import { SplitOperators, type SendSplit } from './split-operators.ts'
 import { isRemovable } from '../../placement/state/protected-timestamps.ts'
+import type { NodeLog } from '../context/environment.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 import { IdCutoff } from './id-cutoff.ts'
 import { VersionReconciler } from './version-reconciler.ts'
@@ -82,7 +83,7 @@ export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'c
   readonly sendMembershipStep: ReplaceOperatorsOptions['sendStep']
   /** Publishes new leaders to the nodes that watch this node's map. */
   readonly onLeaderHints: (hints: readonly LeaderHint[]) => void
-  readonly log: (message: string, fields: Record<string, unknown>) => void
+  readonly log: NodeLog
 }
 
 export class PlacementController {
@@ -112,11 +113,9 @@ export class PlacementController {
   private readonly splits: SplitOperators
   private readonly replacements: ReplaceOperators
   private scheduling: SchedulingLoop
-  private readonly rejectedNodes = new RejectedNodes(({ node, address, reason }) => {
-    this.options.log(`node ${node} at ${address} is rejected by the cluster: ${reason}`, {
-      node,
-      address,
-    })
+  private readonly rejectedNodes = new RejectedNodes(({ node, address, reason }, isExpected) => {
+    const message = `node ${node} at ${address} is rejected by the cluster: ${reason}`
+    this.options.log(isExpected ? 'info' : 'warn', message, { peerNode: node, address })
   })
 
   constructor(options: PlacementControllerOptions) {
@@ -316,7 +315,11 @@ export class PlacementController {
       if (id === replica.leaderNode) this.liveness.heartbeat(id, nowMs)
     }
     for (const { node, from, to } of this.liveness.due(nowMs)) {
-      this.options.log(`node ${node} is ${to}`, { node, from, to })
+      this.options.log(to === 'up' ? 'info' : 'warn', `node ${node} is ${to}`, {
+        peerNode: node,
+        from,
+        to,
+      })
       void replica.propose({ kind: 'set-node-liveness', node, from, to })
     }
   }
@@ -343,7 +346,10 @@ export class PlacementController {
       if ((fullBytesOf(keyspace, usedBytes) === 0) === (fullBytes === 0)) continue
       this.isProposingQuota = true
       const state = fullBytes === 0 ? 'has reached its quota' : 'is below its quota again'
-      this.options.log(`keyspace ${name} ${state}`, { keyspace: name, usedBytes })
+      this.options.log(fullBytes === 0 ? 'warn' : 'info', `keyspace ${name} ${state}`, {
+        keyspace: name,
+        usedBytes,
+      })
       void replica.propose({ kind: 'judge-quota', keyspace: id, usedBytes }).then(() => {
         this.isProposingQuota = false
       })
@@ -410,10 +416,14 @@ export class PlacementController {
     void replica.propose(command).then((reply) => {
       this.registering.delete(node)
       if (reply?.kind === 'error') {
-        this.options.log(`the registration of node ${node} was rejected: ${reply.message}`, {
-          node,
-          address,
-        })
+        this.options.log(
+          'warn',
+          `the registration of node ${node} was rejected: ${reply.message}`,
+          {
+            peerNode: node,
+            address,
+          },
+        )
       }
       this.bootstrap.advance(this.options.replica())
     })

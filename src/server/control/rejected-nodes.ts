@@ -21,9 +21,10 @@ interface TrackedNode extends RejectedNode {
 
 export class RejectedNodes {
   private readonly nodes = new Map<string, TrackedNode>()
-  private readonly log: (rejected: RejectedNode) => void
+  /** `isExpected`: the node was just removed, and this rejection tells it to stop. */
+  private readonly log: (rejected: RejectedNode, isExpected: boolean) => void
 
-  constructor(log: (rejected: RejectedNode) => void) {
+  constructor(log: RejectedNodes['log']) {
     this.log = log
   }
 
@@ -43,7 +44,7 @@ export class RejectedNodes {
     const graceUntilMs = known?.graceUntilMs ?? (isRemoved ? nowMs + SHUTDOWN_GRACE_MS : -Infinity)
     const loggedMs = shouldLog ? nowMs : known.loggedMs
     this.nodes.set(key, { ...rejected, lastReportMs: nowMs, loggedMs, graceUntilMs })
-    if (shouldLog) this.log(rejected)
+    if (shouldLog) this.log(rejected, nowMs < graceUntilMs)
   }
 
   /** Records that placement now accepts this node. */

@@ -98,7 +98,7 @@ export class PlacementService {
           ? Promise.resolve(store.changeMembers(request))
           : transport.changeMembers(node, request),
       onLeaderHints: hinted,
-      log: (message, fields) => log('info', message, fields),
+      log,
     })
   }
 

@@ -2,6 +2,7 @@
 import {
   close,
   constants,
+  fstatSync,
   open,
   openSync,
   statSync,
@@ -18,6 +19,8 @@ export type WriteResult = number | Error
 export interface LogOutput {
   /** Size in bytes up to which lines are joined into one write. */
   readonly batchBytes: number
+  /** Whether journald reads the output, and so takes a priority from the start of each line. */
+  readonly isJournal?: boolean
   /** Only one write may be in flight. `done` may run before this returns. */
   write(bytes: Buffer, done: (result: WriteResult) => void): void
   /** Writes synchronously, for an exiting process whose event loop will not run again. */
@@ -58,6 +61,7 @@ export function standardErrorOutput(): LogOutput {
   }
   return {
     batchBytes: STREAM_BATCH_BYTES,
+    isJournal: isJournal(STDERR),
     write: (bytes, done) => done(writeNow(bytes)),
     writeSync: writeNow,
   }
@@ -115,6 +119,15 @@ class FileOutput implements LogOutput {
       done(error)
     })
   }
+}
+
+/**
+ * systemd puts the device and inode of the journal's socket in JOURNAL_STREAM (systemd.exec(5)).
+ * The variable alone proves nothing, since a process with a redirected output inherits it too.
+ */
+function isJournal(descriptor: number): boolean {
+  const { dev, ino } = fstatSync(descriptor, { bigint: true })
+  return process.env.JOURNAL_STREAM === `${dev}:${ino}`
 }
 
 function tryWrite(descriptor: number, bytes: Buffer): WriteResult {

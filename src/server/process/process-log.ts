@@ -2,12 +2,16 @@
  * The structured log of this process, as JSON lines, including the synchronous flush before an
  * exit.
  */
-import { pino, type DestinationStream, type Logger } from 'pino'
+import { levels } from 'pino'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
+import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import type { NodeLog, ProcessAlarm } from '../context/environment.ts'
+import { LogAggregator } from './log-aggregator.ts'
+import { LogFormat, withPriority, type LogEntry } from './log-format.ts'
 import { fileOutput, type LogOutput } from './log-output.ts'
+import { RecentLog } from './log-recent.ts'
 import { LogSink, STALL_MS } from './log-sink.ts'
 
 /** How long an exit waits for the reader of a full pipe, for each output. */
@@ -15,22 +19,38 @@ const EXIT_WAIT_MS = 500
 const EXIT_RETRY_MS = 5
 
 export class ProcessLog {
-  readonly log: NodeLog = (level, message, fields) => this.logger[level](fields ?? {}, message)
-  private readonly config: Config
+  readonly log: NodeLog = (level, message, fields) => this.aggregator.log(level, message, fields)
   private readonly output: LogOutput
   private readonly sink: LogSink
-  private readonly logger: Logger
+  private readonly levelMin: number
+  private readonly recent = new RecentLog()
+  private readonly aggregator = new LogAggregator(systemScheduler, (level, message, fields) =>
+    this.write({ level, message, fields }),
+  )
+  private readonly format = new LogFormat()
+  private nodeId: number | undefined
 
   /** @throws FatalError `bad-configuration` if the log file cannot be opened */
   constructor(config: Config, standardError: LogOutput) {
-    this.config = config
+    this.nodeId = config.nodeId
+    this.levelMin = levels.values[config.logLevel]!
     this.output = config.logFile === '' ? standardError : fileOutput(config.logFile)
     this.sink = new LogSink({
       output: this.output,
       scheduler: systemScheduler,
-      droppedLine: (dropped) => this.line('warn', 'log lines were dropped', { dropped }),
+      droppedLine: (dropped) =>
+        this.line({ level: 'warn', message: 'log lines were dropped', fields: { dropped } }),
     })
-    this.logger = this.loggerFor(this.sink, config.logLevel)
+  }
+
+  /** A joining node learns its id after its first lines. */
+  setNodeId(nodeId: number): void {
+    this.nodeId = nodeId
+  }
+
+  /** The latest lines of level `info` and above, whatever `logLevel` is, without user data. */
+  recentLines(): readonly string[] {
+    return this.recent.lines
   }
 
   get droppedLines(): number {
@@ -54,6 +74,7 @@ export class ProcessLog {
 
   /** Resolves when the log is written, or cannot be. It waits for a slow reader only briefly. */
   flushed(): Promise<void> {
+    this.aggregator.flush()
     const timeout = new Promise<void>((resolve) => systemScheduler.after(2 * STALL_MS, resolve))
     return Promise.race([this.sink.flushed(), timeout])
   }
@@ -61,8 +82,8 @@ export class ProcessLog {
   /** Writes what is queued, and the reason for a fatal exit, without the event loop. */
   finish(fatal?: { readonly error: unknown }): void {
     if (this.sink.isHung) return
-    const last =
-      fatal && this.line('fatal', 'the node is exiting after a fatal error', { err: fatal.error })
+    this.aggregator.flush()
+    const last = fatal && this.line(exitEntry(fatal.error))
     writeBeforeExit(
       this.output,
       Buffer.concat([this.sink.takeUnwritten(), Buffer.from(last ?? '')]),
@@ -75,18 +96,28 @@ export class ProcessLog {
     process.exit(code)
   }
 
-  /** One line that bypasses the queue and the log level. */
-  private line(level: 'warn' | 'fatal', message: string, fields: object): string {
-    let line = ''
-    this.loggerFor({ write: (text) => (line = text) }, level)[level](fields, message)
-    return line
+  private write(entry: LogEntry): void {
+    if (entry.level !== 'debug') this.recent.add(this.format.shareable(this.nodeId, entry))
+    if (levels.values[entry.level]! >= this.levelMin) this.sink.write(this.line(entry))
   }
 
-  private loggerFor(destination: DestinationStream, level: string): Logger {
-    // JSON.stringify would turn an exception into `{}`.
-    const serializers = { error: pino.stdSerializers.err, err: pino.stdSerializers.err }
-    return pino({ level, base: { self: this.config.nodeId }, serializers }, destination)
+  private line(entry: LogEntry): string {
+    return withPriority(this.output, entry.level, this.format.line(this.nodeId, entry))
   }
+}
+
+/** Whether the node exits because an administrator has removed it, which is not a failure. */
+export function isRemoval(error: unknown): error is FatalError {
+  return error instanceof FatalError && error.kind === 'node-removed'
+}
+
+function exitEntry(error: unknown): LogEntry {
+  if (!isRemoval(error)) {
+    const message = 'the node is exiting after a fatal error'
+    return { level: 'fatal', message, fields: { err: error } }
+  }
+  const message = 'the node is exiting because it was removed from the cluster'
+  return { level: 'info', message, fields: { reason: error.message } }
 }
 
 /** Writes as much as the output accepts within a short time. */
