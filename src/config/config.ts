@@ -90,6 +90,11 @@ const shape = {
       'The address on which metrics and health checks are served over HTTP. Disabled by default.',
     value: 'HOST:PORT',
   }),
+  metricsKeyspaceNames: setting(yesOrNo.default(false), {
+    description:
+      'Label metrics with the names of keyspaces instead of their ids, although anybody who can reach the HTTP port can read them. An insecure node always does.',
+    value: '',
+  }),
   data: setting(
     path.refine((name) => name !== '', 'must not be empty'),
     {

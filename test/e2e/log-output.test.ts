@@ -32,6 +32,18 @@ describe('the log of a node', () => {
     await node.destroy()
   })
 
+  it('has syslog priorities only if standard error is the stream that JOURNAL_STREAM names', async () => {
+    const own = node.start('export JOURNAL_STREAM=$(stat -Lc %d:%i /proc/$$/fd/2)')
+    await own.waitForOutput('node started')
+    assert.match(own.stderr, /^<6>\{"level":30,.*node started/m)
+    const inherited = node.start('export JOURNAL_STREAM=1:1')
+    await inherited.exit()
+    assert.match(inherited.stderr, /^kvd: /m)
+    const failed = node.start('export JOURNAL_STREAM=$(stat -Lc %d:%i /proc/$$/fd/2)')
+    await failed.exit()
+    assert.match(failed.stderr, /^<3>kvd: /m)
+  })
+
   /** Creates a FIFO that has a reader but is completely full. */
   function fullPipe(name: string): number {
     execFileSync('mkfifo', [node.path(name)])

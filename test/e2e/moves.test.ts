@@ -83,6 +83,8 @@ describe('shards that move to a newly joined node', function () {
     assert.equal(unsafe.exit.code, 4, unsafe.stdout)
     await json('node', 'remove', '4', '--wait')
     assert.equal((await joinedNode.exit()).code, FATAL_EXIT_CODES['node-removed'])
+    assert.match(joinedNode.stderr, /"level":30,.*"node":4,.*exiting because it was removed/)
+    assert.doesNotMatch(joinedNode.stderr, /"level":[56]0|"stack"/)
     assert.deepEqual(await holders(shard), [1, 2, 3])
     const gone = (await json('node', 'remove', '4')) as { nothing: string }
     assert.equal(gone.nothing, 'node 4 has already been removed')

@@ -27,6 +27,7 @@ import { joinedEngine } from '../../../src/server/context/joined-engine.ts'
 import type { EngineSnapshot, Row } from '../../../src/storage/engine.ts'
 import { assertPointersMatch } from '../../shard/pointers.ts'
 import { metaKey } from '../../../src/shard/rows/keys.ts'
+import type { NodeLog } from '../../../src/server/context/environment.ts'
 import { decodeMeta } from '../../../src/shard/state/meta-row.ts'
 import { openDataDirectory, type DataDirectory } from '../../../src/storage/data-directory.ts'
 import { readSmallFile, replaceSmallFile } from '../../../src/storage/file-system.ts'
@@ -61,6 +62,8 @@ export class RigNode {
   engineTap: (operation: string) => void = () => undefined
   /** Called after `engineTap`. Returning a message fails this operation and every later one. */
   engineFault: (operation: string) => string | undefined = () => undefined
+  /** Called for every log line. */
+  log: NodeLog = () => undefined
   /** Size of the disk. */
   capacityBytes = Infinity
   /** Called for every failure that ends the process. */
@@ -157,6 +160,7 @@ export class RigNode {
       gatewayId: this.randomHex(),
       secrets: this.config.tlsCa === undefined ? undefined : this.secrets,
       log: (level, message, fields) => {
+        this.log(level, message, fields)
         if (level === 'error') this.failures.push(new Error(message, { cause: fields }))
       },
       resources: () => ({
