@@ -16,6 +16,7 @@ import { addRollingRestartCommand } from './rolling-restart-command.ts'
 import { addExecCommand, addLogsCommand, addServiceCommands } from './service-commands.ts'
 import type { Environment } from './session.ts'
 import { addStatusCommand } from './status-command.ts'
+import { addTargetsCommand } from './targets-command.ts'
 import { addTemplateCommand } from './template-command.ts'
 import { addUpgradeCommand } from './upgrade-command.ts'
 
@@ -49,6 +50,7 @@ Getting started:
   addResumeCommand(program, environment)
   addStatusCommand(program, environment)
   addLogsCommand(program, environment)
+  addTargetsCommand(program, environment)
   addExecCommand(program, environment)
   addDestroyCommand(program, environment)
   // Throw usage errors instead of exiting, so that the common error handler reports them.
