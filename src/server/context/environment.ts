@@ -15,6 +15,10 @@ import type { Engine } from '../../storage/engine.ts'
 import type { RaftLog } from '../../storage/raft-log.ts'
 import type { Certificates } from '../access/certificates.ts'
 
+/**
+ * Writes a log line; docs/operations/monitoring.md "Logs" defines the levels and the common fields.
+ * Another node's id goes in `peerNode`. No line may contain a key or a value.
+ */
 export type NodeLog = (
   level: 'debug' | 'info' | 'warn' | 'error',
   message: string,
@@ -70,6 +74,8 @@ export interface NodeEnvironment {
   /** Undefined in an insecure cluster, and where connections are simulated. */
   readonly certificates?: Certificates | undefined
   readonly log: NodeLog
+  /** The latest log lines as JSON, oldest first, without secrets or user data. Default: none. */
+  readonly recentLog?: () => readonly string[]
   readonly resources: () => Resources
   /** Problems of the process itself. Default: none. */
   readonly alarms?: () => readonly ProcessAlarm[]

@@ -16,6 +16,7 @@ import { FatalError } from '../../base/errors.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'
 import type { RaftEnvelope, HealthFlags, Transport } from '../../net/peer/transport.ts'
+import type { ElectionCause } from '../../raft/index.ts'
 import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../raft/messages.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { Ticker } from '../context/ticker.ts'
@@ -31,6 +32,14 @@ import { LogWriter, type LogWriterOptions } from './log-writer.ts'
 import type { Replica } from './replica.ts'
 import { RaftHeartbeats } from './raft-heartbeats.ts'
 import { SnapshotInstaller, type SnapshotInstallerOptions } from './snapshot-installer.ts'
+
+export interface Election {
+  readonly shard: ShardId
+  readonly term: number
+  readonly cause: ElectionCause
+  /** The node of the last leader that the winner knew, if any. */
+  readonly previousLeader: NodeId | undefined
+}
 
 export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallerOptions {
   readonly clock: Clock
@@ -75,6 +84,7 @@ export class RaftDriver implements Delivery {
   private isPassive = false
   private readonly options: RaftDriverOptions
   private readonly groups = new Map<ShardId, DrivenGroup>()
+  private readonly electionListeners: ((election: Election) => void)[] = []
   private touched: DrivenGroup[] = []
   private changed: DrivenGroup[] = []
   private turnScheduled = false
@@ -121,6 +131,11 @@ export class RaftDriver implements Delivery {
   /** Number of replicas that are not hibernating. */
   get awakeCount(): number {
     return this.hibernation.awake.size
+  }
+
+  /** Calls `listener` whenever a local replica wins an election. */
+  onElection(listener: (election: Election) => void): void {
+    this.electionListeners.push(listener)
   }
 
   add(replica: Replica): void {
@@ -298,6 +313,18 @@ export class RaftDriver implements Delivery {
     this.stepped(group)
   }
 
+  private elected(replica: Replica): void {
+    const { shard, raft } = replica
+    const { cause, previousLeader } = raft.lastElection
+    const election = {
+      shard,
+      term: raft.term,
+      cause,
+      previousLeader: replica.nodeOf(previousLeader),
+    }
+    for (const listener of this.electionListeners) listener(election)
+  }
+
   private unknownReplica(from: NodeId, envelope: RaftEnvelope): void {
     this.options.unknownReplica(from, envelope)
     // The split that creates this replica may be among the deferred entries.
@@ -365,6 +392,7 @@ export class RaftDriver implements Delivery {
       if (ready.softState !== undefined || ready.hardState !== undefined) replica.roleChanged()
       // A new leader must apply its deferred entries before it can serve.
       if (ready.softState !== undefined) this.pump.expedite()
+      if (ready.softState?.role === 'leader') this.elected(replica)
       for (const message of ready.messages) {
         if (message.to === APPEND_THREAD) this.logWriter.append(group, message)
         else if (message.to === APPLY_THREAD) {

@@ -24,6 +24,7 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { Peers } from '../peers/peers.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
 import { Store } from '../store/store.ts'
+import { logElection, logMembership, logShardChange } from './change-log.ts'
 import { SubsystemConditions } from './subsystem-conditions.ts'
 import { nodeHandlers, type Subsystems } from './handlers.ts'
 import { LeaderFitness } from './leader-fitness.ts'
@@ -98,6 +99,9 @@ export class ComposedNode implements Subsystems {
       peers.clock.mergeNear(timestamp(cluster.lastCreatedAt), cluster.limits.clockMaxAheadMicros)
     })
 
+    driver.onElection((election) => logElection(environment.log, election))
+    logMembership(environment.log, cluster)
+
     this.peers = peers
     this.driver = driver
     this.fitness = fitness
@@ -133,9 +137,11 @@ export class ComposedNode implements Subsystems {
         transactions.redeliver(event.commit)
         break
       case 'split':
+        logShardChange(this.environment.log, event)
         descriptorReporter.split([event.parent, event.child], event.isLeader)
         break
       case 'members-changed':
+        logShardChange(this.environment.log, event)
         descriptorReporter.membersChanged(event.descriptor, event.isLeader)
         break
       case 'staged':

@@ -137,6 +137,7 @@ export async function startNode(
       log,
     })
     auditLog?.setNodeId(config.nodeId)
+    processLog.setNodeId(config.nodeId)
     return await createAndStartNode(
       { directory, security: opened, auditLog, descriptors, fileSystem },
       config,
@@ -270,6 +271,7 @@ async function createAndStartNode(
       ...shortage.alarms(),
     ],
     log,
+    recentLog: () => processLog.recentLines(),
     fatal,
   })
   node.requests.access.denials.listen(({ user: subject, address, action, reason: target }) => {
@@ -301,7 +303,6 @@ async function createAndStartNode(
   const readiness = watchReadiness(node, (isReady) => health.setServing(isReady))
   const tableCheck = watchTables(directory, config, plan, log)
   log('info', 'node started', {
-    node: config.nodeId,
     listen: config.listen,
     http: config.http,
     heapLimit: getHeapStatistics().heap_size_limit,
@@ -327,7 +328,7 @@ async function createAndStartNode(
     security.close()
     await revoked.close()
     await directory.close()
-    log('info', 'node stopped', { node: config.nodeId })
+    log('info', 'node stopped')
   }
   let stopped: Promise<void> | undefined
   return {
@@ -480,7 +481,8 @@ function logMemory(
 }
 
 function logNetEvent(log: NodeLog, event: NetEvent): void {
-  const { kind, ...fields } = event
+  const { kind, node: peerNode, ...details } = { node: undefined, ...event }
+  const fields = { peerNode, ...details }
   // Unauthenticated clients could flood the log with these.
   if (kind === 'handshake-failed') {
     log('debug', kind, fields)

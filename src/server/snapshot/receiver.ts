@@ -35,6 +35,7 @@ import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
 import type { Replica } from '../multiraft/replica.ts'
+import type { NodeLog } from '../context/environment.ts'
 import {
   CHECK_INTERVAL_MS,
   IncomingSnapshot,
@@ -85,7 +86,7 @@ export interface SnapshotReceiverOptions extends IncomingOptions {
   readonly newSegment: () => Segment
   /** Passes the message, with the fetched snapshot, to the Raft core. */
   readonly step: (shard: ShardId, message: Message) => void
-  readonly log: (message: string, fields: Record<string, unknown>) => void
+  readonly log: NodeLog
 }
 
 export class SnapshotReceiver {
@@ -186,7 +187,7 @@ export class SnapshotReceiver {
       await this.waitForInstall(incoming, snapshot)
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error)
-      this.options.log('failed to receive a snapshot', { shard, from, reason })
+      this.options.log('warn', 'failed to receive a snapshot', { shard, peerNode: from, reason })
     }
     this.incoming.delete(shard)
     const next = incoming.nextOffer(snapshot)
@@ -225,7 +226,11 @@ export class SnapshotReceiver {
     await engine.write(new WriteBatch().put(stagedMetaKey(shard), Buffer.from(snapshot.data)))
     await engine.flush()
     this.staged.set(shard, { segment: NO_SEGMENT, index: snapshot.index, accepted: false })
-    log('received a snapshot', { shard, index: snapshot.index, bytes: snapshot.data.length })
+    log('info', 'received a snapshot', {
+      shard,
+      index: snapshot.index,
+      bytes: snapshot.data.length,
+    })
     return snapshot
   }
 
@@ -333,7 +338,7 @@ export class SnapshotReceiver {
       await engine.write(new WriteBatch().put(stagedMetaKey(shard), metaUnder(meta, targetSegment)))
       await engine.flush()
       this.staged.set(shard, { segment: targetSegment, index, accepted: false })
-      log('received a snapshot', { shard, from, index, bytes, firstChunk })
+      log('info', 'received a snapshot', { shard, peerNode: from, index, bytes, firstChunk })
       return { index, term, confState, data: new Uint8Array() }
     } catch (error) {
       // Closing the stream frees the sender's slot. The sender may be dead, so this is not awaited.

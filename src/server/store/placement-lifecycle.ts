@@ -35,6 +35,7 @@ import { checkShardLog, logOfShardMissing } from '../multiraft/log-check.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { NodeConditions } from '../replica/node-conditions.ts'
+import type { NodeLog } from '../context/environment.ts'
 import { EarlyMessages } from './early-messages.ts'
 import { CREATING_MESSAGE_TYPES, INITIAL_POSITION } from './replica-lifecycle.ts'
 import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
@@ -57,7 +58,7 @@ export interface PlacementLifecycleOptions extends RaftCoreOptions {
   readonly placementChanged: (delta: MapDelta) => void
   /** This software's release, with the cluster versions that it supports. */
   readonly release: Release
-  readonly log: (message: string, fields: Record<string, unknown>) => void
+  readonly log: NodeLog
   readonly fatal: (error: unknown) => void
 }
 
@@ -120,11 +121,13 @@ export class PlacementLifecycle {
     { snapshot, ...applied }: PlacementRow,
     log: ShardLog,
   ): Promise<void> {
-    const { self, raftLog, log: logInfo } = this.options
+    const { self, raftLog } = this.options
     const replica = recoveredReplicaId(PlacementMachine.fromSnapshot(snapshot), self, log)
     if (replica === undefined) return
     const { appliedIndex: index, appliedTerm: term } = applied
-    logInfo('the placement group restarts from the recovered state of this node', { replica })
+    this.options.log('warn', 'the placement group restarts from the recovered state of this node', {
+      replica,
+    })
     const start = { index, term, replica, replaces: true }
     const hardState = { term, vote: NONE, commit: index }
     await raftLog.append([{ shard: PLACEMENT_SHARD, start, hardState }])
@@ -180,7 +183,7 @@ export class PlacementLifecycle {
     if (replica === replicaOn(this.initialDescriptor(), self)?.replica) return
     if (cluster.view.node(self)?.identity !== identity) return
     if (raftLog.minReplicaId(PLACEMENT_SHARD) > replica) return
-    log('created an empty placement replica, which waits for a snapshot', { replica })
+    log('info', 'created an empty placement replica, which waits for a snapshot', { replica })
     this.createUninitialized(replica).catch(fatal)
   }
 
@@ -206,6 +209,7 @@ export class PlacementLifecycle {
     placement.raft.retire()
     this.options.driver.touch(PLACEMENT_SHARD)
     this.options.log(
+      'warn',
       'the placement group was recovered on another node; the local replica retires',
       { era: recoveryEpoch },
     )

@@ -54,6 +54,7 @@ import { TableReader } from '../multiraft/table-reader.ts'
 import type { ReplicaEnvironment } from '../replica/environment.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import { sweepSegments } from '../snapshot/segment-garbage.ts'
+import type { NodeLog } from '../context/environment.ts'
 import { EarlyMessages } from './early-messages.ts'
 import { convertToReplacement } from './replacement-rows.ts'
 import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
@@ -82,7 +83,7 @@ export interface ReplicaLifecycleOptions extends RaftCoreOptions {
   readonly raftLog: RaftLog
   readonly driver: RaftDriver
   readonly cluster: ClusterState
-  readonly log: (message: string, fields: Record<string, unknown>) => void
+  readonly log: NodeLog
   readonly fatal: (error: unknown) => void
 }
 
@@ -332,7 +333,7 @@ export class ReplicaLifecycle {
     await raftLog.drop(shard, replicaId(replica + 1))
     this.replicas.endRemoval(shard)
     this.creating.delete(replacement.shard)
-    log(`shard ${replacement.shard} replaces shard ${shard}, which lost its quorum`, {
+    log('warn', `shard ${replacement.shard} replaces shard ${shard}, which lost its quorum`, {
       shard: replacement.shard,
       replaces: shard,
     })
@@ -379,7 +380,7 @@ export class ReplicaLifecycle {
     if (known?.replica !== replica || known.firstIndex() === 1) return false
     if (this.lostState.get(shard) !== replica) {
       this.lostState.set(shard, replica)
-      log('a replica has a log but no state; placement will replace it', { shard, replica })
+      log('warn', 'a replica has a log but no state; placement will replace it', { shard, replica })
     }
     return true
   }
@@ -427,7 +428,7 @@ export class ReplicaLifecycle {
     }
     this.creating.delete(shard)
     const machine = this.emptyMachine(descriptor, NO_MEMBERS, { index: 0, term: 0 })
-    log('created an empty replica, which waits for a snapshot', { shard, replica })
+    log('info', 'created an empty replica, which waits for a snapshot', { shard, replica })
     this.start(machine, replica, existed)
   }
 

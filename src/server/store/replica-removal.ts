@@ -21,13 +21,14 @@ import type { PlacementReplica } from '../control/placement-replica.ts'
 import { PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
+import type { NodeLog } from '../context/environment.ts'
 import type { Replicas } from './replicas.ts'
 
 export interface ReplicaRemovalOptions {
   readonly engine: Engine
   readonly raftLog: RaftLog
   readonly driver: RaftDriver
-  readonly log: (message: string, fields: Record<string, unknown>) => void
+  readonly log: NodeLog
 }
 
 export class ReplicaRemoval {
@@ -57,7 +58,7 @@ export class ReplicaRemoval {
     deleteRows: () => Promise<void>,
   ): Promise<void> {
     const { driver, raftLog, log } = this.options
-    log('destroying a replica that was removed from its shard', { shard, replica: id })
+    log('info', 'destroying a replica that was removed from its shard', { shard, replica: id })
     driver.remove(shard)
     this.replicas.beginRemoval(shard)
     await raftLog.drop(shard, replicaId(id + 1))

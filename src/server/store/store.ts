@@ -79,7 +79,7 @@ export class Store extends Replicas implements ReplicaOwner {
       ...{ self, config, cluster, engine, driver, conditions },
       ...{ identity, monotonic, scheduler, random, raftLog, release, fatal },
       trace: silentTrace,
-      log: (message, fields) => context.environment.log('info', message, fields),
+      log: context.environment.log,
       placementChanged: (delta) => cluster.apply(delta),
     }
     this.options = options
