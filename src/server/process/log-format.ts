@@ -55,7 +55,9 @@ export class LogFormat {
    * exception is left out, because it may quote a key or a value.
    */
   shareable(node: Self, entry: LogEntry): string {
-    return this.fitted(node, entry, true).trimEnd()
+    // So may the error of the decoder that rejected a frame.
+    const hidden = entry.message === 'malformed-frame' ? { reason: REDACTED } : {}
+    return this.fitted(node, { ...entry, fields: { ...entry.fields, ...hidden } }, true).trimEnd()
   }
 
   private fitted(node: Self, entry: LogEntry, hidesData: boolean): string {

@@ -55,6 +55,8 @@ describe('a log line', () => {
     const fields = { error, key: 'salary', request: { value: 'salary' }, shard: 4 }
     const line = format.shareable(7, { level: 'error', message: 'failed', fields })
     assert.doesNotMatch(line, /salary|\n/)
+    const malformed = { message: 'malformed-frame', fields: { reason: 'bad key salary' } }
+    assert.doesNotMatch(format.shareable(7, { level: 'warn', ...malformed }), /salary/)
     assert.equal(parse(line).shard, 4)
     assert.match(parse(line).error.stack, /^ +at .*log-format\.test\.ts/)
   })
