@@ -29,9 +29,11 @@ const TABLE = {
   client: ['base', 'versions', 'net', 'gen', 'security'],
   deploy: ['base', 'config', 'client', 'security'],
   backup: ['base', 'versions', 'client'],
+  console: ['base', 'versions', 'net', 'client'],
   cli: [
     'base',
     'backup',
+    'console',
     'client',
     'server',
     'config',
@@ -83,12 +85,13 @@ const LAYERS = {
       ...['cluster', 'context', 'control', 'maintenance', 'multiraft', 'peers'],
       ...['replica', 'routing', 'store'],
     ],
+    diagnostics: ['cluster', 'context', 'gateway', 'membership', 'peers', 'replica', 'store'],
     node: [
-      ...['access', 'cluster', 'context', 'gateway', 'maintenance', 'membership'],
+      ...['access', 'cluster', 'context', 'diagnostics', 'gateway', 'maintenance', 'membership'],
       ...['multiraft', 'peers', 'replica', 'routing', 'store'],
     ],
     backup: ['cluster', 'routing'],
-    admin: ['access', 'backup', 'node', 'peers'],
+    admin: ['access', 'backup', 'diagnostics', 'node', 'peers'],
     process: ['admin', 'context', 'membership', 'node', 'store'],
   },
   deploy: {
@@ -107,6 +110,7 @@ const LAYERS = {
     write: ['', 'store', 'repository'],
     restore: ['', 'repository'],
   },
+  console: { api: [], server: ['api'], web: ['api'] },
   client: { wire: [], dispatch: ['wire'], api: ['wire', 'dispatch'], offline: ['wire', 'api'] },
 }
 
@@ -141,6 +145,12 @@ module.exports = {
       severity: 'error',
       from: { path: '^src/(raft|txn|shard|placement|versions)/' },
       to: { dependencyTypes: ['core'] },
+    },
+    {
+      name: 'the-browser-imports-only-the-console',
+      severity: 'error',
+      from: { path: '^src/console/(api|web)/' },
+      to: { pathNot: '^(src/console|node_modules/(preact|uplot))/' },
     },
     {
       name: 'no-cycles',

@@ -5,7 +5,7 @@ const CORES = ['src/raft/**', 'src/txn/**', 'src/shard/**', 'src/placement/**', 
 export default tseslint.config(
   { ignores: ['dist', '.compiled', 'data', 'coverage', 'src/gen', 'node_modules'] },
   {
-    files: ['**/*.ts'],
+    files: ['**/*.ts', '**/*.tsx'],
     extends: [tseslint.configs.strictTypeChecked],
     languageOptions: { parserOptions: { projectService: true } },
     rules: {
@@ -42,6 +42,7 @@ export default tseslint.config(
     files: [
       'src/base/clock.ts',
       'src/cli/**',
+      'src/console/web/**',
       'test/e2e/**',
       'test/operations/**',
       'bench/**',

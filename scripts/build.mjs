@@ -8,6 +8,7 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
@@ -63,6 +64,23 @@ await build({
     js: "'use strict';const importMeta={url:require('node:url').pathToFileURL(__filename).href};",
   },
 })
+
+// The browser part of the web console. It has its own tsconfig.json, so tsc has not compiled it.
+await build({
+  entryPoints: ['main.tsx', 'index.html', 'icon.svg'].map((name) => `src/console/web/${name}`),
+  outdir: 'dist/console/assets',
+  loader: { '.html': 'copy', '.svg': 'copy' },
+  bundle: true,
+  minify: true,
+  format: 'esm',
+  target: 'es2022',
+  banner: { js: ['preact', 'uplot'].map(licenseComment).join('\n') },
+  logLevel: 'warning',
+})
+
+function licenseComment(name) {
+  return `/*! ${name}\n${readFileSync(`node_modules/${name}/LICENSE`, 'utf8')}*/`
+}
 
 // Each program starts from a small file in dist/cli/ that imports the ES module of the same name.
 //

@@ -93,6 +93,18 @@ export function describeConflict(
   return lines.join('\n')
 }
 
+/** The sentences of `describeConflict`, for a display that lays out the sides itself. */
+export function summarizeConflict(
+  explanation: ConflictExplanation,
+  words: ConflictWords,
+): { readonly headline: string; readonly reason: string; readonly advice: readonly string[] } {
+  return {
+    headline: HEADLINES[explanation.relation],
+    reason: describeReason(explanation),
+    advice: adviceOf(explanation, words),
+  }
+}
+
 const HEADLINES: Record<ConflictRelation, string> = {
   STALE: 'the key was modified after it was read',
   CONCURRENT: 'an offline edit is concurrent with the stored version',

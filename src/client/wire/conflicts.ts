@@ -154,7 +154,7 @@ function decodeSide(
 
 // ---- formatting ---------------------------------------------------------------------------------
 
-function explanationOf(conflict: Conflict): ConflictExplanation {
+export function explanationOf(conflict: Conflict): ConflictExplanation {
   const { relation, reason, base, theirs, mine, detail } = conflict
   return {
     relation,

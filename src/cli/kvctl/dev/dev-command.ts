@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
 import { quotedWord } from '../../../base/hints.ts'
 import type { AdminClient } from '../../../client/api/admin-client.ts'
+import type { ConsoleServer } from '../../../console/server/http/console-server.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { FATAL_EXIT_CODES } from '../../../base/errors.ts'
 import { ensureCertificates } from './dev-certificates.ts'
@@ -22,7 +23,8 @@ import {
   writeEndpoints,
   type DevPlan,
 } from './dev-plan.ts'
-import { CliError, EXIT_FAILED } from '../common/exit.ts'
+import { CliError, EXIT_FAILED, usageError } from '../common/exit.ts'
+import { parsePort } from '../console/port.ts'
 import { Output } from '../output/output.ts'
 import { DEFAULT_ENDPOINTS, ENDPOINTS_FILE, type Environment } from '../common/session.ts'
 import { parseCount } from '../syntax/units.ts'
@@ -38,6 +40,8 @@ interface DevFlags {
   readonly basePort: string
   readonly shards?: string
   readonly secure?: boolean
+  readonly console: boolean
+  readonly consolePort?: string
 }
 
 export function addDevCommand(program: Command, environment: Environment): void {
@@ -53,11 +57,17 @@ export function addDevCommand(program: Command, environment: Environment): void 
     )
     .option('--shards <count>', 'number of shards of a new cluster (default: 4 per node)')
     .option('--secure', 'enable mTLS: create certificates and require one from every client')
+    .option('--console-port <port>', 'port of the web console (default: any free port)')
+    .option('--no-console', 'do not start the web console')
     .addHelpText(
       'after',
       `\nRaising --nodes adds nodes to an existing cluster. A secure cluster stays secure.\n\nExamples:\n  kvctl dev\n  kvctl dev --secure\n  kvctl dev --nodes 5 --data /tmp/ring --base-port 9000`,
     )
     .action(async (flags: DevFlags) => {
+      if (!flags.console && flags.consolePort !== undefined) {
+        throw usageError('specify --console-port or --no-console, not both')
+      }
+      const consolePort = flags.console ? parsePort(flags.consolePort, '--console-port') : undefined
       const plan = planCluster({
         nodes: flags.nodes === undefined ? undefined : parseCount(flags.nodes, '--nodes'),
         data: flags.data,
@@ -68,7 +78,7 @@ export function addDevCommand(program: Command, environment: Environment): void 
       const missing = await withoutRunning(plan)
       createDataDirectory(plan)
       if (plan.tls !== undefined) await ensureCertificates(plan.data)
-      await new DevCluster(missing, outputOf(environment)).run()
+      await new DevCluster(missing, outputOf(environment)).run(consolePort)
     })
   dev
     .command('join')
@@ -89,6 +99,7 @@ class DevCluster {
   private readonly plan: DevPlan
   private readonly output: Output
   private nodes: readonly DevNode[]
+  private console: ConsoleServer | undefined
   private ready = false
   private stopping = false
   /** Whether standard input has closed. */
@@ -107,8 +118,11 @@ class DevCluster {
     )
   }
 
-  /** Resolves when everything has stopped. */
-  async run(): Promise<void> {
+  /**
+   * Resolves when everything has stopped.
+   * @param consolePort undefined = no web console
+   */
+  async run(consolePort?: number): Promise<void> {
     const ended = new Promise<void>((end) => {
       this.endRun = end
     })
@@ -120,6 +134,7 @@ class DevCluster {
     process.on('exit', killAll)
     try {
       await this.startNodes()
+      if (consolePort !== undefined) await this.startConsole(consolePort)
       await this.waitUntilReady()
       if (!this.stopping) {
         this.ready = true
@@ -131,6 +146,7 @@ class DevCluster {
         if (this.failure !== undefined) throw new CliError(EXIT_FAILED, this.failure)
       }
     } finally {
+      await this.console?.close()
       await this.stopAll()
       process.removeListener('exit', killAll)
       for (const signal of signals) process.removeListener(signal, onSignal)
@@ -155,6 +171,11 @@ class DevCluster {
         await new Promise((wake) => setTimeout(wake, POLL_MS))
       }
     }
+  }
+
+  private async startConsole(port: number): Promise<void> {
+    const { startDevConsole } = await import('./dev-console.ts')
+    this.console = await startDevConsole(this.plan, () => this.nodes, port)
   }
 
   /** A method, because both fields can change across an `await`. */
@@ -242,6 +263,10 @@ class DevCluster {
       output.line(`  clients need a certificate; yours is ${plan.tls.certificate}`)
     }
     output.line('')
+    if (this.console !== undefined) {
+      output.line(`Open the web console: ${output.paint('cyan', this.console.url)}`)
+      output.line('')
+    }
     output.line('Try these commands in another terminal:')
     const commands = ['put greeting hello', 'get greeting', 'status'].map((it) => `npx kvctl ${it}`)
     if (!this.isFoundByDefault) {

@@ -1,6 +1,7 @@
 /** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
 import type { Hints } from '../../../base/hints.ts'
 import { describeConflict, type Conflict } from '../../../client/wire/conflicts.ts'
+import type { ConflictWords } from '../../../versions/describe-conflict.ts'
 import { keyspaceFlag } from '../common/hints.ts'
 import { nameOfKey } from '../syntax/key-names.ts'
 
@@ -13,12 +14,17 @@ export function explainConflict(
   hints: Hints,
   at = conflict.mine.timestamp,
 ): string {
+  return describeConflict(conflict, conflictWords(conflict, hints, at))
+}
+
+/** The advice for a conflict, as kvctl commands. */
+export function conflictWords(conflict: Conflict, hints: Hints, at: number): ConflictWords {
   const { newestContext } = conflict
   const key = nameOfKey(conflict.keyBytes)
   const keyspace = keyspaceFlag(conflict.keyspace)
   const context = contextText(newestContext)
   const isContextShown = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
-  return describeConflict(conflict, {
+  return {
     readAgain: isContextShown
       ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { keyspace, context })}`
       : `Read it again with ${hints.command('get', [key], { keyspace, context: true })}, ` +
@@ -31,7 +37,7 @@ export function explainConflict(
     byLines: 'For text, add --on-conflict text to merge changes to different lines.',
     merge: 'To merge automatically where possible, add --on-conflict auto.',
     rest: hints.command('why', [key], { keyspace, at }),
-  })
+  }
 }
 
 /** Encodes a context for the command line. */

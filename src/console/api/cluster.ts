@@ -1,0 +1,211 @@
+/**
+ * What the console's server reports about the cluster. Times are microseconds since 1970, and all
+ * text is already escaped for display (base/printable.ts).
+ */
+
+export type Health = 'healthy' | 'degraded' | 'unavailable'
+
+export interface Summary {
+  readonly clusterId: string
+  /** `unavailable` = some shard has no known leader. */
+  readonly health: Health
+  readonly reportedBy: number
+}
+
+/** A result of `kvctl doctor`. */
+export interface Finding {
+  readonly severity: 'error' | 'warning' | 'note'
+  readonly problem: string
+  /** Why it matters. */
+  readonly impact: string
+  readonly advice: string
+  /** The command to run next. */
+  readonly next: string
+  /** 0 = unknown. */
+  readonly since: number
+}
+
+/** How many further failures leave every shard and the placement group with a quorum. */
+export interface Tolerance {
+  /** Negative = a quorum is already lost. */
+  readonly nodes: number
+  /** The same for each failure-domain label that all nodes have. */
+  readonly domains: readonly { readonly label: string; readonly count: number }[]
+}
+
+export interface Task {
+  readonly id: number
+  readonly text: string
+  readonly done: number
+  readonly left: number
+  readonly bytesLeft: number
+  /** Why some shards are not progressing. */
+  readonly waiting: readonly string[]
+}
+
+export interface ClusterEvent {
+  readonly at: number
+  readonly tone: 'good' | 'bad' | 'neutral'
+  readonly text: string
+  readonly detail: string
+}
+
+export interface Overview {
+  readonly health: Health
+  readonly problems: readonly string[]
+  readonly nodes: number
+  readonly nodesUp: number
+  readonly shards: number
+  readonly shardsWithLeader: number
+  readonly underReplicated: number
+  readonly replicationFactor: number
+  readonly bytes: number
+  readonly tolerance: Tolerance
+}
+
+/** A running change to one shard: a replica move or a split. */
+export interface Move {
+  readonly id: number
+  readonly shard: number
+  readonly text: string
+  readonly step: string
+  readonly reason: string
+}
+
+export interface Work {
+  readonly tasks: readonly Task[]
+  /** The first moves, and the number of all. */
+  readonly moves: readonly Move[]
+  readonly moveCount: number
+  /** Newest first. */
+  readonly events: readonly ClusterEvent[]
+}
+
+/** Samples, oldest first; null = none. */
+export type Series = readonly (number | null)[]
+
+export interface Traffic {
+  /** Seconds since 1970. */
+  readonly times: readonly number[]
+  /** These five are per second. `errors` counts only those that are the cluster's fault. */
+  readonly requests: Series
+  readonly reads: Series
+  readonly writes: Series
+  readonly errors: Series
+  readonly conflicts: Series
+  /** Latencies of reads and writes, in milliseconds. */
+  readonly p50: Series
+  readonly p99: Series
+  /** Nodes whose history is not included. */
+  readonly missing: readonly number[]
+}
+
+/** Number of tokens on the hash ring. */
+export const RING_TOKENS = 2 ** 32
+
+export type ShardState = 'healthy' | 'moving' | 'under-replicated' | 'leaderless'
+
+export interface Replica {
+  readonly node: number
+  readonly isLearner: boolean
+}
+
+/**
+ * One shard or, in a crowded view, a run of neighboring shards. A run has the worst state, load and
+ * size of its shards, and is otherwise represented by the one that needs the most attention.
+ */
+export interface Arc {
+  readonly start: number
+  readonly end: number
+  readonly count: number
+  readonly shard: number
+  /** 0 = none, or unknown. */
+  readonly leader: number
+  readonly replicas: readonly Replica[]
+  readonly state: ShardState
+  /** Requests per second. */
+  readonly load: number
+  readonly bytes: number
+}
+
+export interface RingNode {
+  readonly id: number
+  readonly isUp: boolean
+  readonly leaders: number
+  readonly replicas: number
+}
+
+export interface Ring {
+  /** The range of tokens that the arcs cover. */
+  readonly from: number
+  readonly to: number
+  readonly arcs: readonly Arc[]
+  readonly shards: number
+  readonly shardsInView: number
+  readonly nodes: readonly RingNode[]
+  /** Recent changes of leaders, replicas and nodes, newest first. */
+  readonly changes: readonly ClusterEvent[]
+}
+
+export interface ShardReplica {
+  readonly node: number
+  /** The Raft role, or why it is unknown. */
+  readonly role: string
+  /** This and `lag` are in log entries, and null if the node did not report. */
+  readonly applied: number | null
+  readonly lag: number | null
+}
+
+export interface ShardLock {
+  readonly transaction: string
+  readonly since: number
+  /** The first locked key; null if there is none that the user may read. */
+  readonly key: string | null
+  readonly keys: number
+}
+
+export interface ShardDetail {
+  readonly arc: Arc
+  readonly replicas: readonly ShardReplica[]
+  readonly locks: readonly ShardLock[]
+  /** Number of transactions that hold locks; null = unknown. */
+  readonly lockHolders: number | null
+}
+
+export interface NodeRow {
+  readonly id: number
+  readonly address: string
+  readonly zone: string
+  readonly host: string
+  /** The other labels, as `name=value`. */
+  readonly labels: readonly string[]
+  readonly state: string
+  readonly isUp: boolean
+  readonly isPlacementLeader: boolean
+  readonly version: string
+  readonly uptimeSeconds: number
+  readonly leaders: number
+  readonly replicas: number
+  readonly diskFreeBytes: number
+  readonly diskTotalBytes: number
+  readonly memoryBytes: number
+  /** This and the following figures are null if unknown. */
+  readonly memoryLimitBytes: number | null
+  readonly cpuCores: number | null
+  readonly requestsPerSecond: number | null
+  readonly clockAheadMs: number | null
+  readonly isClockWrong: boolean
+}
+
+export interface RebalancePlan {
+  /** Why there is nothing to do; empty = there are moves. */
+  readonly nothing: string
+  readonly moveCount: number
+  /** The first moves. */
+  readonly moves: readonly { shard: number; from: number; to: number; bytes: number }[]
+  readonly bytes: number
+  readonly seconds: number
+  readonly warnings: readonly string[]
+  /** The command that applies the plan. */
+  readonly command: string
+}

@@ -1,0 +1,131 @@
+/**
+ * What the console's server reports about keys. Keys are in kvctl's printable form, which can be
+ * passed back. Times are microseconds since 1970, and all text is already escaped for display.
+ */
+
+export interface KeyspaceRow {
+  readonly name: string
+  /** The prefixes that the user may read; `''` = all keys. */
+  readonly readable: readonly string[]
+  /** Null without the permission `observe`. */
+  readonly usage: {
+    readonly keys: number
+    readonly bytes: number
+    readonly quotaBytes: number
+    readonly policy: string
+    readonly retentionMs: number
+  } | null
+}
+
+export interface ShownValue {
+  readonly type: 'string' | 'bytes' | 'int' | 'list' | 'deleted'
+  readonly text: string
+  readonly bytes: number
+  /** `text` is only the beginning of the value. */
+  readonly isCut: boolean
+}
+
+export interface KeyRow {
+  readonly key: string
+  readonly value: ShownValue
+  readonly timestamp: number
+}
+
+export interface KeyList {
+  readonly rows: readonly KeyRow[]
+  readonly hasMore: boolean
+}
+
+/** An entry of a vector clock. The counter is a timestamp. */
+export interface ClockEntry {
+  readonly actor: string
+  readonly counter: number
+}
+
+export interface Version {
+  readonly timestamp: number
+  readonly author: string
+  /** 0 = never. */
+  readonly expiry: number
+  readonly value: ShownValue
+}
+
+export interface KeyDetail {
+  /** Null if the key has no value. */
+  readonly current: (Version & { readonly clock: readonly ClockEntry[] }) | null
+  /** Newest first. */
+  readonly history: readonly Version[]
+  readonly isHistoryComplete: boolean
+  /** The command that prints the whole value. */
+  readonly command: string
+}
+
+export interface KeyRef {
+  readonly keyspace: string
+  readonly key: string
+}
+
+/** Rates are per second. */
+export interface HotKey {
+  /** Null if the user may not read the key. */
+  readonly key: KeyRef | null
+  readonly shard: number
+  readonly requests: number
+  readonly lockWaits: number
+  readonly conflicts: number
+}
+
+export interface ConflictedKey extends KeyRef {
+  /** Time of the latest conflict. */
+  readonly at: number
+  readonly count: number
+}
+
+export type Outcome = 'rejected' | 'merged' | 'won' | 'lost' | 'applied'
+
+export interface ConflictRow {
+  readonly at: number
+  readonly outcome: Outcome
+  readonly author: string
+}
+
+/** A piece of text. `omitted` stands for text that is left out, and says how much. */
+export interface Span {
+  readonly kind: 'same' | 'changed' | 'omitted'
+  readonly text: string
+}
+
+/** Corresponding lines of the three sides. */
+export interface DiffBlock {
+  readonly changedBy: 'none' | 'theirs' | 'mine' | 'both'
+  readonly base: readonly Span[]
+  readonly theirs: readonly Span[]
+  readonly mine: readonly Span[]
+}
+
+export interface ConflictSide {
+  readonly timestamp: number
+  readonly author: string
+  readonly type: ShownValue['type']
+  /** The conflict log has only the beginning of the value. */
+  readonly isTruncated: boolean
+  readonly clock: readonly ClockEntry[]
+}
+
+export interface ConflictDetail {
+  readonly at: number
+  readonly outcome: Outcome
+  readonly policy: string
+  readonly headline: string
+  readonly reasonCode: string
+  readonly reason: string
+  readonly advice: readonly string[]
+  readonly base: ConflictSide | null
+  readonly theirs: ConflictSide | null
+  readonly mine: ConflictSide
+  readonly diff: readonly DiffBlock[]
+  /** The result of a merge. */
+  readonly merged: ShownValue | null
+  /** The command that explains this conflict. */
+  readonly command: string
+}

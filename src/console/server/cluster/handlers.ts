@@ -1,0 +1,86 @@
+/** The routes that describe the cluster. Pages poll them, so they are served from caches. */
+import { systemClock } from '../../../base/clock.ts'
+import { RING_TOKENS } from '../../api/cluster.ts'
+import type { Reply, Routes } from '../../api/routes.ts'
+import { Cached } from '../cached.ts'
+import type { Handler } from '../http/console-server.ts'
+import { integerParameter } from '../http/parameters.ts'
+import { allows } from '../permissions.ts'
+import { mapReply, shortened } from '../replies.ts'
+import type { Source } from '../source.ts'
+import { ChangeLog } from './changes.ts'
+import { nodeRowsOf, previewRebalance } from './nodes.ts'
+import { overviewOf, readWork, withChanges } from './overview.ts'
+import { findShard, loadsOf, ringOf, shardDetailOf, type Loads } from './ring.ts'
+import { healthOf, readMap, snapshotOf } from './snapshot.ts'
+import { readTraffic } from './traffic.ts'
+
+/** Cache lifetimes, in milliseconds: of one node's view, and of queries that reach every node. */
+const VIEW_MS = 400
+const ALL_NODES_MS = 2500
+const CHANGES_SHOWN = 30
+
+export function clusterHandlers(source: Source) {
+  const { admin } = source
+  const changes = new ChangeLog()
+  const user = new Cached(VIEW_MS, () => admin.whoAmI())
+  const snapshot = new Cached(VIEW_MS, async () => {
+    const taken = snapshotOf(await readMap(admin))
+    changes.observe(taken, systemClock.wallMicros())
+    return taken
+  })
+  const work = new Cached(VIEW_MS, () => readWork(admin))
+  const traffic = new Cached(ALL_NODES_MS, () => readTraffic(admin))
+  const loads = new Cached(ALL_NODES_MS, async () => loadsOf(await admin.listShardLoads()))
+  const metrics = new Cached(ALL_NODES_MS, async () => (await admin.listNodeMetrics()).nodes)
+  const findings = new Cached(ALL_NODES_MS, async () => {
+    const { data, failure } = await snapshot.get()
+    return data === undefined || failure !== undefined ? [] : source.diagnose(data.map)
+  })
+  // A hung node delays the queries that reach every node, so they must not hold up the map.
+  const currentLoads = async (): Promise<Loads> => (await loads.soon()) ?? new Map()
+
+  const identity = async (): Promise<Reply<Routes['identity']>> => {
+    const { data, ...rest } = await user.get()
+    if (data === undefined) return rest
+    const [mayObserve, mayOperate] = [allows(data, 'observe'), allows(data, 'operate')]
+    const known = { user: shortened(data.user), mayObserve, mayOperate, summary: null }
+    const status = mayObserve ? (await snapshot.get()).data?.map.status : undefined
+    if (status === undefined) return { ...rest, data: known }
+    const health = healthOf(status, source.problems(status))
+    const summary = { health, clusterId: shortened(status.clusterId), reportedBy: status.nodeId }
+    return { ...rest, data: { ...known, summary } }
+  }
+
+  return {
+    identity,
+    overview: () =>
+      mapReply(snapshot.get(), (taken) => overviewOf(taken, source.problems(taken.map.status))),
+    findings: () => findings.get(),
+    work: async () => {
+      const { data, ...rest } = await work.get()
+      return { ...rest, data: withChanges(data, changes.events) }
+    },
+    traffic: () => traffic.get(),
+    ring: (query) => {
+      const from = integerParameter(query, 'from', 0, RING_TOKENS - 1)
+      const to = integerParameter(query, 'to', from + 1, RING_TOKENS)
+      const shardLoads = currentLoads()
+      return mapReply(snapshot.get(), async (taken) => ({
+        ...ringOf(taken, await shardLoads, { from, to }),
+        changes: changes.events.slice(0, CHANGES_SHOWN),
+      }))
+    },
+    shard: (query) => {
+      const id = integerParameter(query, 'shard', 0, 2 ** 32 - 1)
+      return mapReply(snapshot.get(), async (taken) => {
+        const shard = findShard(taken, id)
+        const shown = await admin.showShard(id).catch(() => undefined)
+        return shardDetailOf(shard, await currentLoads(), shown)
+      })
+    },
+    nodes: () =>
+      mapReply(snapshot.get(), async (taken) => nodeRowsOf(taken, (await metrics.soon()) ?? [])),
+    rebalance: async () => ({ data: await previewRebalance(source) }),
+  } satisfies { readonly [Name in keyof Routes]?: Handler<Routes[Name]> }
+}

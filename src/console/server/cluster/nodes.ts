@@ -1,0 +1,56 @@
+/** The Nodes page: the figures of each node, and the preview of the rebalance plan. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { NodeRow, RebalancePlan } from '../../api/cluster.ts'
+import { shortened } from '../replies.ts'
+import type { Source } from '../source.ts'
+import type { Snapshot } from './snapshot.ts'
+
+const MOVES_SHOWN = 50
+
+export function nodeRowsOf(
+  { map, nodes }: Snapshot,
+  metrics: readonly wire.NodeMetrics.$Properties[],
+): NodeRow[] {
+  const valuesByNode = new Map(metrics.map(({ node, values }) => [node, values]))
+  return [...nodes.values()].map(({ id, info, isUp, leaders, replicas }) => {
+    const { zone = '', host = '', ...labels } = info.labels ?? {}
+    const figure = (name: string): number | null => {
+      const value = isUp ? valuesByNode.get(id)?.[name] : undefined
+      return value !== undefined && Number.isFinite(value) ? value : null
+    }
+    return {
+      ...{ id, isUp, leaders, replicas, zone: shortened(zone), host: shortened(host) },
+      address: shortened(info.address ?? ''),
+      labels: Object.entries(labels).map(([name, value]) => shortened(`${name}=${value}`)),
+      state: shortened(info.state || (info.liveness ?? '')),
+      isPlacementLeader: id === map.status.placementLeader,
+      version: shortened(info.version ?? ''),
+      uptimeSeconds: info.uptimeSeconds ?? 0,
+      diskFreeBytes: info.diskFreeBytes ?? 0,
+      diskTotalBytes: info.diskTotalBytes ?? 0,
+      memoryBytes: info.memoryBytes ?? 0,
+      memoryLimitBytes: figure('memoryLimitBytes'),
+      cpuCores: figure('cpu'),
+      requestsPerSecond: figure('requests'),
+      clockAheadMs: info.clockKnown === true ? (info.clockAheadMs ?? 0) : null,
+      isClockWrong: info.clockWrong === true,
+    }
+  })
+}
+
+/** Without `apply`, the call only plans. */
+export async function previewRebalance({ admin, hints }: Source): Promise<RebalancePlan> {
+  const planned = (await admin.rebalance({})).planned ?? {}
+  const moves = planned.moves ?? []
+  return {
+    nothing: shortened(planned.nothing ?? ''),
+    moveCount: moves.length,
+    moves: moves.slice(0, MOVES_SHOWN).map(({ shard, from, to, bytes }) => {
+      return { shard: shard ?? 0, from: from ?? 0, to: to ?? 0, bytes: bytes ?? 0 }
+    }),
+    bytes: planned.bytes ?? 0,
+    seconds: planned.seconds ?? 0,
+    warnings: (planned.warnings ?? []).map((warning) => shortened(warning, 500)),
+    command: hints.command('rebalance', [], { apply: planned.plan ?? '', wait: true }),
+  }
+}

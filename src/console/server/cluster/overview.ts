@@ -1,0 +1,83 @@
+/** The Overview page: health, tasks and events. */
+import { RingKvError } from '../../../base/errors.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { ClusterEvent, Move, Overview, Task, Work } from '../../api/cluster.ts'
+import { shortened } from '../replies.ts'
+import type { AdminReader } from '../source.ts'
+import { healthOf, type Snapshot } from './snapshot.ts'
+import { toleranceOf } from './tolerance.ts'
+
+const PROBLEMS_SHOWN = 20
+const EVENTS_SHOWN = 50
+const TASKS_SHOWN = 20
+const MOVES_SHOWN = 8
+const TEXT_LENGTH_MAX = 500
+
+export function overviewOf(snapshot: Snapshot, problems: readonly string[]): Overview {
+  const { status } = snapshot.map
+  const { nodes, nodesUp, shards, shardsWithLeader, underReplicated } = status
+  const shown = problems.slice(0, PROBLEMS_SHOWN).map((text) => shortened(text, TEXT_LENGTH_MAX))
+  if (problems.length > shown.length) shown.push(`${problems.length - shown.length} more problems`)
+  const bytes = snapshot.shards.reduce((sum, shard) => sum + shard.bytes, 0)
+  return {
+    ...{ nodes, nodesUp, shards, shardsWithLeader, underReplicated, bytes },
+    health: healthOf(status, problems),
+    problems: shown,
+    replicationFactor: status.replicasWanted,
+    tolerance: toleranceOf(snapshot),
+  }
+}
+
+export async function readWork(admin: AdminReader): Promise<Work> {
+  const [tasks, events, operators] = await Promise.all([
+    admin.listTasks(),
+    admin.listEvents(),
+    admin.listOperators().catch(noneIfOlder),
+  ])
+  const running = tasks.filter(({ state }) => state === 'running')
+  return {
+    tasks: running.slice(0, TASKS_SHOWN).map(taskOf),
+    moves: operators.slice(0, MOVES_SHOWN).map(moveOf),
+    moveCount: operators.length,
+    events: events.slice(-EVENTS_SHOWN).map(eventOf).reverse(),
+  }
+}
+
+/** Merges the cluster's events with the changes that the console has observed. */
+export function withChanges(work: Work | undefined, changes: readonly ClusterEvent[]): Work {
+  const all = [...changes, ...(work?.events ?? [])].sort((a, b) => b.at - a.at)
+  return { tasks: [], moves: [], moveCount: 0, ...work, events: all.slice(0, EVENTS_SHOWN) }
+}
+
+/** Nodes of older releases do not implement the call. */
+function noneIfOlder(error: unknown): never[] {
+  if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') return []
+  throw error
+}
+
+function moveOf({ id, shard, text, step, reason }: wire.RunningOperator.$Properties): Move {
+  const words = { step: shortened(step ?? ''), reason: shortened(reason ?? '') }
+  return { id: id ?? 0, shard: shard ?? 0, text: sentenceOf(text), ...words }
+}
+
+function sentenceOf(text: string | null | undefined): string {
+  return shortened((text ?? '').replace(/^./, (letter) => letter.toUpperCase()))
+}
+
+function taskOf({ id, text, done, left, bytesLeft, waiting }: wire.TaskInfo.$Properties): Task {
+  const reasons = (waiting ?? []).map(({ code }) => (code ?? '').toLowerCase().replaceAll('_', ' '))
+  return {
+    ...{ id: id ?? 0, done: done ?? 0, left: left ?? 0, bytesLeft: bytesLeft ?? 0 },
+    text: sentenceOf(text),
+    waiting: [...new Set(reasons)],
+  }
+}
+
+function eventOf({ at, text, state, note, by }: wire.EventInfo.$Properties): ClusterEvent {
+  return {
+    at: at ?? 0,
+    tone: state === 'done' ? 'good' : state === 'cancelled' ? 'neutral' : 'bad',
+    text: sentenceOf(text),
+    detail: shortened([state, by, note].filter(Boolean).join(' · ')),
+  }
+}

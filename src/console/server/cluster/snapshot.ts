@@ -1,0 +1,88 @@
+/** The nodes and shards at one time, in the form from which the pages are derived. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { Health, Replica, ShardState } from '../../api/cluster.ts'
+import type { AdminReader, ClusterMap } from '../source.ts'
+
+export interface Shard {
+  readonly id: number
+  readonly start: number
+  readonly end: number
+  /** 0 = none, or unknown. */
+  readonly leader: number
+  readonly replicas: readonly Replica[]
+  readonly bytes: number
+  readonly state: ShardState
+}
+
+export interface Node {
+  readonly info: wire.NodeInfo.$Properties
+  readonly id: number
+  readonly isUp: boolean
+  /** Counted from the shards, since the report of a dead node is out of date. */
+  leaders: number
+  replicas: number
+}
+
+export interface Snapshot {
+  readonly map: ClusterMap
+  /** By id, in order, without removed nodes. */
+  readonly nodes: ReadonlyMap<number, Readonly<Node>>
+  /** In ring order. */
+  readonly shards: readonly Shard[]
+}
+
+export async function readMap(admin: AdminReader): Promise<ClusterMap> {
+  const [status, nodes, shards] = await Promise.all([
+    admin.status(),
+    admin.listNodes(),
+    admin.listShards(),
+  ])
+  return { status, nodes, shards }
+}
+
+export function snapshotOf(map: ClusterMap): Snapshot {
+  const nodes = new Map<number, Node>()
+  for (const info of map.nodes.toSorted((a, b) => (a.id ?? 0) - (b.id ?? 0))) {
+    const id = info.id ?? 0
+    if (info.intent === 'removed') continue
+    nodes.set(id, { info, id, isUp: isUp(info, map.status), leaders: 0, replicas: 0 })
+  }
+  const shards = map.shards.map((info) => shardOf(info, nodes, map.status.replicasWanted))
+  for (const { leader, replicas } of shards) {
+    for (const { node: id } of replicas) {
+      const node = nodes.get(id)
+      if (node === undefined) continue
+      node.replicas++
+      if (id === leader) node.leaders++
+    }
+  }
+  return { map, nodes, shards: shards.sort((a, b) => a.start - b.start) }
+}
+
+function isUp({ id, liveness }: wire.NodeInfo.$Properties, status: wire.StatusResponse): boolean {
+  return liveness === 'up' || id === status.nodeId
+}
+
+function shardOf(
+  info: wire.ShardInfo.$Properties,
+  nodes: ReadonlyMap<number, Node>,
+  replicasWanted: number,
+): Shard {
+  const leader = info.leader ?? 0
+  const replicas = (info.replicas ?? []).map(({ node, learner }) => ({
+    node: node ?? 0,
+    isLearner: learner === true,
+  }))
+  const live = replicas.filter(({ node, isLearner }) => !isLearner && nodes.get(node)?.isUp).length
+  let state: ShardState = 'healthy'
+  if (leader === 0) state = 'leaderless'
+  else if (live < replicasWanted) state = 'under-replicated'
+  else if (replicas.some(({ isLearner }) => isLearner)) state = 'moving'
+  const [start, end, bytes] = [info.start ?? 0, info.end ?? 0, info.approximateBytes ?? 0]
+  return { id: info.shard ?? 0, start, end, leader, replicas, bytes, state }
+}
+
+export function healthOf(status: wire.StatusResponse, problems: readonly string[]): Health {
+  if (status.shardsWithLeader < status.shards) return 'unavailable'
+  return problems.length > 0 ? 'degraded' : 'healthy'
+}

@@ -1,0 +1,20 @@
+/** Reads query parameters. Each function throws `INVALID_ARGUMENT` for a missing or bad one. */
+import { RingKvError } from '../../../base/errors.ts'
+
+export function textParameter(query: URLSearchParams, name: string): string {
+  const text = query.get(name)
+  if (text === null) throw new RingKvError('INVALID_ARGUMENT', `the parameter ${name} is missing`)
+  return text
+}
+
+export function integerParameter(
+  query: URLSearchParams,
+  name: string,
+  min: number,
+  max: number,
+): number {
+  const text = textParameter(query, name)
+  const value = /^\d{1,16}$/.test(text) ? Number(text) : NaN
+  if (value >= min && value <= max) return value
+  throw new RingKvError('INVALID_ARGUMENT', `${name} must be an integer from ${min} to ${max}`)
+}

@@ -1,0 +1,51 @@
+/** What the console needs from the program that runs it. */
+import type { Hints } from '../../base/hints.ts'
+import type { AdminClient } from '../../client/api/admin-client.ts'
+import type { Conflict, RingKvClient } from '../../client/index.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
+import type { ConflictWords } from '../../versions/describe-conflict.ts'
+import type { Finding } from '../api/cluster.ts'
+import type { Setup } from '../api/routes.ts'
+
+/** The calls that the console may make. Only `rebalance` could change anything, given a plan id. */
+export type AdminReader = Pick<
+  AdminClient,
+  | 'whoAmI'
+  | 'status'
+  | 'listNodes'
+  | 'listShards'
+  | 'listTasks'
+  | 'listEvents'
+  | 'listKeyspaces'
+  | 'listNodeMetrics'
+  | 'listShardLoads'
+  | 'listHotKeys'
+  | 'listConflicts'
+  | 'listOperators'
+  | 'showHistory'
+  | 'showShard'
+  | 'rebalance'
+>
+
+export type KeyReader = Pick<RingKvClient, 'get' | 'scan' | 'history' | 'conflicts'>
+
+export interface ClusterMap {
+  readonly status: wire.StatusResponse
+  readonly nodes: readonly wire.NodeInfo.$Properties[]
+  readonly shards: readonly wire.ShardInfo.$Properties[]
+}
+
+export interface Source {
+  readonly admin: AdminReader
+  /** Connects on first use. */
+  readonly kv: () => Promise<KeyReader>
+  /** Builds the commands that the pages show. */
+  readonly hints: Hints
+  readonly setup: () => Setup
+  /** The problems that `kvctl status` reports. */
+  readonly problems: (status: wire.StatusResponse) => readonly string[]
+  /** The findings of `kvctl doctor`. */
+  readonly diagnose: (map: ClusterMap) => Promise<readonly Finding[]>
+  /** The advice of `kvctl why` for the conflict logged at `at`. */
+  readonly conflictWords: (conflict: Conflict, at: number) => ConflictWords
+}

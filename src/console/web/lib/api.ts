@@ -1,0 +1,77 @@
+/** Fetches from the console's server, and keeps the result up to date. */
+import { useEffect, useState } from 'preact/hooks'
+import type { Reply, Routes } from '../../api/routes.ts'
+
+export type Parameters = Readonly<Record<string, string | number | undefined>>
+
+export interface Refresh {
+  /** Pause between fetches. The data is also fetched again when the window gets the focus. */
+  readonly everyMs?: number
+  /** A change of this number fetches again. */
+  readonly revision?: number
+  /** Keep showing the result for the previous parameters until the new one arrives. */
+  readonly keepsPrevious?: boolean
+  /** Do not fetch again when the window gets the focus. */
+  readonly isOnce?: boolean
+  /** Do not fetch. */
+  readonly isPaused?: boolean
+}
+
+/** The failure code for a console whose server does not respond. */
+export const CONSOLE_STOPPED = 'CONSOLE_STOPPED'
+/** A tab in the background polls this many times more slowly. */
+const HIDDEN_FACTOR = 5
+
+export function queryOf(parameters: Parameters): string {
+  const given = Object.entries(parameters).filter(([, value]) => value !== undefined)
+  return new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()
+}
+
+async function fetchReply<Data>(url: string, signal: AbortSignal): Promise<Reply<Data>> {
+  try {
+    const response = await fetch(url, { signal })
+    if (response.ok) return (await response.json()) as Reply<Data>
+    return { failure: { code: CONSOLE_STOPPED, message: await response.text() } }
+  } catch {
+    return { failure: { code: CONSOLE_STOPPED, message: 'the console does not respond' } }
+  }
+}
+
+/** Returns an empty reply until the first has arrived. */
+export function useApi<Name extends keyof Routes>(
+  name: Name,
+  parameters: Parameters = {},
+  { everyMs, revision, keepsPrevious = false, isOnce = false, isPaused = false }: Refresh = {},
+): Reply<Routes[Name]> {
+  const url = `api/${name}?${queryOf(parameters)}`
+  const [latest, setLatest] = useState<{ url: string; reply: Reply<Routes[Name]> }>()
+  useEffect(() => {
+    if (isPaused) return
+    const aborter = new AbortController()
+    const { signal } = aborter
+    let timer: number | undefined
+    let isLoading = false
+    const load = async (): Promise<void> => {
+      if (isLoading) return
+      clearTimeout(timer)
+      isLoading = true
+      const reply = await fetchReply<Routes[Name]>(url, signal)
+      isLoading = false
+      if (signal.aborted) return
+      const isStopped = reply.failure?.code === CONSOLE_STOPPED
+      setLatest((earlier) => {
+        const kept = isStopped && earlier?.url === url ? earlier.reply : {}
+        return { url, reply: { ...kept, ...reply } }
+      })
+      if (everyMs === undefined) return
+      timer = setTimeout(() => void load(), everyMs * (document.hidden ? HIDDEN_FACTOR : 1))
+    }
+    if (!isOnce) addEventListener('focus', () => void load(), { signal })
+    void load()
+    return () => {
+      aborter.abort()
+      clearTimeout(timer)
+    }
+  }, [url, everyMs, revision, isPaused])
+  return latest !== undefined && (latest.url === url || keepsPrevious) ? latest.reply : {}
+}

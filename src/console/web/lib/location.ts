@@ -1,0 +1,25 @@
+/** The page and its state are in the URL's fragment, `#/ring?shard=7`, so history and links work. */
+import { useEffect, useState } from 'preact/hooks'
+import { queryOf, type Parameters } from './api.ts'
+
+export interface Place {
+  readonly page: string
+  readonly query: URLSearchParams
+}
+
+export function linkTo(page: string, parameters: Parameters = {}): string {
+  const query = queryOf(parameters)
+  return `#/${page}${query === '' ? '' : `?${query}`}`
+}
+
+export function usePlace(): Place {
+  const [hash, setHash] = useState(location.hash)
+  useEffect(() => {
+    const update = (): void => setHash(location.hash)
+    addEventListener('hashchange', update)
+    update()
+    return () => removeEventListener('hashchange', update)
+  }, [])
+  const [, page, query] = /^#\/(\w*)(.*)$/.exec(hash) ?? []
+  return { page: page || 'overview', query: new URLSearchParams(query) }
+}

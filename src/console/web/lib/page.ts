@@ -1,0 +1,12 @@
+import type { Identity, Setup } from '../../api/routes.ts'
+
+/** What every page receives. */
+export interface PageProps {
+  readonly query: URLSearchParams
+  readonly setup: Setup
+  readonly identity: Identity
+}
+
+/** Polling intervals in milliseconds: for one node's view, and for queries that reach every node. */
+export const LIVE = { everyMs: 1000 }
+export const SLOW = { everyMs: 3000 }

@@ -1,0 +1,86 @@
+/** The top of the Overview page: whether the cluster is healthy, why not, and what it survives. */
+import type { VNode } from 'preact'
+import type { Finding, Overview, Tolerance } from '../../api/cluster.ts'
+import { capitalized, counted, time } from '../lib/format.ts'
+import { Badge, Card, Command } from '../parts/basics.tsx'
+import { Icon } from '../parts/icon.tsx'
+
+export const HEALTH_TONES = { healthy: 'good', degraded: 'warning', unavailable: 'bad' } as const
+
+const HEADLINES = {
+  healthy: 'The cluster is healthy',
+  degraded: 'The cluster is degraded',
+  unavailable: 'Some data is unavailable',
+}
+
+export function Health(props: { readonly overview: Overview; readonly isStale: boolean }): VNode {
+  const { health, problems, tolerance, replicationFactor } = props.overview
+  const tone = HEALTH_TONES[health]
+  return (
+    <section class={`card health ${tone}`}>
+      <Icon name={tone} />
+      <div>
+        <h2>{props.isStale ? `Last known state: ${health}` : HEADLINES[health]}</h2>
+        {problems.length === 0 ? (
+          <p>
+            Every node is up, and every shard has a leader and{' '}
+            {counted(replicationFactor, 'replica')}.
+          </p>
+        ) : (
+          <ul>
+            {problems.map((problem) => (
+              <li>{capitalized(problem)}</li>
+            ))}
+          </ul>
+        )}
+      </div>
+      <Survival tolerance={tolerance} />
+    </section>
+  )
+}
+
+function Survival({ tolerance: { nodes, domains } }: { readonly tolerance: Tolerance }): VNode {
+  if (nodes < 0) {
+    return (
+      <p class="survival">
+        <b>Quorum lost</b> until enough nodes return
+      </p>
+    )
+  }
+  const others = domains.map(({ label, count }) => counted(count, label)).join(', ')
+  return (
+    <p class="survival">
+      Survives the failure of
+      <b>{nodes === 0 ? 'no further node' : `any ${counted(nodes, 'node')}`}</b>
+      {nodes > 0 && others !== '' && `or ${others}`}
+    </p>
+  )
+}
+
+const SEVERITY_TONES = { error: 'bad', warning: 'warning', note: 'info' } as const
+
+export function Findings({ findings }: { readonly findings: readonly Finding[] }): VNode | null {
+  if (findings.length === 0) return null
+  return (
+    <Card title="Diagnosis" aside="From kvctl doctor">
+      <ul class="findings">
+        {findings.map(({ severity, problem, since, impact, advice, next }) => (
+          <li>
+            <Badge tone={SEVERITY_TONES[severity]}>{capitalized(severity)}</Badge>
+            <div>
+              <h3>
+                {capitalized(problem)} {since > 0 && <small>since {time(since)}</small>}
+              </h3>
+              <p>{[impact, advice].filter(Boolean).map(sentence).join(' ')}</p>
+            </div>
+            {next !== '' && <Command text={next} />}
+          </li>
+        ))}
+      </ul>
+    </Card>
+  )
+}
+
+function sentence(text: string): string {
+  return capitalized(text.endsWith('.') ? text : `${text}.`)
+}

@@ -1,0 +1,75 @@
+/** One key: its value, vector clock and history. */
+import type { VNode } from 'preact'
+import type { KeyDetail } from '../../api/data.ts'
+import { useApi } from '../lib/api.ts'
+import { bytes, exactTime, time, UNKNOWN } from '../lib/format.ts'
+import { linkTo } from '../lib/location.ts'
+import { Card, Command, Empty, Facts, Loaded, Table } from '../parts/basics.tsx'
+import { Clock, Preview, ValueText } from '../parts/value.tsx'
+
+export function KeyCard({
+  keyspace,
+  name,
+}: {
+  readonly keyspace: string
+  readonly name: string
+}): VNode {
+  const reply = useApi('key', { keyspace, key: name })
+  const conflicts = <a href={linkTo('conflicts', { keyspace, key: name })}>Conflicts of this key</a>
+  return (
+    <Card title={<code>{name}</code>} aside={conflicts} class="key">
+      <Loaded reply={reply}>
+        {(detail) => (
+          <>
+            <Current {...detail} />
+            {detail.history.length > 0 && <History {...detail} />}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+function Current({ current, command }: KeyDetail): VNode {
+  if (current === null) return <Empty>This key has no value.</Empty>
+  const { value, author, timestamp, expiry, clock } = current
+  return (
+    <>
+      <ValueText value={value} />
+      {value.isCut && (
+        <div class="note">
+          This is the beginning of the value. To print all of it:
+          <Command text={command} />
+        </div>
+      )}
+      <Facts
+        facts={[
+          ['Type', `${value.type}, ${bytes(value.bytes)}`],
+          ['Written', time(timestamp)],
+          ['Author', author || UNKNOWN],
+          ['Expires', expiry === 0 ? 'never' : time(expiry)],
+          ['Vector clock', <Clock clock={clock} />],
+        ]}
+      />
+    </>
+  )
+}
+
+function History({ history, isHistoryComplete }: KeyDetail): VNode {
+  return (
+    <>
+      <Table label="History" headings={['History', 'Author', 'Value']} class="short">
+        {history.map(({ timestamp, author, value }) => (
+          <tr key={timestamp}>
+            <td title={`Version ${timestamp}`}>{exactTime(timestamp)}</td>
+            <td class="author">{author || UNKNOWN}</td>
+            <td class="fill">
+              <Preview value={value} />
+            </td>
+          </tr>
+        ))}
+      </Table>
+      {!isHistoryComplete && <p class="note">Older versions exist; kvctl history lists them.</p>}
+    </>
+  )
+}

@@ -1,0 +1,71 @@
+/** A preview of the rebalance plan. Planning is expensive and audited, so it runs on request. */
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import type { RebalancePlan } from '../../api/cluster.ts'
+import { useApi } from '../lib/api.ts'
+import { bytes, capitalized, count, duration } from '../lib/format.ts'
+import { linkTo } from '../lib/location.ts'
+import { Card, Command, Empty, Facts, Loaded, NodeName, Table } from '../parts/basics.tsx'
+
+export function Rebalance({ mayOperate }: { readonly mayOperate: boolean }): VNode {
+  const [request, setRequest] = useState(0)
+  const reply = useApi('rebalance', { request }, { isPaused: request === 0, isOnce: true })
+  const button = (
+    <button
+      type="button"
+      class="button"
+      disabled={!mayOperate}
+      onClick={() => setRequest(request + 1)}
+    >
+      Preview the plan
+    </button>
+  )
+  return (
+    <Card title="Rebalance" aside={button}>
+      {request > 0 ? (
+        <Loaded reply={reply}>{(plan) => <Plan {...plan} />}</Loaded>
+      ) : (
+        <p class="note">
+          {mayOperate
+            ? 'The preview lists the moves that would spread the replicas evenly. It changes nothing.'
+            : 'A preview needs the permission operate.'}
+        </p>
+      )}
+    </Card>
+  )
+}
+
+function Plan({ nothing, moves, moveCount, warnings, command, ...plan }: RebalancePlan): VNode {
+  if (moveCount === 0) return <Empty icon="good">{capitalized(nothing)}.</Empty>
+  return (
+    <>
+      <Facts
+        facts={[
+          ['Moves', count(moveCount)],
+          ['To copy', bytes(plan.bytes)],
+          ['Estimated time', duration(plan.seconds)],
+        ]}
+      />
+      {warnings.map((warning) => (
+        <p class="note alarming">{capitalized(warning)}</p>
+      ))}
+      <Table label="Planned moves" headings={['Shard', 'From', 'To', '>Size']} class="short">
+        {moves.map(({ shard, from, to, bytes: size }) => (
+          <tr>
+            <td>
+              {shard === 0 ? 'Placement' : <a href={linkTo('ring', { shard })}>Shard {shard}</a>}
+            </td>
+            <td>{from === 0 ? 'new replica' : <NodeName id={from} />}</td>
+            <td>{to === 0 ? 'chosen later' : <NodeName id={to} />}</td>
+            <td class="number">{bytes(size)}</td>
+          </tr>
+        ))}
+      </Table>
+      <div class="note">
+        {moveCount > moves.length && `These are the first ${moves.length} moves. `}To apply the
+        plan:
+        <Command text={command} />
+      </div>
+    </>
+  )
+}

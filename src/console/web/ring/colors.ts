@@ -1,0 +1,27 @@
+/** What the colors on the ring mean. */
+import type { Arc, Ring, ShardState } from '../../api/cluster.ts'
+import type { Tone } from '../parts/basics.tsx'
+
+export type Coloring = 'leader' | 'load' | 'size'
+
+export const STATE_TONES: Readonly<Record<ShardState, Tone>> = {
+  healthy: 'good',
+  moving: 'info',
+  'under-replicated': 'warning',
+  leaderless: 'bad',
+}
+
+/** A scale from low to high whose colors all contrast with dark text. */
+export const HEAT = ['#b9d3ee', '#8fd0c8', '#c5dc7a', '#f7cf5c', '#f7a04f', '#f2705b'] as const
+
+export function measureOf(arc: Arc, coloring: Coloring): number {
+  return coloring === 'load' ? arc.load : arc.bytes
+}
+
+export function peakOf({ arcs }: Ring, coloring: Coloring): number {
+  return Math.max(0, ...arcs.map((arc) => measureOf(arc, coloring)))
+}
+
+export function heatColor(value: number, peak: number): string {
+  return HEAT[Math.round((peak === 0 ? 0 : value / peak) * (HEAT.length - 1))]!
+}

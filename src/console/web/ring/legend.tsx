@@ -1,0 +1,99 @@
+/** Explains the ring's colors, and lists its nodes. */
+import type { VNode } from 'preact'
+import type { Ring } from '../../api/cluster.ts'
+import { bytes, count, rate } from '../lib/format.ts'
+import { nodeColor } from '../lib/theme.ts'
+import { Badge, Card, Meter, NodeName, Table } from '../parts/basics.tsx'
+import { HEAT, peakOf, type Coloring } from './colors.ts'
+import { NODE_TRACKS_MAX } from './draw.ts'
+
+export function Legend({
+  ring,
+  coloring,
+}: {
+  readonly ring: Ring
+  readonly coloring: Coloring
+}): VNode {
+  const peak = peakOf(ring, coloring)
+  const tracks =
+    ring.nodes.length <= NODE_TRACKS_MAX ? 'One inner track per node:' : 'Inner tracks:'
+  return (
+    <ul class="legend ring-legend">
+      {coloring !== 'leader' && (
+        <li class="scale">
+          0
+          {HEAT.map((color) => (
+            <i style={{ background: color }} />
+          ))}
+          {coloring === 'load' ? `${rate(peak)} requests per second` : bytes(peak)}
+        </li>
+      )}
+      <li>{tracks}</li>
+      {['leader', 'follower', 'learner'].map((role) => (
+        <li>
+          <i class={role} /> {role}
+        </li>
+      ))}
+      {(['under-replicated', 'leaderless'] as const).map(
+        (state) =>
+          ring.arcs.some((arc) => arc.state === state) && (
+            <li>
+              <i class={state} /> {state}
+            </li>
+          ),
+      )}
+    </ul>
+  )
+}
+
+export function NodeList(props: {
+  readonly ring: Ring
+  readonly highlighted: number
+  readonly onHighlight: (node: number) => void
+}): VNode {
+  const { nodes } = props.ring
+  const isCut = nodes.length > NODE_TRACKS_MAX
+  const byUrgency = nodes.toSorted(
+    (a, b) => Number(a.isUp) - Number(b.isUp) || b.leaders - a.leaders,
+  )
+  const shown = isCut ? byUrgency.slice(0, NODE_TRACKS_MAX) : nodes
+  const most = Math.max(...nodes.map(({ leaders }) => leaders))
+  const mostReplicas = Math.max(...nodes.map(({ replicas }) => replicas))
+  return (
+    <Card
+      title="Nodes"
+      aside={isCut ? `${shown.length} of ${count(nodes.length)}: down, then most leaders` : ''}
+    >
+      <Table
+        label="Nodes on the ring"
+        headings={['Node', 'Leaders', 'Replicas']}
+        class="ring-nodes"
+      >
+        {shown.map(({ id, isUp, leaders, replicas }) => (
+          <tr key={id}>
+            <td>
+              <button
+                type="button"
+                class="plain"
+                title="Highlight this node on the ring"
+                aria-pressed={props.highlighted === id}
+                onClick={() => props.onHighlight(props.highlighted === id ? 0 : id)}
+              >
+                <NodeName id={id} />
+              </button>{' '}
+              {!isUp && <Badge tone="bad">not up</Badge>}
+            </td>
+            {[[leaders, most] as const, [replicas, mostReplicas] as const].map(([value, max]) => (
+              <td>
+                <span class="gauge">
+                  <b>{count(value)}</b>
+                  <Meter share={value / max} color={isUp ? nodeColor(id) : 'var(--faint)'} />
+                </span>
+              </td>
+            ))}
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  )
+}
