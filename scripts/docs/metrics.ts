@@ -1,16 +1,33 @@
 /** The metrics reference, from the Prometheus exposition of a node. */
+import { DEFINITIONS } from '../../src/metrics/definitions.ts'
 import { metricsExposition } from '../surface/programs.ts'
 import { code, sentence, table, type PageBuilder } from './markdown.ts'
 
 const LABELS: Readonly<Record<string, string>> = {
-  keyspace: 'The name of the keyspace. Sum over all nodes for the total of the cluster.',
+  kind: 'The kind of request: `get`, `batch_get`, `scan`, `history`, `conflicts`, `put`, `delete`, `increment`, `list_edit`, `delete_range`, `batch_put`, `transact`, `begin`, `commit`, `resolve`, `watch`, or `unknown` if it could not be decoded.',
+  code: '`OK` or an [error code](errors.md). A `batch_put` is `OK` even if some of its puts fail. After 160 different pairs of kind and error code, further ones count as `OTHER`.',
+  direction: '`sent` or `received`.',
+  stage:
+    '`lock_wait`, `proposal_queue` (behind the previous entry), `log_write` (until the entry is durable on the leader), `replication` (from then until it is committed) or `apply`.',
+  shards: 'The number of shards in the transaction: `1`, `2`, `3-4`, `5-8` or `9+`.',
+  outcome: '`MERGED`, `WON` or `LOST` for a conflict that was resolved, otherwise `REJECTED`.',
+  reason: 'Why the conflict could not be resolved, as `kvctl why` shows it, or `RESOLVED`.',
+  cause: '`timeout` (the leader failed or was unreachable), `transfer`, `startup` or `new-shard`.',
+  state:
+    'Of nodes: `up`, `suspect`, `down`, or `draining` for a node that is up and being drained. Of tasks: `running`, or `blocked` if no part of the task can proceed.',
+  statistic: '`min`, `median` or `max`.',
+  result: '`hit` or `miss`.',
+  keyspace:
+    'The name of the keyspace, or `#ID` where names are not exposed. Keyspaces after the oldest 150 are summed as `(other)`. Sum over all nodes for the total of the cluster.',
   certificate: "`certificate` for the node's own certificate, or `ca: NAME` for a trusted CA.",
+  version: 'The release, such as `0.6.0`.',
 }
 
 const INTRODUCTION = `
 A node serves Prometheus metrics at \`/metrics\` on the address of its
-[\`http\` setting](configuration.md#node-settings). Every metric describes that node only. See
-[managing a cluster](../operations/manage.md) for monitoring.`
+[\`http\` setting](configuration.md#node-settings). It exports at most 1,500 series, whatever the
+size of the cluster. The metrics under [Cluster](#cluster) are that node's view of the whole
+cluster, so take their maximum, not their sum. See [managing a cluster](../operations/manage.md) for monitoring.`
 
 const RUNTIME = `
 The node also exports the Node.js metrics of prom-client, and its standard \`process_*\` metrics (CPU
@@ -25,21 +42,30 @@ export async function metricsPage(page: PageBuilder): Promise<void> {
     .sort((one, other) => (one.name < other.name ? -1 : 1))
   const withPrefix = (prefix: string) => metrics.filter(({ name }) => name.startsWith(prefix))
   const labelsOf = (name: string): string[] => {
-    const pairs = new RegExp(`^${name}\\{(.*)\\}`, 'm').exec(exposition)?.[1]
-    return pairs?.match(/\w+(?==")/g) ?? []
+    const pairs = new RegExp(`^${name}(?:_bucket)?\\{(.*)\\}`, 'm').exec(exposition)?.[1]
+    return pairs?.match(/\w+(?==")/g)?.filter((label) => label !== 'le') ?? []
   }
   const own = withPrefix('ringkv_')
   const labels = new Set(own.flatMap(({ name }) => labelsOf(name)))
+  const headingOf = (name: string): string =>
+    Object.entries(DEFINITIONS).find(([, all]) => all.some((each) => each.name === name))?.[0] ??
+    'Process'
+  const sections = Object.keys(DEFINITIONS).flatMap((heading) => [
+    `## ${heading}`,
+    table(
+      ['Name', 'Type', 'Labels', 'Meaning'],
+      own
+        .filter(({ name }) => headingOf(name) === heading)
+        .map(({ name, type, help }) => {
+          return [code(name), type, labelsOf(name).map(code).join(', ') || 'none', help]
+        }),
+    ),
+  ])
   page.add(
     '# Metrics',
     INTRODUCTION,
-    '## RingKV metrics',
-    table(
-      ['Name', 'Type', 'Labels', 'Meaning'],
-      own.map(({ name, type, help }) => {
-        return [code(name), type, labelsOf(name).map(code).join(', ') || 'none', help]
-      }),
-    ),
+    ...sections,
+    '## Labels',
     table(
       ['Label', 'Value'],
       [...labels].map((label) => [code(label), page.required(`label ${label}`, LABELS[label])]),

@@ -10,8 +10,9 @@ import { buildProgram as buildKvctl } from '../../src/cli/kvctl/program.ts'
 import { buildProgram as buildKvd } from '../../src/cli/kvd/program.ts'
 import { SETTINGS } from '../../src/config/names.ts'
 import { topologySchema } from '../../src/deploy/topology/schema.ts'
-import { Metrics, type NodeMeasures, type ProcessCounters } from '../../src/metrics/definitions.ts'
+import { Metrics } from '../../src/metrics/exporter.ts'
 import { DEFAULT_SETTINGS } from '../../src/placement/state/settings.ts'
+import { sampleMeasurement } from '../../test/metrics/sample-measurement.ts'
 
 export async function programs(): Promise<Command[]> {
   // The programs are never run, so a stub environment is enough.
@@ -80,13 +81,7 @@ function pathsOf(schema: unknown): string[] {
 
 /** A node's `/metrics` response, with one sample of every labeled RingKV metric. */
 export async function metricsExposition(): Promise<string> {
-  const zeros = new Proxy({} as NodeMeasures & ProcessCounters, { get: () => 0 })
-  const all = new Metrics(
-    () => zeros,
-    () => [{ name: 'default', keys: 0, bytes: 0, historyBytes: 0 }],
-    () => [{ of: 'node', secondsLeft: 0 }],
-  )
-  all.addCounters(() => zeros)
+  const all = new Metrics(() => Promise.resolve(sampleMeasurement()))
   const text = await all.text()
   all.close()
   return text

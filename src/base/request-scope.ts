@@ -10,8 +10,11 @@
 import type { Scheduler } from './clock.ts'
 import { FatalError } from './errors.ts'
 import type { OperationId } from './ids.ts'
+import type { RequestTiming } from './request-timing.ts'
 
 export interface RequestScope {
+  /** Where the router records the request's routes; set on its gateway. */
+  readonly timing?: RequestTiming
   /** A command of this request was handed to the router, so it may reach a log. */
   commandSent(id: OperationId | undefined): void
   /** `cleanUp` runs if the request fails by an exception. */

@@ -282,6 +282,11 @@ const shape = {
     10,
     HOUR,
   ]),
+  slowRequest: time(
+    'The duration from which a client request is logged as slow and listed by "kvctl slow". 0 disables this.',
+    500,
+    [0, HOUR],
+  ),
   stopGrace: time(
     'The maximum time that a graceful shutdown spends transferring leadership and finishing requests.',
     5 * SECOND,

@@ -18713,6 +18713,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.history = null;
                 this.deleteRange = null;
                 this.watch = null;
+                this.trace = false;
                 this.body = $undefined;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
@@ -18769,6 +18770,8 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.DeleteRangeRequest.encode(message.deleteRange, writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.watch != null)
                     $root.ringkv.v1.WatchRequest.encode(message.watch, writer.uint32(/* id 23, wireType 2 =*/186).fork(), _depth + 1).ldelim();
+                if (message.trace != null && message.trace !== false)
+                    writer.uint32(/* id 30, wireType 0 =*/240).bool(message.trace);
                 return writer;
             };
 
@@ -19008,6 +19011,12 @@ export const ringkv = $root.ringkv = (() => {
                             }
                             continue;
                         }
+                    case 30: {
+                            if (wireType !== 0)
+                                break;
+                            message.trace = reader.bool();
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -19202,6 +19211,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.history = null;
                 this.rangeDeleted = null;
                 this.watch = null;
+                this.trace = null;
                 this.body = $undefined;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
@@ -19244,6 +19254,8 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.DeleteRangeResponse.encode(message.rangeDeleted, writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.watch != null)
                     $root.ringkv.v1.WatchResponse.encode(message.watch, writer.uint32(/* id 23, wireType 2 =*/186).fork(), _depth + 1).ldelim();
+                if (message.trace != null)
+                    $root.ringkv.v1.Span.encode(message.trace, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -19422,6 +19434,12 @@ export const ringkv = $root.ringkv = (() => {
                             }
                             continue;
                         }
+                    case 30: {
+                            if (wireType !== 2)
+                                break;
+                            message.trace = $root.ringkv.v1.Span.decode(reader, reader.size(), $undefined, _depth + 1, message.trace);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -19436,6 +19454,133 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return Response;
+        })();
+
+        v1.Span = (function() {
+
+            const Span = function (properties) {
+                this.name = "";
+                this.node = 0;
+                this.shard = 0;
+                this.startMs = 0;
+                this.durationMs = 0;
+                this.note = "";
+                this.children = $util.emptyArray;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Span.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && message.name !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+                if (message.node != null && message.node !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.node);
+                if (message.shard != null && message.shard !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.shard);
+                if (message.startMs != null && !$Object.is(message.startMs, 0))
+                    writer.uint32(/* id 4, wireType 1 =*/33).double(message.startMs);
+                if (message.durationMs != null && !$Object.is(message.durationMs, 0))
+                    writer.uint32(/* id 5, wireType 1 =*/41).double(message.durationMs);
+                if (message.note != null && message.note !== "")
+                    writer.uint32(/* id 6, wireType 2 =*/50).string(message.note);
+                if (message.children != null && message.children.length)
+                    for (let i = 0; i < message.children.length; ++i)
+                        $root.ringkv.v1.Span.encode(message.children[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                return writer;
+            };
+
+            Span.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.Span();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.name = reader.stringVerify();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.node = reader.uint32();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.shard = reader.uint32();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 1)
+                                break;
+                            message.startMs = reader.double();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 1)
+                                break;
+                            message.durationMs = reader.double();
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.note = reader.stringVerify();
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.children && message.children.length))
+                                message.children = [];
+                            message.children.push($root.ringkv.v1.Span.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return Span;
         })();
 
         v1.PartitionRule = (function() {
@@ -23617,6 +23762,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.read = $emptyBytes;
                 this.log = false;
                 this.relay = false;
+                this.trace = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -23646,6 +23792,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 7, wireType 0 =*/56).bool(message.log);
                 if (message.relay != null && message.relay !== false)
                     writer.uint32(/* id 8, wireType 0 =*/64).bool(message.relay);
+                if (message.trace != null && message.trace !== false)
+                    writer.uint32(/* id 9, wireType 0 =*/72).bool(message.trace);
                 return writer;
             };
 
@@ -23721,6 +23869,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.relay = reader.bool();
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            message.trace = reader.bool();
                             continue;
                         }
                     }
@@ -23858,6 +24012,8 @@ export const ringkv = $root.ringkv = (() => {
                 this.leader = 0;
                 this.maybeLogged = false;
                 this.leaderTerm = 0;
+                this.replicaMs = 0;
+                this.stageMs = $util.emptyArray;
                 this.body = $undefined;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
@@ -23886,6 +24042,10 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.maybeLogged);
                 if (message.leaderTerm != null && message.leaderTerm !== 0)
                     writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.leaderTerm);
+                if (message.replicaMs != null && !$Object.is(message.replicaMs, 0))
+                    writer.uint32(/* id 8, wireType 5 =*/69).float(message.replicaMs);
+                if (message.stageMs != null && message.stageMs.length)
+                    writer.uint32(/* id 9, wireType 2 =*/74).floats(message.stageMs);
                 return writer;
             };
 
@@ -23970,6 +24130,26 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.leaderTerm = reader.uint64();
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 5)
+                                break;
+                            message.replicaMs = reader.float();
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType === 2) {
+                                if (!(message.stageMs && message.stageMs.length))
+                                    message.stageMs = [];
+                                reader.floats(message.stageMs);
+                                continue;
+                            }
+                            if (wireType !== 5)
+                                break;
+                            if (!(message.stageMs && message.stageMs.length))
+                                message.stageMs = [];
+                            message.stageMs.push(reader.float());
                             continue;
                         }
                     }

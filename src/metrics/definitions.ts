@@ -1,206 +1,346 @@
 /**
- * The Prometheus metrics of a node, named `ringkv_<subsystem>_<name>_<unit>`. Gauges are computed
- * at scrape time, so they add no cost to requests. Node.js runtime metrics (event loop, garbage
- * collection, memory) come from prom-client's defaults.
+ * The Prometheus metrics of a node, named `ringkv_<subsystem>_<name>_<unit>`. This list also
+ * generates the reference page. No label holds a shard, peer, key or client, and every label has a
+ * bounded number of values, so the number of series does not grow with the cluster.
  */
-import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
-import { EventLoopLag } from './event-loop-lag.ts'
+import { by, counter, gauge, histogram, type Definition, type Series } from './definition.ts'
+import type { KeyspaceMeasures, Measurement } from './measures.ts'
 
-/** The values of a node's gauges. */
-export interface NodeMeasures {
-  readonly replicas: number
-  readonly leaders: number
-  readonly shards: number
-  readonly shardsWithoutLeader: number
-  readonly locksHeld: number
-  readonly outcomeBytes: number
-  readonly logBytes: number
-  readonly diskFreeBytes: number
-  readonly closedLagSeconds: number
-  readonly backupAgeSeconds: number
-  readonly backupProtectionRatio: number
-}
+/** Maximum number of keyspaces with series of their own. */
+const KEYSPACES_MAX = 150
+/** The label value for all further keyspaces. It is not a valid name. */
+const OTHER_KEYSPACES = '(other)'
 
-/** A keyspace's usage in the shards that this node leads. */
-export interface KeyspaceMeasures {
-  readonly name: string
-  readonly keys: number
-  readonly bytes: number
-  readonly historyBytes: number
-}
+const REQUESTS = [
+  counter(
+    'ringkv_requests_total',
+    'Client requests that this node has responded to as gateway. A watch counts once, when it starts.',
+    {
+      labels: ['kind', 'code'],
+      read: ({ meters }) =>
+        Object.values(meters.requests.kinds).flatMap(({ kind, succeeded, errors }) => {
+          const codes = [['OK', succeeded] as const, ...errors]
+          return codes.map(([code, count]): Series<number> => [[kind, code], count])
+        }),
+    },
+  ),
+  counter(
+    'ringkv_request_failures_total',
+    'Client requests that the cluster failed to serve: NO_QUORUM, DEADLINE, OUTCOME_UNKNOWN, OVERLOADED, DISK_FULL or INTERNAL.',
+    ({ meters }) => meters.requests.failures,
+  ),
+  histogram(
+    'ringkv_request_duration_seconds',
+    'Time from the arrival of a client request at the gateway to its response.',
+    {
+      labels: ['kind'],
+      read: ({ meters }) =>
+        Object.values(meters.requests.kinds)
+          .filter(({ kind }) => kind !== 'watch' && kind !== 'unknown')
+          .map(({ kind, latency }) => [[kind], latency]),
+    },
+  ),
+  counter(
+    'ringkv_slow_requests_total',
+    'Client requests that took longer than the slowRequest setting.',
+    ({ meters }) => meters.slowRequests,
+  ),
+  counter(
+    'ringkv_overload_rejections_total',
+    'Client requests that were rejected with OVERLOADED.',
+    ({ meters }) => meters.requests.overloaded,
+  ),
+  counter(
+    'ringkv_client_bytes_total',
+    'Size of the encoded requests and responses that this node has exchanged with clients.',
+    by('direction', ({ meters }) => meters.clientBytes),
+  ),
+  gauge('ringkv_sessions', 'Number of open client sessions.', ({ node }) => node.sessions),
+  gauge('ringkv_watches', 'Number of open client watches.', ({ node }) => node.watches),
+  gauge(
+    'ringkv_watch_lag_seconds',
+    'Longest time since the client of an open watch was last up to date. A watch whose client stops reading is dropped after 30 s.',
+    ({ node }) => node.watchLagSeconds,
+  ),
+]
 
-const HELP: Readonly<Record<keyof NodeMeasures, readonly [name: string, help: string]>> = {
-  replicas: ['ringkv_shard_replicas', 'Number of replicas on this node.'],
-  leaders: ['ringkv_shard_leaders', 'Number of shards for which this node is the serving leader.'],
-  shards: ['ringkv_map_shards', "Number of shards in this node's shard map."],
-  shardsWithoutLeader: [
-    'ringkv_map_shards_without_leader',
-    'Number of shards without a known leader.',
-  ],
-  locksHeld: [
+const WRITES = [
+  histogram(
+    'ringkv_write_stage_seconds',
+    'Time that writes spend in each stage on the shard leader. One write of each Raft entry is measured.',
+    by('stage', ({ meters }) => meters.writeStages),
+  ),
+  histogram(
+    'ringkv_log_sync_seconds',
+    'Time to write a batch to the write-ahead log and make it durable.',
+    ({ meters }) => meters.logWrites,
+  ),
+  histogram(
+    'ringkv_log_batch_entries',
+    'Number of Raft entries in one write to the write-ahead log.',
+    ({ meters }) => meters.logBatches,
+  ),
+  gauge(
+    'ringkv_log_files_bytes',
+    'Size of the write-ahead log on disk.',
+    ({ node }) => node.logBytes,
+  ),
+]
+
+const TRANSACTIONS = [
+  counter(
+    'ringkv_transactions_total',
+    'Attempts of this node, as gateway, to commit a transaction through the Raft log.',
+    by('shards', ({ meters }) => meters.transactions),
+  ),
+  counter(
+    'ringkv_txn_retries_total',
+    'Transactions that lost to a concurrent one and ended with RETRY.',
+    ({ meters }) => meters.requests.retries,
+  ),
+  counter(
+    'ringkv_lock_waits_total',
+    'Times that a read or write had to wait for a lock on this node.',
+    ({ meters }) => meters.lockWaits,
+  ),
+  gauge(
     'ringkv_txn_prepared',
     'Number of prepared transactions on this node that await their outcome.',
-  ],
-  outcomeBytes: [
+    ({ node }) => node.locksHeld,
+  ),
+  counter('ringkv_conflicts_total', 'Write conflicts in the shards that this node leads.', {
+    labels: ['outcome', 'reason'],
+    read: ({ meters }) => [
+      ...Object.entries(meters.resolvedConflicts).map(([outcome, count]): Series<number> => [
+        [outcome, 'RESOLVED'],
+        count,
+      ]),
+      ...Object.entries(meters.rejectedConflicts).map(([reason, count]): Series<number> => [
+        ['REJECTED', reason],
+        count,
+      ]),
+    ],
+  }),
+  gauge(
     'ringkv_outcomes_bytes',
     'Memory used by the recorded outcomes that deduplicate retried operations.',
-  ],
-  logBytes: ['ringkv_log_files_bytes', 'Size of the write-ahead log on disk.'],
-  diskFreeBytes: ['ringkv_disk_free_bytes', 'Free bytes on the data disk.'],
-  closedLagSeconds: [
+    ({ node }) => node.outcomeBytes,
+  ),
+]
+
+const REPLICATION = [
+  gauge('ringkv_shard_replicas', 'Number of replicas on this node.', ({ node }) => node.replicas),
+  gauge(
+    'ringkv_shard_leaders',
+    'Number of shards for which this node is the serving leader.',
+    ({ node }) => node.leaders,
+  ),
+  counter(
+    'ringkv_elections_total',
+    'Raft elections that replicas on this node have won.',
+    by('cause', ({ meters }) => meters.elections),
+  ),
+  counter(
+    'ringkv_leader_transfers_total',
+    'Leaderships that other nodes have transferred to this one.',
+    ({ meters }) => meters.elections.transfer,
+  ),
+  counter(
+    'ringkv_snapshots_total',
+    'Snapshots of shards whose transfer was completed.',
+    by('direction', ({ meters }) => meters.snapshots),
+  ),
+  counter(
+    'ringkv_snapshot_bytes_total',
+    'Size of the rows in snapshot transfers, including unfinished ones.',
+    by('direction', ({ meters }) => meters.snapshotBytes),
+  ),
+  gauge(
+    'ringkv_apply_lag_entries',
+    'Greatest number of entries that a replica on this node knows to be committed and has not applied.',
+    ({ node }) => node.applyLagEntries,
+  ),
+  gauge(
     'ringkv_closed_lag_seconds',
     'Maximum lag of closed timestamps behind the applied state on this node.',
-  ],
-  backupAgeSeconds: [
-    'ringkv_backup_age_seconds',
-    'Time since the newest restorable moment of the backup repository that is furthest behind; 0 if there is none.',
-  ],
-  backupProtectionRatio: [
-    'ringkv_backup_protection_age_ratio',
-    "Greatest age of a backup's protected timestamp, as a fraction of its maximum age. Alert above 0.5; at 1 it lapses.",
-  ],
-}
+    ({ node }) => node.closedLagSeconds,
+  ),
+]
 
-/** Totals since the start of the process. */
-export interface ProcessCounters {
-  readonly logLinesDropped: number
-  readonly auditLinesDropped: number
-  readonly connectionsRejected: number
-}
+const CLUSTER = [
+  gauge(
+    'ringkv_cluster_nodes',
+    'Number of nodes in the cluster, as this node sees them.',
+    by('state', ({ node }) => node.nodes),
+  ),
+  gauge(
+    'ringkv_map_shards',
+    "Number of shards in this node's shard map.",
+    ({ node }) => node.shards,
+  ),
+  gauge(
+    'ringkv_map_shards_without_leader',
+    'Number of shards without a known leader.',
+    ({ node }) => node.shardsWithoutLeader,
+  ),
+  gauge(
+    'ringkv_map_shards_under_replicated',
+    'Number of shards with a replica on a node that is not up. Members of the placement group also count those with too few voters.',
+    ({ node }) => node.shardsUnderReplicated,
+  ),
+  gauge(
+    'ringkv_tasks',
+    'Number of unfinished tasks, such as drains. It is 0 except on the placement leader.',
+    by('state', ({ node }) => node.tasks),
+  ),
+  gauge(
+    'ringkv_peers_unreachable',
+    'Number of other nodes that have not responded to this one for several election timeouts.',
+    ({ node }) => node.peersUnreachable,
+  ),
+  gauge(
+    'ringkv_peer_round_trip_seconds',
+    'Latest heartbeat round trip, summarized over the peers that respond within 0.5 s; 0 if there are none.',
+    by('statistic', ({ node }) => node.roundTripSeconds),
+  ),
+  gauge(
+    'ringkv_clock_offset_seconds',
+    "How far this machine's clock is ahead of the median of the nodes' clocks; negative if it is behind.",
+    ({ node }) => node.clockOffsetSeconds,
+  ),
+  gauge(
+    'ringkv_cluster_version',
+    'The cluster version, which determines the enabled features.',
+    ({ node }) => node.clusterVersion,
+  ),
+]
 
-const COUNTER_HELP: Readonly<Record<keyof ProcessCounters, readonly [name: string, help: string]>> =
-  {
-    logLinesDropped: ['ringkv_logger_dropped_lines_total', 'Log lines that could not be written.'],
-    auditLinesDropped: [
-      'ringkv_audit_dropped_lines_total',
-      'Audit entries that could not be written.',
-    ],
-    connectionsRejected: [
-      'ringkv_connections_rejected_total',
-      'Connections that were rejected or closed to stay within the limit on open files.',
-    ],
-  }
-
-/** The remaining validity of a certificate in use. */
-export interface CertificateMeasures {
-  readonly of: string
-  readonly secondsLeft: number
-}
-
-/** Metrics labeled by keyspace. Summing over all nodes gives the total for the cluster. */
-const KEYSPACE_HELP: Readonly<
-  Record<Exclude<keyof KeyspaceMeasures, 'name'>, readonly [name: string, help: string]>
-> = {
-  keys: ['ringkv_keyspace_keys', 'Number of live keys in the shards that this node leads.'],
-  bytes: [
+const STORAGE = [
+  gauge('ringkv_disk_free_bytes', 'Free bytes on the data disk.', ({ node }) => node.diskFreeBytes),
+  gauge('ringkv_disk_size_bytes', 'Size of the data disk.', ({ node }) => node.diskTotalBytes),
+  counter(
+    'ringkv_cache_reads_total',
+    'Reads of keys by replicas on this node. A miss needs the storage engine.',
+    by('result', ({ meters }) => meters.cacheReads),
+  ),
+  gauge(
+    'ringkv_cache_bytes',
+    "Memory used by the cache of the keys' latest versions.",
+    ({ node }) => node.cacheBytes,
+  ),
+  counter(
+    'ringkv_engine_stall_seconds_total',
+    'Time for which RocksDB has delayed or stopped writes, because flushes or compactions were behind.',
+    ({ engine }) => engine.stallSeconds,
+  ),
+  gauge(
+    'ringkv_engine_compaction_debt_bytes',
+    "RocksDB's estimate of the bytes that compaction has yet to rewrite.",
+    ({ engine }) => engine.compactionDebtBytes,
+  ),
+  gauge(
+    'ringkv_keyspace_keys',
+    'Number of live keys in the shards that this node leads.',
+    by('keyspace', (measurement) => usageOf(measurement, 'keys')),
+  ),
+  gauge(
     'ringkv_keyspace_live_bytes',
     'Size of live keys and values in the shards that this node leads.',
-  ],
-  historyBytes: [
+    by('keyspace', (measurement) => usageOf(measurement, 'bytes')),
+  ),
+  gauge(
     'ringkv_keyspace_history_bytes',
     'Size of superseded but still readable versions in the shards that this node leads.',
-  ],
+    by('keyspace', (measurement) => usageOf(measurement, 'historyBytes')),
+  ),
+]
+
+const BACKUPS = [
+  gauge(
+    'ringkv_backup_age_seconds',
+    'Time since the newest restorable moment of the backup repository that is furthest behind; 0 if there is none.',
+    ({ node }) => node.backupAgeSeconds,
+  ),
+  gauge(
+    'ringkv_backup_protection_age_ratio',
+    "Greatest age of a backup's protected timestamp, as a fraction of its maximum age. Alert above 0.5; at 1 it lapses.",
+    ({ node }) => node.backupProtectionRatio,
+  ),
+  gauge(
+    'ringkv_protected_timestamp_age_seconds',
+    'Age of the oldest protected timestamp that still holds back MVCC garbage collection; 0 if there is none.',
+    ({ node }) => node.protectedAgeSeconds,
+  ),
+]
+
+const SECURITY = [
+  gauge(
+    'ringkv_certificate_left_seconds',
+    'Time until a certificate that this node uses or trusts expires.',
+    by('certificate', ({ certificates }) =>
+      Object.fromEntries(certificates.map(({ of, secondsLeft }) => [of, secondsLeft])),
+    ),
+  ),
+  counter(
+    'ringkv_login_failures_total',
+    'Password logins that this node has rejected.',
+    ({ meters }) => meters.failedLogins,
+  ),
+  counter(
+    'ringkv_audit_dropped_lines_total',
+    'Audit entries that could not be written.',
+    ({ process }) => process.auditLinesDropped,
+  ),
+]
+
+const PROCESS = [
+  gauge(
+    'ringkv_build_info',
+    "Always 1. The label holds the version of this node's software.",
+    by('version', ({ node }) => ({ [node.version]: 1 })),
+  ),
+  gauge('ringkv_ready', '1 if the readiness probe succeeds, otherwise 0.', ({ isReady }) =>
+    Number(isReady),
+  ),
+  gauge('ringkv_memory_bytes', 'Resident memory of the process.', ({ node }) => node.memoryBytes),
+  gauge(
+    'ringkv_memory_limit_bytes',
+    'The memory setting. Above it the node shrinks its caches.',
+    ({ node }) => node.memoryLimitBytes,
+  ),
+  counter(
+    'ringkv_logger_dropped_lines_total',
+    'Log lines that could not be written.',
+    ({ process }) => process.logLinesDropped,
+  ),
+  counter(
+    'ringkv_connections_rejected_total',
+    'Connections that were rejected or closed to stay within the limit on open files.',
+    ({ process }) => process.connectionsRejected,
+  ),
+]
+
+/** By the heading on the reference page. event-loop-lag.ts adds the delay of the event loop. */
+export const DEFINITIONS: Readonly<Record<string, readonly Definition[]>> = {
+  Requests: REQUESTS,
+  Writes: WRITES,
+  'Transactions and conflicts': TRANSACTIONS,
+  Replication: REPLICATION,
+  Cluster: CLUSTER,
+  Storage: STORAGE,
+  Backups: BACKUPS,
+  Security: SECURITY,
+  Process: PROCESS,
 }
 
-/** Upper bucket bounds, in seconds. */
-const LATENESS_BUCKETS = [0.001, 0.002, 0.005, 0.01, 0.015, 0.02, 0.03, 0.05, 0.1, 0.2, 0.5, 1]
-/** An interval in milliseconds that effectively disables prom-client's event-loop monitor. */
-const NEVER = 2 ** 31 - 1
-
-export class Metrics {
-  private readonly registry = new Registry()
-  private readonly lag: EventLoopLag
-  /** The measurements cached for the current scrape. */
-  private measured: NodeMeasures | undefined
-  private measuredKeyspaces: readonly KeyspaceMeasures[] | undefined
-  private readonly lateness = new Histogram({
-    name: 'ringkv_event_loop_late_seconds',
-    help: "Delay of the node's ticks caused by a busy event loop.",
-    buckets: LATENESS_BUCKETS,
-    registers: [this.registry],
-  })
-
-  constructor(
-    measure: () => NodeMeasures,
-    keyspaces: () => readonly KeyspaceMeasures[],
-    certificates: () => readonly CertificateMeasures[] = () => [],
-  ) {
-    new Gauge({
-      name: 'ringkv_certificate_left_seconds',
-      help: 'Time until a certificate that this node uses or trusts expires.',
-      labelNames: ['certificate'],
-      registers: [this.registry],
-      collect() {
-        this.reset()
-        for (const { of, secondsLeft } of certificates()) {
-          this.set({ certificate: of }, secondsLeft)
-        }
-      },
-    })
-    const ofKeyspaces = () => (this.measuredKeyspaces ??= keyspaces())
-    for (const [key, [name, help]] of Object.entries(KEYSPACE_HELP)) {
-      new Gauge({
-        name,
-        help,
-        labelNames: ['keyspace'],
-        registers: [this.registry],
-        collect() {
-          // Dropped keyspaces must vanish from the output.
-          this.reset()
-          for (const measures of ofKeyspaces()) {
-            this.set({ keyspace: measures.name }, measures[key as keyof typeof KEYSPACE_HELP])
-          }
-        },
-      })
-    }
-    collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER })
-    this.lag = new EventLoopLag(this.registry)
-    // Measure once per scrape for all gauges, because it visits every shard.
-    const measures = () => (this.measured ??= measure())
-    for (const [key, [name, help]] of Object.entries(HELP)) {
-      new Gauge({
-        name,
-        help,
-        registers: [this.registry],
-        collect() {
-          this.set(measures()[key as keyof NodeMeasures])
-        },
-      })
-    }
-  }
-
-  addCounters(counters: () => ProcessCounters): void {
-    for (const [key, [name, help]] of Object.entries(COUNTER_HELP)) {
-      new Counter({
-        name,
-        help,
-        registers: [this.registry],
-        collect() {
-          // A counter cannot be set.
-          this.reset()
-          this.inc(counters()[key as keyof ProcessCounters])
-        },
-      })
-    }
-  }
-
-  /** Records the delay of one tick, in milliseconds. */
-  recordLateness(lateMs: number): void {
-    this.lateness.observe(lateMs / 1000)
-    this.lag.record(lateMs)
-  }
-
-  get contentType(): string {
-    return this.registry.contentType
-  }
-
-  text(): Promise<string> {
-    this.measured = this.measuredKeyspaces = undefined
-    this.lag.publish()
-    return this.registry.metrics()
-  }
-
-  close(): void {
-    this.registry.clear()
-  }
+/** The oldest keyspaces are the same on every node, so that sums over the nodes stay correct. */
+function usageOf(
+  { keyspaces }: Measurement,
+  what: Exclude<keyof KeyspaceMeasures, 'id' | 'name'>,
+): Record<string, number> {
+  const usage = keyspaces.slice(0, KEYSPACES_MAX).map((each) => [each.name, each[what]] as const)
+  const others = keyspaces.slice(KEYSPACES_MAX)
+  if (others.length > 0)
+    usage.push([OTHER_KEYSPACES, others.reduce((sum, each) => sum + each[what], 0)])
+  return Object.fromEntries(usage)
 }

@@ -31,7 +31,7 @@ import type { ConfState } from '../raft/messages.ts'
 import type { Row } from '../storage/engine.ts'
 import type { WriteBatch } from '../storage/write-batch.ts'
 import type { LockBlock, LockTable } from '../txn/locks.ts'
-import type { PrepareRecord, RangeCheck, ReadCheck } from '../txn/types.ts'
+import type { DetectedConflict, PrepareRecord, RangeCheck, ReadCheck } from '../txn/types.ts'
 import type { Version } from '../versions/version.ts'
 import { definitionOf } from './commands/index.ts'
 import {
@@ -82,6 +82,8 @@ export type ApplyResult =
       /** One reply per command of the entry, in order. */
       readonly replies: readonly CommandReply[]
       readonly released: readonly ReleasedLocks[]
+      /** The conflicts that the entry has added to the conflict log. */
+      readonly conflicts: readonly DetectedConflict[]
       /**
        * The right-hand shard as of this entry, if the entry split the shard. The caller decides
        * whether to start a replica from it, because the node may already have one. From now on the
@@ -102,7 +104,7 @@ export interface NewShard {
 }
 
 const NEVER = timestamp(0)
-const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [] }
+const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [], conflicts: [] }
 const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 
 /** Tables whose rows a replica loads at startup. */
@@ -467,7 +469,13 @@ export class ShardMachine {
     if (batch.readBound > state.readBound) state.readBound = batch.readBound
     this.advance(index, term)
     const child = context.split && new ShardMachine(splitOff(context, context.split))
-    return { kind: 'applied', replies, released: context.released, child }
+    return {
+      kind: 'applied',
+      replies,
+      released: context.released,
+      conflicts: context.logged,
+      child,
+    }
   }
 
   /** Whether the batch was proposed under the shard's current range epoch. */

@@ -63,7 +63,7 @@ export class FrameQueue {
   }
 
   /**
-   * Adds a message as an element of the frame's field number `field`.
+   * Adds a message as an element of the frame's field number `field`, and returns its size.
    * @throws what the encoder throws; nothing is added then. MessageTooLarge for one of more than
    *   `bytesMax` bytes
    */
@@ -72,8 +72,8 @@ export class FrameQueue {
     type: Pick<MessageType<Properties, unknown>, 'encode'>,
     message: Properties,
     bytesMax = Infinity,
-  ): void {
-    if (this.stopped) return
+  ): number {
+    if (this.stopped) return 0
     const size = this.open.add(field, type, message)
     if (size > bytesMax) {
       this.open.removeLast(size)
@@ -81,6 +81,7 @@ export class FrameQueue {
     }
     if (this.open.size >= this.options.frameBytes) this.closeFrame()
     this.scheduleFlush()
+    return size
   }
 
   /** Sends a frame at the end of this turn even if it has only the fields that `finish` adds. */

@@ -22,6 +22,7 @@ export function encodeForwardRequest(
     read: request.read ?? null,
     log: request.log,
     relay: request.relay,
+    trace: request.trace ?? false,
   }
 }
 
@@ -35,6 +36,7 @@ export function decodeForwardRequest(request: wire.ForwardRequest.$Properties): 
     read: presentBytes(request.read),
     log: request.log ?? false,
     relay: request.relay ?? false,
+    trace: request.trace ?? false,
   }
 }
 
@@ -47,6 +49,13 @@ export function encodeForwardResponse(
   id: number,
   response: ForwardResponse,
 ): wire.ForwardReply.$Properties {
+  const reply = encodeOutcome(id, response)
+  const { times } = response
+  if (times === undefined) return reply
+  return { ...reply, replicaMs: times.totalMs, stageMs: [...times.stageMs] }
+}
+
+function encodeOutcome(id: number, response: ForwardResponse): wire.ForwardReply.$Properties {
   switch (response.kind) {
     case 'reply':
       return { id, reply: response.reply, leaderTerm: response.leaderTerm }
@@ -69,6 +78,13 @@ export function encodeForwardResponse(
 }
 
 export function decodeForwardResponse(reply: wire.ForwardReply.$Properties): ForwardResponse {
+  const response = decodeOutcome(reply)
+  const { replicaMs, stageMs } = reply
+  if (!stageMs?.length) return response
+  return { ...response, times: { totalMs: replicaMs ?? 0, stageMs } }
+}
+
+function decodeOutcome(reply: wire.ForwardReply.$Properties): ForwardResponse {
   const leaderTerm = reply.leaderTerm ?? 0
   if (reply.reply !== null && reply.reply !== undefined) {
     return { kind: 'reply', reply: reply.reply, leaderTerm }

@@ -11,6 +11,7 @@ import type { Contacts } from '../../base/contacts.ts'
 import type { ErrorCode } from '../../base/errors.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId, Timestamp } from '../../base/ids.ts'
 import type { VersionRange } from '../../base/release.ts'
+import type { ReplicaTimes } from '../../base/request-timing.ts'
 import type { NodeBoot, NodeProfile } from '../../placement/state/nodes.ts'
 import type { ConfState, Message } from '../../raft/messages.ts'
 import type { Epoch } from '../../shard/descriptor.ts'
@@ -141,12 +142,19 @@ export interface ForwardRequest {
    * one hop.
    */
   readonly relay: boolean
+  /** The client has asked for a trace, so the response must have the times. */
+  readonly trace?: boolean
+}
+
+export type ForwardResponse = ForwardOutcome & {
+  /** Set for a traced or slow request, except by nodes before 0.6.0. */
+  readonly times?: ReplicaTimes
 }
 
 /**
  * `leaderTerm` is the term in which the responding node, or `leader`, leads the shard; 0 = unknown.
  */
-export type ForwardResponse =
+type ForwardOutcome =
   | { readonly kind: 'reply'; readonly reply: Uint8Array; readonly leaderTerm: number }
   | { readonly kind: 'read-reply'; readonly reply: Uint8Array; readonly leaderTerm: number }
   | {

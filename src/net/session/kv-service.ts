@@ -17,6 +17,7 @@ import { runInScope } from '../../base/request-scope.ts'
 import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/response-size.ts'
 import { encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ClientRequest, type RequestOwner } from './client-request.ts'
+import type { ClientTraffic } from './client-traffic.ts'
 import { REQUEST_BYTES, tooManyOpen, type Reader } from './open-requests.ts'
 import { encodeMessage, wire, type MessageType } from '../wire/protobuf.ts'
 import { sizeOfRequest, UndecodableRequest } from '../wire/request-check.ts'
@@ -101,9 +102,11 @@ function handle(
   from: Requester,
   request: wire.Request,
   scope: ClientRequest,
+  traffic: ClientTraffic | undefined,
 ): void {
   const body: unknown = request.body === undefined ? undefined : request[request.body]
   if (body instanceof UndecodableRequest) {
+    traffic?.rejected(request.body, body.error.code)
     from.respond(ONLY_ID, { error: encodeError(body.error) })
     return
   }
@@ -115,9 +118,18 @@ function handle(
  * sessions do. Returns a function that releases the charge, or undefined if the budget is
  * exhausted.
  */
-function charge(request: unknown, { load, budget }: KvServiceOptions): (() => void) | undefined {
-  const bytes = REQUEST_BYTES + sizeOfRequest(request)
-  if (budget?.take(bytes) === false) return undefined
+function charge(
+  body: RequestBody,
+  request: unknown,
+  { load, budget, traffic }: KvServiceOptions,
+): (() => void) | undefined {
+  const size = sizeOfRequest(request)
+  const bytes = REQUEST_BYTES + size
+  if (traffic !== undefined) traffic.bytes.received += size
+  if (budget?.take(bytes) === false) {
+    traffic?.rejected(body, 'OVERLOADED')
+    return undefined
+  }
   load?.begun()
   let isReleased = false
   return () => {
@@ -139,6 +151,7 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
   private scope: ClientRequest | undefined
   private release: (() => void) | undefined
   private unsentResponses: KvServiceOptions['unsentResponses']
+  private traffic: ClientTraffic | undefined
 
   constructor(call: UnaryCall, expected: ResponseBody, callback: sendUnaryData<unknown>) {
     this.call = call
@@ -157,19 +170,21 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
   start(handler: RequestHandler, body: RequestBody, options: KvServiceOptions): void {
     this.identity = options.identify?.(credentialsOf(this.call))
     this.unsentResponses = options.unsentResponses
-    this.release = charge(this.call.request, options)
+    this.traffic = options.traffic
+    this.release = charge(body, this.call.request, options)
     if (this.release === undefined) {
       this.respond(ONLY_ID, { error: encodeError(tooManyOpen()) })
       return
     }
     const leftMs = timeLeft(this.call, options.clock)
     if (leftMs !== undefined && leftMs <= 0) {
+      options.traffic?.rejected(body, 'DEADLINE')
       this.respond(ONLY_ID, { error: encodeError(arrivedTooLate()) })
       return
     }
     const request = requestOf(body, this.call.request, timeoutOf(leftMs))
     this.scope = new ClientRequest(this, options.log, request)
-    handle(handler, this, request, this.scope)
+    handle(handler, this, request, this.scope, options.traffic)
   }
 
   respond(_id: number, response: wire.Response.$Properties): void {
@@ -193,6 +208,7 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
     // gRPC also emits `cancelled` after the last byte has been sent.
     this.call.once('cancelled', () => this.unsentResponses?.setUsage(this, 0))
     this.unsentResponses?.setUsage(this, encoded.bytes.length)
+    if (this.traffic !== undefined) this.traffic.bytes.sent += encoded.bytes.length
     this.callback(null, encoded)
   }
 
@@ -242,6 +258,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
   private scope: ClientRequest | undefined
   private release: () => void = () => undefined
   private unsentResponses: KvServiceOptions['unsentResponses']
+  private traffic: ClientTraffic | undefined
 
   constructor(call: ServerWritableStream<Request, EncodedResponse>, step: Step<Request, Response>) {
     this.call = call
@@ -270,11 +287,13 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
       const left = timeLeft(this.call, options.clock)
       const timeoutMs = left === undefined ? 0 : Math.max(TIMEOUT_MS_MIN, left - marginMs)
       if (!first && timeoutMs === TIMEOUT_MS_MIN) this.fail(encodeError(outOfTime(this.step.body)))
-      else handle(handler, this, requestOf(this.step.body, request, timeoutMs), scope)
+      else
+        handle(handler, this, requestOf(this.step.body, request, timeoutMs), scope, options.traffic)
       first = false
     }
     this.unsentResponses = options.unsentResponses
-    const release = charge(request, options)
+    this.traffic = options.traffic
+    const release = charge(this.step.body, request, options)
     if (release === undefined) {
       this.fail(encodeError(tooManyOpen()))
       return
@@ -308,6 +327,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
     // The callback runs when the response has been sent, so at most one is buffered for a slow
     // reader.
     this.unsentResponses?.setUsage(this, encoded.bytes.length)
+    if (this.traffic !== undefined) this.traffic.bytes.sent += encoded.bytes.length
     this.call.write(encoded, () => this.onSent(hasMore))
   }
 

@@ -33,6 +33,7 @@ import { readUint64, wire, wireReader, type WireReader } from '../wire/protobuf.
 import { tooLarge, undecodable, unknownEnumInBody } from '../wire/request-check.ts'
 import { actorOf, invalid } from '../wire/request-context.ts'
 import { ClientRequest, type RequestOwner } from './client-request.ts'
+import type { ClientTraffic } from './client-traffic.ts'
 import {
   REQUEST_BYTES,
   RETRY_AFTER_MS,
@@ -72,6 +73,7 @@ export interface SessionServerOptions {
   readonly budget?: ByteBudget
   /** Counts the requests without a response. */
   readonly load?: OpenRequests
+  readonly traffic?: ClientTraffic
   /** Authenticates a caller. Undefined = the cluster is insecure. */
   readonly identify?: Identify | undefined
   /** Limits the total bytes of responses that clients have not read. Default: no limit. */
@@ -318,6 +320,8 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     const end = start + size
     if (end > reader.len) throw new RangeError('a request extends beyond its frame')
     const frameEnd = reader.len
+    const { traffic } = this.options
+    if (traffic !== undefined) traffic.bytes.received += size
     if (size > REQUEST_BYTES_MAX) {
       reader.pos = end
       this.malformed(reader.buf.subarray(start, end), tooLarge(size, REQUEST_BYTES_MAX))
@@ -337,33 +341,34 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   }
 
   private accept(request: wire.Request, size: number): void {
-    const { id } = request
+    const { id, body } = request
     if (id === 0 || this.open.has(id)) {
       const why = id === 0 ? 'a request needs an id' : `request id ${id} is already in use`
-      this.reject(NO_ID, invalid(`${why}; the request was not processed`))
+      this.reject(NO_ID, invalid(`${why}; the request was not processed`), body)
       return
     }
     const problem = unknownEnumInBody(request as wire.Request & Readonly<Record<string, unknown>>)
     if (problem !== undefined) {
-      this.reject(id, problem)
+      this.reject(id, problem, body)
       return
     }
     if (
       this.open.size >= this.limits.openRequests ||
       this.openBytes + size > this.limits.openBytes
     ) {
-      this.reject(id, this.overloaded())
+      this.reject(id, this.overloaded(), body)
       return
     }
     if (this.options.budget?.take(REQUEST_BYTES + size) === false) {
-      this.reject(id, tooManyOpen())
+      this.reject(id, tooManyOpen(), body)
       return
     }
     const scope = new ClientRequest(this, this.options.log, request, size)
     this.open.set(id, scope)
     this.openBytes += size
     this.options.load?.begun()
-    if (request.body === undefined) {
+    if (body === undefined) {
+      this.options.traffic?.rejected(body, 'UNIMPLEMENTED')
       const unknown = unknownRequest('a request without a body, or with a new one')
       this.respond(id, { error: encodeError(new RingKvError('UNIMPLEMENTED', unknown)) })
       return
@@ -392,7 +397,8 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     )
   }
 
-  private reject(id: number, error: RingKvError): void {
+  private reject(id: number, error: RingKvError, body?: wire.Request['body']): void {
+    this.options.traffic?.rejected(body, error.code)
     this.sendResponse(id, { error: encodeError(error) })
   }
 
@@ -404,7 +410,14 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     if (!this.connected) return
     response.id = id
     try {
-      this.responses.add(SERVER_FRAME_RESPONSES, wire.Response, response, RESPONSE_BYTES_MAX)
+      const { responses, options } = this
+      const size = responses.add(
+        SERVER_FRAME_RESPONSES,
+        wire.Response,
+        response,
+        RESPONSE_BYTES_MAX,
+      )
+      if (options.traffic !== undefined) options.traffic.bytes.sent += size
     } catch (error) {
       if (error instanceof MessageTooLarge) {
         const shrunk = { ...shrinkResponse(response, error.size), id }

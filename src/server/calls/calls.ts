@@ -5,6 +5,7 @@
  */
 import type { ErrorCode } from '../../base/errors.ts'
 import type { NodeId, Timestamp } from '../../base/ids.ts'
+import type { StageMark } from '../../base/request-timing.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { CommandReply, Read, ReadReply } from '../../shard/messages/request.ts'
@@ -44,6 +45,8 @@ export interface CommandCall {
   readonly rangeEpoch: number
   /** Monotonic time after which no caller waits for the outcome, in milliseconds. */
   readonly deadlineMs: number
+  /** The leader appends each stage that the call enters. */
+  readonly marks?: StageMark[] | undefined
   /** Called exactly once. */
   onOutcome(outcome: CommandOutcome): void
 }
@@ -53,6 +56,8 @@ export interface ReadCall {
   readonly read: Read
   readonly rangeEpoch: number
   readonly deadlineMs: number
+  /** The replica appends each stage that the call enters. */
+  readonly marks?: StageMark[] | undefined
   onReadOutcome(outcome: ReadOutcome): void
 }
 

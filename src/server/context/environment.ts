@@ -25,11 +25,13 @@ export type NodeLog = (
   fields?: Record<string, unknown>,
 ) => void
 
-/** The latest measurement of the process's disk and memory. */
+/** The latest measurement of the process's disk, memory and CPU. */
 export interface Resources {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number
+  /** CPU time of all threads since the start, in milliseconds; undefined in the simulator. */
+  readonly cpuMs?: number
 }
 
 /** A problem that needs an administrator's attention. `kvctl doctor` reports it. */

@@ -4,6 +4,7 @@
  * wires.
  */
 import type { NodeId } from '../../base/ids.ts'
+import type { Meters } from '../../metrics/meters.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type { Transport } from '../../net/peer/transport.ts'
 import type { Engine } from '../../storage/engine.ts'
@@ -23,6 +24,7 @@ export interface NodeContext {
    */
   readonly engine: Engine
   readonly transport: Transport
+  readonly meters: Meters
   readonly ticker: Ticker
   /** Measured by the ticker. */
   readonly eventLoopLag: EventLoopLag

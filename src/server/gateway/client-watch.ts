@@ -73,6 +73,8 @@ export class ClientWatch implements SourceListener {
   private parked: ParkedRequest | undefined
   /** Set while the parked request has a deadline. */
   private deadlineTimer: Timer | undefined
+  /** Monotonic time at which the client last had every event that the source had received. */
+  private upToDateMs: number
   private tokenIssued: boolean
   /** The number of leaderless ranges in the last response. */
   private reportedUncovered = 0
@@ -85,7 +87,12 @@ export class ClientWatch implements SourceListener {
     this.source = waitingSource(from)
     this.tokenIssued = resumed
     this.mark = host.newMark()
-    this.activeMs = this.nowMs()
+    this.activeMs = this.upToDateMs = this.nowMs()
+  }
+
+  /** For how long the client has not polled, or has polled too slowly to receive all events. */
+  lagMs(nowMs: number): number {
+    return this.parked !== undefined && this.source.pendingBytes === 0 ? 0 : nowMs - this.upToDateMs
   }
 
   /** Whether the client has a resume token for this watch. */
@@ -125,6 +132,7 @@ export class ClientWatch implements SourceListener {
     if (parked === undefined) return false
     this.activeMs = nowMs
     source.refill()
+    if (source.pendingBytes === 0) this.upToDateMs = nowMs
     if (!source.hasStarted) return false
     if (nowMs - parked.sinceMs >= LONG_POLL_MS) return true
     if (nowMs - this.respondedMs < this.host.progressMs) return false
@@ -218,6 +226,7 @@ export class ClientWatch implements SourceListener {
     this.unpark()
     this.tokenIssued = true
     this.respondedMs = this.activeMs = nowMs
+    if (this.source.pendingBytes === 0) this.upToDateMs = nowMs
     this.reportedUncovered = uncovered.length
     // Copied out of the Node.js buffer pool; a slice would keep a whole slab alive.
     this.token = new Uint8Array(encodeResumeToken(this.keys.keyspace, position, this.mark))

@@ -15,6 +15,7 @@ import {
 } from '../../base/ids.ts'
 import { EXPIRY_MICROS_MAX, OperationIds } from '../../base/operation-ids.ts'
 import { tokenOf } from '../../base/token.ts'
+import type { Meters } from '../../metrics/meters.ts'
 import { asRingKvError, encodeError } from '../../net/wire/error-codec.ts'
 import { decodeHeader, type WriteHeader } from '../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -40,6 +41,7 @@ export interface GatewayOptions {
   readonly router: ShardRouter
   readonly transactions: TransactionRunner
   readonly commitBacklog: CommitBacklog
+  readonly meters: Meters
   readonly clock: HybridClock
   /** Whether this node has established cluster time. */
   readonly timeKnown: () => boolean

@@ -6,7 +6,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
-import { bindToScope } from '../../base/request-scope.ts'
+import { bindToScope, runInScope } from '../../base/request-scope.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
 import { KeyspaceNotInMap } from '../../net/wire/request-context.ts'
@@ -25,6 +25,7 @@ import type { WriteOperation } from '../../shard/messages/command.ts'
 import { GatewayContext, type GatewayOptions } from './context.ts'
 import { GatewayConflicts } from './conflicts.ts'
 import { readHistory } from './history.ts'
+import { MeteredRequest, type RequestObserver } from './metered-request.ts'
 import { GatewayReads } from './reads.ts'
 import { GatewayTransactions } from './transactions.ts'
 import { GatewayWatches, shuttingDownError } from './watches.ts'
@@ -62,6 +63,7 @@ export class Gateway implements SessionHandler {
   private readonly watches: GatewayWatches
   private readonly handlers: RequestHandlers
   private readonly routes: RouteFeed
+  private readonly observer: RequestObserver
   private readonly sessions = new Set<SessionRequester>()
   /** The node is shutting down gracefully. */
   private isDraining = false
@@ -69,7 +71,8 @@ export class Gateway implements SessionHandler {
   /** A majority of the other nodes is unreachable from this one. */
   private isCutOff = false
 
-  constructor(options: GatewayOptions, routes: RouteFeed) {
+  constructor(options: GatewayOptions, routes: RouteFeed, observer: RequestObserver) {
+    this.observer = observer
     this.context = new GatewayContext(options)
     this.watches = new GatewayWatches(this.context)
     this.handlers = handlersOf(this.context, this.watches)
@@ -124,6 +127,15 @@ export class Gateway implements SessionHandler {
     return this.sessions.size
   }
 
+  get watchCount(): number {
+    return this.watches.count
+  }
+
+  /** The longest time since the client of a watch was last up to date, in milliseconds. */
+  watchLagMs(): number {
+    return this.watches.lagMs()
+  }
+
   opened(session: SessionRequester): void {
     this.sessions.add(session)
     if (this.isDraining) session.notifyLeaving()
@@ -142,10 +154,15 @@ export class Gateway implements SessionHandler {
   }
 
   request(from: Requester, request: wire.Request): void {
-    if (request.body !== 'watch') this.requestCount++
     // A watch is identified by its sender across requests, so the sender must not be wrapped. It
     // writes nothing.
-    this.handleRequest(request.body === 'watch' ? from : this.context.writerOf(from), request)
+    if (request.body === 'watch') {
+      this.handleRequest(from, request)
+      return
+    }
+    this.requestCount++
+    const metered = new MeteredRequest(this.observer, from, request)
+    runInScope(metered, () => this.handleRequest(this.context.writerOf(metered), request))
   }
 
   private handleRequest(from: Requester, request: wire.Request): void {

@@ -37,7 +37,9 @@ export class OnePhaseCommit implements RoutedRequest {
   }
 
   start(): void {
-    this.call.context.router.send(this)
+    const { router, options } = this.call.context
+    options.meters.transactionStarted(1)
+    router.send(this)
   }
 
   isSingleShard(): boolean {

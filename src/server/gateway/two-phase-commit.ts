@@ -35,6 +35,7 @@ export class TwoPhaseCommit {
         `${fragments.length} shards in one transaction, more than the limit of ${max}`,
       )
     }
+    context.options.meters.transactionStarted(fragments.length)
     const age = request.age > 0 ? request.age : context.options.clock.peek()
     const participants = fragments.map(({ participant }) => participant)
     const planned: PlannedTransaction = {

@@ -83,6 +83,15 @@ export class GatewayWatches implements WatchHost {
     return progressIntervalMs(this.size)
   }
 
+  lagMs(): number {
+    const nowMs = this.context.options.monotonic.monotonicMs()
+    let lagMs = 0
+    for (const clientWatches of this.clientWatches.values())
+      for (const { clientWatch } of clientWatches.values())
+        lagMs = Math.max(lagMs, clientWatch.lagMs(nowMs))
+    return lagMs
+  }
+
   newMark(): TokenMark {
     return { cluster: this.clusterFingerprint, nonce: ++this.nonce }
   }
@@ -151,7 +160,9 @@ export class GatewayWatches implements WatchHost {
     this.checkClusterVersion(watch)
     this.remove(from, watchId)
     const bytes = this.bytesOf(watch, body)
+    const { requests } = context.options.meters
     if (!budget.take(bytes)) {
+      requests.countError('watch', 'OVERLOADED')
       throw rejectionError(
         'OVERLOADED',
         `this node has reached its limit of watches (${this.size}): close some, use another node, or raise its --memory`,
@@ -160,6 +171,7 @@ export class GatewayWatches implements WatchHost {
     }
     const clientWatch = new ClientWatch(this, watch, (body.token ?? NO_TOKEN).length > 0)
     this.size++
+    requests.kinds.watch.succeeded++
     let clientWatches = this.clientWatches.get(from)
     if (clientWatches === undefined)
       this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))

@@ -13,6 +13,7 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import type { Segment, ShardId } from '../../base/ids.ts'
+import type { Meters } from '../../metrics/meters.ts'
 import type { Message, Snapshot } from '../../raft/messages.ts'
 import type { LogItem, RaftLog } from '../../storage/raft-log.ts'
 import type { ApplyPump } from './apply-pump.ts'
@@ -24,6 +25,7 @@ import { WriteLatency } from './write-latency.ts'
 export interface LogWriterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly raftLog: RaftLog
+  readonly meters: Pick<Meters, 'logWrites' | 'logBatches'>
   /** The engine segment that holds the rows of a snapshot that the Raft core has accepted. */
   readonly snapshotSegment: (shard: ShardId, snapshot: Snapshot) => Segment
   readonly fatal: (error: unknown) => void
@@ -37,6 +39,8 @@ interface PendingResponses {
   readonly hasOwnWrite: boolean
   /** A snapshot whose mark is in that write. It is installed before the responses are delivered. */
   readonly snapshot: Snapshot | undefined
+  /** The index of the last entry in that write; undefined if it has none. */
+  readonly lastIndex: number | undefined
 }
 
 export class LogWriter {
@@ -46,6 +50,7 @@ export class LogWriter {
   private readonly installer: SnapshotInstaller
   private readonly disk: DiskStallDetector
   private items: LogItem[] = []
+  private entryCount = 0
   private pending: PendingResponses[] = []
   private lastWrite: Promise<void> = Promise.resolve()
 
@@ -84,7 +89,9 @@ export class LogWriter {
     if (snapshot !== undefined) this.pump.pause(group)
     this.items.push({ shard, hardState, entries, snapshotMark })
     group.writesInFlight++
-    this.pending.push({ group, responses, hasOwnWrite: true, snapshot })
+    this.entryCount += entries.length
+    const lastIndex = entries.at(-1)?.index
+    this.pending.push({ group, responses, hasOwnWrite: true, snapshot, lastIndex })
     if (!state.mayDeferApply) this.pump.prefetch(group, entries)
   }
 
@@ -94,15 +101,20 @@ export class LogWriter {
     const { items, pending } = this
     this.items = []
     this.pending = []
-    const { clock, raftLog } = this.options
+    const { clock, raftLog, meters } = this.options
+    if (this.entryCount > 0) meters.logBatches.observe(this.entryCount)
+    this.entryCount = 0
     const startedMs = clock.monotonicMs()
     this.lastWrite = raftLog.append(items)
     this.disk.writeStarted()
     this.lastWrite.then(() => {
       this.disk.writeDone()
-      this.latency.record(clock.monotonicMs() - startedMs)
-      for (const { group, responses, hasOwnWrite, snapshot } of pending) {
+      const tookMs = clock.monotonicMs() - startedMs
+      this.latency.record(tookMs)
+      meters.logWrites.observe(tookMs)
+      for (const { group, responses, hasOwnWrite, snapshot, lastIndex } of pending) {
         if (hasOwnWrite) group.writesInFlight--
+        if (lastIndex !== undefined) group.replica.entriesReached?.('durable', lastIndex)
         if (snapshot === undefined) this.installer.deliverInOrder(group, responses)
         else this.installer.install(group, snapshot, responses)
       }
@@ -114,7 +126,13 @@ export class LogWriter {
     if (responses.length === 0) return
     if (group.writesInFlight === 0) this.installer.deliverInOrder(group, responses)
     else if (this.items.length > 0) {
-      this.pending.push({ group, responses, hasOwnWrite: false, snapshot: undefined })
+      this.pending.push({
+        group,
+        responses,
+        hasOwnWrite: false,
+        snapshot: undefined,
+        lastIndex: undefined,
+      })
     } else {
       this.lastWrite.then(() => this.installer.deliverInOrder(group, responses), this.options.fatal)
     }

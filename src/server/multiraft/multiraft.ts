@@ -36,13 +36,14 @@ export interface ReplicaOwner {
 
 /** @param owner resolved on use, because the store is built on top of the driver */
 export function createRaftDriver(
-  { self, config, environment, engine, transport, ticker }: NodeContext,
+  { self, config, environment, engine, transport, ticker, meters }: NodeContext,
   peers: Peers,
   owner: () => ReplicaOwner,
 ): RaftDriver {
   const { clock, scheduler, raftLog, fatal } = environment
   return new RaftDriver({
     ...{ self, engine, transport, ticker, clock, scheduler, raftLog, fatal },
+    meters,
     peerHeartbeats: peers.heartbeats,
     electionTicks: raftTicks(config).electionTicks,
     hibernateAfterIntervals: Math.ceil(config.raftHibernateAfter / config.raftHeartbeat),

@@ -396,6 +396,7 @@ export class RaftDriver implements Delivery {
       for (const message of ready.messages) {
         if (message.to === APPEND_THREAD) this.logWriter.append(group, message)
         else if (message.to === APPLY_THREAD) {
+          replica.entriesReached?.('committed', message.entries.at(-1)?.index ?? 0)
           this.pump.enqueue(group, message.entries, message.responses)
         } else this.send(group, message)
       }

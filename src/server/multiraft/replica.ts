@@ -26,6 +26,8 @@ export interface Replica {
   roleChanged(): void
   /** Called when a quorum has confirmed these ReadIndex rounds. */
   readsConfirmed(states: readonly ReadState[]): void
+  /** Called when the local log has the entries up to `index`, and when those are committed. */
+  entriesReached?(state: 'durable' | 'committed', index: number): void
   /** Called after an entry is applied, to release callers that wait for the applied index. */
   applied(entry: Entry): void
   /** Applies a committed membership change to the Raft core and the state machine. */

@@ -10,6 +10,7 @@ import { unreachable } from '../../base/assert.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, timestamp, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { NodeConfig } from '../../config/config.ts'
+import { Meters } from '../../metrics/meters.ts'
 import type { NodeHandlers, Transport } from '../../net/peer/transport.ts'
 import { ClusterState } from '../cluster/cluster-state.ts'
 import type { NodeEnvironment } from '../context/environment.ts'
@@ -66,6 +67,7 @@ export class ComposedNode implements Subsystems {
     const context: NodeContext = {
       ...{ self, config, environment, cluster, transport, ticker, eventLoopLag },
       engine: joinedEngine(environment.engine),
+      meters: new Meters(),
     }
 
     const peers = new Peers(context, {
@@ -109,7 +111,8 @@ export class ComposedNode implements Subsystems {
     this.requests = requests
     this.maintenance = maintenance
     this.membership = new ClusterMembership(context, { peers, driver, store, router, maintenance })
-    this.stats = new NodeStats(context, { peers, store, router })
+    this.stats = new NodeStats(context, { peers, store, requests, membership: this.membership })
+    driver.onElection(({ cause }) => context.meters.elections[cause]++)
   }
 
   /** The node's hybrid logical clock. */

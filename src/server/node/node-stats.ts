@@ -1,86 +1,90 @@
 /**
- * Node statistics for the metrics endpoint and `kvctl cluster status`. Each value is computed on
- * demand, so they add no cost to the request path.
+ * Node statistics for the metrics endpoint, the metrics history and `kvctl status`. Gauges are
+ * computed on demand, so they add no cost to the request path.
  */
-import type { NodeId, ShardId } from '../../base/ids.ts'
-import type { KeyspaceMeasures, NodeMeasures } from '../../metrics/definitions.ts'
+import type { ShardId } from '../../base/ids.ts'
+import { HISTORY_INTERVAL_MS, MetricsHistory } from '../../metrics/history.ts'
+import type { Measurement, NodeMeasures } from '../../metrics/measures.ts'
+import type { Meters } from '../../metrics/meters.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { NodeContext } from '../context/node-context.ts'
-import type { Peers } from '../peers/peers.ts'
-import { leadershipOf, type Leadership } from '../routing/leadership.ts'
-import type { ShardRouter } from '../routing/shard-router.ts'
-import type { Store } from '../store/store.ts'
+import {
+  leadershipOf,
+  liveLeaderOf,
+  type Leadership,
+  type LeadershipOptions,
+} from '../routing/leadership.ts'
+import { measureNode, type MeasuredNode } from './node-measures.ts'
+import { OverloadLog } from './overload-log.ts'
+import { sumKeyspaces, type Sliced } from './shard-census.ts'
 
-export interface NodeStatsSources {
-  readonly peers: Pick<Peers, 'time' | 'isLive'>
-  readonly store: Store
-  readonly router: ShardRouter
-}
+const INTERVAL_MICROS = HISTORY_INTERVAL_MS * 1000
+
+type NodeStatsSources = Omit<MeasuredNode, 'hasLeader'>
 
 export class NodeStats {
+  readonly meters: Meters
+  readonly history: MetricsHistory
   private readonly context: NodeContext
   private readonly sources: NodeStatsSources
+  private readonly leaders: LeadershipOptions
+  private readonly overloadLog: OverloadLog
+  /** The start of the current interval of the history, in cluster time; 0 = not known yet. */
+  private intervalStart = 0
+  private eventLoopDelayMs = 0
 
   constructor(context: NodeContext, sources: NodeStatsSources) {
+    const { self, meters, environment, eventLoopLag } = context
+    const { peers, store, requests } = sources
     this.context = context
     this.sources = sources
+    this.meters = meters
+    this.overloadLog = new OverloadLog(environment.log)
+    this.history = new MetricsHistory(meters, environment.clock.monotonicMs(), this.cpuMs)
+    this.leaders = {
+      self,
+      router: requests.router,
+      local: store,
+      hasReplica: (shard) => store.replica(shard) !== undefined,
+      isLive: (node) => peers.isLive(node),
+    }
+    eventLoopLag.onTick((lateMs) => {
+      this.eventLoopDelayMs = Math.max(this.eventLoopDelayMs, lateMs)
+    })
   }
 
-  ofNode(): NodeMeasures {
-    const { store } = this.sources
-    const { cluster } = this.context
-    const { raftLog, resources } = this.context.environment
-    let leaders = 0
-    let locksHeld = 0
-    let outcomeBytes = 0
-    let replicas = 0
-    for (const { serving, machine } of store.replicas()) {
-      replicas++
-      if (serving) leaders++
-      locksHeld += machine.locks.size
-      outcomeBytes += machine.outcomeBytes
-    }
-    const { shards } = cluster.view
-    let shardsWithoutLeader = 0
-    for (const slot of shards.overlapping({ start: 0, end: 2 ** 32 })) {
-      if (this.leadership(shards.descriptorAt(slot)).kind !== 'led') shardsWithoutLeader++
-    }
-    return {
-      replicas,
-      leaders,
-      shards: shards.size,
-      shardsWithoutLeader,
-      locksHeld,
-      outcomeBytes,
-      logBytes: raftLog.totalBytes,
-      diskFreeBytes: resources().diskFreeBytes,
-      closedLagSeconds: this.closedLagMs() / 1000,
-      ...this.ofBackups(),
-    }
-  }
-
-  private ofBackups(): Pick<NodeMeasures, 'backupAgeSeconds' | 'backupProtectionRatio'> {
-    const now = this.sources.peers.time.wallMicros()
-    let [ageMicros, ratio] = [0, 0]
-    for (const { backup, readAt, expiresAt } of this.context.cluster.view.protectedTimestamps) {
-      if (backup === undefined) continue
-      if (backup.backedUpTo > 0) ageMicros = Math.max(ageMicros, now - backup.backedUpTo)
-      ratio = Math.max(ratio, (now - readAt) / (expiresAt - readAt))
-    }
-    return { backupAgeSeconds: ageMicros / 1e6, backupProtectionRatio: ratio }
-  }
-
-  /** The usage of each keyspace, summed over the shards that this node leads. */
-  ofKeyspaces(): KeyspaceMeasures[] {
+  /** The node's part of a scrape. With many shards it takes several turns of the event loop. */
+  async measure(): Promise<Pick<Measurement, 'meters' | 'node' | 'keyspaces'>> {
     const { store, peers } = this.sources
-    const { cluster } = this.context
-    const led = [...store.replicas()].filter(({ serving }) => serving)
-    const uses = led.flatMap(({ machine }) => machine.liveUsage(peers.time.wallMicros()).usage)
-    return cluster.view.keyspaces().map(({ id, name }) => {
-      const own = uses.filter(({ keyspace }) => keyspace === id)
-      const sum = (what: 'keys' | 'bytes' | 'historyBytes') =>
-        own.reduce((total, use) => total + use[what], 0)
-      return { name, keys: sum('keys'), bytes: sum('bytes'), historyBytes: sum('historyBytes') }
+    const finish = <Result>(work: Sliced<Result>): Promise<Result> =>
+      new Promise((resolve, reject) => this.run(work, resolve, reject))
+    const node = await finish(this.measureNode())
+    const { view } = this.context.cluster
+    const keyspaces = await finish(sumKeyspaces(view, store.replicas(), peers.time.wallMicros()))
+    return { meters: this.meters, node, keyspaces }
+  }
+
+  everySecond(): void {
+    this.overloadLog.everySecond(this.meters.requests.overloaded)
+    this.sampleHistory()
+  }
+
+  /** Adds a sample to the history when cluster time has entered a new interval. */
+  private sampleHistory(): void {
+    const { time } = this.sources.peers
+    const { clock, log } = this.context.environment
+    const at = Math.floor(time.wallMicros() / INTERVAL_MICROS) * INTERVAL_MICROS
+    const previous = this.intervalStart
+    if (!time.known || at === previous) return
+    this.intervalStart = at
+    if (previous === 0) return
+    const record = (node: NodeMeasures): void => {
+      const { cpuMs, eventLoopDelayMs } = this
+      this.eventLoopDelayMs = 0
+      this.history.record(at, clock.monotonicMs(), node, { cpuMs, eventLoopDelayMs })
+    }
+    this.run(this.measureNode(), record, (error) => {
+      log('error', 'failed to sample the metrics', { error })
     })
   }
 
@@ -112,10 +116,30 @@ export class NodeStats {
 
   /** Which node leads the shard, as far as this node knows. */
   leadership(descriptor: Descriptor): Leadership {
-    const { self } = this.context
-    const { peers, store, router } = this.sources
-    const hasReplica = (shard: ShardId) => store.replica(shard) !== undefined
-    const isLive = (node: NodeId) => peers.isLive(node)
-    return leadershipOf({ self, router, local: store, hasReplica, isLive }, descriptor)
+    return leadershipOf(this.leaders, descriptor)
+  }
+
+  private get cpuMs(): number {
+    return this.context.environment.resources().cpuMs ?? 0
+  }
+
+  private measureNode(): Sliced<NodeMeasures> {
+    const hasLeader = (shard: ShardId): boolean => liveLeaderOf(this.leaders, shard) !== undefined
+    return measureNode(this.context, { ...this.sources, hasLeader })
+  }
+
+  /** Runs one slice now, and each further one in a turn of its own. */
+  private run<Result>(
+    work: Sliced<Result>,
+    done: (result: Result) => void,
+    failed: (error: unknown) => void,
+  ): void {
+    try {
+      const step = work.next()
+      if (step.done === true) done(step.value)
+      else this.context.environment.scheduler.endOfTurn(() => this.run(work, done, failed))
+    } catch (error) {
+      failed(error)
+    }
   }
 }

@@ -147,6 +147,7 @@ export class Node extends ComposedNode {
     this.maintenance.everySecond()
     this.store.everySecond()
     this.requests.everySecond()
+    this.stats.everySecond()
   }
 
   private async checkpoint(): Promise<void> {

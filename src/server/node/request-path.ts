@@ -3,15 +3,25 @@
  * transaction runner coordinates multi-shard work, and the router delivers each request to its
  * shard's leader, locally or by forwarding it to a peer.
  */
+import { SlowRequests } from '../../metrics/slow-requests.ts'
+import type { ClientTraffic } from '../../net/session/client-traffic.ts'
 import { AccessControl } from '../access/access-control.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { Gateway } from '../gateway/gateway.ts'
+import { REQUEST_KINDS, type RequestObserver } from '../gateway/metered-request.ts'
 import { RouteFeed } from '../gateway/route-feed.ts'
+import { slowestPath, subjectOf } from '../gateway/slow-request.ts'
 import { TransactionRunner } from '../gateway/transaction-runner.ts'
 import type { Peers } from '../peers/peers.ts'
 import { ForwardHandler } from '../routing/forward-handler.ts'
 import { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
+
+/**
+ * A leader reports the stages of a forwarded request from this share of the slow-request threshold.
+ * A shorter time is not why the request was slow.
+ */
+const REPORTED_SHARE = 0.2
 
 export class RequestPath {
   readonly router: ShardRouter
@@ -22,11 +32,20 @@ export class RequestPath {
   /** Pushes routing updates to SDK clients. */
   readonly routes: RouteFeed
   readonly gateway: Gateway
+  readonly slow: SlowRequests
+  /** Where the network layer counts what the gateway does not see. */
+  readonly traffic: ClientTraffic
 
   constructor(context: NodeContext, peers: Peers, store: Store) {
-    const { self, config, environment, cluster, transport } = context
+    const { self, config, environment, cluster, transport, meters } = context
     const { clock, scheduler, random, log } = environment
     const { time } = peers
+    const slowMs = config.slowRequest === 0 ? Infinity : config.slowRequest
+    this.slow = new SlowRequests((fields) => log('warn', 'slow request', fields))
+    this.traffic = {
+      bytes: meters.clientBytes,
+      rejected: (body, code) => meters.requests.countError(REQUEST_KINDS[body ?? 'unknown'], code),
+    }
     const router = new ShardRouter({
       ...{ self, clock, scheduler, random, transport, cluster },
       local: store,
@@ -37,6 +56,7 @@ export class RequestPath {
     this.forwarded = new ForwardHandler({
       ...{ self, clock, scheduler, transport },
       shards: store,
+      reportFromMs: slowMs * REPORTED_SHARE,
       leaderOf: (shard) => router.leaderOf(shard),
       isReachable: (node) => peers.isReachable(node),
     })
@@ -52,11 +72,29 @@ export class RequestPath {
       certificates: environment.certificates,
       changed: (users) => this.gateway.permissionsChanged(users),
     })
+    this.access.denials.listen(({ action }) => {
+      if (action === 'Login') meters.failedLogins++
+    })
     this.routes = new RouteFeed(cluster, router, scheduler)
+    const onSlow: RequestObserver['onSlow'] = (finished, request, { identity, peer }) => {
+      const { kind, code, startMs, endMs } = finished
+      meters.slowRequests++
+      const at = time.known ? time.wallMicros() : clock.wallMicros()
+      const facts = {
+        at,
+        kind,
+        code,
+        durationMs: endMs - startMs,
+        user: identity?.user ?? '',
+        peer,
+      }
+      this.slow.add({ ...facts, ...slowestPath(finished), ...subjectOf(request, cluster) }, endMs)
+    }
     this.gateway = new Gateway(
       {
         cluster,
         router,
+        meters,
         access: this.access,
         transactions: this.transactions,
         commitBacklog: store.commitBacklog,
@@ -72,6 +110,7 @@ export class RequestPath {
         onBug: (error) => log('error', 'a request failed with an internal error', { error }),
       },
       this.routes,
+      { self, clock, meters, slowMs, onSlow },
     )
   }
 

@@ -162,6 +162,12 @@ export class ClusterClock implements Clock {
     return base === undefined || this.base === undefined ? undefined : Math.round(base - this.base)
   }
 
+  /** The latest round trip to a peer, in microseconds; undefined without a recent measurement. */
+  roundTripMicros(node: NodeId): number | undefined {
+    const measurement = this.freshMeasurement(node)
+    return measurement && 2 * measurement.errorMicros
+  }
+
   /** Whether a node's wall clock is known to be off by more than the maximum offset. */
   isNodeSkewed(node: NodeId): boolean {
     if (node === this.options.self) return this.isSkewed

@@ -2,10 +2,12 @@
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { FatalError } from '../../base/errors.ts'
-import { Metrics, type ProcessCounters } from '../../metrics/definitions.ts'
+import { Metrics } from '../../metrics/exporter.ts'
+import type { ProcessCounters } from '../../metrics/measures.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import type { Node } from '../node/node.ts'
 import type { FileDescriptors } from './descriptor-shortage.ts'
+import { EngineMeter } from './engine-measures.ts'
 import type { TransportSecurity } from './transport-security.ts'
 
 export interface HttpServer {
@@ -24,12 +26,14 @@ export async function startHttp(
   node: Node,
   { security, descriptors, counters }: HttpSources,
 ): Promise<HttpServer> {
-  const metrics = new Metrics(
-    () => node.stats.ofNode(),
-    () => node.stats.ofKeyspaces(),
-    () => security.validities(),
-  )
-  metrics.addCounters(counters)
+  const engine = new EngineMeter(node.environment.engine, node.environment.scheduler)
+  const metrics = new Metrics(async () => ({
+    ...(await node.stats.measure()),
+    engine: await engine.measure(),
+    isReady: node.ready,
+    process: counters(),
+    certificates: security.validities(),
+  }))
   node.eventLoopLag.onTick((lateMs) => metrics.recordLateness(lateMs))
   const server = createServer((request, response) => {
     respond(request.url?.split('?')[0], response, node, metrics).catch((error: unknown) => {

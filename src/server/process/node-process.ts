@@ -421,6 +421,7 @@ function addClientServices(server: Server, node: Node, { audit, ...clients }: Cl
     clockReading: () => node.peers.clockReading,
     log: (event) => logNetEvent(environment.log, event),
     identify: node.requests.access.isSecure ? node.requests.access.identify : undefined,
+    traffic: node.requests.traffic,
     ...clients,
   })
   server.addService(KV_SERVICE, kv)

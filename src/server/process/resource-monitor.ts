@@ -1,4 +1,4 @@
-/** Measures free disk space and resident memory once a second, and feeds the memory limiter. */
+/** Measures free disk space, memory and CPU time once a second, and feeds the memory limiter. */
 import { statfs } from 'node:fs/promises'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
 import type { Resources } from '../context/environment.ts'
@@ -30,7 +30,8 @@ export class ResourceMonitor {
 
   async measure(): Promise<void> {
     const memoryBytes = residentBytes() ?? this.latest.memoryBytes
-    this.latest = { ...this.latest, memoryBytes }
+    const { user, system } = process.cpuUsage()
+    this.latest = { ...this.latest, memoryBytes, cpuMs: (user + system) / 1000 }
     const wasUnderPressure = this.memory?.isUnderPressure
     this.memory?.update(memoryBytes)
     if (this.memory?.isUnderPressure !== wasUnderPressure)

@@ -4,6 +4,7 @@ import { RingKvError } from '../../base/errors.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { AssertionError } from '../../base/assert.ts'
+import type { Meters } from '../../metrics/meters.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { CommitBacklog } from '../calls/commit-backlog.ts'
@@ -25,6 +26,7 @@ export interface ReplicaEnvironment {
   readonly logTruncator: Pick<LogTruncator, 'durablyApplied'>
   readonly watched: WatchedShards
   readonly commitBacklog: CommitBacklog
+  readonly meters: Meters
   /** Schedules a turn of the Raft driver for this shard. */
   wake(shard: ShardId): void
   emit(event: ReplicaEvent): void

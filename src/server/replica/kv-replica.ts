@@ -30,6 +30,7 @@ import type { Batch } from '../../shard/messages/command.ts'
 import { allowsFollowerRead, type Read } from '../../shard/messages/request.ts'
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
+import type { DetectedConflict } from '../../txn/types.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { Replica } from '../multiraft/replica.ts'
@@ -266,6 +267,10 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.leader?.readsConfirmed(states)
   }
 
+  entriesReached(state: 'durable' | 'committed', index: number): void {
+    this.leader?.entriesReached(state, index)
+  }
+
   applied(): void {
     const { locksReleased } = this
     this.locksReleased = false
@@ -336,10 +341,19 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     if (leader !== undefined && !this.reportedLeadership.serving) this.reportLeadership()
     if (batch !== undefined) this.advanceClock(batch)
     if (result.released.length > 0) this.locksReleased = true
+    if (leader !== undefined && result.conflicts.length > 0) this.countConflicts(result.conflicts)
     leader?.completeEntry(index, term, result.replies, result.released)
     if (result.child !== undefined) this.split(result.child)
     if (this.descriptor.epoch.config !== config) this.membersChanged()
     return undefined
+  }
+
+  private countConflicts(conflicts: readonly DetectedConflict[]): void {
+    const { resolvedConflicts, rejectedConflicts } = this.environment.meters
+    for (const { outcome, explanation } of conflicts) {
+      if (explanation.reason !== 'RESOLVED') rejectedConflicts[explanation.reason]++
+      else if (outcome !== undefined && outcome !== 'APPLIED') resolvedConflicts[outcome]++
+    }
   }
 
   private split(child: ShardMachine): void {

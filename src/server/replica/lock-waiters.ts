@@ -25,12 +25,19 @@ export class LockWaiters {
   private readonly waiters = new WeakMap<CommandCall, Waiter<CommandCall>>()
   private readonly retry: (call: CommandCall) => void
   private readonly hasCopyOf: (command: Command) => boolean
+  private readonly onWait: (call: CommandCall) => void
 
   /**
    * @param retry resubmits a command that no longer has to wait
    * @param hasCopyOf whether a copy of the command is applied or in flight
+   * @param onWait called when a command has entered a queue
    */
-  constructor(retry: (call: CommandCall) => void, hasCopyOf: (command: Command) => boolean) {
+  constructor(
+    retry: (call: CommandCall) => void,
+    hasCopyOf: (command: Command) => boolean,
+    onWait: (call: CommandCall) => void,
+  ) {
+    this.onWait = onWait
     this.retry = retry
     this.hasCopyOf = hasCopyOf
   }
@@ -57,7 +64,7 @@ export class LockWaiters {
           retryAfterMs: 100,
         }),
       )
-    }
+    } else this.onWait(call)
     this.drainQueues()
   }
 

@@ -19,6 +19,7 @@ import { collectKeyspaces } from '../../shard/entries/named-keyspaces.ts'
 import { type Batch, type Command, type KeyspaceRules } from '../../shard/messages/command.ts'
 import { internalCall, rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
 import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
+import { EntryStages } from './entry-stages.ts'
 import { diskRejection } from './disk-space.ts'
 import { ProjectedLocks } from './projected-locks.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
@@ -56,6 +57,7 @@ export interface Proposal {
   readonly term: number
   readonly batch: Batch
   readonly calls: readonly CommandCall[]
+  readonly stages: EntryStages
 }
 
 export class Proposals {
@@ -136,6 +138,10 @@ export class Proposals {
     // Every later write must be above the restored versions.
     if ('asOf' in command) this.replica.environment.clock.merge(command.asOf)
     if (command.kind === 'split') this.splitsOpen++
+    call.marks?.push({
+      stage: 'proposal_queue',
+      atMs: this.replica.environment.monotonic.monotonicMs(),
+    })
     this.open.push(call)
     this.replica.environment.commitBacklog.add()
     this.openBytes += call.bytes.length
@@ -235,6 +241,12 @@ export class Proposals {
     const rejection = leadershipLost(this.replica)
     for (const call of proposal.calls) call.onOutcome(rejection)
     return undefined
+  }
+
+  /** Records the progress of the in-flight entries up to `index`. */
+  entriesReached(state: 'durable' | 'committed', index: number): void {
+    for (const proposal of this.proposed.values())
+      if (proposal.index <= index) proposal.stages.reached(state)
   }
 
   /** The decoded batch of an entry that this leader proposed. */
@@ -368,7 +380,8 @@ export class Proposals {
     if (typeof result === 'object') {
       this.requestedReadBound = 0
       const { index, term } = result
-      this.proposed.set(index, { index, term, batch, calls })
+      const stages = new EntryStages(calls, environment)
+      this.proposed.set(index, { index, term, batch, calls, stages })
       if (endsWithSplit(calls)) this.splitProposed = true
       return
     }

@@ -50,7 +50,11 @@ export class ShardLeader {
     this.proposals = new Proposals(replica, ({ command }) => {
       if (command.kind === 'prepare') this.lockWaiters.released(command.id)
     })
-    this.lockWaiters = new LockWaiters(retry, (command) => this.proposals.hasCopyOf(command))
+    this.lockWaiters = new LockWaiters(
+      retry,
+      (command) => this.proposals.hasCopyOf(command),
+      (call) => this.waitsForLock(call),
+    )
     this.reads = new LeaderReads(replica, this, this.proposals)
     this.split = new SplitProposal(replica, this.proposals, retry)
     this.members = new MemberChanges(reconfigurableShard(replica, this.proposals))
@@ -122,6 +126,10 @@ export class ShardLeader {
 
   readsConfirmed(states: readonly ReadState[]): void {
     this.reads.confirmed(states)
+  }
+
+  entriesReached(state: 'durable' | 'committed', index: number): void {
+    this.proposals.entriesReached(state, index)
   }
 
   /** The decoded batch of an entry that this leader proposed. */
@@ -254,8 +262,12 @@ export class ShardLeader {
     return 'id' in command && command.kind !== 'prepare' && machine.isRecorded(command.id)
   }
 
-  private completeCalls({ calls }: Proposal, replies: readonly CommandReply[]): void {
+  private completeCalls(
+    { calls, index, stages }: Proposal,
+    replies: readonly CommandReply[],
+  ): void {
     assert(replies.length === calls.length, 'one reply per command')
+    stages.applied(index)
     for (let i = 0; i < replies.length; i++) {
       const call = calls[i]!
       const reply = replies[i]!
@@ -270,6 +282,12 @@ export class ShardLeader {
       }
       call.onOutcome({ kind: 'reply', reply })
     }
+  }
+
+  private waitsForLock(call: CommandCall): void {
+    const { meters, monotonic } = this.replica.environment
+    meters.lockWaits++
+    call.marks?.push({ stage: 'lock_wait', atMs: monotonic.monotonicMs() })
   }
 
   private recordRequest(): void {

@@ -23,6 +23,7 @@
  */
 import type { Timestamp } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
+import type { Stage } from '../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/response-size.ts'
 import type { KeyspaceRules } from '../../shard/messages/command.ts'
 import type { ExportRead, Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
@@ -101,6 +102,7 @@ export class ShardRead {
   private isStable: boolean
   /** Rows loaded from the engine for this read. Set only during the step that uses them. */
   private fetched: RowFetch | undefined = undefined
+  private hasReadEngine = false
 
   constructor(host: ReadHost, call: ReadCall, untilMs: number) {
     this.host = host
@@ -131,7 +133,7 @@ export class ShardRead {
     const { host, call } = this
     const { read } = call
     if (!host.canServe) this.redirect()
-    else if (host.isSplitInFlight) host.wait(this, 'split')
+    else if (host.isSplitInFlight) this.wait('split')
     else if (read.kind === 'conflicts') this.findConflicts(read)
     else if (read.kind === 'get' && this.at === 0) this.getNewest(read)
     else if (!this.isStable) this.awaitStable()
@@ -165,12 +167,25 @@ export class ShardRead {
     // thousands of times.
     const isRows = outcome.kind === 'read' && outcome.reply.kind === 'rows'
     const bytes = isRows ? rowsBytes(outcome.reply.rows) : 0
+    if (isRows)
+      this.host.replica.environment.meters.cacheReads[this.hasReadEngine ? 'miss' : 'hit']++
     if (bytes <= RESPONSE_BYTES_MAX) call.onReadOutcome(outcome)
     else call.onReadOutcome(rejected('ANSWER_TOO_LARGE', responseTooLarge(bytes).message))
   }
 
   redirect(): void {
     this.respond(leadershipLost(this.host.replica))
+  }
+
+  private wait(reason: WaitReason): void {
+    if (reason === 'lock') this.host.replica.environment.meters.lockWaits++
+    this.enter(reason === 'lock' ? 'lock_wait' : reason === 'round' ? 'read_index' : 'read_wait')
+    this.host.wait(this, reason)
+  }
+
+  private enter(stage: Stage): void {
+    if (stage === 'engine_read') this.hasReadEngine = true
+    this.call.marks?.push({ stage, atMs: this.host.replica.environment.monotonic.monotonicMs() })
   }
 
   private chooseScanTimestamp(): void {
@@ -181,7 +196,7 @@ export class ShardRead {
   private stepWhenApplied(index: number): void {
     this.index = index
     if (this.host.replica.machine.appliedIndex >= index) this.step()
-    else this.host.wait(this, 'index')
+    else this.wait('index')
   }
 
   /** Continues the read once the rows as of its timestamp can no longer change. */
@@ -193,7 +208,7 @@ export class ShardRead {
       return
     }
     if (machine.readBound < this.at) {
-      this.host.wait(this, 'readBound')
+      this.wait('readBound')
       return
     }
     this.isStable = true
@@ -213,7 +228,7 @@ export class ShardRead {
     // Cluster time may just have been advanced to the timestamps in the log.
     const isSoon = clock.isNear(at, maxWaitMicros) || at <= clock.peek() + maxWaitMicros
     if (isSoon || conditions.isTimeGuessed) {
-      this.host.wait(this, 'time')
+      this.wait('time')
       return
     }
     const aheadMs = Math.round((at - clock.peek()) / 1000)
@@ -232,7 +247,7 @@ export class ShardRead {
     const now = environment.clock.pin()
     const result = machine.getNewest(read, rules, now, this.fetched)
     if (result.kind !== 'rows') this.handleNoResult(result)
-    else if (expiredBeyond(result.rows, machine.readBound, now)) this.host.wait(this, 'readBound')
+    else if (expiredBeyond(result.rows, machine.readBound, now)) this.wait('readBound')
     else this.finishNewest(result.rows, now)
   }
 
@@ -270,6 +285,7 @@ export class ShardRead {
       this.handleNoResult(planned)
       return
     }
+    this.enter('engine_read')
     scanPage(planned.plan, environment.engine, read.limit, read.maxBytes).then(
       (page) =>
         this.isolated(() => {
@@ -285,7 +301,7 @@ export class ShardRead {
   private exportRows(read: ExportRead): void {
     const { machine, environment } = this.host.replica
     if (isExportLocked(machine, read)) {
-      this.host.wait(this, 'lock')
+      this.wait('lock')
       return
     }
     exportPage(machine, environment.engine, read).then(
@@ -328,6 +344,7 @@ export class ShardRead {
       return
     }
     const { clock, engine } = environment
+    this.enter('engine_read')
     engine.iterate(plan.bounds).then(
       (rows) =>
         this.isolated(() => {
@@ -345,7 +362,7 @@ export class ShardRead {
    */
   private respondIfLeader(reply: ReadReply): void {
     if (this.isConfirmed || this.hasLease()) this.respond({ kind: 'read', reply })
-    else this.host.wait(this, 'round')
+    else this.wait('round')
   }
 
   private hasLease(): boolean {
@@ -358,7 +375,7 @@ export class ShardRead {
   private handleNoResult(result: NoResult): void {
     switch (result.kind) {
       case 'locked':
-        this.host.wait(this, 'lock')
+        this.wait('lock')
         break
       case 'needs':
         this.fetch(result.fetch)
@@ -375,6 +392,7 @@ export class ShardRead {
   private fetch(fetch: RowFetch): void {
     const { machine, environment } = this.host.replica
     const bytesMax = this.call.read.kind === 'get' ? LOADED_BYTES_MAX : Infinity
+    this.enter('engine_read')
     loadRows(environment.engine, machine, fetch, bytesMax).then(
       (isLoaded) => {
         if (!isLoaded && this.host.canServe) {

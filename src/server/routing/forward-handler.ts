@@ -6,6 +6,7 @@ import { ERROR_TABLE } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { nodeId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
+import { replicaTimes, type StageMark } from '../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX } from '../../net/wire/response-size.ts'
 import type { ForwardResponse, ForwardRequest, Transport } from '../../net/peer/transport.ts'
 import type { Command } from '../../shard/messages/command.ts'
@@ -36,6 +37,8 @@ export interface ForwardHandlerOptions {
   /** Whether the node is reachable, as far as the failure detector knows. */
   readonly isReachable: (node: NodeId) => boolean
   readonly transport: Pick<Transport, 'forward'>
+  /** A response that took this many milliseconds reports its stages, even without a trace. */
+  readonly reportFromMs: number
 }
 
 /**
@@ -56,11 +59,16 @@ export class ForwardHandler {
   handle(request: ForwardRequest, respond: (response: ForwardResponse) => void): void {
     const { clock, shards } = this.options
     if (request.relay && this.relay(request, respond)) return
-    const { shard, timeoutMs } = request
-    const deadlineMs = clock.monotonicMs() + timeoutMs - responseMarginMs(timeoutMs)
+    const { shard } = request
     let forwarded: ForwardedCall
     try {
-      forwarded = new ForwardedCall(this.options, this.pending, request, deadlineMs, respond)
+      forwarded = new ForwardedCall(
+        this.options,
+        this.pending,
+        request,
+        clock.monotonicMs(),
+        respond,
+      )
     } catch (error) {
       if (!(error instanceof MalformedBytes)) throw error
       const outcome =
@@ -102,7 +110,10 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   readonly mustLog: boolean
   readonly rangeEpoch: number
   readonly bytes: Uint8Array
+  readonly marks: StageMark[] = []
   hasResponded = false
+  private readonly startMs: number
+  private readonly isTraced: boolean
   private readonly scope = currentScope()
   private readonly request: Command | Read
   private readonly shard: ShardId
@@ -115,14 +126,16 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   constructor(
     options: ForwardHandlerOptions,
     pending: Deadlines<ForwardedCall>,
-    { shard, command, read, log, rangeEpoch }: ForwardRequest,
-    deadlineMs: number,
+    { shard, command, read, log, rangeEpoch, timeoutMs, trace }: ForwardRequest,
+    startMs: number,
     respond: (response: ForwardResponse) => void,
   ) {
     this.options = options
     this.pending = pending
     this.shard = shard
-    this.deadlineMs = deadlineMs
+    this.startMs = startMs
+    this.isTraced = trace ?? false
+    this.deadlineMs = startMs + timeoutMs - responseMarginMs(timeoutMs)
     this.mustLog = log
     this.rangeEpoch = rangeEpoch
     this.respond = respond
@@ -181,7 +194,10 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
     if (this.hasResponded) return
     this.hasResponded = true
     this.pending.remove(this)
-    this.respond(response)
+    const { clock, reportFromMs } = this.options
+    const endMs = clock.monotonicMs()
+    if (!this.isTraced && endMs - this.startMs < reportFromMs) this.respond(response)
+    else this.respond({ ...response, times: replicaTimes(this.marks, this.startMs, endMs) })
   }
 }
 

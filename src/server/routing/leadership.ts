@@ -11,7 +11,7 @@ import type { ShardRouter } from './shard-router.ts'
 export type Leadership =
   { readonly kind: 'led'; readonly by: NodeId } | { readonly kind: 'none' | 'unknown' }
 
-interface LeadershipOptions {
+export interface LeadershipOptions {
   readonly self: NodeId
   readonly router: Pick<ShardRouter, 'leaderOf'>
   readonly local: Pick<LocalShards, 'leads' | 'leaderOf'>
@@ -20,13 +20,18 @@ interface LeadershipOptions {
   readonly isLive: (node: NodeId) => boolean
 }
 
-export function leadershipOf(options: LeadershipOptions, descriptor: Descriptor): Leadership {
-  const { self, router, local, hasReplica, isLive } = options
-  const { shard, replicas } = descriptor
+/** The known leader, unless its node is no longer live: it may then have been deposed. */
+export function liveLeaderOf(options: LeadershipOptions, shard: ShardId): NodeId | undefined {
+  const { self, router, local, isLive } = options
   const by = router.leaderOf(shard)?.node
-  // A leader whose node is no longer live may have been deposed.
-  if (by !== undefined && (by === self ? local.leads(shard) : isLive(by)))
-    return { kind: 'led', by }
+  return by !== undefined && (by === self ? local.leads(shard) : isLive(by)) ? by : undefined
+}
+
+export function leadershipOf(options: LeadershipOptions, descriptor: Descriptor): Leadership {
+  const { self, local, hasReplica, isLive } = options
+  const { shard, replicas } = descriptor
+  const by = liveLeaderOf(options, shard)
+  if (by !== undefined) return { kind: 'led', by }
   const voters = replicas.filter(({ role }) => role === 'voter')
   const liveVoters = voters.filter(({ node }) => node === self || isLive(node))
   const isConclusive = hasReplica(shard) && liveVoters.length > voters.length / 2

@@ -19,6 +19,12 @@ import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
+import {
+  RECORDED_MAX,
+  type Attempt,
+  type Route,
+  type StageMark,
+} from '../../base/request-timing.ts'
 import type { ForwardResponse, Transport } from '../../net/peer/transport.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command } from '../../shard/messages/command.ts'
@@ -84,10 +90,15 @@ export interface Routing {
 export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   readonly deadlineMs: number
   rangeEpoch = 0
+  /** The stages of the latest attempt on the local replica. */
+  marks: StageMark[] | undefined = undefined
   private readonly routing: Routing
   private readonly request: RoutedRequest
   /** The client request that this retry loop belongs to, if any. */
   private readonly scope = currentScope()
+  private readonly route: Route
+  /** The latest attempt on any node. */
+  private attempt: Attempt | undefined = undefined
   private encoded: Uint8Array | undefined
   private registered = false
   private finished = false
@@ -112,7 +123,11 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.routing = routing
     this.request = request
     this.deadlineMs = request.deadlineMs
-    const { command } = request
+    const { command, read } = request
+    const startMs = routing.options.clock.monotonicMs()
+    this.route = { kind: (command ?? read)!.kind, startMs, endMs: undefined, attempts: [] }
+    const routes = this.scope?.timing?.routes
+    if (routes !== undefined && routes.length < RECORDED_MAX) routes.push(this.route)
     if (command === undefined) return
     // Encoded here, so that a command that cannot be encoded fails before any leader has it.
     this.encoded = encodeCommand(command)
@@ -160,7 +175,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       (this.hasLocalLeader(shard) || this.canReadLocally(shard)) &&
       !this.triedNodes.includes(self)
     ) {
-      this.target = self
+      this.marks = []
+      this.beginAttempt(self, this.marks)
       if (this.isCommand) local.submit(shard, this)
       else local.read(shard, this)
       if (!this.finished) this.register()
@@ -172,6 +188,24 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       const noneTried = this.triedNodes.length === 0
       this.endRound(noneTried ? `shard ${shard} has no known leader` : this.lastFailure)
     } else this.forward(node)
+  }
+
+  private beginAttempt(node: NodeId, marks: StageMark[] | undefined): Attempt {
+    const { shard, route, routing } = this
+    const startMs = routing.options.clock.monotonicMs()
+    this.target = node
+    this.attempt = {
+      shard,
+      node,
+      startMs,
+      marks,
+      endMs: undefined,
+      rejection: undefined,
+      remote: undefined,
+    }
+    // The last attempt is always kept, because it has the result.
+    route.attempts[Math.min(route.attempts.length, RECORDED_MAX - 1)] = this.attempt
+    return this.attempt
   }
 
   // ---- choosing a node
@@ -216,7 +250,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     const { clock, transport, isReachable } = this.routing.options
     const timeoutMs = Math.ceil(this.deadlineMs - clock.monotonicMs())
     if (timeoutMs <= 0) return
-    this.target = node
+    const attempt = this.beginAttempt(node, undefined)
     const leader = this.routing.leaderOf(this.shard)?.node
     const relayedTo =
       leader === undefined || leader === node || isReachable(leader) ? undefined : leader
@@ -234,11 +268,14 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         read: read === undefined ? undefined : encodeRead(read),
         log: this.mustLog,
         relay: relayedTo !== undefined,
+        trace: this.scope?.timing?.isTraced ?? false,
       },
       (response) =>
-        runInScope(this.scope, () =>
-          this.onForwardResponse(node, response, relayedTo !== undefined),
-        ),
+        runInScope(this.scope, () => {
+          attempt.endMs = clock.monotonicMs()
+          attempt.remote = response.times
+          this.onForwardResponse(node, response, relayedTo !== undefined)
+        }),
     )
   }
 
@@ -350,6 +387,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       this.finish({ kind: 'reply', reply })
       return
     }
+    this.attempt!.endMs ??= this.routing.options.clock.monotonicMs()
+    this.attempt!.rejection = 'STALE_EPOCH'
     this.target = undefined
     this.endRound("the shard's token range has changed")
   }
@@ -359,6 +398,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     if (rejection.maybeLogged) this.maybeLogged = true
     // Another node has been tried since, and its response is the one that counts.
     if (this.target !== node) return
+    this.attempt!.endMs ??= this.routing.options.clock.monotonicMs()
+    this.attempt!.rejection = rejection.code
     this.target = undefined
     this.timer?.cancel()
     this.lastFailure = rejection.message
@@ -462,7 +503,12 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.timer?.cancel()
     this.setSearching(false)
     if (this.registered) this.routing.waiting.remove(this)
-    if (result.kind !== 'failed') this.routing.waiting.served(this.shard, this.requestClass)
+    const { route, attempt } = this
+    route.endMs = this.routing.options.clock.monotonicMs()
+    if (result.kind !== 'failed') {
+      if (attempt?.marks !== undefined) attempt.endMs ??= route.endMs
+      this.routing.waiting.served(this.shard, this.requestClass)
+    }
     runInScope(this.scope, () => this.request.done(result))
   }
 }

@@ -25,6 +25,7 @@ import {
 } from '../../base/ids.ts'
 import { retryAfterMsOf } from '../../net/wire/error-codec.ts'
 import type { Random } from '../../base/random.ts'
+import type { Meters } from '../../metrics/meters.ts'
 import type { SnapshotSource, Transport } from '../../net/peer/transport.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
 import { metaKey, stagedMetaKey, TABLE } from '../../shard/rows/keys.ts'
@@ -82,6 +83,7 @@ export interface SnapshotReceiverOptions extends IncomingOptions {
   readonly engine: Engine
   readonly clock: Clock
   readonly random: Random
+  readonly meters: Pick<Meters, 'snapshots' | 'snapshotBytes'>
   readonly transport: Pick<Transport, 'fetchSnapshot'>
   readonly newSegment: () => Segment
   /** Passes the message, with the fetched snapshot, to the Raft core. */
@@ -183,6 +185,7 @@ export class SnapshotReceiver {
       await this.discardStaged(shard)
       snapshot =
         shard === PLACEMENT_SHARD ? await this.stageInline(incoming) : await this.fetch(incoming)
+      if (shard !== PLACEMENT_SHARD) this.options.meters.snapshots.received++
       this.options.step(shard, { ...message, snapshot })
       await this.waitForInstall(incoming, snapshot)
     } catch (error) {
@@ -259,6 +262,7 @@ export class SnapshotReceiver {
           batch.put(key, value)
         await this.options.engine.write(batch)
         bytes += chunk.length
+        this.options.meters.snapshotBytes.received += chunk.length
         chunks++
       }
     } catch (error) {

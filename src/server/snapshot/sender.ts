@@ -14,6 +14,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
+import type { Meters } from '../../metrics/meters.ts'
 import type { SnapshotRequest, SnapshotSource } from '../../net/peer/transport.ts'
 import type { Snapshot } from '../../raft/index.ts'
 import type { Engine } from '../../storage/engine.ts'
@@ -74,6 +75,7 @@ export interface SnapshotSenderOptions {
   readonly peers: Pick<Peers, 'isLive'>
   readonly clock: Clock
   readonly scheduler: Scheduler
+  readonly meters: Pick<Meters, 'snapshots' | 'snapshotBytes'>
   /** Maximum number of concurrent transfers. */
   readonly concurrentMax: number
   /** Combined rate limit of all transfers; 0 = unlimited. */
@@ -157,6 +159,7 @@ export class SnapshotSender {
           // While transfers are throttled, each byte is charged at a multiple.
           await this.rate.take(bytes / this.throttle.shareOf(this.isRepair(shard)))
           offer.sinceMs = clock.monotonicMs()
+          this.options.meters.snapshotBytes.sent += bytes
         },
         (complete) => this.finish(offer, complete),
       )
@@ -248,6 +251,7 @@ export class SnapshotSender {
     offer.isFinished = true
     this.sending.delete(offer)
     this.report(offer, complete)
+    if (complete) this.options.meters.snapshots.sent++
     const { transfer } = offer
     if (transfer === undefined) return
     if (complete || this.isDeposed(offer)) {

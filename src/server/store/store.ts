@@ -70,7 +70,7 @@ export class Store extends Replicas implements ReplicaOwner {
   private restored = false
 
   constructor(context: NodeContext, dependencies: StoreDependencies) {
-    const { self, config, cluster, engine, transport, eventLoopLag } = context
+    const { self, config, cluster, engine, transport, eventLoopLag, meters } = context
     const { identity, clock: monotonic, scheduler, random, raftLog } = context.environment
     const { release, fatal } = context.environment
     const { peers, driver, conditions, emit, propose } = dependencies
@@ -86,7 +86,7 @@ export class Store extends Replicas implements ReplicaOwner {
     this.caches = new HeadCacheBudget(config.cacheHeads)
     this.logTruncator = new LogTruncator(raftLog)
     this.receiver = new SnapshotReceiver({
-      ...{ engine, scheduler, transport },
+      ...{ engine, scheduler, transport, meters },
       clock: monotonic,
       random: random.fork(),
       isUnresponsive: (node) => peers.isUnresponsive(node),
@@ -95,7 +95,7 @@ export class Store extends Replicas implements ReplicaOwner {
       log: options.log,
     })
     const environment = {
-      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, emit },
+      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, emit, meters },
       ...{
         logTruncator: this.logTruncator,
         watched: this.watched,
@@ -112,7 +112,7 @@ export class Store extends Replicas implements ReplicaOwner {
     this.lifecycle = new ReplicaLifecycle(options, this, environment, this.caches, this.removal)
     this.placementLifecycle = new PlacementLifecycle(options, this, this.logTruncator, this.removal)
     this.snapshots = new SnapshotSender({
-      ...{ self, driver, peers, scheduler },
+      ...{ self, driver, peers, scheduler, meters },
       // Rows are sent as they are stored, so this is the raw engine.
       engine: context.environment.engine,
       clock: monotonic,
@@ -268,6 +268,11 @@ export class Store extends Replicas implements ReplicaOwner {
    */
   limitCachesTo(share: number): void {
     this.caches.limitTo(share)
+  }
+
+  /** Estimated memory of those caches. */
+  get cacheBytes(): number {
+    return this.caches.usedBytes
   }
 
   /** Evicts the cache entries that exceed the budget. */

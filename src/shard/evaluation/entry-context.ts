@@ -46,6 +46,8 @@ export class EntryContext {
   readonly index: number
   readonly fetched: RowFetch | undefined
   readonly released: ReleasedLocks[] = []
+  /** The conflicts that this entry has added to the conflict log. */
+  readonly logged: DetectedConflict[] = []
   /**
    * Whether a caller waits for the replies. It differs between replicas, so no state may depend on
    * it.
@@ -155,6 +157,7 @@ export class EntryContext {
     sorted.forEach((conflict, i) => {
       if (i > 0 && byPlace(sorted[i - 1]!, conflict) === 0) return
       this.state.conflicts.add({ ...conflict, at: this.writeTimestamp, id })
+      this.logged.push(conflict)
     })
     this.conflicts = []
   }

@@ -9,6 +9,7 @@ import {
   type NodeId,
   type ShardId,
 } from '../../../src/base/ids.ts'
+import { Meters } from '../../../src/metrics/meters.ts'
 import type { RaftEnvelope } from '../../../src/net/peer/transport.ts'
 import type { RawNode, Ready } from '../../../src/raft/index.ts'
 import {
@@ -195,6 +196,7 @@ export class DriverRig {
       },
       raftLog,
       engine: new MemoryStore().open(),
+      meters: new Meters(),
       self: nodeId(1),
       ticker,
       peerHeartbeats: new PeerHeartbeats({

@@ -23,6 +23,7 @@ describe('commands that wait for a lock', () => {
     waiting = new LockWaiters(
       (command) => resumed.push(command),
       () => isKnown,
+      () => undefined,
     )
     const command = write(operationId(1), put('key', 'value'))
     call = {

@@ -14,6 +14,7 @@ import {
   type ShardId,
   replicaId,
 } from '../../../src/base/ids.ts'
+import { Meters } from '../../../src/metrics/meters.ts'
 import { NONE, type ConfChange, type ProgressView } from '../../../src/raft/index.ts'
 import type {
   CommandCall,
@@ -173,6 +174,7 @@ export class TestReplicaContext implements ReplicaContext {
       logTruncator: { durablyApplied: () => undefined },
       watched: new WatchedShards(),
       commitBacklog: new CommitBacklog(),
+      meters: new Meters(),
       wake: this.wake,
       emit: (event) => this.events.push(event),
       splitOff: () => false,

@@ -33,6 +33,7 @@ describe('the handler for forwarded requests', () => {
       shards: { submit: park, read: park },
       clock: systemClock,
       scheduler: systemScheduler,
+      reportFromMs: Infinity,
       leaderOf: () => leader,
       isReachable: (node) => node !== UNREACHED,
       transport: {

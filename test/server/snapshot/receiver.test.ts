@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { PLACEMENT_SHARD, segment } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
+import { Meters } from '../../../src/metrics/meters.ts'
 import {
   decodePlacementRow,
   encodePlacementRow,
@@ -44,6 +45,7 @@ async function stateAfterStart({ state, staged, mark }: DiskState): Promise<numb
     clock: time,
     scheduler: time,
     random: new SeededRandom(1),
+    meters: new Meters(),
     transport: { fetchSnapshot: () => assert.fail('nothing is fetched at startup') },
     isUnresponsive: () => false,
     newSegment: () => segment(1),

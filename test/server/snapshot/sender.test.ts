@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { nodeId, replicaId } from '../../../src/base/ids.ts'
+import { Meters } from '../../../src/metrics/meters.ts'
 import type { SnapshotSenderOptions } from '../../../src/server/snapshot/sender.ts'
 import { SnapshotSender } from '../../../src/server/snapshot/sender.ts'
 import { metaKey, type KeyBounds } from '../../../src/shard/rows/keys.ts'
@@ -41,6 +42,7 @@ async function offering() {
     ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1, bytesPerSecond: 0 },
     peers: { isLive: () => true },
     lateMs: () => 0,
+    meters: new Meters(),
     firstIndexOf: () => 1,
     driver: driver as unknown as SnapshotSenderOptions['driver'],
     replica: () => replica as unknown as ReturnType<SnapshotSenderOptions['replica']>,

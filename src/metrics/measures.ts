@@ -1,0 +1,78 @@
+/** The values that a node computes when they are asked for, so that they cost requests nothing. */
+import type { Meters } from './meters.ts'
+
+export type NodeState = 'up' | 'suspect' | 'down' | 'draining'
+
+/** The values that take a visit to every shard. */
+export interface ShardMeasures {
+  readonly replicas: number
+  readonly leaders: number
+  readonly shards: number
+  readonly shardsWithoutLeader: number
+  readonly shardsUnderReplicated: number
+  readonly locksHeld: number
+  readonly outcomeBytes: number
+  readonly applyLagEntries: number
+  readonly closedLagSeconds: number
+}
+
+export interface NodeMeasures extends ShardMeasures {
+  readonly version: string
+  readonly clusterVersion: number
+  readonly nodes: Readonly<Record<NodeState, number>>
+  readonly tasks: Readonly<Record<'running' | 'blocked', number>>
+  readonly sessions: number
+  readonly watches: number
+  readonly watchLagSeconds: number
+  readonly logBytes: number
+  readonly cacheBytes: number
+  readonly diskFreeBytes: number
+  readonly diskTotalBytes: number
+  readonly memoryBytes: number
+  readonly memoryLimitBytes: number
+  readonly clockOffsetSeconds: number
+  readonly peersUnreachable: number
+  readonly roundTripSeconds: Readonly<Record<'min' | 'median' | 'max', number>>
+  readonly backupAgeSeconds: number
+  readonly backupProtectionRatio: number
+  readonly protectedAgeSeconds: number
+}
+
+/** A keyspace's usage in the shards that this node leads. */
+export interface KeyspaceMeasures {
+  readonly id: number
+  readonly name: string
+  readonly keys: number
+  readonly bytes: number
+  readonly historyBytes: number
+}
+
+export interface EngineMeasures {
+  readonly stallSeconds: number
+  readonly compactionDebtBytes: number
+}
+
+/** Totals since the start of the process. */
+export interface ProcessCounters {
+  readonly logLinesDropped: number
+  readonly auditLinesDropped: number
+  readonly connectionsRejected: number
+}
+
+/** The remaining validity of a certificate in use. */
+export interface CertificateMeasures {
+  readonly of: string
+  readonly secondsLeft: number
+}
+
+/** Everything that one scrape reports. */
+export interface Measurement {
+  readonly meters: Meters
+  readonly node: NodeMeasures
+  readonly isReady: boolean
+  /** Oldest keyspace first. */
+  readonly keyspaces: readonly KeyspaceMeasures[]
+  readonly engine: EngineMeasures
+  readonly process: ProcessCounters
+  readonly certificates: readonly CertificateMeasures[]
+}

@@ -1,0 +1,97 @@
+/** Describes a slow request for the slow-request log: where its time went, and its first key. */
+import { STAGES, type Route } from '../../base/request-timing.ts'
+import type { SlowRequest } from '../../metrics/slow-requests.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
+import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import { attemptEndMs, timesOf, type FinishedRequest } from './request-trace.ts'
+
+/** Shorter stages are left out, in milliseconds. */
+const STAGE_MS_MIN = 0.05
+
+type Part = readonly [name: string, ms: number]
+
+interface KeyRef {
+  readonly keyspace?: string | null
+  readonly key?: Uint8Array | null
+}
+
+/** Divides the request's duration into stages, along the route that took longest. */
+export function slowestPath(
+  request: FinishedRequest,
+): Pick<SlowRequest, 'stages' | 'shard' | 'leader'> {
+  const { routes, startMs, endMs } = request
+  const durationOf = (route: Route): number => (route.endMs ?? endMs) - route.startMs
+  const [slowest] = [...routes].sort((a, b) => durationOf(b) - durationOf(a))
+  if (slowest === undefined)
+    return { stages: [{ name: 'gateway', ms: endMs - startMs }], shard: 0, leader: 0 }
+  const restMs = endMs - startMs - durationOf(slowest)
+  const gatewayMs = routes.length === 1 ? restMs : routes[0]!.startMs - startMs
+  const parts: Part[] = [
+    ['gateway', gatewayMs],
+    ...routeParts(request, slowest, durationOf(slowest)),
+    ['other_steps', restMs - gatewayMs],
+  ]
+  const last = slowest.attempts.at(-1)
+  return {
+    stages: parts.filter(([, ms]) => ms >= STAGE_MS_MIN).map(([name, ms]) => ({ name, ms })),
+    shard: last?.shard ?? 0,
+    leader: last?.node ?? 0,
+  }
+}
+
+/** Everything but the last attempt counts as `routing`: the search for the leader, and retries. */
+function routeParts(request: FinishedRequest, route: Route, routeMs: number): Part[] {
+  const last = route.attempts.at(-1)
+  if (last === undefined) return [['routing', routeMs]]
+  const endMs = attemptEndMs(request, route, route.attempts.length - 1)
+  const attemptMs = endMs - last.startMs
+  const { totalMs, stageMs } = timesOf(last, endMs) ?? { totalMs: 0, stageMs: [] }
+  const stages = STAGES.map((name, position): Part => [name, stageMs[position] ?? 0])
+  return [
+    ['routing', routeMs - attemptMs],
+    ['forward', attemptMs - totalMs],
+    ['replica', stages.reduce((rest, [, ms]) => rest - ms, totalMs)],
+    ...stages,
+  ]
+}
+
+/** The request's first key. A request that was rejected may name any keyspace, and any key. */
+export function subjectOf(
+  request: wire.Request,
+  cluster: ClusterState,
+): Pick<SlowRequest, 'keyspace' | 'key'> {
+  const ref = firstKeyOf(request)
+  const keyspace = ref?.keyspace || DEFAULT_KEYSPACE_NAME
+  if (!ref || cluster.keyspace(keyspace) === undefined) return { keyspace: '', key: undefined }
+  const { key } = ref
+  const isValid = key && key.length > 0 && key.length <= cluster.limits.keyBytes
+  // Copied, because a view would keep the whole frame in memory.
+  return { keyspace, key: isValid ? new Uint8Array(key) : undefined }
+}
+
+function firstKeyOf(request: wire.Request): KeyRef | null | undefined {
+  const { body, batchGet, batchPut, transact, commit, resolve } = request
+  switch (body) {
+    case 'batchGet':
+      return { keyspace: batchGet?.keyspace ?? '', key: batchGet?.keys?.[0] ?? null }
+    case 'batchPut':
+      return batchPut?.puts?.[0]
+    case 'transact':
+      return keyOfOperation(transact?.then?.[0]) ?? transact?.compare?.[0]
+    case 'commit':
+      return keyOfOperation(commit?.writes?.[0]) ?? commit?.reads?.[0]
+    case 'resolve':
+      return resolve?.keys?.[0]
+    case 'begin':
+    case undefined:
+      return undefined
+    default:
+      return request[body]
+  }
+}
+
+function keyOfOperation(operation: wire.Operation.$Properties = {}): KeyRef | null | undefined {
+  const { put, get, increment, listAppend, listPrepend, listRemove } = operation
+  return put ?? operation.delete ?? increment ?? listAppend ?? listPrepend ?? listRemove ?? get
+}

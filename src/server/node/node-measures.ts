@@ -1,0 +1,131 @@
+/** Computes the gauges of a node from the state of its subsystems. */
+import type { NodeId, ShardId } from '../../base/ids.ts'
+import { VERSION } from '../../base/version.ts'
+import type { NodeMeasures, NodeState } from '../../metrics/measures.ts'
+import { decodeWork } from '../../placement/scheduler/placement-work.ts'
+import type { WaitingCode } from '../../placement/scheduler/waiting.ts'
+import type { NodeRecord } from '../../placement/state/nodes.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import type { ClusterMembership } from '../membership/cluster-membership.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { Store } from '../store/store.ts'
+import type { RequestPath } from './request-path.ts'
+import { countReplicas, countShards, type Sliced } from './shard-census.ts'
+
+/** Reasons for waiting that pass without an administrator. */
+const PROGRESSING: ReadonlySet<WaitingCode> = new Set([
+  'CATCHING_UP',
+  'THROTTLED',
+  'SHARD_BUSY',
+  'LOCKS_HELD',
+])
+
+export interface MeasuredNode {
+  readonly peers: Peers
+  readonly store: Store
+  readonly requests: RequestPath
+  readonly membership: ClusterMembership
+  readonly hasLeader: (shard: ShardId) => boolean
+}
+
+export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<NodeMeasures> {
+  const { config, environment, cluster } = context
+  const { peers, store, requests, hasLeader } = node
+  const { view } = cluster
+  const records = view.nodes().filter(({ intent }) => intent !== 'removed')
+  const nodes = { up: 0, suspect: 0, down: 0, draining: 0 }
+  const upNodes = new Set<NodeId>()
+  for (const record of records) {
+    const state = stateOf(record, context.self, peers)
+    nodes[state]++
+    if (state === 'up' || state === 'draining') upNodes.add(record.id)
+  }
+  const members = records.filter(({ intent }) => intent === 'member').length
+  const votersWanted = Math.min(store.placement?.machine.cluster?.replicas ?? 0, members)
+  const { diskFreeBytes, diskTotalBytes, memoryBytes } = environment.resources()
+  return {
+    ...(yield* countReplicas(store.replicas())),
+    ...(yield* countShards(view.shards, { upNodes, votersWanted, hasLeader })),
+    ...{ nodes, diskFreeBytes, diskTotalBytes, memoryBytes },
+    version: VERSION,
+    clusterVersion: view.clusterVersion.number,
+    tasks: tasksOf(node),
+    sessions: requests.gateway.sessionCount,
+    watches: requests.gateway.watchCount,
+    watchLagSeconds: requests.gateway.watchLagMs() / 1000,
+    logBytes: environment.raftLog.totalBytes,
+    cacheBytes: store.cacheBytes,
+    memoryLimitBytes: config.memory,
+    ...peerMeasures(context.self, peers),
+    ...protectionMeasures(context, peers.time.wallMicros()),
+  }
+}
+
+/**
+ * Placement takes a few seconds to notice a failure, and cannot record one without its quorum. So a
+ * node that is unresponsive from here counts as suspect at once.
+ */
+function stateOf({ id, liveness, intent }: NodeRecord, self: NodeId, peers: Peers): NodeState {
+  if (liveness !== 'up') return liveness
+  if (id !== self && peers.isUnresponsive(id)) return 'suspect'
+  return intent === 'draining' ? 'draining' : 'up'
+}
+
+/** A task is blocked if work of it waits, and none of that can proceed by itself. */
+function tasksOf({ store, membership }: MeasuredNode): NodeMeasures['tasks'] {
+  const { placement } = store
+  const counts = { running: 0, blocked: 0 }
+  if (placement?.serving !== true) return counts
+  if (!placement.machine.tasks().some(({ state }) => state === 'running')) return counts
+  for (const { task, waiting } of decodeWork(membership.placementService.work().reply).tasks) {
+    if (task.state !== 'running') continue
+    const isBlocked = waiting.length > 0 && !waiting.some(({ code }) => PROGRESSING.has(code))
+    counts[isBlocked ? 'blocked' : 'running']++
+  }
+  return counts
+}
+
+function peerMeasures(
+  self: NodeId,
+  peers: Peers,
+): Pick<NodeMeasures, 'clockOffsetSeconds' | 'roundTripSeconds' | 'peersUnreachable'> {
+  const { time } = peers
+  const others = [...peers.nodes]
+  const offsets = sortedSeconds([self, ...others].map((node) => time.aheadOf(node)))
+  const roundTrips = sortedSeconds(others.map((node) => time.roundTripMicros(node)))
+  return {
+    clockOffsetSeconds: (time.aheadOf(self) ?? 0) / 1e6 - medianOf(offsets),
+    roundTripSeconds: {
+      min: roundTrips[0] ?? 0,
+      median: medianOf(roundTrips),
+      max: roundTrips.at(-1) ?? 0,
+    },
+    peersUnreachable: others.filter((node) => peers.isUnresponsive(node)).length,
+  }
+}
+
+function sortedSeconds(micros: readonly (number | undefined)[]): number[] {
+  return micros.flatMap((each) => (each === undefined ? [] : each / 1e6)).sort((a, b) => a - b)
+}
+
+function medianOf(sorted: readonly number[]): number {
+  return sorted[(sorted.length - 1) >> 1] ?? 0
+}
+
+function protectionMeasures(
+  { cluster }: NodeContext,
+  now: number,
+): Pick<NodeMeasures, 'backupAgeSeconds' | 'backupProtectionRatio' | 'protectedAgeSeconds'> {
+  let [backupMicros, protectedMicros, ratio] = [0, 0, 0]
+  for (const { backup, readAt, expiresAt } of cluster.view.protectedTimestamps) {
+    if (expiresAt > now) protectedMicros = Math.max(protectedMicros, now - readAt)
+    if (backup === undefined) continue
+    if (backup.backedUpTo > 0) backupMicros = Math.max(backupMicros, now - backup.backedUpTo)
+    ratio = Math.max(ratio, (now - readAt) / (expiresAt - readAt))
+  }
+  return {
+    backupAgeSeconds: backupMicros / 1e6,
+    backupProtectionRatio: ratio,
+    protectedAgeSeconds: protectedMicros / 1e6,
+  }
+}
