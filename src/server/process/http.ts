@@ -79,9 +79,12 @@ async function respond(
     case '/readyz':
       ready(response, node)
       break
-    case '/metrics':
-      send(response, 200, await metrics.text(), metrics.contentType)
+    case '/metrics': {
+      // The caller is anonymous, and a secure cluster shows keyspaces only to its users.
+      const keyspaceNames = node.config.insecure || node.config.metricsKeyspaceNames
+      send(response, 200, await metrics.text({ keyspaceNames }), metrics.contentType)
       break
+    }
     default:
       send(response, 404, 'try /metrics, /livez or /readyz\n')
   }
