@@ -6,9 +6,6 @@ import { systemClock, systemScheduler, type Clock } from '../../base/clock.ts'
 import type { Reply } from '../api/routes.ts'
 import { failureOf } from './replies.ts'
 
-/** An expensive query pauses this many times its duration, to bound the load on a large cluster. */
-const PAUSE_FACTOR = 4
-const PAUSE_MS_MAX = 10_000
 /** How long `soon` waits for a query, in milliseconds. */
 const SOON_MS = 300
 /** After these errors, the user must no longer see the earlier result. */
@@ -16,13 +13,13 @@ const DENIALS = ['PERMISSION_DENIED', 'UNAUTHENTICATED']
 
 export class Cached<Data> {
   private readonly query: () => Promise<Data>
-  private readonly lifeMs: number
+  private readonly lifeMs: () => number
   private readonly clock: Clock
   private reply: Reply<Data> = {}
   private expiresAtMs = -Infinity
   private refreshing: Promise<void> | undefined
 
-  constructor(lifeMs: number, query: () => Promise<Data>, clock = systemClock) {
+  constructor(lifeMs: () => number, query: () => Promise<Data>, clock = systemClock) {
     this.query = query
     this.lifeMs = lifeMs
     this.clock = clock
@@ -49,15 +46,12 @@ export class Cached<Data> {
   }
 
   private async refresh(): Promise<void> {
-    const startMs = this.clock.monotonicMs()
-    let pauseMs = 0
     try {
       this.reply = { data: await this.query(), readAt: this.clock.wallMicros() }
-      pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * (this.clock.monotonicMs() - startMs))
     } catch (error) {
       const failure = failureOf(error)
       this.reply = DENIALS.includes(failure.code) ? { failure } : { ...this.reply, failure }
     }
-    this.expiresAtMs = this.clock.monotonicMs() + Math.max(this.lifeMs, pauseMs)
+    this.expiresAtMs = this.clock.monotonicMs() + this.lifeMs()
   }
 }

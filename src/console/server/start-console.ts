@@ -1,7 +1,7 @@
 /** Assembles the web console. See docs/operations/console.md. */
 import type { Routes } from '../api/routes.ts'
 import { clusterHandlers } from './cluster/handlers.ts'
-import { dataHandlers } from './data/handlers.ts'
+import { dataHandlers } from './keys/handlers.ts'
 import { readAssets } from './http/assets.ts'
 import { serve, type ConsoleServer, type Handler } from './http/console-server.ts'
 import type { Source } from './source.ts'

@@ -67,7 +67,7 @@ function tourOf(plan: DevPlan, nodes: readonly DevNode[]): TourStep[] {
 
 function failureStep(nodes: readonly DevNode[]): TourStep {
   const dead = nodes.find(({ running }) => !running)
-  const victim = nodes.at(-1)
+  const [victim] = nodes
   if (dead === undefined && victim?.pid !== undefined) {
     const text = `The shards that node ${victim.id} leads elect new leaders within seconds.`
     return { title: 'Kill a node', text, command: `kill -9 ${victim.pid}`, page: 'ring' }

@@ -15,25 +15,32 @@ import { findShard, loadsOf, ringOf, shardDetailOf, type Loads } from './ring.ts
 import { healthOf, readMap, snapshotOf } from './snapshot.ts'
 import { readTraffic } from './traffic.ts'
 
-/** Cache lifetimes, in milliseconds: of one node's view, and of queries that reach every node. */
-const VIEW_MS = 400
-const ALL_NODES_MS = 2500
+/**
+ * Cache lifetimes in milliseconds: of one node's view, and of queries that reach every node. They
+ * grow with the cluster, to 5 s at 100,000 shards and 10 s at 1,000 nodes, to bound the load on it.
+ */
+const VIEW_MS = { min: 400, perShard: 0.05 }
+const ALL_NODES_MS = { min: 2500, perNode: 10 }
 const CHANGES_SHOWN = 30
 
 export function clusterHandlers(source: Source) {
   const { admin } = source
   const changes = new ChangeLog()
-  const user = new Cached(VIEW_MS, () => admin.whoAmI())
-  const snapshot = new Cached(VIEW_MS, async () => {
+  let size = { nodes: 0, shards: 0 }
+  const viewMs = (): number => Math.max(VIEW_MS.min, VIEW_MS.perShard * size.shards)
+  const allNodesMs = (): number => Math.max(ALL_NODES_MS.min, ALL_NODES_MS.perNode * size.nodes)
+  const user = new Cached(viewMs, () => admin.whoAmI())
+  const snapshot = new Cached(viewMs, async () => {
     const taken = snapshotOf(await readMap(admin))
+    size = taken.map.status
     changes.observe(taken, systemClock.wallMicros())
     return taken
   })
-  const work = new Cached(VIEW_MS, () => readWork(admin))
-  const traffic = new Cached(ALL_NODES_MS, () => readTraffic(admin))
-  const loads = new Cached(ALL_NODES_MS, async () => loadsOf(await admin.listShardLoads()))
-  const metrics = new Cached(ALL_NODES_MS, async () => (await admin.listNodeMetrics()).nodes)
-  const findings = new Cached(ALL_NODES_MS, async () => {
+  const work = new Cached(viewMs, () => readWork(admin))
+  const traffic = new Cached(allNodesMs, () => readTraffic(admin))
+  const loads = new Cached(allNodesMs, async () => loadsOf(await admin.listShardLoads()))
+  const metrics = new Cached(allNodesMs, async () => (await admin.listNodeMetrics()).nodes)
+  const findings = new Cached(allNodesMs, async () => {
     const { data, failure } = await snapshot.get()
     return data === undefined || failure !== undefined ? [] : source.diagnose(data.map)
   })

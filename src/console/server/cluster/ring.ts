@@ -2,7 +2,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Arc, Ring, ShardDetail, ShardState } from '../../api/cluster.ts'
-import { keyRefOf } from '../data/keys.ts'
+import { keyRefOf } from '../keys/keys.ts'
 import { shortened } from '../replies.ts'
 import type { Shard, Snapshot } from './snapshot.ts'
 

@@ -1,0 +1,49 @@
+/** The routes that read keys. Keys and values are never cached, so RBAC applies to every read. */
+import type { KeyRef } from '../../api/data.ts'
+import type { Routes } from '../../api/routes.ts'
+import { Cached } from '../cached.ts'
+import type { Handler } from '../http/console-server.ts'
+import { integerParameter, textParameter } from '../http/parameters.ts'
+import type { Source } from '../source.ts'
+import { listConflicts, readConflict, readConflictedKeys } from './conflicts.ts'
+import { listKeys, readHotKeys, readKey, readKeyspaces } from './keys.ts'
+
+const KEYS_MAX = 1000
+/** Cache lifetime of the list of keyspaces, in milliseconds. */
+const KEYSPACES_MS = 1000
+
+export function dataHandlers(source: Source) {
+  const { admin, kv, hints } = source
+  const keyspaces = new Cached(
+    () => KEYSPACES_MS,
+    async () => readKeyspaces(admin, await admin.whoAmI()),
+  )
+  return {
+    keyspaces: () => keyspaces.get(),
+    keys: async (query) => {
+      const [prefix, limit] = [
+        keyOf(query, 'prefix'),
+        integerParameter(query, 'limit', 1, KEYS_MAX),
+      ]
+      return { data: await listKeys(await kv(), prefix, limit) }
+    },
+    key: async (query) => {
+      const key = keyOf(query)
+      return { data: await readKey(await kv(), hints, key) }
+    },
+    hotKeys: async () => ({ data: await readHotKeys(admin) }),
+    conflictedKeys: async () => ({ data: await readConflictedKeys(admin) }),
+    conflicts: async (query) => {
+      const key = keyOf(query)
+      return { data: await listConflicts(await kv(), key) }
+    },
+    conflict: async (query) => {
+      const at = integerParameter(query, 'at', 1, Number.MAX_SAFE_INTEGER)
+      return { data: await readConflict(source, keyOf(query), at) }
+    },
+  } satisfies { readonly [Name in keyof Routes]?: Handler<Routes[Name]> }
+}
+
+function keyOf(query: URLSearchParams, name = 'key'): KeyRef {
+  return { keyspace: textParameter(query, 'keyspace'), key: textParameter(query, name) }
+}

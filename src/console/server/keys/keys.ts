@@ -1,0 +1,104 @@
+/** The Data page: keyspaces, the keys with a prefix, one key, and hot keys. */
+import type { Hints } from '../../../base/hints.ts'
+import { keyBytes, keyOfBytes, keyOfName, keyText } from '../../../base/ids.ts'
+import type { Entry, KeyVersion } from '../../../client/index.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { peekContext } from '../../../versions/context.ts'
+import { POLICIES } from '../../../versions/version.ts'
+import type * as api from '../../api/data.ts'
+import { allows, namedKeyspaces, readablePrefixes } from '../permissions.ts'
+import { shortened } from '../replies.ts'
+import type { AdminReader, KeyReader } from '../source.ts'
+import { bytesOf, clockEntries, shownValue } from './values.ts'
+
+/** Characters shown of a value in a list, and of a key's current value. */
+const PREVIEW_LENGTH = 200
+const VALUE_LENGTH = 16_384
+/** A listing ends early once it has fetched this many bytes of values. */
+const LISTED_BYTES_MAX = 32 * 1024 * 1024
+const VERSIONS_SHOWN = 20
+const HOT_KEYS_SHOWN = 10
+
+export function bytesOfName(name: string): Uint8Array {
+  return keyBytes(keyOfName(name))
+}
+
+/** Null if the key is hidden from the user, or its keyspace has been dropped. */
+export function keyRefOf(seen: wire.ObservedKey.$Properties | null | undefined): api.KeyRef | null {
+  if (!seen?.keyspace || seen.hidden === true) return null
+  return { keyspace: seen.keyspace, key: keyText(keyOfBytes(seen.key ?? new Uint8Array())) }
+}
+
+/** The value of `--keyspace` in a command; undefined for the default keyspace. */
+export function keyspaceOption(keyspace: string): string | undefined {
+  return keyspace === 'default' ? undefined : keyspace
+}
+
+export async function readKeyspaces(
+  admin: AdminReader,
+  user: wire.WhoAmIResponse,
+): Promise<api.KeyspaceRow[]> {
+  const rowOf = (name: string) => ({ name, readable: readablePrefixes(user, name), usage: null })
+  if (!allows(user, 'observe')) return namedKeyspaces(user).map(rowOf)
+  return (await admin.listKeyspaces()).map((info) => ({
+    ...rowOf(info.name ?? ''),
+    usage: {
+      ...{ keys: info.keys ?? 0, bytes: info.bytes ?? 0, quotaBytes: info.quotaBytes ?? 0 },
+      policy: POLICIES[(info.policy ?? 0) - 1] ?? 'auto',
+      retentionMs: info.retentionMs ?? 0,
+    },
+  }))
+}
+
+/** A scan is in token order, so an incomplete listing is a sample, which is then sorted. */
+export async function listKeys(
+  kv: KeyReader,
+  { keyspace, key: prefix }: api.KeyRef,
+  limit: number,
+): Promise<api.KeyList> {
+  const range = prefix === '' ? {} : { prefix: bytesOfName(prefix) }
+  const rows: api.KeyRow[] = []
+  let [bytes, hasMore] = [0, false]
+  for await (const row of kv.scan({ keyspace, ...range, limit: limit + 1 })) {
+    hasMore = rows.length === limit || bytes > LISTED_BYTES_MAX
+    if (hasMore) break
+    bytes += bytesOf(row.value)
+    const value = shownValue(row.value, PREVIEW_LENGTH)
+    rows.push({ key: keyText(keyOfBytes(row.keyBytes)), value, timestamp: row.timestamp })
+  }
+  return { rows: rows.sort((a, b) => (a.key < b.key ? -1 : 1)), hasMore }
+}
+
+export async function readKey(
+  kv: KeyReader,
+  hints: Hints,
+  { keyspace, key }: api.KeyRef,
+): Promise<api.KeyDetail> {
+  const [entry, { versions, complete }] = await Promise.all([
+    kv.get(bytesOfName(key), { keyspace }),
+    kv.history(bytesOfName(key), { keyspace, limit: VERSIONS_SHOWN }),
+  ])
+  return {
+    current: entry ? { ...versionOf(entry, VALUE_LENGTH), clock: clockOf(entry) } : null,
+    history: versions.map((version) => versionOf(version, PREVIEW_LENGTH)),
+    isHistoryComplete: complete,
+    command: hints.command('get', [key], { keyspace: keyspaceOption(keyspace) }),
+  }
+}
+
+function versionOf({ timestamp, author, expiry, value }: KeyVersion, length: number): api.Version {
+  return { timestamp, expiry, author: shortened(author), value: shownValue(value, length) }
+}
+
+function clockOf({ context }: Entry): api.ClockEntry[] {
+  const { actors = [], counters = [] } = peekContext(context)?.clock ?? {}
+  return clockEntries(actors.map((actor, at) => [actor, counters[at]!] as const))
+}
+
+export async function readHotKeys(admin: AdminReader): Promise<api.HotKey[]> {
+  const { keys } = await admin.listHotKeys({ limit: HOT_KEYS_SHOWN })
+  return keys.map(({ key, shard, requests, lockWaits, conflicts }) => ({
+    ...{ key: keyRefOf(key), shard: shard ?? 0, requests: requests ?? 0 },
+    ...{ lockWaits: lockWaits ?? 0, conflicts: conflicts ?? 0 },
+  }))
+}

@@ -1,0 +1,51 @@
+/** Converts values and vector clocks to text of limited length. */
+import { printable, printableLines, quoted } from '../../../base/printable.ts'
+import { isList, typedValue, type Scalar, type Value } from '../../../client/wire/values.ts'
+import { describeActor } from '../../../versions/describe.ts'
+import type { ClockEntry, ShownValue } from '../../api/data.ts'
+
+const INT_BYTES = 8
+
+/** The whole value, with one line per list element and 16 bytes per line. Not yet escaped. */
+export function textOf(value: Value): string {
+  if (isList(value)) return value.map(elementText).join('\n')
+  if (!(value instanceof Uint8Array)) return String(value)
+  return hexOf(value).replace(/(.{32})(?=.)/g, '$1\n')
+}
+
+function elementText(element: Scalar): string {
+  if (element instanceof Uint8Array) return `0x${hexOf(element)}`
+  return typeof element === 'string' ? quoted(element) : String(element)
+}
+
+function hexOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('hex')
+}
+
+export function typeOf(value: Value | undefined): ShownValue['type'] {
+  return value === undefined ? 'deleted' : typedValue(value).type
+}
+
+export function bytesOf(value: Value): number {
+  if (isList(value)) return value.reduce<number>((sum, element) => sum + bytesOf(element), 0)
+  return typeof value === 'bigint' ? INT_BYTES : Buffer.byteLength(value)
+}
+
+/** The first `lengthMax` characters of the value. */
+export function shownValue(value: Value | undefined, lengthMax: number): ShownValue {
+  if (value === undefined) return { type: 'deleted', text: '', bytes: 0, isCut: false }
+  const text = textOf(typeof value === 'bigint' ? value : value.slice(0, lengthMax + 1))
+  return {
+    type: typeOf(value),
+    text: printableLines(text.slice(0, lengthMax)),
+    bytes: bytesOf(value),
+    isCut: text.length > lengthMax,
+  }
+}
+
+/** Newest first. */
+export function clockEntries(counters: Iterable<readonly [string, number]>): ClockEntry[] {
+  return [...counters]
+    .map(([actor, counter]) => ({ actor: printable(describeActor(actor)), counter }))
+    .sort((a, b) => b.counter - a.counter)
+}

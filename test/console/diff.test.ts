@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import { diffSides } from '../../src/console/server/keys/diff.ts'
+import { shownValue } from '../../src/console/server/keys/values.ts'
+
+const SIDES = ['base', 'theirs', 'mine'] as const
+
+function rendered(base: string, theirs: string, mine: string): string[][] {
+  return diffSides(base, theirs, mine).map((block) => [
+    block.changedBy,
+    ...SIDES.map((side) =>
+      block[side].map(({ kind, text }) => (kind === 'same' ? text : `[${text}]`)).join(''),
+    ),
+  ])
+}
+
+describe('console diff', () => {
+  it('aligns lines, and marks the words that each side changed', () => {
+    assert.deepEqual(rendered('a 1\nb 2\nc 3', 'a 9\nb 2\nc 4', 'a 1\nb 2\nc 5\nd'), [
+      ['theirs', 'a [1]\n', 'a [9]\n', 'a 1\n'],
+      ['none', 'b 2\n', 'b 2\n', 'b 2\n'],
+      ['both', 'c [3]\n', 'c [4]\n', 'c [5\nd]\n'],
+    ])
+  })
+
+  it('shows every side completely and in order', () => {
+    const text = fc
+      .array(fc.constantFrom('a', 'b', 'c d', '', '😀'), { maxLength: 8 })
+      .map((it) => it.join('\n'))
+    fc.assert(
+      fc.property(text, text, text, (...texts) => {
+        const blocks = diffSides(...texts)
+        const shown = SIDES.map((side) =>
+          blocks.flatMap((block) => block[side].map((span) => span.text)).join(''),
+        )
+        assert.deepEqual(
+          shown,
+          texts.map((it) => (it === '' ? '' : `${it}\n`)),
+        )
+      }),
+      { numRuns: 200 },
+    )
+  })
+
+  it('finds one changed word in a megabyte, and says how much it omits', () => {
+    const half = `${'x'.repeat(999)} `.repeat(500)
+    const [, , theirs] = rendered(`${half}old ${half}`, `${half}new ${half}`, '')[0]!
+    assert.match(theirs!, /\[499,400 more characters\]x+ \[new\] x+\[499,402 more characters\]/)
+  })
+
+  it('bounds its output if every other line differs', () => {
+    const text = (word: string) =>
+      Array.from({ length: 400 }, (_, at) => `${at}\n${word}${at}`).join('\n')
+    const blocks = rendered(text('a'), text('b'), text('c'))
+    assert.equal(blocks.length, 61)
+    assert.equal(blocks.at(-1)![1], '[the rest is not shown]')
+  })
+
+  it('escapes control characters in diffs and values', () => {
+    assert.equal(rendered('', '\x1b\u202e', '')[0]![2], '[\\x1b\\xe2\\x80\\xae\n]')
+    assert.deepEqual(shownValue('\0<b>', 3), {
+      type: 'string',
+      text: '\\x00<b',
+      bytes: 4,
+      isCut: true,
+    })
+    assert.equal(shownValue([1n, 'a\nb', Uint8Array.of(255)], 99).text, '1\n"a\\nb"\n0xff')
+  })
+})
