@@ -15096,6 +15096,9 @@ export namespace ringkv {
             /** SlowRequestInfo key. */
             key?: (ringkv.v1.ObservedKey.$Properties|null);
 
+            /** SlowRequestInfo leader. */
+            leader: number;
+
             /**
              * Encodes the specified SlowRequestInfo message. Does not implicitly {@link ringkv.v1.SlowRequestInfo.verify|verify} messages.
              * @param message SlowRequestInfo message or plain object to encode
@@ -15143,6 +15146,9 @@ export namespace ringkv {
 
                 /** SlowRequestInfo key */
                 key?: (ringkv.v1.ObservedKey.$Properties|null);
+
+                /** SlowRequestInfo leader */
+                leader?: (number|null);
 
             }
 
@@ -16730,6 +16736,468 @@ export namespace ringkv {
 
             /** Shape of a ShowProfileResponse. */
             type $Shape = ringkv.v1.ShowProfileResponse.$Properties;
+        }
+
+        /**
+         * Properties of an InspectRequest.
+         * @deprecated Use ringkv.v1.InspectRequest.$Properties instead.
+         */
+        interface IInspectRequest extends ringkv.v1.InspectRequest.$Properties {
+        }
+
+        /** Represents an InspectRequest. */
+        class InspectRequest {
+
+            /**
+             * Constructs a new InspectRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.InspectRequest.$Properties);
+
+            /** InspectRequest clusterId. */
+            clusterId: string;
+
+            /** InspectRequest to. */
+            to: number;
+
+            /** InspectRequest history. */
+            history?: (ringkv.v1.InspectHistory.$Properties|null);
+
+            /** InspectRequest slow. */
+            slow?: (ringkv.v1.ListSlowRequestsRequest.$Properties|null);
+
+            /** InspectRequest hot. */
+            hot?: (ringkv.v1.ListHotKeysRequest.$Properties|null);
+
+            /** InspectRequest conflicts. */
+            conflicts?: (ringkv.v1.ListConflictsRequest.$Properties|null);
+
+            /** InspectRequest loads. */
+            loads?: (ringkv.v1.ListShardLoadsRequest.$Properties|null);
+
+            /** InspectRequest shard. */
+            shard?: (ringkv.v1.ShowShardRequest.$Properties|null);
+
+            /** InspectRequest symptoms. */
+            symptoms?: (ringkv.v1.InspectSymptoms.$Properties|null);
+
+            /** InspectRequest log. */
+            log?: (ringkv.v1.ListLogLinesRequest.$Properties|null);
+
+            /** InspectRequest config. */
+            config?: (ringkv.v1.ShowConfigRequest.$Properties|null);
+
+            /** InspectRequest profile. */
+            profile?: (ringkv.v1.ShowProfileRequest.$Properties|null);
+
+            /**
+             * Encodes the specified InspectRequest message. Does not implicitly {@link ringkv.v1.InspectRequest.verify|verify} messages.
+             * @param message InspectRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.InspectRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an InspectRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.InspectRequest & ringkv.v1.InspectRequest.$Shape} InspectRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.InspectRequest & ringkv.v1.InspectRequest.$Shape;
+        }
+
+        namespace InspectRequest {
+
+            /** Properties of an InspectRequest. */
+            interface $Properties {
+
+                /** InspectRequest clusterId */
+                clusterId?: (string|null);
+
+                /** InspectRequest to */
+                to?: (number|null);
+
+                /** InspectRequest history */
+                history?: (ringkv.v1.InspectHistory.$Properties|null);
+
+                /** InspectRequest slow */
+                slow?: (ringkv.v1.ListSlowRequestsRequest.$Properties|null);
+
+                /** InspectRequest hot */
+                hot?: (ringkv.v1.ListHotKeysRequest.$Properties|null);
+
+                /** InspectRequest conflicts */
+                conflicts?: (ringkv.v1.ListConflictsRequest.$Properties|null);
+
+                /** InspectRequest loads */
+                loads?: (ringkv.v1.ListShardLoadsRequest.$Properties|null);
+
+                /** InspectRequest shard */
+                shard?: (ringkv.v1.ShowShardRequest.$Properties|null);
+
+                /** InspectRequest symptoms */
+                symptoms?: (ringkv.v1.InspectSymptoms.$Properties|null);
+
+                /** InspectRequest log */
+                log?: (ringkv.v1.ListLogLinesRequest.$Properties|null);
+
+                /** InspectRequest config */
+                config?: (ringkv.v1.ShowConfigRequest.$Properties|null);
+
+                /** InspectRequest profile */
+                profile?: (ringkv.v1.ShowProfileRequest.$Properties|null);
+
+            }
+
+            /** Shape of an InspectRequest. */
+            type $Shape = ringkv.v1.InspectRequest.$Properties;
+        }
+
+        /**
+         * Properties of an InspectResponse.
+         * @deprecated Use ringkv.v1.InspectResponse.$Properties instead.
+         */
+        interface IInspectResponse extends ringkv.v1.InspectResponse.$Properties {
+        }
+
+        /** Represents an InspectResponse. */
+        class InspectResponse {
+
+            /**
+             * Constructs a new InspectResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.InspectResponse.$Properties);
+
+            /** InspectResponse history. */
+            history?: (ringkv.v1.HistoryPoints.$Properties|null);
+
+            /** InspectResponse slow. */
+            slow?: (ringkv.v1.ListSlowRequestsResponse.$Properties|null);
+
+            /** InspectResponse hot. */
+            hot?: (ringkv.v1.ListHotKeysResponse.$Properties|null);
+
+            /** InspectResponse conflicts. */
+            conflicts?: (ringkv.v1.ListConflictsResponse.$Properties|null);
+
+            /** InspectResponse loads. */
+            loads?: (ringkv.v1.ListShardLoadsResponse.$Properties|null);
+
+            /** InspectResponse shard. */
+            shard?: (ringkv.v1.ShowShardResponse.$Properties|null);
+
+            /** InspectResponse symptoms. */
+            symptoms?: (ringkv.v1.ListSymptomsResponse.$Properties|null);
+
+            /** InspectResponse log. */
+            log?: (ringkv.v1.ListLogLinesResponse.$Properties|null);
+
+            /** InspectResponse config. */
+            config?: (ringkv.v1.ShowConfigResponse.$Properties|null);
+
+            /** InspectResponse profile. */
+            profile?: (ringkv.v1.ShowProfileResponse.$Properties|null);
+
+            /**
+             * Encodes the specified InspectResponse message. Does not implicitly {@link ringkv.v1.InspectResponse.verify|verify} messages.
+             * @param message InspectResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.InspectResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an InspectResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.InspectResponse & ringkv.v1.InspectResponse.$Shape} InspectResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.InspectResponse & ringkv.v1.InspectResponse.$Shape;
+        }
+
+        namespace InspectResponse {
+
+            /** Properties of an InspectResponse. */
+            interface $Properties {
+
+                /** InspectResponse history */
+                history?: (ringkv.v1.HistoryPoints.$Properties|null);
+
+                /** InspectResponse slow */
+                slow?: (ringkv.v1.ListSlowRequestsResponse.$Properties|null);
+
+                /** InspectResponse hot */
+                hot?: (ringkv.v1.ListHotKeysResponse.$Properties|null);
+
+                /** InspectResponse conflicts */
+                conflicts?: (ringkv.v1.ListConflictsResponse.$Properties|null);
+
+                /** InspectResponse loads */
+                loads?: (ringkv.v1.ListShardLoadsResponse.$Properties|null);
+
+                /** InspectResponse shard */
+                shard?: (ringkv.v1.ShowShardResponse.$Properties|null);
+
+                /** InspectResponse symptoms */
+                symptoms?: (ringkv.v1.ListSymptomsResponse.$Properties|null);
+
+                /** InspectResponse log */
+                log?: (ringkv.v1.ListLogLinesResponse.$Properties|null);
+
+                /** InspectResponse config */
+                config?: (ringkv.v1.ShowConfigResponse.$Properties|null);
+
+                /** InspectResponse profile */
+                profile?: (ringkv.v1.ShowProfileResponse.$Properties|null);
+
+            }
+
+            /** Shape of an InspectResponse. */
+            type $Shape = ringkv.v1.InspectResponse.$Properties;
+        }
+
+        /**
+         * Properties of an InspectHistory.
+         * @deprecated Use ringkv.v1.InspectHistory.$Properties instead.
+         */
+        interface IInspectHistory extends ringkv.v1.InspectHistory.$Properties {
+        }
+
+        /** Represents an InspectHistory. */
+        class InspectHistory {
+
+            /**
+             * Constructs a new InspectHistory.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.InspectHistory.$Properties);
+
+            /** InspectHistory names. */
+            names: string[];
+
+            /** InspectHistory after. */
+            after: number;
+
+            /** InspectHistory latestOnly. */
+            latestOnly: boolean;
+
+            /**
+             * Encodes the specified InspectHistory message. Does not implicitly {@link ringkv.v1.InspectHistory.verify|verify} messages.
+             * @param message InspectHistory message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.InspectHistory.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an InspectHistory message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.InspectHistory & ringkv.v1.InspectHistory.$Shape} InspectHistory
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.InspectHistory & ringkv.v1.InspectHistory.$Shape;
+        }
+
+        namespace InspectHistory {
+
+            /** Properties of an InspectHistory. */
+            interface $Properties {
+
+                /** InspectHistory names */
+                names?: (string[]|null);
+
+                /** InspectHistory after */
+                after?: (number|null);
+
+                /** InspectHistory latestOnly */
+                latestOnly?: (boolean|null);
+
+            }
+
+            /** Shape of an InspectHistory. */
+            type $Shape = ringkv.v1.InspectHistory.$Properties;
+        }
+
+        /**
+         * Properties of a HistoryPoints.
+         * @deprecated Use ringkv.v1.HistoryPoints.$Properties instead.
+         */
+        interface IHistoryPoints extends ringkv.v1.HistoryPoints.$Properties {
+        }
+
+        /** Represents a HistoryPoints. */
+        class HistoryPoints {
+
+            /**
+             * Constructs a new HistoryPoints.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.HistoryPoints.$Properties);
+
+            /** HistoryPoints points. */
+            points: ringkv.v1.HistoryPoint.$Properties[];
+
+            /**
+             * Encodes the specified HistoryPoints message. Does not implicitly {@link ringkv.v1.HistoryPoints.verify|verify} messages.
+             * @param message HistoryPoints message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.HistoryPoints.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a HistoryPoints message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.HistoryPoints & ringkv.v1.HistoryPoints.$Shape} HistoryPoints
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.HistoryPoints & ringkv.v1.HistoryPoints.$Shape;
+        }
+
+        namespace HistoryPoints {
+
+            /** Properties of a HistoryPoints. */
+            interface $Properties {
+
+                /** HistoryPoints points */
+                points?: (ringkv.v1.HistoryPoint.$Properties[]|null);
+
+            }
+
+            /** Shape of a HistoryPoints. */
+            type $Shape = ringkv.v1.HistoryPoints.$Properties;
+        }
+
+        /**
+         * Properties of a HistoryPoint.
+         * @deprecated Use ringkv.v1.HistoryPoint.$Properties instead.
+         */
+        interface IHistoryPoint extends ringkv.v1.HistoryPoint.$Properties {
+        }
+
+        /** Represents a HistoryPoint. */
+        class HistoryPoint {
+
+            /**
+             * Constructs a new HistoryPoint.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.HistoryPoint.$Properties);
+
+            /** HistoryPoint at. */
+            at: number;
+
+            /** HistoryPoint values. */
+            values: number[];
+
+            /** HistoryPoint reads. */
+            reads: number[];
+
+            /** HistoryPoint writes. */
+            writes: number[];
+
+            /**
+             * Encodes the specified HistoryPoint message. Does not implicitly {@link ringkv.v1.HistoryPoint.verify|verify} messages.
+             * @param message HistoryPoint message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.HistoryPoint.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a HistoryPoint message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.HistoryPoint & ringkv.v1.HistoryPoint.$Shape} HistoryPoint
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.HistoryPoint & ringkv.v1.HistoryPoint.$Shape;
+        }
+
+        namespace HistoryPoint {
+
+            /** Properties of a HistoryPoint. */
+            interface $Properties {
+
+                /** HistoryPoint at */
+                at?: (number|null);
+
+                /** HistoryPoint values */
+                values?: (number[]|null);
+
+                /** HistoryPoint reads */
+                reads?: (number[]|null);
+
+                /** HistoryPoint writes */
+                writes?: (number[]|null);
+
+            }
+
+            /** Shape of a HistoryPoint. */
+            type $Shape = ringkv.v1.HistoryPoint.$Properties;
+        }
+
+        /**
+         * Properties of an InspectSymptoms.
+         * @deprecated Use ringkv.v1.InspectSymptoms.$Properties instead.
+         */
+        interface IInspectSymptoms extends ringkv.v1.InspectSymptoms.$Properties {
+        }
+
+        /** Represents an InspectSymptoms. */
+        class InspectSymptoms {
+
+            /**
+             * Constructs a new InspectSymptoms.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.InspectSymptoms.$Properties);
+
+            /** InspectSymptoms ofPeers. */
+            ofPeers: boolean;
+
+            /**
+             * Encodes the specified InspectSymptoms message. Does not implicitly {@link ringkv.v1.InspectSymptoms.verify|verify} messages.
+             * @param message InspectSymptoms message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.InspectSymptoms.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an InspectSymptoms message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.InspectSymptoms & ringkv.v1.InspectSymptoms.$Shape} InspectSymptoms
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.InspectSymptoms & ringkv.v1.InspectSymptoms.$Shape;
+        }
+
+        namespace InspectSymptoms {
+
+            /** Properties of an InspectSymptoms. */
+            interface $Properties {
+
+                /** InspectSymptoms ofPeers */
+                ofPeers?: (boolean|null);
+
+            }
+
+            /** Shape of an InspectSymptoms. */
+            type $Shape = ringkv.v1.InspectSymptoms.$Properties;
         }
 
         /**

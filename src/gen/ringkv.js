@@ -21099,6 +21099,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.stages = $util.emptyArray;
                 this.shard = 0;
                 this.key = null;
+                this.leader = 0;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -21129,6 +21130,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.shard);
                 if (message.key != null)
                     $root.ringkv.v1.ObservedKey.encode(message.key, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.leader != null && message.leader !== 0)
+                    writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.leader);
                 return writer;
             };
 
@@ -21206,6 +21209,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 2)
                                 break;
                             message.key = $root.ringkv.v1.ObservedKey.decode(reader, reader.size(), $undefined, _depth + 1, message.key);
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            message.leader = reader.uint32();
                             continue;
                         }
                     }
@@ -23481,6 +23490,681 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return ShowProfileResponse;
+        })();
+
+        v1.InspectRequest = (function() {
+
+            const InspectRequest = function (properties) {
+                this.clusterId = "";
+                this.to = 0;
+                this.history = null;
+                this.slow = null;
+                this.hot = null;
+                this.conflicts = null;
+                this.loads = null;
+                this.shard = null;
+                this.symptoms = null;
+                this.log = null;
+                this.config = null;
+                this.profile = null;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            InspectRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.clusterId != null && message.clusterId !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.clusterId);
+                if (message.to != null && message.to !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.to);
+                if (message.history != null)
+                    $root.ringkv.v1.InspectHistory.encode(message.history, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.slow != null)
+                    $root.ringkv.v1.ListSlowRequestsRequest.encode(message.slow, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                if (message.hot != null)
+                    $root.ringkv.v1.ListHotKeysRequest.encode(message.hot, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                if (message.conflicts != null)
+                    $root.ringkv.v1.ListConflictsRequest.encode(message.conflicts, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.loads != null)
+                    $root.ringkv.v1.ListShardLoadsRequest.encode(message.loads, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.shard != null)
+                    $root.ringkv.v1.ShowShardRequest.encode(message.shard, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.symptoms != null)
+                    $root.ringkv.v1.InspectSymptoms.encode(message.symptoms, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
+                if (message.log != null)
+                    $root.ringkv.v1.ListLogLinesRequest.encode(message.log, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+                if (message.config != null)
+                    $root.ringkv.v1.ShowConfigRequest.encode(message.config, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+                if (message.profile != null)
+                    $root.ringkv.v1.ShowProfileRequest.encode(message.profile, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+                return writer;
+            };
+
+            InspectRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.InspectRequest();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.clusterId = reader.stringVerify();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.to = reader.uint32();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.history = $root.ringkv.v1.InspectHistory.decode(reader, reader.size(), $undefined, _depth + 1, message.history);
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.slow = $root.ringkv.v1.ListSlowRequestsRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.slow);
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.hot = $root.ringkv.v1.ListHotKeysRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.hot);
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.conflicts = $root.ringkv.v1.ListConflictsRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.conflicts);
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.loads = $root.ringkv.v1.ListShardLoadsRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.loads);
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.shard = $root.ringkv.v1.ShowShardRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.shard);
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.symptoms = $root.ringkv.v1.InspectSymptoms.decode(reader, reader.size(), $undefined, _depth + 1, message.symptoms);
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.log = $root.ringkv.v1.ListLogLinesRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.log);
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.config = $root.ringkv.v1.ShowConfigRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.config);
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            message.profile = $root.ringkv.v1.ShowProfileRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.profile);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return InspectRequest;
+        })();
+
+        v1.InspectResponse = (function() {
+
+            const InspectResponse = function (properties) {
+                this.history = null;
+                this.slow = null;
+                this.hot = null;
+                this.conflicts = null;
+                this.loads = null;
+                this.shard = null;
+                this.symptoms = null;
+                this.log = null;
+                this.config = null;
+                this.profile = null;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            InspectResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.history != null)
+                    $root.ringkv.v1.HistoryPoints.encode(message.history, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.slow != null)
+                    $root.ringkv.v1.ListSlowRequestsResponse.encode(message.slow, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                if (message.hot != null)
+                    $root.ringkv.v1.ListHotKeysResponse.encode(message.hot, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                if (message.conflicts != null)
+                    $root.ringkv.v1.ListConflictsResponse.encode(message.conflicts, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.loads != null)
+                    $root.ringkv.v1.ListShardLoadsResponse.encode(message.loads, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.shard != null)
+                    $root.ringkv.v1.ShowShardResponse.encode(message.shard, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.symptoms != null)
+                    $root.ringkv.v1.ListSymptomsResponse.encode(message.symptoms, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
+                if (message.log != null)
+                    $root.ringkv.v1.ListLogLinesResponse.encode(message.log, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+                if (message.config != null)
+                    $root.ringkv.v1.ShowConfigResponse.encode(message.config, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+                if (message.profile != null)
+                    $root.ringkv.v1.ShowProfileResponse.encode(message.profile, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+                return writer;
+            };
+
+            InspectResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.InspectResponse();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.history = $root.ringkv.v1.HistoryPoints.decode(reader, reader.size(), $undefined, _depth + 1, message.history);
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.slow = $root.ringkv.v1.ListSlowRequestsResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.slow);
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.hot = $root.ringkv.v1.ListHotKeysResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.hot);
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.conflicts = $root.ringkv.v1.ListConflictsResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.conflicts);
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.loads = $root.ringkv.v1.ListShardLoadsResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.loads);
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.shard = $root.ringkv.v1.ShowShardResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.shard);
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.symptoms = $root.ringkv.v1.ListSymptomsResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.symptoms);
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.log = $root.ringkv.v1.ListLogLinesResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.log);
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.config = $root.ringkv.v1.ShowConfigResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.config);
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            message.profile = $root.ringkv.v1.ShowProfileResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.profile);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return InspectResponse;
+        })();
+
+        v1.InspectHistory = (function() {
+
+            const InspectHistory = function (properties) {
+                this.names = $util.emptyArray;
+                this.after = 0;
+                this.latestOnly = false;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            InspectHistory.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.names != null && message.names.length)
+                    for (let i = 0; i < message.names.length; ++i)
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.names[i]);
+                if (message.after != null && message.after !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.after);
+                if (message.latestOnly != null && message.latestOnly !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.latestOnly);
+                return writer;
+            };
+
+            InspectHistory.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.InspectHistory();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.names && message.names.length))
+                                message.names = [];
+                            message.names.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.after = reader.uint64();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.latestOnly = reader.bool();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return InspectHistory;
+        })();
+
+        v1.HistoryPoints = (function() {
+
+            const HistoryPoints = function (properties) {
+                this.points = $util.emptyArray;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            HistoryPoints.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.points != null && message.points.length)
+                    for (let i = 0; i < message.points.length; ++i)
+                        $root.ringkv.v1.HistoryPoint.encode(message.points[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                return writer;
+            };
+
+            HistoryPoints.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.HistoryPoints();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.points && message.points.length))
+                                message.points = [];
+                            message.points.push($root.ringkv.v1.HistoryPoint.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return HistoryPoints;
+        })();
+
+        v1.HistoryPoint = (function() {
+
+            const HistoryPoint = function (properties) {
+                this.at = 0;
+                this.values = $util.emptyArray;
+                this.reads = $util.emptyArray;
+                this.writes = $util.emptyArray;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            HistoryPoint.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.at != null && message.at !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.at);
+                if (message.values != null && message.values.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).doubles(message.values);
+                if (message.reads != null && message.reads.length)
+                    writer.uint32(/* id 3, wireType 2 =*/26).uint32s(message.reads);
+                if (message.writes != null && message.writes.length)
+                    writer.uint32(/* id 4, wireType 2 =*/34).uint32s(message.writes);
+                return writer;
+            };
+
+            HistoryPoint.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.HistoryPoint();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.at = reader.uint64();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType === 2) {
+                                if (!(message.values && message.values.length))
+                                    message.values = [];
+                                reader.doubles(message.values);
+                                continue;
+                            }
+                            if (wireType !== 1)
+                                break;
+                            if (!(message.values && message.values.length))
+                                message.values = [];
+                            message.values.push(reader.double());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType === 2) {
+                                if (!(message.reads && message.reads.length))
+                                    message.reads = [];
+                                reader.uint32s(message.reads);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.reads && message.reads.length))
+                                message.reads = [];
+                            message.reads.push(reader.uint32());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType === 2) {
+                                if (!(message.writes && message.writes.length))
+                                    message.writes = [];
+                                reader.uint32s(message.writes);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.writes && message.writes.length))
+                                message.writes = [];
+                            message.writes.push(reader.uint32());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return HistoryPoint;
+        })();
+
+        v1.InspectSymptoms = (function() {
+
+            const InspectSymptoms = function (properties) {
+                this.ofPeers = false;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            InspectSymptoms.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.ofPeers != null && message.ofPeers !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.ofPeers);
+                return writer;
+            };
+
+            InspectSymptoms.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.InspectSymptoms();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.ofPeers = reader.bool();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return InspectSymptoms;
         })();
 
         v1.ChangeMembersRequest = (function() {

@@ -107,6 +107,11 @@ export class LockTable {
     for (const { holder } of this.held.values()) yield holder
   }
 
+  /** Every holder with its locks, in no particular order. */
+  entries(): Iterable<Held> {
+    return this.held.values()
+  }
+
   isHolder(id: OperationId): boolean {
     return this.held.has(id)
   }

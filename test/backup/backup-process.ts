@@ -15,21 +15,14 @@ import type { Store } from '../../src/backup/store/store.ts'
 import { ContinuousBackup, type Schedule } from '../../src/backup/write/continuous.ts'
 import { createIncrement, createSnapshot } from '../../src/backup/write/create.ts'
 import { Writer, type WriterOptions } from '../../src/backup/write/writer.ts'
-import { RingKvError } from '../../src/base/errors.ts'
 import { BackupClient, type AdminTransport } from '../../src/client/api/backup-client.ts'
-import { ADMIN_SERVICE } from '../../src/net/grpc/services.ts'
-import { errorOfStatus } from '../../src/net/wire/error-codec.ts'
-import { adminService } from '../../src/server/admin/admin-service.ts'
+import { callAdmin } from '../cluster/rig/rig-admin.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
-import type { RigNode } from '../cluster/rig/rig-node.ts'
 import { NodeTime } from '../cluster/rig/rig-time.ts'
 
 const STORE_MS = 5
-const CALL_TIMEOUT_MS = 10_000
 /** Small, so that a few hundred rows take several files. */
 const FILE_BYTES = 8192
-
-const services = new WeakMap<object, ReturnType<typeof adminService>>()
 
 export class BackupProcess {
   readonly time: NodeTime
@@ -148,30 +141,4 @@ export class BackupProcess {
     const delayMs = this.cluster.random.integer(1, STORE_MS)
     return new Promise((resolve) => void this.time.after(delayMs, resolve))
   }
-}
-
-/** An Admin call through the real codecs. It times out if the node dies. */
-export function callAdmin<Response>(
-  { node, time }: RigNode,
-  caller: NodeTime,
-  name: keyof typeof ADMIN_SERVICE,
-  request: object,
-): Promise<Response> {
-  if (!services.has(node)) services.set(node, adminService(node, { clock: time, scheduler: time }))
-  const method = ADMIN_SERVICE[name]
-  const decoded = method.requestDeserialize(method.requestSerialize(request as never))
-  return new Promise((resolve, reject) => {
-    const timeout = caller.after(CALL_TIMEOUT_MS, () => {
-      reject(new RingKvError('OUTCOME_UNKNOWN', 'no node responded'))
-    })
-    const done = (status: Parameters<typeof errorOfStatus>[0] | null, value: never): void => {
-      timeout.cancel()
-      caller.arrive(() => {
-        if (status !== null) reject(errorOfStatus(status)!)
-        else resolve(method.responseDeserialize(method.responseSerialize(value)) as Response)
-      })
-    }
-    const call = { request: decoded, getDeadline: () => Infinity }
-    time.arrive(() => services.get(node)![name](call as never, done as never))
-  })
 }

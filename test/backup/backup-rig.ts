@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict'
 import type { RestoreOptions } from '../../src/backup/restore/restore.ts'
 import type { RingKvClient } from '../../src/client/index.ts'
+import { callAdmin } from '../cluster/rig/rig-admin.ts'
 import { RigCluster, type RigOptions } from '../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../cluster/rig/rig-sdk.ts'
 import { NodeTime } from '../cluster/rig/rig-time.ts'
-import { BackupProcess, callAdmin } from './backup-process.ts'
+import { BackupProcess } from './backup-process.ts'
 import { MemoryStore } from './memory-store.ts'
 import { contentsOf, type Stored } from './support.ts'
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
-import { findingsOf, printFindings } from '../../src/cli/kvctl/doctor/doctor-command.ts'
-import type { Cluster } from '../../src/cli/kvctl/doctor/finding.ts'
+import { findingsOf } from '../../src/cli/kvctl/doctor/diagnose.ts'
+import { printFindings } from '../../src/cli/kvctl/doctor/doctor-command.ts'
+import type { Cluster, Finding } from '../../src/cli/kvctl/doctor/finding.ts'
 import { Output } from '../../src/cli/kvctl/output/output.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
@@ -118,18 +119,83 @@ describe('kvctl doctor', () => {
     ])
   })
 
-  it('prints the problem, the remedy and the next command', () => {
-    let text = ''
-    const output = new Output('table', false, (part) => (text += String(part)))
-    printFindings(output, findingsOf({ ...HEALTHY, nodes: withStates('up', 'down') }))
-    assert.deepEqual(text.split('\n'), [
-      'error    node 2 at 10.0.0.2:7401 is down: 4 shards lack a replica',
-      '         Restart it with its data and it will catch up. If the data is lost, remove the node: "kvctl node remove 2 --lost"',
-      '         kvctl node show 2 --watch',
-      'warning  shards 1 2 3 4 have a bare quorum: one more node failure causes an outage',
-      '         Restore the missing nodes before stopping any other node.',
-      '         kvctl placement show',
-      '',
+  it('reports a node as an error as soon as it cannot be called, but not for a slow response', () => {
+    const missing = (reason: string) => found({ observed: { missing: [{ node: 2, reason }] } })
+    assert.deepEqual(missing('unreachable'), [
+      'error|node-suspect|2|',
+      'warning|next-failure-stops||1 2 3 4',
     ])
+    assert.deepEqual(missing('timeout'), ['note|not-examined|2|'])
+  })
+
+  it('reports the widest failure domain that is entirely dead, among 1,000 nodes', () => {
+    const deadOf = (isDead: (id: number) => boolean) => {
+      const nodes = Array.from({ length: 1_000 }, (_, i) => ({
+        ...{ ...NODES[0], id: i + 1, leaders: 0, liveness: isDead(i + 1) ? 'down' : 'up' },
+        labels: { zone: `z${Math.floor(i / 250)}`, host: `h${Math.floor(i / 10)}` },
+      }))
+      const errors = findingsOf({ status: { ...STATUS, domains: {} }, nodes, shards: [] })
+      return errors.map(({ kind, nodes: ids }) => `${kind} ${ids[0]!} ${ids.length}`)
+    }
+    assert.deepEqual(
+      deadOf((id) => id > 750 || (id > 10 && id <= 21)),
+      ['zone-lost 751 250', 'host-lost 11 10', 'node-down 21 1'],
+    )
+  })
+
+  it('calls a disk slow only against the other nodes, or if it is very slow', () => {
+    const withLatencies = (...latencies: number[]) => {
+      const symptoms = latencies.map((value, i) => ({ kind: 'log-write', node: i + 1, value }))
+      return found({ observed: { symptoms } })
+    }
+    assert.deepEqual(withLatencies(0.1, 0.1, 8), [])
+    assert.deepEqual(withLatencies(30, 40, 60), [])
+    assert.deepEqual(withLatencies(2, 40), ['warning|disk-slow|2|'])
+    assert.deepEqual(withLatencies(300), ['warning|disk-slow|1|'])
+  })
+
+  it('keeps hostile keys and labels as short text, and out of its commands', () => {
+    const hostile = `\x1b[2J\n"kvctl keyspace drop x" $(id) ${'x'.repeat(2 ** 20)}`
+    const key = { keyspace: 'default', key: Buffer.from(hostile) }
+    const symptoms = ['hot-key', 'watch-stalled'].map((kind) => ({ kind, node: 1, key }))
+    const nodes = withStates('up', 'down', 'down').map((node, i) => {
+      return { ...node, labels: { zone: i === 0 ? 'a' : hostile } }
+    })
+    const findings = findingsOf({ ...HEALTHY, nodes, observed: { symptoms } })
+    const quoting = findings.filter(({ problem }) => problem.includes('$(id)'))
+    assert.deepEqual(
+      quoting.map(({ kind }) => kind),
+      ['zone-lost', 'hot-key', 'watch-stalled'],
+    )
+    for (const { advice, next } of findings) assert.doesNotMatch(advice + next, /drop|\$/)
+    for (const line of printed(findings)) assert.match(line, /^[^\p{Cc}]{0,300}$/u)
+  })
+
+  it('prints what is wrong, since when, why it matters, the remedy and the next command', () => {
+    const since = STATUS.clock! - 125e6
+    const observed = { symptoms: [{ kind: 'unresponsive', node: 2, since }] }
+    assert.deepEqual(
+      printed(findingsOf({ ...HEALTHY, nodes: withStates('up', 'down'), observed })),
+      [
+        'error    node 2 at 10.0.0.2:7401 is down; it is the only node in zone "c"',
+        '         Since 2026-11-23 01:09:27 UTC (2m 5s ago).',
+        '         4 shards lack a replica.',
+        '         Restart it with its data and it will catch up. If the data is lost, remove the node: "kvctl node remove 2 --lost"',
+        '         kvctl node show 2 --watch',
+        'warning  shards 1 2 3 4 have a bare quorum',
+        '         Since 2026-11-23 01:09:27 UTC (2m 5s ago).',
+        '         One more node failure causes an outage.',
+        '         Restore the missing nodes before stopping any other node.',
+        '         kvctl placement show',
+        '',
+      ],
+    )
   })
 })
+
+function printed(findings: readonly Finding[]): string[] {
+  let text = ''
+  const output = new Output('table', false, (part) => (text += String(part)))
+  printFindings(output, findings, STATUS.clock!)
+  return text.split('\n')
+}

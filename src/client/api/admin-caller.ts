@@ -44,6 +44,8 @@ export class AdminCaller {
   private pinnedId: string | undefined
   private closeCount = 0
   private discovered: readonly string[] = []
+  /** The node that responded last. It is tried first, so that a hung node delays only one call. */
+  private responder: readonly string[] = []
   private discoverAtMs: number | undefined
 
   constructor(seeds: readonly string[], options: AdminOptions) {
@@ -75,7 +77,7 @@ export class AdminCaller {
       this.pinnedId,
     ))
     connections.contact(alternatingHosts(this.seeds))
-    const addresses = alternatingHosts([...this.seeds, ...this.discovered])
+    const addresses = alternatingHosts([...this.responder, ...this.seeds, ...this.discovered])
     const isRead = READS.test(name)
     const failures: string[] = []
     let rejection: RingKvError | undefined
@@ -89,6 +91,7 @@ export class AdminCaller {
       try {
         const timeoutMs = isRead ? shareMs : leftMs
         const response = await connections.call(address, name, request, timeoutMs, shareMs)
+        if (options.discover === true) this.responder = [address]
         this.discoverIfDue(connections, address)
         return response
       } catch (error) {

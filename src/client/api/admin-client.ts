@@ -404,7 +404,7 @@ export class AdminClient {
     this.caller.close()
   }
 
-  private call<Name extends AdminMethod>(
+  protected call<Name extends AdminMethod>(
     name: Name,
     request: object,
   ): Promise<AdminResponse<Name>> {

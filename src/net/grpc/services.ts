@@ -352,6 +352,7 @@ export const INTERNAL_SERVICE = {
     wire.CheckShardResponse,
   ),
   Survivor: method(`${INTERNAL}/Survivor`, wire.SurvivorRequest, wire.SurvivingReplica),
+  Inspect: method(`${INTERNAL}/Inspect`, wire.InspectRequest, wire.InspectResponse),
 }
 
 /** Handlers for a service: one per method of its table. */

@@ -32,6 +32,8 @@ import type {
   ClusterReports,
   ForwardResponse,
   ForwardRequest,
+  Inspection,
+  InspectionResult,
   StatusReportResponse,
   MapUpdate,
   MembersResponse,
@@ -209,6 +211,10 @@ export class GrpcTransport implements Transport {
 
   survivor(to: NodeId, shard: ShardId): Promise<Survivor | undefined> {
     return this.peer(to).placement.survivor(shard)
+  }
+
+  inspect(to: NodeId, request: Inspection): Promise<InspectionResult> {
+    return this.peer(to).placement.inspect(request)
   }
 
   watchMap(

@@ -212,6 +212,18 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
         callback(null, encodeSurvivor(handlers.survivor(shardId(call.request.shard))))
       } else callback(rejection)
     },
+    Inspect: (
+      call: Unary<wire.InspectRequest, wire.InspectResponse>,
+      callback: sendUnaryData<wire.InspectResponse.$Properties>,
+    ) => {
+      const rejection = rejectionOf(call)
+      if (rejection === null) {
+        handlers
+          .inspect(call.request)
+          .then((result) => callback(null, result))
+          .catch(failed(options, 'Inspect', callback))
+      } else callback(rejection)
+    },
   }
 }
 

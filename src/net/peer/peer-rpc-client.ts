@@ -39,6 +39,8 @@ import { decodeSurvivor, type Survivor } from './survivor-codec.ts'
 import {
   RejectedByPeer,
   type ClusterReports,
+  type Inspection,
+  type InspectionResult,
   type StatusReportResponse,
   type MapUpdate,
   type MembersResponse,
@@ -134,6 +136,19 @@ export class PeerRpcClient {
     return decodeSurvivor(await this.call(INTERNAL_SERVICE.Survivor, request))
   }
 
+  /** Rejects if the peer does not respond in time. A release without the call has no result. */
+  async inspect(inspection: Inspection): Promise<InspectionResult> {
+    const { clusterId } = this.options
+    const request = new wire.InspectRequest({ ...inspection, clusterId, to: this.peer })
+    const timeoutMs = CALL_TIMEOUT_MS + (inspection.profile?.seconds ?? 0) * 1000
+    try {
+      return await this.call(INTERNAL_SERVICE.Inspect, request, timeoutMs)
+    } catch (error) {
+      if ((error as Partial<ServiceError>).code === status.UNIMPLEMENTED) return {}
+      throw error
+    }
+  }
+
   /** Resolves when the peer ends the stream or `cancelled` is aborted, rejects when it breaks. */
   watchMap(
     since: number,
@@ -187,9 +202,10 @@ export class PeerRpcClient {
   private call<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
+    timeoutMs = CALL_TIMEOUT_MS,
   ): Promise<Response> {
     const { path, requestSerialize, responseDeserialize } = method
-    const deadline = this.options.clock.wallMicros() / 1000 + CALL_TIMEOUT_MS
+    const deadline = this.options.clock.wallMicros() / 1000 + timeoutMs
     return new Promise((resolve, reject) => {
       const onResponse = (error: ServiceError | null, response?: Response) => {
         if (error === null && response !== undefined) resolve(response)

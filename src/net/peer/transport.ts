@@ -18,6 +18,7 @@ import type { Epoch } from '../../shard/descriptor.ts'
 import type { MembershipChange } from '../../shard/membership.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
+import type { wire } from '../wire/protobuf.ts'
 import type { CheckReport, CheckRequest, DigestResponse, ReplicaAlarm } from './check-codec.ts'
 import type { Survivor } from './survivor-codec.ts'
 
@@ -454,7 +455,13 @@ export interface NodeHandlers {
   checkReplicas(request: CheckRequest): CheckReport
   /** Returns the state of the local replica; undefined = there is none. */
   survivor(shard: ShardId): Survivor | undefined
+  inspect(request: Inspection): Promise<InspectionResult>
 }
+
+/** One subject of `Internal.Inspect`. Diagnostics pass wire messages through, up to the caller. */
+export type Inspection = Omit<wire.InspectRequest.$Properties, 'clusterId' | 'to'>
+/** Empty if the node does not support the subject. */
+export type InspectionResult = wire.InspectResponse.$Properties
 
 /** Sends messages to other nodes. A peer's address may change. */
 export interface Transport {
@@ -495,6 +502,8 @@ export interface Transport {
    * respond.
    */
   survivor(to: NodeId, shard: ShardId): Promise<Survivor | undefined>
+  /** Rejects if the node does not respond. */
+  inspect(to: NodeId, request: Inspection): Promise<InspectionResult>
   /**
    * Resolves or rejects when the stream ends. The caller then resubscribes, possibly at another
    * node.

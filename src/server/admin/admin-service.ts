@@ -25,6 +25,7 @@ import {
   renewProtectedTimestamp,
   protectTimestamp,
 } from './protected-timestamps.ts'
+import { diagnosticsMethods } from './diagnostics/handlers.ts'
 import { domainStatus } from './failure-domains.ts'
 import { Invitations } from './invitations.ts'
 import {
@@ -102,6 +103,7 @@ export function adminService(
     )
   const rebalancing = new Rebalancing(node)
   const invitations = new Invitations(node)
+  const diagnostics = diagnosticsMethods(node)
   const backup = backupMethods(node)
   const handlers: Handlers<typeof ADMIN_SERVICE> = {
     Status: reads(() => clusterStatus(node)),
@@ -182,18 +184,18 @@ export function adminService(
     PublishImports: changes(backup.PublishImports),
     ImportAccess: changes(backup.ImportAccess),
     RenameKeyspace: changes(backup.RenameKeyspace),
-    ListNodeMetrics: reads(unimplemented),
-    ShowHistory: reads(unimplemented),
-    ListSlowRequests: reads(unimplemented),
-    ListHotKeys: reads(unimplemented),
-    ListConflicts: reads(unimplemented),
+    ListNodeMetrics: reads(diagnostics.ListNodeMetrics),
+    ShowHistory: reads(diagnostics.ShowHistory),
+    ListSlowRequests: reads(diagnostics.ListSlowRequests),
+    ListHotKeys: reads(diagnostics.ListHotKeys),
+    ListConflicts: reads(diagnostics.ListConflicts),
     ListOperators: reads(async () => ({ operators: await listOperators(node) })),
-    ListShardLoads: reads(unimplemented),
-    ShowShard: reads(unimplemented),
-    ListSymptoms: reads(unimplemented),
-    ListLogLines: reads(unimplemented),
-    ShowConfig: reads(unimplemented),
-    ShowProfile: reads(unimplemented),
+    ListShardLoads: reads(diagnostics.ListShardLoads),
+    ShowShard: reads(diagnostics.ShowShard),
+    ListSymptoms: reads(diagnostics.ListSymptoms),
+    ListLogLines: reads(diagnostics.ListLogLines),
+    ShowConfig: reads(diagnostics.ShowConfig),
+    ShowProfile: reads(diagnostics.ShowProfile),
   }
   return guarded(node, handlers, options.audit)
 }
@@ -389,8 +391,4 @@ async function listShards(node: Node): Promise<wire.ShardInfo.$Properties[]> {
       approximateBytes: sizes.get(shard) ?? 0,
     }
   })
-}
-
-function unimplemented(): never {
-  throw new RingKvError('UNIMPLEMENTED', 'this node does not serve diagnostics')
 }

@@ -10,8 +10,7 @@
  * leadership asks the new leader to run a check, and then clears its own alarm.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
-import { keyText, type NodeId, type ShardId } from '../../base/ids.ts'
-import { quoted } from '../../base/printable.ts'
+import type { NodeId, ShardId } from '../../base/ids.ts'
 import type {
   CheckReport,
   CheckRequest,
@@ -152,7 +151,8 @@ export class ReplicaChecks {
       digest: (node, request) => this.digest(node, request),
       isLeader: (candidate) => candidate.serving && replicaOf(shard) === candidate,
       onDifference: (difference) => {
-        this.options.alarm(describeDifference(shard, difference, 0), { shard, ...difference })
+        const { nodes, keyspace } = difference
+        this.options.alarm(describeDifference(shard, difference, 0), { shard, nodes, keyspace })
       },
     }
     const check = new ShardCheck(this.lastId, replica, options)
@@ -227,20 +227,15 @@ function alarmsOf({ shard, differences }: CheckReport): ReplicaAlarm[] {
   return alarms
 }
 
-/** @param others the number of additional ranges that differ in the same way */
+/**
+ * Names no keys, because logs and the cluster's status reach users who may not read them.
+ * @param others the number of additional ranges that differ in the same way
+ */
 function describeDifference(shard: ShardId, difference: ReplicaDifference, others: number): string {
-  const { first, last, nodes, keyspace } = difference
-  const keys =
-    first === last
-      ? `at key ${quotedKey(first)}`
-      : `from key ${quotedKey(first)} to ${quotedKey(last)}`
+  const { nodes, keyspace } = difference
   const more = others === 0 ? '' : ` and in ${others} more ${others === 1 ? 'range' : 'ranges'}`
-  const where = `${keys} of keyspace ${keyspace} (in token order)${more}`
+  const where = `in a range of keyspace ${keyspace}${more}`
   return nodes.length === 0
     ? `the replicas of shard ${shard} differ ${where}, and no majority agrees on the data`
     : `the replica of shard ${shard} on node ${nodes.join(' and ')} differs from the others ${where}`
-}
-
-function quotedKey(key: Parameters<typeof keyText>[0]): string {
-  return quoted(keyText(key))
 }

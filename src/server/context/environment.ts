@@ -81,6 +81,8 @@ export interface NodeEnvironment {
   readonly resources: () => Resources
   /** Problems of the process itself. Default: none. */
   readonly alarms?: () => readonly ProcessAlarm[]
+  /** Records a gzipped CPU profile of the process. Absent in a simulation. */
+  readonly profile?: (seconds: number) => Promise<Uint8Array>
   /** Reports an unrecoverable failure: the process must exit. */
   readonly fatal: (error: unknown) => void
 }

@@ -28,6 +28,7 @@ import { readHistory } from './history.ts'
 import { MeteredRequest, type RequestObserver } from './metered-request.ts'
 import { GatewayReads } from './reads.ts'
 import { GatewayTransactions } from './transactions.ts'
+import type { StalledWatch } from './stalled-watches.ts'
 import { GatewayWatches, shuttingDownError } from './watches.ts'
 import { GatewayWrites, type WriteBody } from './writes.ts'
 import type { RouteFeed } from './route-feed.ts'
@@ -129,6 +130,10 @@ export class Gateway implements SessionHandler {
 
   get watchCount(): number {
     return this.watches.count
+  }
+
+  stalledWatches(): readonly StalledWatch[] {
+    return this.watches.stalled.list(this.context.options.monotonic.monotonicMs())
   }
 
   /** The longest time since the client of a watch was last up to date, in milliseconds. */

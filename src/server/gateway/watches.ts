@@ -17,6 +17,7 @@ import { SendWindow } from '../calls/send-window.ts'
 import { progressIntervalMs } from '../calls/watch-protocol.ts'
 import type { GatewayContext } from './context.ts'
 import { PollerPool } from './shard-poller-set.ts'
+import { StalledWatches } from './stalled-watches.ts'
 import { ClientWatch, type WatchHost } from './client-watch.ts'
 import { SOURCE_LIMITS, WatchSources, type SourceLimits } from './watch-sources.ts'
 
@@ -52,6 +53,7 @@ interface WatchEntry {
 export class GatewayWatches implements WatchHost {
   readonly context: GatewayContext
   readonly window = new SendWindow(WINDOW_BYTES)
+  readonly stalled = new StalledWatches()
   private readonly budget: ByteBudget
   private readonly sources: WatchSources
   private readonly clientWatches = new Map<Requester, Map<number, WatchEntry>>()
@@ -103,6 +105,7 @@ export class GatewayWatches implements WatchHost {
   poll(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
     if (this.isDraining) throw shuttingDownError()
     const watchId = body.watch ?? 0
+    this.stalled.delete(from, watchId)
     if (from.client !== '' && sameBytes(CANCEL_TOKEN, body.token)) {
       this.remove(from, watchId)
       from.respond(request.id, { watch: {} })
@@ -235,6 +238,10 @@ export class GatewayWatches implements WatchHost {
         this.checkName(entry)
         if (clientWatch.tick(nowMs)) due.push(clientWatch)
         const isIdle = nowMs - clientWatch.activeMs >= IDLE_TIMEOUT_MS
+        if (isIdle && from.connected) {
+          const { keyspace, start } = clientWatch.keys
+          this.stalled.add({ from, watchId, keyspace, start, sinceMs: clientWatch.activeMs })
+        }
         if (!from.connected || clientWatch.hasReportedFailure || isIdle) this.remove(from, watchId)
       }
     }

@@ -18,6 +18,7 @@ import { joinedEngine } from '../context/joined-engine.ts'
 import { EventLoopLag } from '../context/event-loop-lag.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { Ticker } from '../context/ticker.ts'
+import { Diagnostics } from '../diagnostics/diagnostics.ts'
 import { Maintenance } from '../maintenance/maintenance.ts'
 import { ClusterMembership } from '../membership/cluster-membership.ts'
 import { createRaftDriver } from '../multiraft/multiraft.ts'
@@ -48,6 +49,7 @@ export class ComposedNode implements Subsystems {
   readonly maintenance: Maintenance
   readonly membership: ClusterMembership
   readonly stats: NodeStats
+  readonly diagnostics: Diagnostics
   protected readonly ticker: Ticker
 
   constructor(config: NodeConfig, environment: NodeEnvironment) {
@@ -112,6 +114,10 @@ export class ComposedNode implements Subsystems {
     this.maintenance = maintenance
     this.membership = new ClusterMembership(context, { peers, driver, store, router, maintenance })
     this.stats = new NodeStats(context, { peers, store, requests, membership: this.membership })
+    this.diagnostics = new Diagnostics(context, {
+      ...{ peers, store, history: this.stats.history, slow: requests.slow },
+      stalledWatches: () => requests.gateway.stalledWatches(),
+    })
     driver.onElection(({ cause }) => context.meters.elections[cause]++)
   }
 

@@ -1,6 +1,7 @@
 /** Dispatches each peer RPC to the subsystem that serves it. */
 import type { NodeHandlers } from '../../net/peer/transport.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { Diagnostics } from '../diagnostics/diagnostics.ts'
 import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { ClusterMembership } from '../membership/cluster-membership.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
@@ -18,6 +19,7 @@ export interface Subsystems {
   readonly requests: RequestPath
   readonly maintenance: Maintenance
   readonly membership: ClusterMembership
+  readonly diagnostics: Diagnostics
 }
 
 /** `node` may still be under construction: a handler resolves its subsystem when it is called. */
@@ -51,5 +53,6 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     digest: (request) => node.maintenance.digests.poll(request),
     checkReplicas: (request) => node.maintenance.checks.startOrPoll(request),
     survivor: (shard) => node.store.survivor(shard),
+    inspect: (request) => node.diagnostics.inspect(request),
   }
 }

@@ -148,6 +148,7 @@ export class Node extends ComposedNode {
     this.store.everySecond()
     this.requests.everySecond()
     this.stats.everySecond()
+    this.diagnostics.everySecond()
   }
 
   private async checkpoint(): Promise<void> {

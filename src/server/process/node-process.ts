@@ -38,6 +38,7 @@ import { joinCluster } from '../membership/join.ts'
 import type { NodeEnvironment, NodeLog } from '../context/environment.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
+import { cpuProfile } from './cpu-profile.ts'
 import { DescriptorShortage, type FileDescriptors } from './descriptor-shortage.ts'
 import { clientLimitsOf, type ClientLimits } from './client-limits.ts'
 import { startHttp, type HttpServer, type HttpSources } from './http.ts'
@@ -264,6 +265,7 @@ async function createAndStartNode(
         revoked.save(security.revocations.all)
       },
     },
+    profile: cpuProfile,
     alarms: () => [
       ...security.alarms(),
       ...(auditLog?.alarms() ?? []),

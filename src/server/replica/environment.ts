@@ -9,6 +9,7 @@ import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { CommitBacklog } from '../calls/commit-backlog.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
+import type { HotKeys } from './hot-keys.ts'
 import type { NodeConditions } from './node-conditions.ts'
 import type { ReplicaEvent } from './replica-event.ts'
 import type { WatchedShards } from './watched-shards.ts'
@@ -26,6 +27,7 @@ export interface ReplicaEnvironment {
   readonly logTruncator: Pick<LogTruncator, 'durablyApplied'>
   readonly watched: WatchedShards
   readonly commitBacklog: CommitBacklog
+  readonly hotKeys: HotKeys
   readonly meters: Meters
   /** Schedules a turn of the Raft driver for this shard. */
   wake(shard: ShardId): void

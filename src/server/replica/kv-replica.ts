@@ -101,7 +101,11 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.environment = environment
     this.shard = machine.descriptor.shard
     this.id = raft.id
-    this.load = new LoadMeter(() => environment.conditions.settings)
+    this.load = new LoadMeter(
+      this.shard,
+      () => environment.conditions.settings,
+      environment.hotKeys,
+    )
     this.followerReads = new FollowerReads(this)
   }
 
@@ -350,7 +354,8 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   private countConflicts(conflicts: readonly DetectedConflict[]): void {
     const { resolvedConflicts, rejectedConflicts } = this.environment.meters
-    for (const { outcome, explanation } of conflicts) {
+    for (const { keyspace, key, outcome, explanation } of conflicts) {
+      this.load.conflict({ keyspace, key })
       if (explanation.reason !== 'RESOLVED') rejectedConflicts[explanation.reason]++
       else if (outcome !== undefined && outcome !== 'APPLIED') resolvedConflicts[outcome]++
     }

@@ -1,34 +1,33 @@
 /**
- * Counts a shard's requests and samples their tokens, for load-based splitting and balancing. Every
- * request costs one increment; only sampled requests are hashed.
+ * Counts a shard's requests and samples their keys, for load-based splitting and balancing and for
+ * finding hot keys. Every request costs one increment; only sampled requests are examined.
  */
-import type { Key, KeyspaceId } from '../../base/ids.ts'
+import type { ShardId } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import type { CommandVisitor } from '../../shard/commands/definition.ts'
 import { definitionOf } from '../../shard/commands/index.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { Read } from '../../shard/messages/request.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
+import type { HotKeys, KeyRef } from './hot-keys.ts'
 
-/** One in this many requests is sampled. */
-const SAMPLE_INTERVAL = 32
 const SAMPLES_MAX = 256
+/** Only the first keys of a sampled request are counted. */
+const KEYS_PER_SAMPLE_MAX = 16
 
-interface KeyRef {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
-}
-
-/** Finds the first key of a command. */
-class FirstKey implements CommandVisitor {
-  found: KeyRef | undefined
+/** Collects the first keys of a command, each once. */
+class FirstKeys implements CommandVisitor {
+  readonly found: KeyRef[] = []
 
   read(ref: KeyRef): void {
-    this.found ??= ref
+    const { found } = this
+    if (found.length === KEYS_PER_SAMPLE_MAX) return
+    if (!found.some(({ keyspace, key }) => key === ref.key && keyspace === ref.keyspace))
+      found.push(ref)
   }
 
   operation(ref: KeyRef): void {
-    this.found ??= ref
+    this.read(ref)
   }
 
   keyspace(): void {
@@ -49,33 +48,65 @@ class FirstKey implements CommandVisitor {
 }
 
 export class LoadMeter {
-  /** Number of requests since the replica was opened on this node. */
+  /** Numbers of requests, lock waits and conflicts since the replica was opened on this node. */
   count = 0
+  lockWaits = 0
+  conflicts = 0
   /** Tokens of the sampled requests, oldest first. */
   readonly samples: number[] = []
+  private readonly shard: ShardId
   private readonly settings: () => ShardSettings
+  private readonly hotKeys: HotKeys
+  /** The values of `count` at the last and at the next sample. */
+  private sampledAt = 0
+  private nextSampleAt = 1
 
-  constructor(settings: () => ShardSettings) {
+  constructor(shard: ShardId, settings: () => ShardSettings, hotKeys: HotKeys) {
+    this.shard = shard
     this.settings = settings
+    this.hotKeys = hotKeys
   }
 
   command(command: Command): void {
-    if (++this.count % SAMPLE_INTERVAL !== 0) return
-    const visitor = new FirstKey()
+    if (++this.count < this.nextSampleAt) return
+    const visitor = new FirstKeys()
     definitionOf(command).visit(command, visitor)
-    if (visitor.found !== undefined) this.sample(visitor.found)
+    this.sample(visitor.found)
   }
 
   read(read: Read): void {
-    if (++this.count % SAMPLE_INTERVAL !== 0 || read.kind !== 'get') return
-    const [key] = read.keys
-    if (key !== undefined) this.sample({ keyspace: read.keyspace, key })
+    if (++this.count < this.nextSampleAt) return
+    this.sample(firstKeysOf(read))
   }
 
-  private sample({ keyspace, key }: KeyRef): void {
+  lockWait(ref: KeyRef): void {
+    this.lockWaits++
+    this.hotKeys.countsOf(this.shard, ref).lockWaits++
+  }
+
+  conflict(ref: KeyRef): void {
+    this.conflicts++
+    this.hotKeys.countsOf(this.shard, ref).conflicts++
+  }
+
+  /** The sample stands for all requests since the previous one. */
+  private sample(refs: readonly KeyRef[]): void {
+    const { count, hotKeys } = this
+    for (const ref of refs) hotKeys.countsOf(this.shard, ref).requests += count - this.sampledAt
+    this.sampledAt = count
+    this.nextSampleAt = count + hotKeys.nextInterval()
+    if (refs.length > 0) this.sampleToken(refs[0]!)
+  }
+
+  private sampleToken({ keyspace, key }: KeyRef): void {
     const rules = this.settings().keyspaces.get(keyspace)
     if (rules === undefined) return
     this.samples.push(tokenOf(keyspace, key, rules.partition))
     if (this.samples.length > SAMPLES_MAX) this.samples.shift()
   }
+}
+
+function firstKeysOf(read: Read): KeyRef[] {
+  if (read.kind !== 'get') return []
+  return read.keys.slice(0, KEYS_PER_SAMPLE_MAX).map((key) => ({ keyspace: read.keyspace, key }))
 }

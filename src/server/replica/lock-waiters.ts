@@ -8,6 +8,7 @@ import type { OperationId, Timestamp } from '../../base/ids.ts'
 import { Waiter, WaitQueues, type WaitHolder } from '../../txn/wait-queues.ts'
 import type { Command, WriteOperation } from '../../shard/messages/command.ts'
 import { rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
+import type { KeyRef } from './hot-keys.ts'
 
 const LIMITS = { waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
 
@@ -25,7 +26,7 @@ export class LockWaiters {
   private readonly waiters = new WeakMap<CommandCall, Waiter<CommandCall>>()
   private readonly retry: (call: CommandCall) => void
   private readonly hasCopyOf: (command: Command) => boolean
-  private readonly onWait: (call: CommandCall) => void
+  private readonly onWait: (call: CommandCall, locked: KeyRef) => void
 
   /**
    * @param retry resubmits a command that no longer has to wait
@@ -35,7 +36,7 @@ export class LockWaiters {
   constructor(
     retry: (call: CommandCall) => void,
     hasCopyOf: (command: Command) => boolean,
-    onWait: (call: CommandCall) => void,
+    onWait: (call: CommandCall, locked: KeyRef) => void,
   ) {
     this.onWait = onWait
     this.retry = retry
@@ -64,7 +65,7 @@ export class LockWaiters {
           retryAfterMs: 100,
         }),
       )
-    } else this.onWait(call)
+    } else this.onWait(call, { keyspace, key })
     this.drainQueues()
   }
 

@@ -8,6 +8,7 @@ import type { RawNode } from '../../raft/index.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import { rejected, type CallRejection } from '../calls/calls.ts'
 import type { ReplicaEnvironment } from './environment.ts'
+import type { LoadMeter } from './load-meter.ts'
 
 /** The subset of the Raft core that a leader uses. */
 export type LeaderRaft = Pick<
@@ -33,6 +34,7 @@ export interface ReplicaContext {
   readonly machine: ShardMachine
   /** The node-wide services that all replicas share. */
   readonly environment: ReplicaEnvironment
+  readonly load: Pick<LoadMeter, 'lockWait'>
   /** The leader's node, as far as this replica knows. */
   readonly leaderNode: NodeId | undefined
   nodeOf(replica: ReplicaId): NodeId | undefined

@@ -14,6 +14,7 @@ import type { ReleasedLocks } from '../../shard/evaluation/entry-context.ts'
 import type { Batch } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
+import type { KeyRef } from './hot-keys.ts'
 import { isCommitOrAbort } from './projected-locks.ts'
 import { leadershipLost, notLeader, rangeChanged, type ReplicaContext } from './replica-context.ts'
 import { Proposals, type Proposal } from './proposals.ts'
@@ -53,7 +54,7 @@ export class ShardLeader {
     this.lockWaiters = new LockWaiters(
       retry,
       (command) => this.proposals.hasCopyOf(command),
-      (call) => this.waitsForLock(call),
+      (call, locked) => this.waitsForLock(call, locked),
     )
     this.reads = new LeaderReads(replica, this, this.proposals)
     this.split = new SplitProposal(replica, this.proposals, retry)
@@ -284,7 +285,8 @@ export class ShardLeader {
     }
   }
 
-  private waitsForLock(call: CommandCall): void {
+  private waitsForLock(call: CommandCall, locked: KeyRef): void {
+    this.replica.load.lockWait(locked)
     const { meters, monotonic } = this.replica.environment
     meters.lockWaits++
     call.marks?.push({ stage: 'lock_wait', atMs: monotonic.monotonicMs() })

@@ -21,7 +21,7 @@
  * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing
  * in the read set has changed or is locked, and checks the lease last.
  */
-import type { Timestamp } from '../../base/ids.ts'
+import type { Key, Timestamp } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
 import type { Stage } from '../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/response-size.ts'
@@ -51,7 +51,7 @@ const LOAD_LIMIT_MESSAGE = `the values of these keys exceed ${LOADED_BYTES_MAX} 
 type NoResult =
   | ReadElsewhere
   | ReadTooOld
-  | { readonly kind: 'locked' }
+  | { readonly kind: 'locked'; readonly key: Key }
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
 
 /** What a read is waiting for. */
@@ -374,9 +374,13 @@ export class ShardRead {
   /** Handles a state machine result without data: waits, loads rows or rejects the read. */
   private handleNoResult(result: NoResult): void {
     switch (result.kind) {
-      case 'locked':
+      case 'locked': {
+        const { read } = this.call
+        if ('keyspace' in read)
+          this.host.replica.load.lockWait({ keyspace: read.keyspace, key: result.key })
         this.wait('lock')
         break
+      }
       case 'needs':
         this.fetch(result.fetch)
         break

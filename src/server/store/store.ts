@@ -33,6 +33,7 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Replica } from '../multiraft/replica.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { NodeConditions } from '../replica/node-conditions.ts'
+import { HotKeys } from '../replica/hot-keys.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
 import { WatchedShards } from '../replica/watched-shards.ts'
@@ -56,6 +57,7 @@ export interface StoreDependencies {
 
 export class Store extends Replicas implements ReplicaOwner {
   readonly commitBacklog = new CommitBacklog()
+  readonly hotKeys = new HotKeys()
   readonly snapshots: SnapshotSender
   readonly reconciler: MapReconciler
   private readonly options: ReplicaLifecycleOptions & PlacementLifecycleOptions
@@ -100,6 +102,7 @@ export class Store extends Replicas implements ReplicaOwner {
         logTruncator: this.logTruncator,
         watched: this.watched,
         commitBacklog: this.commitBacklog,
+        hotKeys: this.hotKeys,
       },
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,

@@ -11,7 +11,14 @@
 import type { Segment, ShardId } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import { conflictKey, shardTableBounds, underShard, type KeyBounds } from '../rows/keys.ts'
+import {
+  conflictKey,
+  decodeConflictKey,
+  shardTableBounds,
+  underShard,
+  type ConflictPosition,
+  type KeyBounds,
+} from '../rows/keys.ts'
 import { encodeConflict, type ConflictRecord } from '../rows/conflict-codec.ts'
 
 const LOG_BYTES_MAX = 256 * 1024
@@ -47,6 +54,12 @@ export class ConflictLog {
   /** The engine key range of the log. */
   get bounds(): KeyBounds {
     return shardTableBounds('conflicts', this.segment, this.shard)
+  }
+
+  /** The keys and times of the last `count` records, newest first. */
+  latest(count: number): ConflictPosition[] {
+    const places = this.places.slice(Math.max(this.first, this.places.length - count))
+    return places.reverse().map(({ key }) => decodeConflictKey(key))
   }
 
   /** Appends a record. Records must be added in key order. */

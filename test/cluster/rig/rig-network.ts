@@ -436,6 +436,10 @@ class RigTransport implements Transport {
     return this.call(to, 'call', (handlers) => Promise.resolve(handlers.survivor(shard)))
   }
 
+  inspect(to: NodeId, request: Parameters<NodeHandlers['inspect']>[0]) {
+    return this.call(to, 'call', (handlers) => handlers.inspect(request))
+  }
+
   proposePlacement(to: NodeId, command: Uint8Array) {
     return this.call(to, 'call', (handlers) => handlers.proposePlacement(command))
   }

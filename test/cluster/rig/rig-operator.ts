@@ -1,10 +1,11 @@
 /** An administrator of a simulated cluster, who follows the recovery procedures of the runbook. */
 import assert from 'node:assert/strict'
-import { findingsOf } from '../../../src/cli/kvctl/doctor/doctor-command.ts'
+import { diagnose } from '../../../src/cli/kvctl/doctor/diagnose.ts'
 import type { Finding } from '../../../src/cli/kvctl/doctor/finding.ts'
 import { problemsOf } from '../../../src/cli/kvctl/cluster/status-problems.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { adminService } from '../../../src/server/admin/admin-service.ts'
+import { RigAdmin } from './rig-admin.ts'
 import type { RigCluster } from './rig-cluster.ts'
 import type { RigNode } from './rig-node.ts'
 
@@ -23,11 +24,8 @@ export class RigOperator {
   }
 
   /** `kvctl doctor`. */
-  async doctor(via = this.cluster.running[0]!): Promise<Finding[]> {
-    const status = await this.call<wire.StatusResponse>('Status', {}, via)
-    const { nodes } = await this.call<wire.ListNodesResponse>('ListNodes', {}, via)
-    const { shards } = await this.call<wire.ListShardsResponse>('ListShards', {}, via)
-    return findingsOf({ status, nodes, shards })
+  doctor(via = this.cluster.running[0]!): Promise<Finding[]> {
+    return this.cluster.waitFor(diagnose(new RigAdmin(this.cluster, via)), 60_000)
   }
 
   /** Waits until `kvctl doctor` has a finding of this kind whose advice or next step matches. */

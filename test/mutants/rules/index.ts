@@ -27,6 +27,7 @@ import { STORAGE } from './storage.ts'
 import { VERSIONS } from './versions.ts'
 import { BACKUP_REPOSITORY } from './backup-repository.ts'
 import { CHANGE_FEED } from './change-feed.ts'
+import { DIAGNOSTICS } from './diagnostics.ts'
 import { WATCHES_GROUP } from './watches.ts'
 
 export const GROUPS: readonly MutantGroup[] = [
@@ -56,6 +57,7 @@ export const GROUPS: readonly MutantGroup[] = [
   CERTIFICATES_GROUP,
   VERSIONS,
   ACCESS_GROUP,
+  DIAGNOSTICS,
   CONNECTION_LIMITS,
   PROCESS_GROUP,
   BACKUP_REPOSITORY,

@@ -41,6 +41,8 @@ import type {
   MembersResponse,
   MembersRequest,
   PeerHeartbeat,
+  Inspection,
+  InspectionResult,
   NodeHandlers,
   StatusReport,
   PlacementResponse,
@@ -282,6 +284,10 @@ class ScriptedNode implements NodeHandlers {
 
   survivor(shard: ShardId): Survivor | undefined {
     return shard === SURVIVING ? SURVIVOR : undefined
+  }
+
+  inspect({ shard }: Inspection): Promise<InspectionResult> {
+    return Promise.resolve(shard ? { shard: { lockHolders: shard.shard! } } : {})
   }
 
   watchMap(since: number, push: (update: MapUpdate) => void, cancelled: AbortSignal): void {
@@ -990,6 +996,13 @@ describe('grpc transport', () => {
       const [one, two] = await pair()
       assert.deepEqual(await one.transport.survivor(two.id, SURVIVING), SURVIVOR)
       assert.equal(await one.transport.survivor(two.id, shardId(8)), undefined)
+    })
+
+    it('inspect a node, with an empty result for a subject that it does not know', async () => {
+      const [one, two] = await pair()
+      const { shard } = await one.transport.inspect(two.id, { shard: { shard: 7 } })
+      assert.equal(shard?.lockHolders, 7)
+      assert.equal((await one.transport.inspect(two.id, { log: {} })).log ?? null, null)
     })
 
     it('stream the map until the watcher cancels', async () => {

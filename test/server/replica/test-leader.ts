@@ -25,6 +25,7 @@ import type {
 import { CommitBacklog } from '../../../src/server/calls/commit-backlog.ts'
 import type { NodeConditions } from '../../../src/server/replica/node-conditions.ts'
 import type { ReplicaEnvironment } from '../../../src/server/replica/environment.ts'
+import { HotKeys } from '../../../src/server/replica/hot-keys.ts'
 import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
 import type { LeaderRaft, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
 import type { ReplicaEvent } from '../../../src/server/replica/replica-event.ts'
@@ -134,6 +135,7 @@ type Overrides = Partial<Pick<ReplicaEnvironment, 'readMode' | 'batchBytesMax'>>
 
 /** A replica of `SHARD` on node 1. */
 export class TestReplicaContext implements ReplicaContext {
+  readonly load = { lockWait: () => undefined }
   readonly shard = SHARD
   readonly raft = new TestCore()
   readonly state = new TestShard()
@@ -174,6 +176,7 @@ export class TestReplicaContext implements ReplicaContext {
       logTruncator: { durablyApplied: () => undefined },
       watched: new WatchedShards(),
       commitBacklog: new CommitBacklog(),
+      hotKeys: new HotKeys(),
       meters: new Meters(),
       wake: this.wake,
       emit: (event) => this.events.push(event),

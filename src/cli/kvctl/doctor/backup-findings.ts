@@ -21,7 +21,9 @@ function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
     findings.push(
       finding('warning', 'backup-stale', {
         problem: `the backup "${name}" ends at ${isoTime(backedUpTo)}`,
-        advice: 'Later writes cannot be restored. Check the process or the job that takes it.',
+        since: backedUpTo,
+        impact: 'Later writes cannot be restored.',
+        advice: 'Check the process or the job that takes it.',
         next,
       }),
     )
@@ -30,7 +32,9 @@ function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
     findings.push(
       finding('error', 'backup-protection-lapsed', {
         problem: `the protected timestamp of the backup "${name}" lapsed at ${isoTime(lapsesAt)}`,
-        advice: `Take a new snapshot; the repository will have a gap before it. ${retire}`,
+        since: lapsesAt,
+        impact: 'The repository has a gap until its next snapshot.',
+        advice: `Take a new snapshot. ${retire}`,
         next,
       }),
     )
@@ -38,7 +42,9 @@ function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
     findings.push(
       finding('warning', 'backup-protection-aging', {
         problem: `the backup "${name}" has kept all history since ${isoTime(at)}`,
-        advice: `That history takes disk space. Run the backup before ${isoTime(lapsesAt)} to avoid a gap. ${retire}`,
+        since: at,
+        impact: `That history takes disk space, and the repository gets a gap at ${isoTime(lapsesAt)}.`,
+        advice: `Run the backup before then. ${retire}`,
         next,
       }),
     )
@@ -55,7 +61,9 @@ function abandonedRestores(listed: Cluster['imports']): Finding[] {
   return [
     finding('warning', 'restore-abandoned', {
       problem: `a restore of ${counted(idle.length, 'keyspace')} has made no progress for over an hour`,
-      advice: 'Its hidden data takes disk space. Repeat the restore to resume it, or abort it.',
+      since: Math.max(...idle.map(({ updatedAt }) => updatedAt ?? 0)),
+      impact: 'Its hidden data takes disk space.',
+      advice: 'Repeat the restore to resume it, or abort it.',
       next: 'kvctl restore --abort',
     }),
   ]

@@ -6,6 +6,7 @@ import {
   counted,
   finding,
   findingForShards,
+  lastFailure,
   listed,
   votersOf,
   type Cluster,
@@ -19,7 +20,7 @@ export function domainFindings(cluster: Cluster): Finding[] {
   if (domains == null) return sharedDomains(cluster)
   return [
     ...(domains.shared ?? []).map((each) => violation(each, domains.sharingAllowed === true)),
-    ...(domains.blocked ?? []).map(blockedRepair),
+    ...(domains.blocked ?? []).map((each) => blockedRepair(each, lastFailure(cluster))),
   ]
 }
 
@@ -29,16 +30,19 @@ function violation(reported: Reported, isAllowed: boolean): Finding {
   return finding('warning', `${label}-shared`, {
     shards: reported.shards ?? [],
     problem: `${subjectOf(reported)} ${count === 1 ? 'has' : 'have'} several replicas in one ${label}${isAllowed ? ', which the cluster permits' : ''}`,
-    advice: `Losing one ${label} may make them unavailable. ${remedy}`,
+    impact: `Losing one ${label} may make them unavailable.`,
+    advice: remedy,
     next: 'kvctl placement show',
   })
 }
 
-function blockedRepair(reported: Reported): Finding {
+function blockedRepair(reported: Reported, since: number): Finding {
   const { label } = reported
   return finding('warning', 'repair-blocked', {
     shards: reported.shards ?? [],
     problem: `repair of ${subjectOf(reported)} is waiting for a node in another ${label}`,
+    since,
+    impact: 'Until then they have fewer replicas than configured.',
     advice:
       `Restore the missing ${label} or add one. To repair on the remaining nodes instead, run ` +
       `"kvctl config set allowSharedDomains=1"; losing one ${label} may then cost a quorum.`,
@@ -66,7 +70,8 @@ function sharedDomains({ nodes, shards }: Cluster): Finding[] {
       finding('warning', `${domain}-shared`, {
         shards: ids,
         problem: `${listed(ids, 'have')} several replicas in one ${domain}, although another ${domain} is available`,
-        advice: `Losing one ${domain} may make them unavailable.`,
+        impact: `Losing one ${domain} may make them unavailable.`,
+        advice: `Move a replica to a node in another ${domain}.`,
         next: `kvctl shard show ${ids[0]!}`,
       }),
     )

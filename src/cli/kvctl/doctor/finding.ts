@@ -1,4 +1,5 @@
 /** The finding type of `kvctl doctor`, and helpers shared by its rules. */
+import { truncated } from '../../../base/text.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Node } from '../layouts/node.ts'
 import type { Shard } from '../layouts/shard.ts'
@@ -17,8 +18,12 @@ export interface Finding {
   /** The affected nodes and shards. */
   readonly nodes: readonly number[]
   readonly shards: readonly number[]
-  /** A description of the problem. */
+  /** A description of the problem. Only this field contains keys, labels and other user text. */
   readonly problem: string
+  /** When it began, in ISO 8601; null if that is unknown. */
+  readonly since: string | null
+  /** Why it matters. */
+  readonly impact: string
   /** The suggested remedy. */
   readonly advice: string
   /** The command to run next. */
@@ -34,13 +39,44 @@ export interface Cluster {
   /** This and `imports` are undefined if the nodes predate backups. */
   readonly backups?: readonly wire.BackupInfo.$Properties[] | undefined
   readonly imports?: wire.ListImportsResponse.$Properties | undefined
+  /** Undefined if placement does not respond. */
+  readonly tasks?: readonly wire.TaskInfo.$Properties[] | undefined
+  /** Undefined if the nodes predate diagnostics. */
+  readonly observed?: wire.ListSymptomsResponse.$Properties | undefined
 }
 
-type Details = Partial<Pick<Finding, 'nodes' | 'shards'>> &
-  Pick<Finding, 'problem' | 'advice' | 'next'>
+export interface Details
+  extends
+    Partial<Pick<Finding, 'nodes' | 'shards'>>,
+    Pick<Finding, 'problem' | 'impact' | 'advice' | 'next'> {
+  /** Microseconds since 1970; 0 = unknown. */
+  readonly since?: number | null | undefined
+}
+
+const PROBLEM_CHARS_MAX = 600
 
 export function finding(severity: Finding['severity'], kind: string, details: Details): Finding {
-  return { severity, kind, nodes: [], shards: [], ...details }
+  const { nodes = [], shards = [], impact, advice, next } = details
+  const problem = truncated(details.problem, PROBLEM_CHARS_MAX)
+  const since = details.since ? new Date(details.since / 1000).toISOString() : null
+  return { severity, kind, nodes, shards, problem, since, impact, advice, next }
+}
+
+export function symptomsOf({ observed }: Cluster, kind: string): wire.Symptom.$Properties[] {
+  return (observed?.symptoms ?? []).filter((symptom) => symptom.kind === kind)
+}
+
+/** When the node's condition began; 0 = unknown. */
+export function onsetOf(cluster: Cluster, kind: string, node: number): number {
+  return symptomsOf(cluster, kind).find((symptom) => symptom.node === node)?.since ?? 0
+}
+
+/** When the last of these nodes, or of all, stopped responding; 0 = unknown. */
+export function lastFailure(cluster: Cluster, nodes?: readonly number[]): number {
+  const failed = symptomsOf(cluster, 'unresponsive').filter(
+    ({ node }) => nodes?.includes(node ?? 0) ?? true,
+  )
+  return Math.max(0, ...failed.map(({ since }) => since ?? 0))
 }
 
 /** The nodes of a shard's voting replicas. */
@@ -61,12 +97,15 @@ const IDS_SHOWN = 8
 
 /** Lists shard ids, followed by a verb. `have` becomes `has` for a single shard. */
 export function listed(ids: readonly number[], verb = ''): string {
+  const verbs = verb === 'have' && ids.length === 1 ? 'has' : verb
+  return `${enumerated('shard', ids)} ${verbs}`.trimEnd()
+}
+
+/** For example `node 3` or `nodes 1 2 3 4 5 6 7 8 and 2 more`. */
+export function enumerated(what: string, ids: readonly number[]): string {
   const more = ids.length - IDS_SHOWN
   const shown = ids.slice(0, IDS_SHOWN).join(' ')
-  const isOne = ids.length === 1
-  const verbs = verb === 'have' && isOne ? 'has' : verb
-  const rest = more > 0 ? ` and ${more} more` : ''
-  return `${isOne ? 'shard' : 'shards'} ${shown}${rest} ${verbs}`.trimEnd()
+  return `${what}${ids.length === 1 ? '' : 's'} ${shown}${more > 0 ? ` and ${more} more` : ''}`
 }
 
 export function counted(count: number, what: string): string {

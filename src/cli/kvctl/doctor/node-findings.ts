@@ -1,75 +1,116 @@
-/** `kvctl doctor` rules for individual nodes: liveness, disks, clocks and versions. */
+/** `kvctl doctor` rules for individual nodes: reported problems, disk space, clocks and versions. */
 import { clockOffsetText } from '../cluster/status-problems.ts'
-import { counted, finding, votersOf, type Cluster, type Finding } from './finding.ts'
-import { unresponsiveNodeAdvice, timeAdvice } from './recovery-findings.ts'
+import { finding, onsetOf, type Cluster, type Finding } from './finding.ts'
+import { timeAdvice } from './recovery-findings.ts'
 
 export function nodeFindings(cluster: Cluster): Finding[] {
   return [
     ...reportedProblems(cluster),
-    ...unresponsiveNodes(cluster),
     ...clocks(cluster),
     ...lowDiskSpace(cluster),
     ...versions(cluster),
   ]
 }
 
-/** Severity and advice for each kind of `Problem` that the Admin service reports. */
-const REPORTED: Readonly<Record<string, readonly [Finding['severity'], advice: string]>> = {
-  refused: ['error', 'Check its log for the setting or data directory that does not match.'],
-  'no-map': ['error', 'It cannot reach the other nodes. Check its address settings.'],
-  'no-reports': ['error', 'Query a different node with --endpoints.'],
-  'disk-full': ['error', 'Free or add disk space, or shorten the history with --retention.'],
-  'disk-stalled': ['error', 'Check its disk and the system log. A restart may be needed.'],
-  memory: ['warning', 'Add memory, or raise its memory limit if the host has more.'],
+type Explanation = readonly [Finding['severity'], impact: string, advice: string]
+
+/** For each kind of `Problem` that the Admin service reports. */
+const REPORTED: Readonly<Record<string, Explanation>> = {
+  refused: [
+    'error',
+    'It takes no part in the cluster.',
+    'Check its log for the setting or data directory that does not match.',
+  ],
+  'no-map': [
+    'error',
+    'It cannot serve requests.',
+    'It cannot reach the other nodes. Check its address settings.',
+  ],
+  'no-reports': [
+    'error',
+    'This diagnosis is incomplete.',
+    'Query a different node with --endpoints.',
+  ],
+  'disk-full': [
+    'error',
+    'A shard rejects writes once most of its replicas are on full disks.',
+    'Free or add disk space, or shorten the history with --retention.',
+  ],
+  'disk-stalled': [
+    'error',
+    'Its replicas cannot acknowledge writes.',
+    'Check its disk and the system log. A restart may be needed.',
+  ],
+  memory: [
+    'warning',
+    'It shrinks its caches and admits fewer requests.',
+    'Add memory, or raise its memory limit if the host has more.',
+  ],
   certificate: [
     'warning',
+    'Nodes and clients reject an expired certificate.',
     'Run kvctl cert renew and copy the new files to it. No restart is needed.',
   ],
   audit: [
     'warning',
+    'The audit log is incomplete.',
     'Free disk space, or check the owner of the audit file. Its log has the cause.',
   ],
-  log: ['warning', 'Free space on its log disk, or restart the program that reads its log.'],
+  log: [
+    'warning',
+    'Log lines are being lost.',
+    'Free space on its log disk, or restart the program that reads its log.',
+  ],
   'open-files': [
     'warning',
+    'It may refuse new connections.',
     'Raise its open file limit (LimitNOFILE, ulimit -n) and restart it, or use fewer connections.',
   ],
   unreachable: [
     'error',
+    'Its replicas can neither vote nor acknowledge writes.',
     'Correct its --advertise and restart it, or open the firewall for connections to that address.',
   ],
-  stopping: ['warning', 'Wait until it has stopped, then start it again.'],
-  stranger: ['warning', 'Stop that node, or restart it with the settings of this cluster.'],
+  stopping: [
+    'warning',
+    'Its shards will have one replica fewer.',
+    'Wait until it has stopped, then start it again.',
+  ],
+  stranger: [
+    'warning',
+    'It takes no part in the cluster.',
+    'Stop that node, or restart it with the settings of this cluster.',
+  ],
+  'shared-domain': [
+    'warning',
+    'One failure may cost these shards their quorum.',
+    'Add a node in another failure domain.',
+  ],
+  'replicas-differ': [
+    'warning',
+    'A replica may be damaged, and could return wrong data.',
+    'Placement replaces a replica that a majority contradicts. To see the keys, run kvctl shard check with the shard.',
+  ],
 }
+const UNKNOWN: Explanation = [
+  'warning',
+  'The node may not work properly.',
+  'Check its log for details.',
+]
 
-function reportedProblems({ status }: Cluster): Finding[] {
-  return (status.problems ?? []).map(({ kind, node, text }) => {
-    const [severity, advice] = REPORTED[kind ?? ''] ?? ['warning', 'Check its log for details.']
+function reportedProblems(cluster: Cluster): Finding[] {
+  return (cluster.status.problems ?? []).flatMap(({ kind, node, text }) => {
+    // The failure-domain rules report this kind in more detail.
+    if (kind === 'repair-blocked') return []
+    const [severity, impact, advice] = REPORTED[kind ?? ''] ?? UNKNOWN
     const isMember = (node ?? 0) !== 0 && kind !== 'stranger'
     return finding(severity, kind ?? '', {
       nodes: node ? [node] : [],
       problem: text ?? '',
+      since: onsetOf(cluster, kind ?? '', node ?? 0),
+      impact,
       advice,
       next: isMember ? `kvctl node show ${node ?? 0}` : 'kvctl status',
-    })
-  })
-}
-
-function unresponsiveNodes(cluster: Cluster): Finding[] {
-  const { nodes, shards, status } = cluster
-  // An unreachable node is running, so advice to start or remove it would be wrong.
-  const unreachable = (status.problems ?? []).filter(({ kind }) => kind === 'unreachable')
-  return nodes.flatMap((node) => {
-    const { id = 0, liveness: state, intent } = node
-    if (intent === 'removed' || unreachable.some((problem) => problem.node === id)) return []
-    if (state !== 'down' && state !== 'suspect' && state !== 'unknown') return []
-    const missing = shards.filter((shard) => votersOf(shard).includes(id ?? 0)).length
-    const how = state === 'down' ? 'is down' : 'is not responding'
-    return finding(state === 'down' ? 'error' : 'warning', `node-${state}`, {
-      nodes: [id ?? 0],
-      problem: `node ${id ?? 0} at ${node.address ?? ''} ${how}: ${counted(missing, 'shard')} ${missing === 1 ? 'lacks' : 'lack'} a replica`,
-      advice: unresponsiveNodeAdvice(cluster, id ?? 0),
-      next: `kvctl node show ${id ?? 0} --watch`,
     })
   })
 }
@@ -84,7 +125,8 @@ function lowDiskSpace({ status, nodes }: Cluster): Finding[] {
     return finding('warning', 'disk-small', {
       nodes: [id ?? 0],
       problem: `the disk of node ${id ?? 0} has ${Math.round(part * 100)}% free space`,
-      advice: 'Add disk space before writes are rejected, or check which keyspace is growing.',
+      impact: 'It rejects writes when its free space falls below the reserve.',
+      advice: 'Add disk space, or check which keyspace is growing.',
       next: 'kvctl keyspace list -o wide',
     })
   })
@@ -98,6 +140,8 @@ function clocks(cluster: Cluster): Finding[] {
     finding('warning', 'clock-wrong', {
       nodes: [node ?? 0],
       problem: `the clock of node ${node ?? 0} is ${clockOffsetText(aheadMs ?? 0)}`,
+      since: onsetOf(cluster, 'clock', node ?? 0),
+      impact: 'The node gives up its leaderships, so the others carry its load.',
       advice: 'Correct the clock, and keep it synchronized with a time service such as NTP.',
       next: `kvctl node show ${node ?? 0}`,
     }),
@@ -107,6 +151,7 @@ function clocks(cluster: Cluster): Finding[] {
     wrong.push(
       finding('error', 'time-not-agreed', {
         problem: 'no majority of nodes agrees on the time',
+        impact: 'Values may expire early or late, and a restarted node may not serve requests.',
         advice: timeAdvice(cluster),
         next: 'kvctl node list',
       }),
@@ -116,7 +161,8 @@ function clocks(cluster: Cluster): Finding[] {
     wrong.push(
       finding('warning', 'shard-ahead', {
         shards: [shardAhead],
-        problem: `shard ${shardAhead} has timestamps ${clockOffsetText(shardAheadMs ?? 0)} of cluster time, so its values do not expire`,
+        problem: `shard ${shardAhead} has timestamps ${clockOffsetText(shardAheadMs ?? 0)} of cluster time`,
+        impact: 'Its values do not expire.',
         advice: 'After correcting all clocks, advance cluster time to those timestamps.',
         next: 'kvctl clock adopt',
       }),
@@ -131,6 +177,7 @@ function versions({ nodes }: Cluster): Finding[] {
   return [
     finding('note', 'versions', {
       problem: `nodes run different versions: ${known.join(', ')}`,
+      impact: 'The features of the newer release stay disabled.',
       advice: 'Finish the rolling upgrade.',
       next: 'kvctl node list -o wide',
     }),

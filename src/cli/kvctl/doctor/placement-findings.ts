@@ -3,6 +3,7 @@ import type { Node } from '../layouts/node.ts'
 import type { Shard } from '../layouts/shard.ts'
 import {
   finding,
+  lastFailure,
   listed,
   findingForShards,
   votersOf,
@@ -34,6 +35,7 @@ function leaderlessShards(cluster: Cluster): Finding[] {
         finding('warning', 'leader-unknown', {
           shards: ids,
           problem: `node ${status.nodeId ?? 0} does not know the leader of ${listed(ids)}`,
+          impact: 'Requests to these shards may fail on that node.',
           advice: 'It is in contact with too few nodes. Query a different node with --endpoints.',
           next: 'kvctl node list',
         }),
@@ -42,6 +44,7 @@ function leaderlessShards(cluster: Cluster): Finding[] {
       finding('error', 'no-leader', {
         shards: ids,
         problem: `${listed(ids, 'have')} no leader, although a majority of replicas is on live nodes`,
+        impact: 'Requests to these shards wait until a leader is elected.',
         advice: "An election takes a second or two. If this persists, check those nodes' logs.",
         next: `kvctl shard show ${ids[0]!} --watch`,
       }),
@@ -62,7 +65,9 @@ function underReplicatedShards(cluster: Cluster): Finding[] {
     ...findingForShards(shards.filter(isAtLimit), (ids) =>
       finding('warning', 'next-failure-stops', {
         shards: ids,
-        problem: `${listed(ids, 'have')} a bare quorum: one more node failure causes an outage`,
+        problem: `${listed(ids, 'have')} a bare quorum`,
+        since: lastFailure(cluster),
+        impact: 'One more node failure causes an outage.',
         advice: 'Restore the missing nodes before stopping any other node.',
         next: 'kvctl placement show',
       }),
@@ -73,6 +78,7 @@ function underReplicatedShards(cluster: Cluster): Finding[] {
         finding('warning', 'few-replicas', {
           shards: ids,
           problem: `${listed(ids, 'have')} fewer than the configured ${wanted} replicas`,
+          impact: 'They survive fewer failures than intended.',
           advice: 'Each replica needs a separate node and host. Add one if there are too few.',
           next: 'kvctl placement show',
         }),
@@ -97,6 +103,7 @@ function unbalancedLeaders({ nodes, shards }: Cluster): Finding[] {
     return finding('note', 'leaders-crowded', {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} leads ${led} of ${shards.length} shards`,
+      impact: 'It does more than its share of the work.',
       advice: 'Leaders rebalance automatically within seconds of a restart.',
       next: 'kvctl placement show --watch',
     })
@@ -110,7 +117,8 @@ function emptyNodes({ nodes, shards }: Cluster): Finding[] {
     finding('note', 'node-empty', {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} has no replicas`,
-      advice: 'It serves clients but stores no data.',
+      impact: 'It serves clients but stores no data.',
+      advice: 'Placement moves replicas to it if balancing is on and the failure domains allow it.',
       next: 'kvctl placement show',
     }),
   )

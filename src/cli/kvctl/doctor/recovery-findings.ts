@@ -2,6 +2,7 @@
 import type { Shard } from '../layouts/shard.ts'
 import {
   finding,
+  lastFailure,
   listed,
   findingForShards,
   votersOf,
@@ -22,15 +23,13 @@ export function hasMajority(voters: readonly number[], alive: ReadonlySet<number
   return voters.filter((node) => alive.has(node)).length * 2 > voters.length
 }
 
-/** What to do about a node that does not respond. */
-export function unresponsiveNodeAdvice(cluster: Cluster, node: number): string {
+/** The nodes whose removal would be rejected, because one of their groups has no majority. */
+export function unremovableNodes(cluster: Cluster): ReadonlySet<number> {
+  if (isPlacementLost(cluster)) return new Set(cluster.nodes.map(({ id }) => id ?? 0))
   const alive = liveNodeIds(cluster)
-  // The removal of a node is rejected while one of its groups has no majority.
-  const isBlocked =
-    isPlacementLost(cluster) ||
-    cluster.shards.map(votersOf).some((each) => each.includes(node) && !hasMajority(each, alive))
-  const when = isBlocked ? 'recover the lost quorums first, then remove' : 'remove'
-  return `Restart it with its data and it will catch up. If the data is lost, ${when} the node: "kvctl node remove ${node} --lost"`
+  return new Set(
+    cluster.shards.map(votersOf).flatMap((each) => (hasMajority(each, alive) ? [] : each)),
+  )
 }
 
 /** What to do when no majority agrees on the time. */
@@ -54,7 +53,9 @@ function placementWithoutLeader(cluster: Cluster): Finding[] {
   if (!isLost && (cluster.status.placementLeader ?? 0) !== 0) return []
   return [
     finding('error', 'no-placement-leader', {
-      problem: 'the placement group has no leader: nodes, shards and keyspaces cannot be changed',
+      problem: 'the placement group has no leader',
+      since: lastFailure(cluster, cluster.status.placementNodes ?? []),
+      impact: 'Nodes, shards and keyspaces cannot be changed, and no replica is repaired.',
       ...(isLost ? placementRecovery(cluster) : { advice: ELECTION, next: 'kvctl node list' }),
     }),
   ]
@@ -95,6 +96,8 @@ function shardsWithoutMajority(cluster: Cluster): Finding[] {
         shards: ids,
         nodes: dead,
         problem: `${listed(ids)} cannot accept writes: ${isRecoverable ? 'most' : 'all'} replicas are on unresponsive nodes`,
+        since: lastFailure(cluster, dead),
+        impact: 'Writes and strict reads of their keys fail.',
         advice: `Restart one of these nodes: ${dead.join(' ')}. If they are permanently lost, ${otherwise}`,
         next:
           isRecoverable && !isWaiting

@@ -7,7 +7,8 @@ export function versionFindings({ version: info }: Cluster): Finding[] {
   return [
     finding('note', 'version-held', {
       problem: `the cluster version is pinned at ${version}, although all nodes support ${reachable}`,
-      advice: 'New features stay disabled. Finalize the upgrade if no rollback is needed.',
+      impact: 'New features stay disabled.',
+      advice: 'Finalize the upgrade if no rollback is needed.',
       next: 'kvctl cluster finalize',
     }),
   ]

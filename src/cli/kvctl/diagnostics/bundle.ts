@@ -1,0 +1,135 @@
+/**
+ * Collects the files of a debug bundle. Keys are hidden by the nodes and never reach this process.
+ * A part that cannot be read is recorded as a gap, and the rest is still collected.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { printableJson } from '../../../base/printable.ts'
+import type { AdminClient } from '../../../client/api/admin-client.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { examine, findingsOf } from '../doctor/diagnose.ts'
+import type { AddFile } from './archive.ts'
+
+const NODES_AT_ONCE = 16
+
+export interface BundleOptions {
+  readonly admin: AdminClient
+  /** The nodes whose own files are collected; empty = all. */
+  readonly nodes: readonly number[]
+  /** Undefined = no CPU profiles. */
+  readonly profile: ((node: number) => Promise<Uint8Array>) | undefined
+}
+
+/** A file that the bundle lacks. */
+export interface Gap {
+  readonly file: string
+  readonly error: RingKvError
+}
+
+export class Bundle {
+  readonly files: string[] = []
+  readonly gaps: Gap[] = []
+  private readonly options: BundleOptions
+  private readonly add: AddFile
+
+  constructor(options: BundleOptions, add: AddFile) {
+    this.options = options
+    this.add = add
+  }
+
+  /** Resolves with the error that prevented any collection, if there is one. */
+  async collect(): Promise<RingKvError | undefined> {
+    const { admin } = this.options
+    const status = await this.json('status.json', async () => withoutKeys(await admin.status()))
+    if (status === undefined) return this.gaps[0]!.error
+    const [nodes = [], shards = []] = await Promise.all([
+      this.json('nodes.json', () => admin.listNodes()),
+      this.json('shards.json', () => admin.listShards()),
+    ])
+    const diagnosis = async () => findingsOf(await examine(admin, { status, nodes, shards }, true))
+    await Promise.all([
+      this.json('doctor.json', diagnosis),
+      this.json('version.json', () => admin.showVersion()),
+      this.json('settings.json', () => admin.listSettings()),
+      this.json('keyspaces.json', () => admin.listKeyspaces()),
+      this.json('backups.json', () => admin.listBackups()),
+      this.json('maintenance.json', () => admin.listMaintenance()),
+      this.json('tasks.json', () => admin.listTasks()),
+      this.json('operators.json', () => admin.listOperators()),
+      this.json('events.json', () => admin.listEvents()),
+      this.json('slow.json', () => admin.listSlowRequests({ limit: 1_000, hideKeys: true })),
+      this.json('hot.json', () => admin.listHotKeys({ limit: 100, hideKeys: true })),
+    ])
+    const members = nodes.flatMap(({ id, intent }) => (intent === 'removed' ? [] : (id ?? 0)))
+    const chosen = this.options.nodes.length > 0 ? this.options.nodes : members
+    // A node that has no map yet lists no members.
+    const queue = new Set(chosen.length > 0 ? chosen : [status.nodeId]).values()
+    const work = async (): Promise<void> => {
+      for (const node of queue) await this.collectNode(node)
+    }
+    await Promise.all(Array.from({ length: NODES_AT_ONCE }, work))
+    return undefined
+  }
+
+  private async collectNode(node: number): Promise<void> {
+    const { admin, profile } = this.options
+    const history = async () => {
+      const { start, stepMs, series, missing } = await admin.showHistory({ nodes: [node] })
+      const reason = missing[0]?.reason
+      if (reason) throw new RingKvError('NO_QUORUM', `node ${node} did not respond (${reason})`)
+      return { start, stepMs, series }
+    }
+    const log = async () => (await admin.listLogLines(node)).map((line) => `${line}\n`).join('')
+    await Promise.all([
+      this.json(`nodes/${node}/history.json`, history),
+      this.json(`nodes/${node}/config.json`, async () => parsed(await admin.showConfig(node))),
+      this.file(`nodes/${node}/log.jsonl`, log, printableJson),
+      profile &&
+        this.file(
+          `nodes/${node}/cpu.cpuprofile.gz`,
+          () => profile(node),
+          (bytes) => bytes,
+        ),
+    ])
+  }
+
+  private json<Data>(name: string, read: () => Promise<Data>): Promise<Data | undefined> {
+    return this.file(name, read, jsonText)
+  }
+
+  private async file<Data>(
+    name: string,
+    read: () => Promise<Data>,
+    format: (data: Data) => string | Uint8Array,
+  ): Promise<Data | undefined> {
+    let data: Data
+    try {
+      data = await read()
+    } catch (error) {
+      if (!(error instanceof RingKvError)) throw error
+      this.gaps.push({ file: name, error })
+      return undefined
+    }
+    await this.add(name, format(data))
+    this.files.push(name)
+    return data
+  }
+}
+
+/** Before release 0.6.0, the report of differing replicas quotes keys. */
+function withoutKeys(status: wire.StatusResponse): wire.StatusResponse {
+  for (const problem of status.problems) {
+    if (problem.kind === 'replicas-differ')
+      problem.text = (problem.text ?? '').replace(/ (?:at|from) key ".*/s, '')
+  }
+  return status
+}
+
+export function jsonText(data: unknown): string {
+  return `${printableJson(JSON.stringify(data, undefined, 2))}\n`
+}
+
+function parsed(settings: Readonly<Record<string, string>>): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(settings).map(([name, json]) => [name, JSON.parse(json)]),
+  )
+}
