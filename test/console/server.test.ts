@@ -5,6 +5,9 @@ import { RingKvError } from '../../src/base/errors.ts'
 import { serve, type ConsoleServer } from '../../src/console/server/http/console-server.ts'
 import { integerParameter } from '../../src/console/server/http/parameters.ts'
 
+/** The status, the body and the headers. */
+type Response = { status: number | undefined; body: string } & Record<string, unknown>
+
 describe('console server', () => {
   let server: ConsoleServer
   let port = 0
@@ -26,8 +29,8 @@ describe('console server', () => {
   })
   after(() => server.close())
 
-  function send(path: string, headers = {}, method = 'GET'): Promise<any> {
-    return new Promise((resolve, reject) => {
+  function send(path: string, headers = {}, method = 'GET') {
+    return new Promise<Response>((resolve, reject) => {
       const sent = request({ host: '127.0.0.1', port, path, headers, method }, (response) => {
         let body = ''
         response.on('data', (chunk) => (body += String(chunk)))
@@ -116,7 +119,7 @@ describe('console server', () => {
   it('sends a policy that allows no inline code, framing or other origin', async () => {
     for (const path of [root, `${root}api/secret`, '/']) {
       const response = await send(path)
-      const policy = response['content-security-policy']
+      const policy = String(response['content-security-policy'])
       assert.match(policy, /^default-src 'none'; script-src 'self';.*frame-ancestors 'none'/)
       assert.doesNotMatch(policy, /unsafe|\*|http|data:/)
       assert.equal(response['referrer-policy'], 'no-referrer')

@@ -16,7 +16,7 @@ import { startConsole } from '../../../console/server/start-console.ts'
 import { problemsOf } from '../cluster/status-problems.ts'
 import { CliError, EXIT_FAILED } from '../common/exit.ts'
 import { consoleAssets } from '../console-assets.ts'
-import { findingsOf } from '../doctor/diagnose.ts'
+import { diagnose } from '../doctor/diagnose.ts'
 import type { Finding } from '../doctor/finding.ts'
 import { conflictWords } from '../keys/conflict-text.ts'
 import { exampleCommands } from './examples.ts'
@@ -50,7 +50,7 @@ export async function launchConsole(options: ConsoleOptions): Promise<ConsoleSer
     setup: () => ({ version: VERSION, commands: exampleCommands(hints), tour: tour() }),
     problems: (status) => problemsOf(status).map((text) => hints.within(text)),
     diagnose: async (map) => {
-      const findings = await Promise.resolve(findingsOf(map))
+      const findings = await diagnose(admin, map)
       return findings.slice(0, FINDINGS_SHOWN).map((finding) => shownFinding(finding, hints))
     },
     conflictWords: (conflict, at) => conflictWords(conflict, hints, at),
@@ -93,9 +93,9 @@ function shownFinding(finding: Finding, hints: Hints): ShownFinding {
   return {
     severity: finding.severity,
     problem: printable(finding.problem),
-    impact: '',
+    impact: printable(finding.impact),
     advice: printable(hints.within(finding.advice)),
     next: printable(hints.complete(finding.next)),
-    since: 0,
+    since: finding.since === null ? 0 : Date.parse(finding.since) * 1000,
   }
 }

@@ -45,7 +45,7 @@ export function snapshotOf(map: ClusterMap): Snapshot {
   for (const info of map.nodes.toSorted((a, b) => (a.id ?? 0) - (b.id ?? 0))) {
     const id = info.id ?? 0
     if (info.intent === 'removed') continue
-    nodes.set(id, { info, id, isUp: isUp(info, map.status), leaders: 0, replicas: 0 })
+    nodes.set(id, { info, id, isUp: info.liveness === 'up', leaders: 0, replicas: 0 })
   }
   const shards = map.shards.map((info) => shardOf(info, nodes, map.status.replicasWanted))
   for (const { leader, replicas } of shards) {
@@ -57,10 +57,6 @@ export function snapshotOf(map: ClusterMap): Snapshot {
     }
   }
   return { map, nodes, shards: shards.sort((a, b) => a.start - b.start) }
-}
-
-function isUp({ id, liveness }: wire.NodeInfo.$Properties, status: wire.StatusResponse): boolean {
-  return liveness === 'up' || id === status.nodeId
 }
 
 function shardOf(

@@ -1,4 +1,4 @@
-/** The page and its state are in the URL's fragment, `#/ring?shard=7`, so history and links work. */
+/** The page and its state are in the URL's fragment, as in `#/ring?shard=7`, so links work. */
 import { useEffect, useState } from 'preact/hooks'
 import { queryOf, type Parameters } from './api.ts'
 

@@ -7,6 +7,6 @@ export interface PageProps {
   readonly identity: Identity
 }
 
-/** Polling intervals in milliseconds: for one node's view, and for queries that reach every node. */
+/** Polling intervals: for one node's view, and for queries that reach every node. */
 export const LIVE = { everyMs: 1000 }
 export const SLOW = { everyMs: 3000 }

@@ -40,6 +40,7 @@ export function NodesPage({ identity }: PageProps): VNode {
 function Zones({ nodes }: { readonly nodes: readonly NodeRow[] }): VNode {
   const [filter, setFilter] = useState('')
   const matching = nodes.filter((node) => searchText(node).includes(filter.trim().toLowerCase()))
+  const unnamed = nodes.some(({ zone }) => zone !== '') ? 'Nodes without a zone' : 'All nodes'
   const most = {
     leaders: Math.max(...nodes.map(({ leaders }) => leaders)),
     replicas: Math.max(...nodes.map(({ replicas }) => replicas)),
@@ -59,7 +60,7 @@ function Zones({ nodes }: { readonly nodes: readonly NodeRow[] }): VNode {
       {grouped(matching, ({ zone }) => zone).map(([zone, members]) => (
         <Zone
           key={zone}
-          {...{ zone, members, most }}
+          {...{ zone, members, most, unnamed }}
           startsOpen={matching.length <= EXPANDED_MAX}
         />
       ))}
@@ -94,11 +95,13 @@ function Zone(props: {
   readonly members: readonly NodeRow[]
   readonly most: Most
   readonly startsOpen: boolean
+  /** The title if the zone has no name. */
+  readonly unnamed: string
 }): VNode {
   const { zone, members, most } = props
   const [chosen, setChosen] = useState<boolean>()
   const isOpen = chosen ?? props.startsOpen
-  const title = zone === '' ? 'Nodes without a zone' : `Zone ${zone}`
+  const title = zone === '' ? props.unnamed : `Zone ${zone}`
   const notUp = members.filter(({ isUp }) => !isUp).length
   const aside = (
     <>

@@ -1,4 +1,4 @@
-/** A line chart over time, with a legend that shows the latest values or those under the pointer. */
+/** A line chart over time, whose legend shows the latest values or those under the pointer. */
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'

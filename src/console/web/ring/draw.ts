@@ -11,7 +11,7 @@ import { angleOf } from './view.ts'
 /** Radii, as shares of half the canvas. */
 export const RADII = { state: 0.965, band: 0.92, bandInside: 0.765, tracks: 0.735, hole: 0.44 }
 export const NODE_TRACKS_MAX = 10
-const TRACK_WIDTH_MAX = 0.062
+const TRACK_WIDTH_MAX = 0.072
 /** Minimum length of an arc that is labeled with its shard, in pixels per digit. */
 const DIGIT_PIXELS = 13
 const LABEL_COLOR = '#0b1020'
@@ -32,6 +32,7 @@ export class Painter {
   private readonly context: CanvasRenderingContext2D
   private readonly radius: number
   private readonly scene: Scene
+  private readonly upNodes: ReadonlySet<number>
   private readonly colors = {
     track: themeColor('sunken'),
     dead: themeColor('faint'),
@@ -45,6 +46,7 @@ export class Painter {
     this.context = context
     this.radius = radius
     this.scene = scene
+    this.upNodes = new Set(scene.ring.nodes.filter(({ isUp }) => isUp).map(({ id }) => id))
   }
 
   draw(): void {
@@ -58,7 +60,7 @@ export class Painter {
 
   private drawShard(arc: Arc, peak: number): void {
     const { coloring, node, freshness } = this.scene
-    const leaderColor = arc.leader === 0 ? this.colors.dead : nodeColor(arc.leader)
+    const leaderColor = this.colorOf(arc.leader)
     const color = coloring === 'leader' ? leaderColor : heatColor(measureOf(arc, coloring), peak)
     const alpha = node === 0 || node === arc.leader ? 1 : 0.2
     const fresh = freshness(arc)
@@ -75,7 +77,6 @@ export class Painter {
     const isByNode = nodes.length <= NODE_TRACKS_MAX
     const count = isByNode ? nodes.length : Math.max(...arcs.map((arc) => arc.replicas.length))
     const width = Math.min(TRACK_WIDTH_MAX, (RADII.tracks - RADII.hole) / count)
-    const up = new Set(nodes.filter(({ isUp }) => isUp).map(({ id }) => id))
     for (const arc of arcs) {
       for (let track = 0; track < count; track++) {
         const outside = RADII.tracks - track * width
@@ -86,12 +87,16 @@ export class Painter {
         this.fill(arc, inside, outside, this.colors.track, 1)
         if (replica === undefined) continue
         const { node, isLearner } = replica
-        const color = up.has(node) ? nodeColor(node) : this.colors.dead
+        const color = this.colorOf(node)
         const dimming = [0, node].includes(this.scene.node) ? 1 : 0.15
         if (isLearner) this.stroke(arc, inside, outside, color, dimming, [4, 3])
         else this.fill(arc, inside, outside, color, (node === arc.leader ? 1 : 0.38) * dimming)
       }
     }
+  }
+
+  private colorOf(node: number): string {
+    return this.upNodes.has(node) ? nodeColor(node) : this.colors.dead
   }
 
   private anglesOf({ start, end }: Arc): [number, number] {
