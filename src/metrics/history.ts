@@ -81,7 +81,10 @@ function totalsOf(meters: Meters, cpuMs: number) {
   const countOf = (wanted: string): number =>
     kinds.reduce((sum, { access, latency }) => sum + (access === wanted ? latency.count : 0), 0)
   return {
-    requests: kinds.reduce((sum, { succeeded }) => sum + succeeded, requests.errors),
+    // Most `begin` requests are latency probes of the SDK.
+    requests:
+      kinds.reduce((sum, { succeeded }) => sum + succeeded, requests.errors) -
+      requests.kinds.begin.succeeded,
     reads: countOf('read'),
     writes: countOf('write'),
     errors: requests.errors,

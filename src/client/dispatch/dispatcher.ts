@@ -36,6 +36,7 @@ import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type SessionSlot } from './session-pool.ts'
 import type { OpenSession, WireResponse } from './session.ts'
+import type { Tracer } from './tracer.ts'
 
 /** Interval between deadline checks, in milliseconds. */
 const SWEEP_MS = 20
@@ -84,6 +85,8 @@ export class Dispatcher implements CallOwner {
   readonly routes = new Routes()
   readonly random: Random
   readonly scheduler: Scheduler
+  /** While set, every request asks for a trace. */
+  tracer: Tracer | undefined
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly pool: SessionPool
   /** Runs only while a call is open, so that an idle program is not woken up. */
@@ -235,6 +238,7 @@ export class Dispatcher implements CallOwner {
 
   onResponse(call: Call, response: WireResponse, attempt: Attempt): void {
     const { slot } = attempt
+    this.tracer?.responded(attempt, response, this.clock.monotonicMs())
     this.release(call, attempt)
     if (slot !== undefined && !this.queues.isEmpty) this.drainQueue(slot)
     if (call.finished) return
@@ -319,6 +323,7 @@ export class Dispatcher implements CallOwner {
       1,
       Math.floor(remainingMs - Math.min(RESPONSE_MARGIN_MS, remainingMs / 8)),
     )
+    this.tracer?.sending(request, call.attempt, slot.address, this.clock.monotonicMs())
     try {
       slot.session!.send(request, call.attempt)
     } catch (error) {

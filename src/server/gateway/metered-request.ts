@@ -115,7 +115,8 @@ export class MeteredRequest implements Requester, RequestScope {
     else observer.meters.requests.countError(meters.kind, code)
     const durationMs = endMs - this.startMs
     meters.latency.observe(durationMs)
-    if (durationMs >= observer.slowMs)
+    // The SDK sends `begin` as a latency probe, which waits on purpose under load.
+    if (durationMs >= observer.slowMs && meters.kind !== 'begin')
       observer.onSlow(this.finished(code, endMs), this.request, this.from)
     return endMs
   }

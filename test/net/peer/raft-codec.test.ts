@@ -173,6 +173,7 @@ describe('forwarded requests on the wire', () => {
       read: fc.option(body, { nil: undefined }),
       log: fc.boolean(),
       relay: fc.boolean(),
+      trace: fc.boolean(),
     })
     fc.assert(
       fc.property(request, (original) => {
@@ -189,6 +190,12 @@ describe('forwarded requests on the wire', () => {
       { kind: 'reply', reply: Buffer.from('r'), leaderTerm: 3 },
       { kind: 'reply', reply: Buffer.alloc(0), leaderTerm: 3 },
       { kind: 'read-reply', reply: Buffer.from('rr'), leaderTerm: 3 },
+      {
+        kind: 'reply',
+        reply: Buffer.from('r'),
+        leaderTerm: 3,
+        times: { totalMs: 2.5, stageMs: [0, 1.5] },
+      },
       {
         kind: 'error',
         code: 1,

@@ -8,10 +8,11 @@ import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
 import type { RunCommand } from '../common/session.ts'
+import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
 import { formatTimestamp } from '../syntax/times.ts'
 import { displayValue, plainValue, rawValue } from '../syntax/values.ts'
 
-interface GetFlags extends ReadFlags {
+interface GetFlags extends ReadFlags, TraceFlags {
   readonly meta?: boolean
   readonly context?: boolean
   readonly raw?: boolean
@@ -26,6 +27,7 @@ export function addGetCommand(program: Command, run: RunCommand): void {
     .option('--raw', 'print only the raw bytes of the value, for files and pipes')
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
+    .option(...TRACE_FLAG)
     .addHelpText(
       'after',
       `
@@ -44,22 +46,36 @@ Examples:
         const key = keyOfArgument(name)
         checkRaw(flags, session.output)
         const kv = await session.kv()
-        const entry = await kv.get(key, readOptions(kv, flags))
-        if (entry === undefined) throw notFound(key)
-        printEntry(session.output, key, entry, flags)
+        const { output } = session
+        const options = readOptions(kv, flags)
+        const get = async (): Promise<Entry> => {
+          const entry = await kv.get(key, options)
+          if (entry === undefined) throw notFound(key)
+          return entry
+        }
+        await runTraced({ ...flags, output, dispatcher: kv.dispatcher }, get, (entry, trace) =>
+          printEntry(output, key, entry, flags, trace),
+        )
       }),
     )
 }
 
-function checkRaw({ raw, meta, context }: GetFlags, { format }: Output): void {
+function checkRaw({ raw, meta, context, trace }: GetFlags, { format }: Output): void {
+  if (raw === true && trace === true) throw usageError('--raw cannot be combined with --trace')
   if (raw === true && (meta === true || context === true || format !== 'table')) {
     throw usageError('--raw cannot be combined with --meta, --context or -o')
   }
 }
 
-function printEntry(output: Output, key: KeyInput, entry: Entry, flags: GetFlags): void {
+function printEntry(
+  output: Output,
+  key: KeyInput,
+  entry: Entry,
+  flags: GetFlags,
+  trace?: TraceSpan,
+): void {
   if (flags.raw === true) output.raw(rawValue(entry.value))
-  else if (output.structured) output.data(entryData(key, entry))
+  else if (output.structured) output.data({ ...entryData(key, entry), ...(trace && { trace }) })
   else if (output.format === 'name') output.line(nameOfKey(key))
   else if (flags.meta === true || flags.context === true || output.format === 'wide') {
     output.fields([

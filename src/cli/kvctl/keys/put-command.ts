@@ -8,6 +8,7 @@ import { readInput, textOfBytes } from '../syntax/strict-text.ts'
 import { parseTime } from '../syntax/times.ts'
 import { parseDuration } from '../syntax/units.ts'
 import { parseValue, type ValueFlags } from '../syntax/values.ts'
+import { runTraced, TRACE_FLAG, type TraceFlags } from './trace.ts'
 import {
   addOverwriteFlags,
   addValueFlags,
@@ -16,7 +17,7 @@ import {
 } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
 
-interface PutFlags extends ValueFlags, OverwriteFlags {
+interface PutFlags extends ValueFlags, OverwriteFlags, TraceFlags {
   readonly ifAbsent?: boolean
   readonly ttl?: string
   readonly expires?: string
@@ -35,6 +36,7 @@ export function addPutCommand(program: Command, run: RunCommand): void {
       '--from-file <path>',
       'read the value from a file (- for standard input): UTF-8 text, or raw bytes with --bytes',
     )
+    .option(...TRACE_FLAG)
     .addHelpText(
       'after',
       `
@@ -59,7 +61,12 @@ Examples:
           ...(flags.ttl === undefined ? {} : { ttlMs: parseDuration(flags.ttl) }),
           ...(flags.expires === undefined ? {} : { expiry: parseExpiry(flags.expires, kv) }),
         }
-        printWrite(session.output, key, await kv.put(key, value, options))
+        const { output } = session
+        await runTraced(
+          { ...flags, output, dispatcher: kv.dispatcher },
+          () => kv.put(key, value, options),
+          (result, trace) => printWrite(output, key, result, trace),
+        )
       }),
     )
 }

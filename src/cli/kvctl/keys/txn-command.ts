@@ -8,11 +8,12 @@ import { nameOfKey } from '../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
 import { readInput, textOfFile } from '../syntax/strict-text.ts'
+import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
 import { parseCondition, parseOperation, parseScript, type Script } from './txn-parser.ts'
 import { displayValue, jsonOfValue } from '../syntax/values.ts'
 import { describeWrite } from './write-result.ts'
 
-interface TxnFlags {
+interface TxnFlags extends TraceFlags {
   readonly if?: string[]
   readonly else?: string[]
   readonly file?: string
@@ -55,13 +56,18 @@ export function addTransactionCommand(program: Command, run: RunCommand): void {
       '-f, --file <path>',
       'read operations and conditions from a file (- for standard input)',
     )
+    .option(...TRACE_FLAG)
     .addHelpText('after', HELP)
     .action((lines: string[], flags: TxnFlags, self: Command) =>
       run(self, async (session) => {
         const script = scriptOf(lines, flags)
         const kv = await session.kv()
-        const result = await kv.transactOnce(script)
-        printResult(session.output, script, result)
+        const { output } = session
+        const result = await runTraced(
+          { ...flags, output, dispatcher: kv.dispatcher },
+          () => kv.transactOnce(script),
+          (outcome, trace) => printResult(output, script, outcome, trace),
+        )
         if (!result.succeeded && script.else.length === 0) throw new CliError(EXIT_CONFLICT, '')
       }),
     )
@@ -92,7 +98,12 @@ interface ResultRow {
   readonly result: OperationResult | undefined
 }
 
-function printResult(output: Output, script: Script, result: OneShotResult): void {
+function printResult(
+  output: Output,
+  script: Script,
+  result: OneShotResult,
+  trace?: TraceSpan,
+): void {
   const branch = result.succeeded ? script.then : script.else
   const rows = branch.map((operation, index) => ({ operation, result: result.results?.[index] }))
   if (output.structured) {
@@ -100,6 +111,7 @@ function printResult(output: Output, script: Script, result: OneShotResult): voi
       succeeded: result.succeeded,
       timestamp: result.timestamp,
       results: rows.map(rowData),
+      ...(trace && { trace }),
     })
     return
   }

@@ -4,10 +4,16 @@ import { jsonOfKey } from '../syntax/exact-json.ts'
 import { nameOfKey } from '../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { displayValue, jsonOfValue } from '../syntax/values.ts'
+import type { TraceSpan } from './trace.ts'
 
 /** Prints one line, or structured data. */
-export function printWrite(output: Output, key: KeyInput, result: WriteResult): void {
-  if (output.structured) output.data(writeData(key, result))
+export function printWrite(
+  output: Output,
+  key: KeyInput,
+  result: WriteResult,
+  trace?: TraceSpan,
+): void {
+  if (output.structured) output.data({ ...writeData(key, result), ...(trace && { trace }) })
   else if (output.format === 'name') output.line(nameOfKey(key))
   else {
     const version = output.format === 'wide' ? `  version ${result.timestamp}` : ''
