@@ -28,6 +28,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   status: async () => (await import('./cluster/status-command.ts')).addStatusCommand,
   doctor: async () => (await import('./doctor/doctor-command.ts')).addDoctorCommand,
   console: async () => (await import('./console/console-command.ts')).addConsoleCommand,
+  slow: async () => (await import('./diagnostics/slow-command.ts')).addSlowCommand,
   hot: async () => (await import('./diagnostics/hot-command.ts')).addHotCommand,
   debug: async () => (await import('./diagnostics/debug-command.ts')).addDebugCommands,
   cluster: async () => (await import('./cluster/cluster-commands.ts')).addClusterCommands,
