@@ -13,40 +13,24 @@ import { PROTOCOL } from '../src/base/version.ts'
 import { decodeStatusReport, encodeStatusReport } from '../src/net/peer/placement-codec.ts'
 import type { StatusReport } from '../src/net/peer/transport.ts'
 import { encodeMessage, wire } from '../src/net/wire/protobuf.ts'
-import type { PlacementCommand } from '../src/placement/commands/command.ts'
 import { BalanceScheduler, planShards } from '../src/placement/scheduler/balance-scheduler.ts'
 import { PlacementScheduler } from '../src/placement/scheduler/placement-scheduler.ts'
 import { ReplicaHosts } from '../src/placement/scheduler/replica-hosts.ts'
 import type { Observations, ShardReport } from '../src/placement/scheduler/observations.ts'
 import { NOTHING_OBSERVED } from '../src/placement/scheduler/observations.ts'
-import { PlacementMachine } from '../src/placement/machine.ts'
 import { runToCompletion } from '../src/placement/balance/slices.ts'
 import { ClusterView } from '../src/placement/map/cluster-view.ts'
 import { enforcedRule } from '../src/placement/state/enforced-rule.ts'
 import { PlacementController } from '../src/server/control/controller.ts'
 import type { PlacementReplica } from '../src/server/control/placement-replica.ts'
 import { HEALTHY } from '../src/server/peers/peer-health.ts'
+import { AT, HOSTS, machine, memberOf, NODES, REPLICAS, send, SHARDS } from './large-placement.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
-const NODES = 1000
-const SHARDS = 100_000
-const REPLICAS = 3
-const ZONES = 20
-/** A multiple of `ZONES`, so that every host is in one zone. */
-const HOSTS = 60
 const RUNS = 5
 const MIB = 1024 * 1024
-const AT = timestamp(1_000_000)
-
-const memberOf = (id: number) => ({
-  id: nodeId(id),
-  addresses: { rpc: `10.0.${id >> 8}.${id & 255}:7400`, http: '' },
-  labels: { zone: `zone-${id % ZONES}`, host: `host-${id % HOSTS}` },
-  capacity: 1,
-  version: '0.1.0',
-})
 
 /** Cumulative CPU time in milliseconds. Wall-clock time is unreliable on a busy machine. */
 function cpuMs(): number {
@@ -65,51 +49,6 @@ function sliceCosts(step: () => boolean): number[] {
   return costs
 }
 
-let index = 0
-const machine = new PlacementMachine()
-function send(command: PlacementCommand): void {
-  const { reply } = machine.apply(++index, command)
-  if (reply.kind === 'error') throw new Error(reply.message)
-}
-
-const members = Array.from({ length: NODES - 1 }, (_, at) => memberOf(at + 1))
-send({
-  kind: 'bootstrap',
-  at: AT,
-  clusterId: 'large',
-  replicas: REPLICAS,
-  // Stays within the limit on initial shards; splits create the rest.
-  initialShards: SHARDS / 2,
-  settings: {},
-  members,
-})
-send({ kind: 'create-initial-shards' })
-for (const parent of [...machine.view.shards.descriptors()]) {
-  const { range, epoch } = parent
-  const token = Math.floor((range.start + range.end) / 2)
-  const request = { kind: 'split', token } as const
-  const { reply } = machine.apply(++index, {
-    ...{ kind: 'operator-add', at: AT, shard: parent.shard, request, reason: 'size', timeoutMs: 0 },
-  })
-  if (reply.kind !== 'operator' || reply.operator.action.kind !== 'split') {
-    throw new Error(JSON.stringify(reply))
-  }
-  const next = { ...epoch, range: epoch.range + 1 }
-  const child = reply.operator.action.child
-  send({
-    kind: 'update-descriptor',
-    descriptors: [
-      { ...parent, epoch: next, range: { start: range.start, end: token } },
-      { ...parent, epoch: next, range: { start: token, end: range.end }, shard: child },
-    ],
-  })
-  send({
-    kind: 'operator-cancel',
-    at: AT,
-    operator: reply.operator.id,
-    reason: 'benchmark finished',
-  })
-}
 const { shards } = machine.view
 const reports = new Map(
   [...shards.descriptors()].map(({ shard, replicas }): [typeof shard, ShardReport] => {

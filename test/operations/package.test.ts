@@ -96,11 +96,13 @@ describe('package', () => {
     }
   })
 
-  it('starts a cluster', async () => {
+  it('starts a cluster and its web console', async () => {
     const basePort = await freeBasePort()
     const dev = start('kvctl', ['dev', '--shards', '2', '--base-port', String(basePort)])
     try {
-      await dev.waitForOutput('RingKV is running', READY_TIMEOUT_MS)
+      await dev.waitForOutput('ctrl-C', READY_TIMEOUT_MS)
+      const page = /web console: (\S+)/.exec(dev.stdout)![1]!
+      assert.match(await (await fetch(page)).text(), /<title>RingKV/)
       const put = await run('kvctl', 'put', 'greeting', 'hello')
       assert.equal(put.code, 0, put.stderr)
       assert.equal((await run('kvctl', 'get', 'greeting')).stdout, 'hello\n')

@@ -1,0 +1,321 @@
+/**
+ * Every page of the web console in Chromium, against the secure cluster of `kvctl dev`. The tests
+ * share the cluster and follow a newcomer's tour, so their order matters.
+ */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import type { AxeResults } from 'axe-core'
+import type { Browser, Page } from 'playwright-core'
+import { userFiles } from '../../src/cli/kvctl/dev/dev-certificates.ts'
+import { AdminClient } from '../../src/client/api/admin-client.ts'
+import { isConflict, RingKv, type RingKvClient } from '../../src/client/index.ts'
+import { consoleUrl, launchBrowser } from '../e2e/harness/browser.ts'
+import { Child, killAll } from '../e2e/harness/child.ts'
+import { eventually } from '../e2e/harness/eventually.ts'
+import { freeBasePort } from '../e2e/harness/ports.ts'
+import { kvctlProgram } from '../e2e/harness/program.ts'
+
+const HTML = '<img src=x onerror=alert(1)>'
+const HOSTILE = `${HTML}\x1b[2J\u202e`
+const ESCAPED = `${HTML}\\x1b[2J\\xe2\\x80\\xae`
+const LABEL = '<img/src/onerror>\x07'
+const MEGABYTE = 'x'.repeat(1_000_000)
+const PASSWORD = 'a long enough password'
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+
+describe('web console', () => {
+  let directory = ''
+  let url = ''
+  let endpoints: string[] = []
+  let dev: Child
+  let browser: Browser
+  let page: Page
+  let kv: RingKvClient
+  let admin: AdminClient
+  const children: Child[] = []
+  const problems: string[] = []
+
+  function kvctl(args: string[], environment = {}): Child {
+    children.push(new Child(kvctlProgram(), args, { cwd: directory, environment, ownGroup: true }))
+    return children.at(-1)!
+  }
+
+  before(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'ringkv-console-'))
+    const basePort = await freeBasePort()
+    dev = kvctl(['dev', '--secure', '--base-port', String(basePort)], {
+      RINGKV_LABELS: `note=${LABEL}`,
+    })
+    browser = await launchBrowser()
+    await dev.waitForOutput('ctrl-C')
+    url = consoleUrl(dev.stdout)
+    endpoints = [1, 2, 3].map((id) => `127.0.0.1:${basePort + id}`)
+    const tls = userFiles(join(directory, 'data'))
+    kv = await RingKv.connect(endpoints, { tls, actor: HOSTILE })
+    admin = new AdminClient(endpoints, { tls, timeoutMs: 10_000 })
+    page = await browser.newPage({
+      viewport: { width: 1440, height: 900 },
+      reducedMotion: 'reduce',
+    })
+    await page.addInitScript(AXE)
+    page.on('console', (message) => problems.push(`${message.type()}: ${message.text()}`))
+    page.on('pageerror', (error) => problems.push(String(error)))
+    page.on('request', (request) => {
+      if (new URL(request.url()).origin !== new URL(url).origin) problems.push(request.url())
+    })
+  })
+
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed') console.error(await page.locator('body').innerText())
+  })
+
+  after(async () => {
+    await browser.close()
+    admin.close()
+    await kv.close()
+    await killAll(children)
+    rmSync(directory, { recursive: true, force: true })
+  })
+
+  const open = (place: string) => page.goto(`${url}#/${place}`)
+  const see = (text: string | RegExp, within = 'main') =>
+    page.locator(within).getByText(text).first().waitFor()
+  const rows = (table: string) =>
+    page.getByRole('group', { name: table, exact: true }).locator('tbody tr')
+  const pixels = () => page.evaluate<string>('document.querySelector(".ring canvas").toDataURL()')
+
+  /** Fails for browser errors, injected elements, overflow, and serious accessibility findings. */
+  async function assertClean(themes: ('light' | 'dark')[] = ['light', 'dark']): Promise<void> {
+    for (const theme of themes) {
+      await page.emulateMedia({ colorScheme: theme })
+      await page.locator(`html[data-theme=${theme}]`).waitFor()
+      const { violations } = await page.evaluate<AxeResults>(
+        'axe.run({ resultTypes: ["violations"] })',
+      )
+      for (const { id, impact, nodes } of violations) {
+        if (['serious', 'critical'].includes(impact!))
+          problems.push(`${theme}: ${id}: ${nodes[0]!.html}`)
+      }
+    }
+    assert.deepEqual(problems.splice(0), [])
+    assert.equal(await page.locator('main img').count(), 0)
+    assert.equal(await page.evaluate('document.documentElement.scrollWidth > innerWidth'), false)
+  }
+
+  /** The command that the page shows, which must match `pattern`. */
+  const shownCommand = (pattern: RegExp) =>
+    page.locator('.command code', { hasText: pattern }).innerText()
+
+  /** Pastes a command into a shell in which `npx kvctl` is this build. Returns the exit code. */
+  async function paste(command: string): Promise<number> {
+    const bin = join(directory, 'bin')
+    mkdirSync(bin, { recursive: true })
+    const npx = `#!/bin/sh\nshift; exec '${process.execPath}' '${kvctlProgram()}' "$@"\n`
+    writeFileSync(join(bin, 'npx'), npx, { mode: 0o755 })
+    const env = { PATH: `${bin}:${process.env['PATH']}` }
+    return (
+      await once(spawn('sh', ['-c', command], { cwd: directory, env, stdio: 'ignore' }), 'exit')
+    )[0]
+  }
+
+  it('is smaller than 150 KB when compressed', async () => {
+    let bytes = 0
+    for (const name of ['', 'main.js', 'main.css', 'icon.svg']) {
+      const response = await fetch(url + name)
+      assert.equal(response.status, 200)
+      bytes += gzipSync(await response.arrayBuffer()).length
+    }
+    assert.ok(bytes < 150_000, `${bytes} bytes`)
+  })
+
+  it('says what to type on empty pages, and explains the conflict that results', async () => {
+    await open('data')
+    assert.equal(await paste(await shownCommand(/put greeting/)), 0)
+    await page.getByRole('button', { name: 'List' }).click()
+    await see('hello', '.keys')
+    await open('conflicts')
+    assert.equal(await paste(await shownCommand(/--context/)), 4)
+    await see('Rejected')
+    assert.deepEqual(await page.locator('.diff del').allInnerTexts(), ['Lunch', 'Friday', 'noon'])
+    assert.deepEqual(await page.locator('.diff .theirs ins').allInnerTexts(), ['Monday'])
+    assert.deepEqual(await page.locator('.diff .mine ins').allInnerTexts(), ['Dinner', 'seven'])
+    await see('not seen by mine')
+    await assertClean()
+  })
+
+  it('shows hostile and huge keys, values and actors as text', async () => {
+    const key = HOSTILE + 'k'.repeat(4000)
+    await kv.put(key, `${HOSTILE}\n${MEGABYTE}`)
+    const { context } = (await kv.get(key))!
+    await kv.put(key, `theirs\n${MEGABYTE}`)
+    await assert.rejects(kv.put(key, `${HTML} mine\n${MEGABYTE}`, { context }), isConflict)
+    await open('data')
+    await page.getByLabel('Key prefix').fill(`${HTML}\\x1b`)
+    await page.keyboard.press('Enter')
+    await see('1 shown')
+    await rows('Keys').getByRole('link', { name: ESCAPED }).click()
+    await see('This is the beginning of the value')
+    await see(/^store /, '.clock')
+    assert.equal(await rows('History').count(), 2)
+    await see(ESCAPED, '.author')
+    await assertClean()
+    await page.getByRole('link', { name: 'Conflicts of this key' }).click()
+    await see(ESCAPED, '.diff td.base')
+    await see(`by ${ESCAPED}`, '.diff th.mine')
+    await see(/999,\d+ more characters/)
+    await assertClean(['dark'])
+  })
+
+  it('shows health, traffic and hot keys', async () => {
+    const load = setInterval(() => {
+      for (let i = 0; i < 10; i++) kv.get(HOSTILE).catch(() => undefined)
+    }, 50)
+    try {
+      await open('data')
+      await rows('Hot keys').getByText(ESCAPED, { exact: true }).waitFor()
+      await open('overview')
+      await see('The cluster is healthy')
+      await see('any 1 node')
+      await see(/Reads [1-9]/, '.chart')
+      await see(/p99 \d/, '.chart')
+    } finally {
+      clearInterval(load)
+    }
+    assert.equal(await page.locator('.chart canvas').count(), 3)
+    await assertClean()
+  })
+
+  it('lists the nodes with their figures and hostile labels, and previews a rebalance', async () => {
+    await open('nodes')
+    await see('3 of 3 nodes up')
+    await see('note=<img/src/onerror>\\x07')
+    await see(/^\d+%$/)
+    await page.getByRole('button', { name: 'Preview the plan' }).click()
+    await see('Replicas are already balanced')
+    await page.getByLabel('Filter the nodes').fill(endpoints[1]!)
+    await eventually(
+      'one node matches',
+      async () => (await page.locator('.nodes tbody tr').count()) === 1,
+    )
+    await assertClean()
+  })
+
+  it('lets the keyboard reach the ring, select a shard and zoom', async () => {
+    await page.reload()
+    await see('3 of 3 nodes up')
+    for (const key of ['Tab', 'Tab', 'Tab', 'Enter']) await page.keyboard.press(key)
+    await see('12 shards', '.ring')
+    const whole = await pixels()
+    await eventually('the ring has the focus', async () => {
+      await page.keyboard.press('Tab')
+      return page.evaluate<boolean>('document.activeElement.tagName === "CANVAS"')
+    })
+    await page.keyboard.press('ArrowRight')
+    await see('0x00000000', '.shard')
+    await see(/^leader$/, '.shard')
+    assert.equal(await rows('Replicas').count(), 3)
+    await assertClean()
+    await page.keyboard.press('+')
+    await page.waitForURL(/to=2147483648/)
+    await page.keyboard.press('Escape')
+    await see('zoomed 2×')
+    assert.notEqual(await pixels(), whole)
+    const byLeader = await pixels()
+    await page.getByRole('button', { name: 'Load' }).click()
+    await see('requests per second', '.ring-legend')
+    assert.notEqual(await pixels(), byLeader)
+  })
+
+  it('shows a user with limited permissions only what they may read', async () => {
+    await Promise.all([kv.put('public:a', 'visible'), kv.put('private:a', 'secret')])
+    const rights = [{ name: 'read', keyspace: 'default', prefix: Buffer.from('public:') }]
+    await admin.addRole({ name: 'public', rights })
+    await admin.addUser({ name: 'guest', roles: ['public'], password: PASSWORD })
+    const limited = kvctl(['console'], {
+      ...{ RINGKV_USER: 'guest', RINGKV_PASSWORD: PASSWORD, RINGKV_ENDPOINTS: endpoints.join(',') },
+      RINGKV_TLS_CA: userFiles(join(directory, 'data')).ca,
+    })
+    await limited.waitForOutput('Ctrl-C')
+    const own = url
+    try {
+      await page.goto('about:blank')
+      url = consoleUrl(limited.stdout)
+      await open('ring')
+      await see('This page needs the permission observe')
+      await open('data')
+      await see('visible')
+      assert.equal(await rows('Keys').count(), 1)
+      await open('data?key=private:a')
+      await see('PERMISSION_DENIED')
+      await assertClean(['light'])
+
+      await admin.changeRole({ name: 'public', grant: [{ name: 'observe' }] })
+      await open('data')
+      await rows('Hot keys').getByText('hidden').first().waitFor()
+      await open('conflicts')
+      await see('No recent conflicts')
+      for (const route of ['hotKeys', 'conflictedKeys', 'findings']) {
+        assert.doesNotMatch(await (await fetch(`${url}api/${route}`)).text(), /onerror|example:/)
+      }
+      assert.deepEqual(problems, [])
+      limited.signal('SIGINT')
+      assert.equal((await limited.exit()).code, 0)
+      await see('The console has stopped')
+    } finally {
+      await page.goto('about:blank')
+      url = own
+    }
+    assert.deepEqual(
+      problems.splice(0).filter((it) => !/net::ERR_/.test(it)),
+      [],
+    )
+  })
+
+  it('keeps working and shows leaders move when the node that it talks to is killed', async () => {
+    await open('ring')
+    await see('via node 1')
+    const leaders = rows('Nodes on the ring').first().locator('.gauge b').first()
+    await eventually('node 1 leads shards', async () => (await leaders.innerText()) !== '0')
+    assert.equal(await paste(await shownCommand(/^kill/)), 0)
+    await see('Node 1 stopped responding')
+    await see(/Leader moved from node 1|Node \d elected leader/)
+    await see('via node 2')
+    await eventually('node 1 leads nothing', async () => (await leaders.innerText()) === '0')
+    await open('overview')
+    await see('The cluster is degraded')
+    await see('no further node')
+    await see(/node 1/i, '.findings')
+    await assertClean()
+    await open('data?key=greeting')
+    await see('hello', '.value')
+    await open('ring')
+    await see('Restart the node')
+    dev.type('r\n')
+    await see('Node 1 is up')
+  })
+
+  it('shows replicas move to a node that joins', async () => {
+    assert.equal(await shownCommand(/join/), 'npx kvctl dev join')
+    kvctl(['dev', 'join'])
+    await see('Node 4 joined')
+    await see('Replica added on node 4')
+    await see('on 4 nodes')
+    await assertClean(['light'])
+  })
+
+  it('says that the cluster is down, and keeps showing its last state', async () => {
+    for (const id of [1, 2, 3, 4]) {
+      process.kill(Number(readFileSync(join(directory, `data/node-${id}/LOCK`), 'utf8')), 'SIGKILL')
+    }
+    await see('The cluster is down or cannot be reached')
+    await see('This is the last known state')
+    await see('on 4 nodes')
+    await assertClean(['light'])
+  })
+})
