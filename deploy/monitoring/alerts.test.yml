@@ -152,6 +152,18 @@ tests:
         eval_time: 25m
         exp_samples: [{ labels: '{alertname="RingKVRequestsFailing", cluster="c"}', value: 1 }]
 
+  - name: a few failures under light load raise nothing
+    interval: 1m
+    input_series:
+      - series: ringkv_requests_total{cluster="c", instance="a", code="OK"}
+        values: 0+20x10
+      - series: ringkv_request_failures_total{cluster="c", instance="a"}
+        values: 0+2x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+
   - name: slow scans raise nothing, and slow puts do
     interval: 1m
     input_series:

@@ -71,11 +71,12 @@ groups:
 
   - name: ringkv-requests
     rules:
-      # Conflicts, retries and invalid requests are not failures.
+      # A stopping node fails a few requests, which clients retry. Under light load they exceed 1%.
       - alert: RingKVRequestsFailing
         expr: |
           sum by (cluster) (rate(ringkv_request_failures_total[2m]))
           / sum by (cluster) (rate(ringkv_requests_total[2m])) > 0.01
+          and sum by (cluster) (increase(ringkv_request_failures_total[2m])) > 10
         for: 5m
         labels: { severity: critical }
         annotations:
