@@ -57,7 +57,10 @@ async function longestTurnMs(work: Promise<unknown>): Promise<number> {
 
 function scrape(): Promise<string> {
   return new Promise((resolve, reject) => {
-    get(`http://${http}/metrics`, (response) => resolve(text(response))).on('error', reject)
+    get(`http://${http}/metrics`, { agent: false }, (response) => resolve(text(response))).on(
+      'error',
+      reject,
+    )
   })
 }
 

@@ -3,6 +3,7 @@ import type { ShardId } from '../../src/base/ids.ts'
 import { LATENCY_BOUNDS_MS } from '../../src/metrics/history.ts'
 import type { NodeMeasures } from '../../src/metrics/measures.ts'
 import { totalOf, type Meters } from '../../src/metrics/meters.ts'
+import { RigAdmin } from './rig/rig-admin.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 describe('metrics of a cluster', () => {
@@ -99,6 +100,34 @@ describe('metrics of a cluster', () => {
     // A hibernating leader steps down only when a request wakes it.
     assert.equal(shardsWithoutLeader, 4 - leaders)
     assert.equal(metersOf(follower).requests.failures, 1)
+  })
+
+  it('show a clock offset, also one that the cluster tolerates, on that node only', async () => {
+    cluster.node(follower).time.wallOffsetMicros = -100_000
+    await cluster.time.pass(3_000)
+    const offsets = [await gaugesOf(follower), await gaugesOf(leader)]
+    assert.deepEqual(
+      offsets.map(({ clockOffsetSeconds }) =>
+        clockOffsetSeconds.toFixed(2).replace('-0.00', '0.00'),
+      ),
+      ['-0.10', '0.00'],
+    )
+  })
+
+  it('show a drain as running, and as blocked once its only target is down', async () => {
+    cluster = await RigCluster.started({ nodes: 4, settings: { nodeDownAfter: 10_000 } })
+    const tasks = async (): Promise<unknown> => {
+      const { id } = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
+      return (await gaugesOf(id)).tasks
+    }
+    await cluster.time.pass(2_000)
+    cluster.node(4).diskLatencyMs = () => 1_000
+    await cluster.waitFor(new RigAdmin(cluster).drainNode({ node: 3 }))
+    assert.deepEqual(await tasks(), { running: 1, blocked: 0 })
+    cluster.crash(4)
+    await cluster.time.pass(30_000)
+    assert.deepEqual(await tasks(), { running: 0, blocked: 1 })
+    assert.deepEqual((await gaugesOf(1)).nodes, { up: 2, suspect: 0, down: 1, draining: 1 })
   })
 
   it('show the lag of a watch whose client has stopped polling, and of no other', async () => {

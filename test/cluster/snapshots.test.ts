@@ -64,6 +64,10 @@ describe('a follower far behind', () => {
     await cluster.start(follower.id)
     await cluster.assertEqualReplicas(shard)
     assert(follower.directory.raftLog.shard(shard).firstIndex() > last + 1, 'it came by a snapshot')
+    const [sender, receiver] = [leader.node.stats.meters, follower.node.stats.meters]
+    assert.deepEqual([sender.snapshots.sent, receiver.snapshots.received], [1, 1])
+    assert.equal(receiver.snapshotBytes.received, sender.snapshotBytes.sent)
+    assert(sender.snapshotBytes.sent > 20_000, 'its bytes are counted')
     // It continues from the log, and can lead.
     await cluster.waitFor(cluster.client(leader.id).put('later', 'by log'))
     cluster.crash(leader.id)

@@ -110,10 +110,10 @@ export const CONSENSUS: MutantGroup = {
       name: 'append-acknowledged-before-durable',
       rule: 'an append is acknowledged only when its entries are durable',
       where: 'src/server/multiraft/log-writer.ts',
-      find: 'this.pending.push({ group, responses, hasOwnWrite: true, snapshot })',
+      find: 'this.pending.push({ group, responses, hasOwnWrite: true, snapshot, lastIndex })',
       put: `const own = responses.filter(({ to }) => to === group.replica.id)
     for (const each of responses) if (!own.includes(each)) group.deliver([each])
-    this.pending.push({ group, responses: own, hasOwnWrite: true, snapshot })`,
+    this.pending.push({ group, responses: own, hasOwnWrite: true, snapshot, lastIndex })`,
       caughtBy: {
         sim: { faults: ['blackout'] },
         tests: ['test/server/multiraft/log-writer.test.ts'],

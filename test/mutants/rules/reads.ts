@@ -133,10 +133,10 @@ export const READS_GROUP: MutantGroup = {
       name: 'read-bound-not-awaited',
       rule: 'the read-timestamp bound is applied before a read is served under it',
       where: 'src/server/replica/shard-read.ts',
-      find: `      this.host.wait(this, 'readBound')
+      find: `      this.wait('readBound')
       return
 `,
-      put: "      this.host.wait(this, 'ceiling')\n",
+      put: "      this.wait('ceiling')\n",
       caughtBy: { tests: [READS] },
     },
     {

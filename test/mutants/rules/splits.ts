@@ -134,7 +134,7 @@ export const SPLITS: MutantGroup = {
       name: 'parent-serves-during-split',
       rule: "the parent's leader serves no reads between proposing and applying the split",
       where: 'src/server/replica/shard-read.ts',
-      find: "    else if (host.isSplitInFlight) host.wait(this, 'split')\n",
+      find: "    else if (host.isSplitInFlight) this.wait('split')\n",
       put: '',
       caughtBy: { tests: [READS] },
     },
