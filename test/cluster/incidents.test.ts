@@ -126,6 +126,23 @@ describe('kvctl doctor in a simulated cluster', function () {
     assert.deepEqual(await problems(), [])
   })
 
+  it('does not take a watcher for stalled that used another node while its own was frozen', async () => {
+    await start()
+    const readers = Array.from({ length: 6 }, async () => {
+      for await (const change of kv.watch({ key: 'stop' })) if (change.type === 'put') return
+    })
+    await cluster.time.pass(1_000)
+    for (const { time } of cluster.running) {
+      time.pause()
+      await cluster.time.pass(5_000)
+      time.resume()
+      await cluster.time.pass(3_000)
+    }
+    await cluster.time.pass(50_000)
+    assert.deepEqual(await problems(), [])
+    await cluster.waitFor(Promise.all([kv.put('stop', 'now'), ...readers]))
+  })
+
   it('names a backup that stopped, as its protected timestamp ages', async () => {
     await start()
     const backup = new BackupProcess(cluster, new MemoryStore())

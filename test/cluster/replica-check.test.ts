@@ -251,6 +251,7 @@ describe('a diverged replica', () => {
       const [found] = leader.node.maintenance.checks.alarms()
       const place = `shard ${shard!} on node ${wrong.id} differs from the others`
       assert(found!.text.includes(place), found!.text)
+      assert.doesNotMatch(found!.text, /"/, 'it quotes no key')
       assert.equal(leader.failures.length, 1, 'it is logged as an error, once')
       await cluster.time.until(
         () => (wrong.node.store.replica(shard!)?.id ?? before) > before,

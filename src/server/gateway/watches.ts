@@ -31,6 +31,11 @@ const TICKS_FOR_ALL = 32
 /** A watch is removed when its client has not polled for this long, in milliseconds. */
 const IDLE_TIMEOUT_MS = 30_000
 /**
+ * While its own node is silent, a client polls others, and then leaves them without notice. A watch
+ * that was resumed here for less than this many milliseconds is therefore not reported as stalled.
+ */
+const FAILOVER_MS = 15_000
+/**
  * Each watch keeps a request open. Watches may take this share of the node's memory for requests,
  * so that reads and writes are still admitted.
  */
@@ -48,6 +53,8 @@ interface WatchEntry {
   readonly bytes: number
   /** The name by which the client opened the keyspace. */
   readonly name: string
+  /** Monotonic time at which the watch was resumed here; -Infinity if it started here. */
+  readonly resumedMs: number
 }
 
 export class GatewayWatches implements WatchHost {
@@ -178,7 +185,9 @@ export class GatewayWatches implements WatchHost {
     let clientWatches = this.clientWatches.get(from)
     if (clientWatches === undefined)
       this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
-    clientWatches.set(watchId, { clientWatch, bytes, name: body.keyspace || DEFAULT_KEYSPACE_NAME })
+    const name = body.keyspace || DEFAULT_KEYSPACE_NAME
+    const resumedMs = clientWatch.hasToken ? clientWatch.activeMs : -Infinity
+    clientWatches.set(watchId, { clientWatch, bytes, name, resumedMs })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
     this.sources.add(clientWatch)
     return clientWatch
@@ -238,10 +247,7 @@ export class GatewayWatches implements WatchHost {
         this.checkName(entry)
         if (clientWatch.tick(nowMs)) due.push(clientWatch)
         const isIdle = nowMs - clientWatch.activeMs >= IDLE_TIMEOUT_MS
-        if (isIdle && from.connected) {
-          const { keyspace, start } = clientWatch.keys
-          this.stalled.add({ from, watchId, keyspace, start, sinceMs: clientWatch.activeMs })
-        }
+        if (isIdle && from.connected) this.recordStall(from, watchId, entry)
         if (!from.connected || clientWatch.hasReportedFailure || isIdle) this.remove(from, watchId)
       }
     }
@@ -250,6 +256,18 @@ export class GatewayWatches implements WatchHost {
     const count = Math.max(PROGRESS_RESPONSES_PER_TICK, Math.ceil(this.size / TICKS_FOR_ALL))
     if (due.length > count) due.sort((a, b) => a.respondedMs - b.respondedMs)
     for (const clientWatch of due.slice(0, count)) clientWatch.reportProgress()
+  }
+
+  private recordStall(from: Requester, watchId: number, entry: WatchEntry): void {
+    const { keys, activeMs } = entry.clientWatch
+    if (activeMs - entry.resumedMs < FAILOVER_MS) return
+    this.stalled.add({
+      from,
+      watchId,
+      keyspace: keys.keyspace,
+      start: keys.start,
+      sinceMs: activeMs,
+    })
   }
 
   private remove(from: Requester, watchId: number): void {

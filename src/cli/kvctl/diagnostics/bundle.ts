@@ -75,6 +75,8 @@ export class Bundle {
     const history = async () => {
       const { start, stepMs, series, missing } = await admin.showHistory({ nodes: [node] })
       const reason = missing[0]?.reason
+      if (reason === 'unsupported')
+        throw new RingKvError('UNIMPLEMENTED', `node ${node} runs a release that keeps no history`)
       if (reason) throw new RingKvError('NO_QUORUM', `node ${node} did not respond (${reason})`)
       return { start, stepMs, series }
     }

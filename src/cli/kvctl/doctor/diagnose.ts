@@ -37,9 +37,21 @@ export async function examine(
     admin.listBackups().catch(unlessOlder),
     admin.listImports().catch(unlessOlder),
     hasPlacement ? admin.listTasks().catch(unless('UNIMPLEMENTED', 'NO_QUORUM')) : undefined,
-    admin.listSymptoms({ hideKeys }).catch(unlessOlder),
+    admin.listSymptoms({ hideKeys }).catch(unlessOlder).catch(timedOut),
   ])
-  return { status, nodes, shards, version, backups, imports, tasks, observed }
+  const cluster = { status, nodes, shards, version, backups, imports, tasks }
+  if (observed !== 'timeout') return { ...cluster, observed }
+  const up = nodes.filter(({ liveness, intent }) => liveness === 'up' && intent !== 'removed')
+  return {
+    ...cluster,
+    observed: { missing: up.map(({ id }) => ({ node: id ?? 0, reason: observed })) },
+  }
+}
+
+/** On an overloaded cluster the symptoms may take too long, which must not cost the other findings. */
+function timedOut(error: unknown): 'timeout' {
+  unless('NO_QUORUM')(error)
+  return 'timeout'
 }
 
 function unless(...expected: readonly ErrorCode[]): (error: unknown) => undefined {
