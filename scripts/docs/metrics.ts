@@ -27,7 +27,7 @@ const INTRODUCTION = `
 A node serves Prometheus metrics at \`/metrics\` on the address of its
 [\`http\` setting](configuration.md#node-settings). It exports at most 1,500 series, whatever the
 size of the cluster. The metrics under [Cluster](#cluster) are that node's view of the whole
-cluster, so take their maximum, not their sum. See [managing a cluster](../operations/manage.md) for monitoring.`
+cluster, so take their maximum, not their sum. See [monitoring](../operations/monitoring.md) for alerts and a dashboard.`
 
 const RUNTIME = `
 The node also exports the Node.js metrics of prom-client, and its standard \`process_*\` metrics (CPU
