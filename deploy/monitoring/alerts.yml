@@ -71,7 +71,7 @@ groups:
 
   - name: ringkv-requests
     rules:
-      # A stopping node fails a few requests, which clients retry. Under light load they exceed 1%.
+      # Under light load, even a single failure would exceed 1%.
       - alert: RingKVRequestsFailing
         expr: |
           sum by (cluster) (rate(ringkv_request_failures_total[2m]))
