@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { RING_TOKENS } from '../../src/console/api/cluster.ts'
 import { ChangeLog } from '../../src/console/server/cluster/changes.ts'
 import { ARCS_MAX, ringOf } from '../../src/console/server/cluster/ring.ts'
-import { snapshotOf } from '../../src/console/server/cluster/snapshot.ts'
+import { healthOf, snapshotOf } from '../../src/console/server/cluster/snapshot.ts'
 import { toleranceOf } from '../../src/console/server/cluster/tolerance.ts'
+import { TrafficHistory } from '../../src/console/server/cluster/traffic.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 
 interface Layout {
@@ -48,6 +49,41 @@ describe('console: failure tolerance', () => {
       })
     })
   }
+})
+
+describe('console: health', () => {
+  it('distinguishes a shard without a leader from one whose leader the node cannot see', () => {
+    const health = (shardsWithLeader: number, shardsLeaderUnknown: number) =>
+      healthOf(new wire.StatusResponse({ shards: 3, shardsWithLeader, shardsLeaderUnknown }), [])
+    assert.deepEqual(
+      [health(3, 0), health(1, 2), health(1, 1)],
+      ['healthy', 'unknown', 'unavailable'],
+    )
+  })
+})
+
+describe('console: traffic', () => {
+  it('reads the hour once, and then merges the newest samples into it', async () => {
+    const asked: number[] = []
+    const pages = [
+      { start: 10e6, values: [1, NaN, 3] },
+      { start: 30e6, values: [4, 5] },
+    ]
+    const history = new TrafficHistory({
+      showHistory: ({ seconds }) => {
+        const { start, values } = pages[asked.push(seconds!) - 1]!
+        const series = [{ name: 'reads', values }]
+        return Promise.resolve(new wire.ShowHistoryResponse({ start, stepMs: 10_000, series }))
+      },
+    })
+    await history.read()
+    const { times, reads } = await history.read()
+    assert.deepEqual({ times, reads }, { times: [10, 20, 30, 40], reads: [1, null, 4, 5] })
+    assert.deepEqual(
+      asked.map((seconds) => seconds === 3600),
+      [true, false],
+    )
+  })
 })
 
 describe('console: ring', () => {

@@ -124,6 +124,14 @@ describe('web console', () => {
     )[0]
   }
 
+  /** Makes one key hot while `work` runs. */
+  async function underLoad(work: () => Promise<void>): Promise<void> {
+    const load = setInterval(() => {
+      for (let i = 0; i < 10; i++) kv.get(HOSTILE).catch(() => undefined)
+    }, 50)
+    await work().finally(() => clearInterval(load))
+  }
+
   it('is smaller than 150 KB when compressed', async () => {
     let bytes = 0
     for (const name of ['', 'main.js', 'main.css', 'icon.svg']) {
@@ -173,20 +181,15 @@ describe('web console', () => {
   })
 
   it('shows health, traffic and hot keys', async () => {
-    const load = setInterval(() => {
-      for (let i = 0; i < 10; i++) kv.get(HOSTILE).catch(() => undefined)
-    }, 50)
-    try {
+    await underLoad(async () => {
       await open('data')
       await rows('Hot keys').getByText(ESCAPED, { exact: true }).waitFor()
       await open('overview')
-      await see('The cluster is healthy')
+      await see(/^The cluster is (healthy|available)/)
       await see('any 1 node')
       await see(/Reads [1-9]/, '.chart')
       await see(/p99 \d/, '.chart')
-    } finally {
-      clearInterval(load)
-    }
+    })
     assert.equal(await page.locator('.chart canvas').count(), 3)
     await assertClean()
   })
@@ -257,7 +260,7 @@ describe('web console', () => {
 
       await admin.changeRole({ name: 'public', grant: [{ name: 'observe' }] })
       await open('data')
-      await rows('Hot keys').getByText('hidden').first().waitFor()
+      await underLoad(() => rows('Hot keys').getByText('hidden').first().waitFor())
       await open('conflicts')
       await see('No recent conflicts')
       for (const route of ['hotKeys', 'conflictedKeys', 'findings']) {

@@ -3,11 +3,14 @@
  * text is already escaped for display (base/printable.ts).
  */
 
-export type Health = 'healthy' | 'degraded' | 'unavailable'
+/**
+ * `unavailable` = some shard has no leader. `unknown` = the responding node reaches too few others
+ * to know.
+ */
+export type Health = 'healthy' | 'degraded' | 'unavailable' | 'unknown'
 
 export interface Summary {
   readonly clusterId: string
-  /** `unavailable` = some shard has no known leader. */
   readonly health: Health
   readonly reportedBy: number
 }
@@ -103,7 +106,7 @@ export interface Traffic {
 /** Number of tokens on the hash ring. */
 export const RING_TOKENS = 2 ** 32
 
-export type ShardState = 'healthy' | 'moving' | 'under-replicated' | 'leaderless'
+export type ShardState = 'healthy' | 'moving' | 'under-replicated' | 'unknown' | 'leaderless'
 
 export interface Replica {
   readonly node: number

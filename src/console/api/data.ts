@@ -34,6 +34,8 @@ export interface KeyRow {
 export interface KeyList {
   readonly rows: readonly KeyRow[]
   readonly hasMore: boolean
+  /** The search was stopped before it had covered the keyspace. */
+  readonly isTimedOut: boolean
 }
 
 /** An entry of a vector clock. The counter is a timestamp. */

@@ -1,6 +1,7 @@
 /** The frame around all pages: navigation, the cluster's health, and connection problems. */
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import type { Finding } from '../api/cluster.ts'
 import type { Identity, Reply, Setup } from '../api/routes.ts'
 import { CONSOLE_STOPPED, useApi } from './lib/api.ts'
 import { capitalized, time } from './lib/format.ts'
@@ -9,7 +10,7 @@ import { LIVE, SLOW, type PageProps } from './lib/page.ts'
 import { chooseTheme, useTheme } from './lib/theme.ts'
 import { ConflictsPage } from './pages/conflicts.tsx'
 import { DataPage } from './pages/data.tsx'
-import { HEALTH_TONES } from './pages/health.tsx'
+import { diagnosedHealth, HEALTH_TONES } from './pages/health.tsx'
 import { NodesPage } from './pages/nodes.tsx'
 import { OverviewPage } from './pages/overview.tsx'
 import { RingPage } from './pages/ring.tsx'
@@ -32,6 +33,7 @@ export function App(): VNode {
   const title = capitalized(page.name)
   const setup = useApi('setup', {}, SLOW).data
   const identity = useApi('identity', {}, LIVE)
+  const findings = useApi('findings', {}, { ...SLOW, isPaused: identity.data?.mayObserve !== true })
   const main = useRef<HTMLElement>(null)
   useEffect(() => {
     document.title = `${title} · RingKV`
@@ -43,12 +45,18 @@ export function App(): VNode {
       <main ref={main} tabIndex={-1}>
         <header class="top">
           <h1>{title}</h1>
-          <Connection reply={identity} />
+          <Connection reply={identity} findings={findings.data ?? []} />
         </header>
         <Outage reply={identity} setup={setup} />
         <div class={identity.failure === undefined ? 'page' : 'page stale'}>
           {setup && identity.data && (
-            <Content page={page} query={place.query} setup={setup} identity={identity.data} />
+            <Content
+              page={page}
+              query={place.query}
+              setup={setup}
+              identity={identity.data}
+              findings={findings}
+            />
           )}
           {!identity.data && !identity.failure && <p class="empty loading">Connecting…</p>}
         </div>
@@ -102,8 +110,13 @@ function Sidebar(props: {
   )
 }
 
-function Connection({ reply: { data, failure } }: { readonly reply: Reply<Identity> }): VNode {
+function Connection(props: {
+  readonly reply: Reply<Identity>
+  readonly findings: readonly Finding[]
+}): VNode {
+  const { data, failure } = props.reply
   const summary = data?.summary
+  const health = summary && diagnosedHealth(summary.health, props.findings)
   return (
     <div class="connection">
       {summary && (
@@ -118,9 +131,7 @@ function Connection({ reply: { data, failure } }: { readonly reply: Reply<Identi
       )}
       <span role="status">
         {failure && <Badge tone="bad">Not connected</Badge>}
-        {!failure && summary && (
-          <Badge tone={HEALTH_TONES[summary.health]}>{capitalized(summary.health)}</Badge>
-        )}
+        {!failure && health && <Badge tone={HEALTH_TONES[health]}>{capitalized(health)}</Badge>}
       </span>
     </div>
   )

@@ -133,8 +133,11 @@ class DevCluster {
     const killAll = (): void => this.nodes.forEach((node) => node.kill())
     process.on('exit', killAll)
     try {
+      // A chosen port may be taken, so it is tried first. Otherwise the nodes go first, because
+      // the console loads slowly.
+      if (consolePort !== undefined && consolePort > 0) await this.startConsole(consolePort)
       await this.startNodes()
-      if (consolePort !== undefined) await this.startConsole(consolePort)
+      if (consolePort === 0) await this.startConsole(consolePort)
       await this.waitUntilReady()
       if (!this.stopping) {
         this.ready = true

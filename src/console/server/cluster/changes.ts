@@ -71,7 +71,8 @@ const NO_LEADER = 'Leader lost'
 function differences(before: Shard | undefined, after: Shard): string[] {
   if (before === undefined) return ['Shard created']
   const texts: string[] = []
-  if (after.leader !== before.leader) texts.push(leaderChange(before.leader, after.leader))
+  if (after.leader !== before.leader && after.state !== 'unknown')
+    texts.push(leaderChange(before.leader, after.leader))
   for (const { node, isLearner } of after.replicas) {
     const earlier = before.replicas.find((replica) => replica.node === node)
     if (isLearner && earlier === undefined) texts.push(`Copying a replica to node ${node}`)

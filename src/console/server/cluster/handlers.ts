@@ -5,6 +5,8 @@ import type { Reply, Routes } from '../../api/routes.ts'
 import { Cached } from '../cached.ts'
 import type { Handler } from '../http/console-server.ts'
 import { integerParameter } from '../http/parameters.ts'
+import { readConflictedKeys } from '../keys/conflicts.ts'
+import { readHotKeys } from '../keys/keys.ts'
 import { allows } from '../permissions.ts'
 import { mapReply, shortened } from '../replies.ts'
 import type { Source } from '../source.ts'
@@ -13,13 +15,13 @@ import { nodeRowsOf, previewRebalance } from './nodes.ts'
 import { overviewOf, readWork, withChanges } from './overview.ts'
 import { findShard, loadsOf, ringOf, shardDetailOf, type Loads } from './ring.ts'
 import { healthOf, readMap, snapshotOf } from './snapshot.ts'
-import { readTraffic } from './traffic.ts'
+import { TrafficHistory } from './traffic.ts'
 
 /**
  * Cache lifetimes in milliseconds: of one node's view, and of queries that reach every node. They
- * grow with the cluster, to 5 s at 100,000 shards and 10 s at 1,000 nodes, to bound the load on it.
+ * grow with the cluster, to 10 s at 100,000 shards or 1,000 nodes, to bound the load on it.
  */
-const VIEW_MS = { min: 400, perShard: 0.05 }
+const VIEW_MS = { min: 400, perShard: 0.1 }
 const ALL_NODES_MS = { min: 2500, perNode: 10 }
 const CHANGES_SHOWN = 30
 
@@ -37,9 +39,12 @@ export function clusterHandlers(source: Source) {
     return taken
   })
   const work = new Cached(viewMs, () => readWork(admin))
-  const traffic = new Cached(allNodesMs, () => readTraffic(admin))
+  const history = new TrafficHistory(admin)
+  const traffic = new Cached(allNodesMs, () => history.read())
   const loads = new Cached(allNodesMs, async () => loadsOf(await admin.listShardLoads()))
   const metrics = new Cached(allNodesMs, async () => (await admin.listNodeMetrics()).nodes)
+  const hotKeys = new Cached(allNodesMs, () => readHotKeys(admin))
+  const conflictedKeys = new Cached(allNodesMs, () => readConflictedKeys(admin))
   const findings = new Cached(allNodesMs, async () => {
     const { data, failure } = await snapshot.get()
     return data === undefined || failure !== undefined ? [] : source.diagnose(data.map)
@@ -68,6 +73,8 @@ export function clusterHandlers(source: Source) {
       const { data, ...rest } = await work.get()
       return { ...rest, data: withChanges(data, changes.events) }
     },
+    hotKeys: () => hotKeys.get(),
+    conflictedKeys: () => conflictedKeys.get(),
     traffic: () => traffic.get(),
     ring: (query) => {
       const from = integerParameter(query, 'from', 0, RING_TOKENS - 1)

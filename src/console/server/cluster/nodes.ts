@@ -1,4 +1,5 @@
 /** The Nodes page: the figures of each node, and the preview of the rebalance plan. */
+import { RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { NodeRow, RebalancePlan } from '../../api/cluster.ts'
 import { shortened } from '../replies.ts'
@@ -38,9 +39,15 @@ export function nodeRowsOf(
   })
 }
 
+/** The client treats every `Rebalance` as a change, but a preview changes nothing. */
+function asRead(error: unknown): never {
+  if (!(error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN')) throw error
+  throw new RingKvError('DEADLINE', 'no node returned a plan in time; nothing was changed')
+}
+
 /** Without `apply`, the call only plans. */
 export async function previewRebalance({ admin, hints }: Source): Promise<RebalancePlan> {
-  const planned = (await admin.rebalance({})).planned ?? {}
+  const planned = (await admin.rebalance({}).catch(asRead)).planned ?? {}
   const moves = planned.moves ?? []
   return {
     nothing: shortened(planned.nothing ?? ''),

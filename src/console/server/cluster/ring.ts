@@ -9,7 +9,13 @@ import type { Shard, Snapshot } from './snapshot.ts'
 /** At this number, an arc is about three pixels wide. */
 export const ARCS_MAX = 720
 /** From least to most urgent. */
-const STATES: readonly ShardState[] = ['healthy', 'moving', 'under-replicated', 'leaderless']
+const STATES: readonly ShardState[] = [
+  'healthy',
+  'moving',
+  'under-replicated',
+  'unknown',
+  'leaderless',
+]
 
 /** Requests per second by shard, without idle shards. */
 export type Loads = ReadonlyMap<number, number>

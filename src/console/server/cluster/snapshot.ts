@@ -71,7 +71,7 @@ function shardOf(
   }))
   const live = replicas.filter(({ node, isLearner }) => !isLearner && nodes.get(node)?.isUp).length
   let state: ShardState = 'healthy'
-  if (leader === 0) state = 'leaderless'
+  if (leader === 0) state = info.leaderUnknown === true ? 'unknown' : 'leaderless'
   else if (live < replicasWanted) state = 'under-replicated'
   else if (replicas.some(({ isLearner }) => isLearner)) state = 'moving'
   const [start, end, bytes] = [info.start ?? 0, info.end ?? 0, info.approximateBytes ?? 0]
@@ -79,6 +79,7 @@ function shardOf(
 }
 
 export function healthOf(status: wire.StatusResponse, problems: readonly string[]): Health {
-  if (status.shardsWithLeader < status.shards) return 'unavailable'
+  if (status.shardsWithLeader + status.shardsLeaderUnknown < status.shards) return 'unavailable'
+  if (status.shardsLeaderUnknown > 0) return 'unknown'
   return problems.length > 0 ? 'degraded' : 'healthy'
 }

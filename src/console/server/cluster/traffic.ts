@@ -1,36 +1,55 @@
 /** The charts of the Overview page, from the history that the nodes keep. */
+import { systemClock } from '../../../base/clock.ts'
 import type { Series, Traffic } from '../../api/cluster.ts'
 import type { AdminReader } from '../source.ts'
 
-const NAMES = {
-  requests: 'requests',
-  reads: 'reads',
-  writes: 'writes',
-  errors: 'failures',
-  conflicts: 'conflicts',
-  p50: 'p50Ms',
-  p99: 'p99Ms',
-} as const
+const NAMES = ['requests', 'reads', 'writes', 'failures', 'conflicts', 'p50Ms', 'p99Ms'] as const
+const HISTORY_SECONDS = 3600
+/** The newest samples are read again, because a node may have been late with its share. */
+const OVERLAP_SECONDS = 30
 
-export async function readTraffic(admin: AdminReader): Promise<Traffic> {
-  const { start, stepMs, series, missing } = await admin.showHistory({
-    names: Object.values(NAMES),
-  })
-  const length = Math.max(0, ...series.map(({ values }) => values?.length ?? 0))
-  const times = Array.from({ length }, (_, at) => start / 1e6 + (at * stepMs) / 1000)
-  const samples = (name: string): Series => {
-    const values = series.find((each) => each.name === name)?.values ?? []
-    return times.map((_, at) => (Number.isFinite(values[at]) ? values[at]! : null))
+/** Reads the whole hour once, and afterwards only what is new. */
+export class TrafficHistory {
+  private readonly admin: Pick<AdminReader, 'showHistory'>
+  /** Values by series name, by time in seconds. */
+  private readonly samples = new Map<number, Map<string, number>>()
+  private readAtMs = -Infinity
+
+  constructor(admin: Pick<AdminReader, 'showHistory'>) {
+    this.admin = admin
   }
-  return {
-    times,
-    requests: samples(NAMES.requests),
-    reads: samples(NAMES.reads),
-    writes: samples(NAMES.writes),
-    errors: samples(NAMES.errors),
-    conflicts: samples(NAMES.conflicts),
-    p50: samples(NAMES.p50),
-    p99: samples(NAMES.p99),
-    missing: missing.map(({ node }) => node ?? 0),
+
+  async read(): Promise<Traffic> {
+    const nowMs = systemClock.wallMicros() / 1000
+    const elapsed = Math.ceil(Math.max(0, nowMs - this.readAtMs) / 1000)
+    const seconds = Math.min(HISTORY_SECONDS, elapsed + OVERLAP_SECONDS)
+    const { start, stepMs, series, missing } = await this.admin.showHistory({
+      names: [...NAMES],
+      seconds,
+    })
+    this.readAtMs = nowMs
+    for (const { name, values } of series) {
+      for (const [at, value] of (values ?? []).entries()) {
+        const time = start / 1e6 + (at * stepMs) / 1000
+        const sample = this.samples.get(time) ?? new Map<string, number>()
+        if (Number.isFinite(value)) sample.set(name ?? '', value)
+        this.samples.set(time, sample)
+      }
+    }
+    const newest = Math.max(...this.samples.keys())
+    for (const time of this.samples.keys()) {
+      if (time <= newest - HISTORY_SECONDS) this.samples.delete(time)
+    }
+    return { ...this.series(), missing: missing.map(({ node }) => node ?? 0) }
+  }
+
+  private series(): Omit<Traffic, 'missing'> {
+    const times = [...this.samples.keys()].sort((a, b) => a - b)
+    const of = (name: (typeof NAMES)[number]): Series =>
+      times.map((time) => this.samples.get(time)!.get(name) ?? null)
+    return {
+      ...{ times, requests: of('requests'), reads: of('reads'), writes: of('writes') },
+      ...{ errors: of('failures'), conflicts: of('conflicts'), p50: of('p50Ms'), p99: of('p99Ms') },
+    }
   }
 }

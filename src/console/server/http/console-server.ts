@@ -65,17 +65,17 @@ async function respond(
   if (asset !== undefined) send(response, 200, asset)
   else if (!Object.hasOwn(handlers, name)) send(response, 404, plain('there is no such page'))
   else {
-    const body = JSON.stringify(await replyOf(handlers[name]!, new URLSearchParams(query)))
+    const body = await replyOf(handlers[name]!, new URLSearchParams(query))
     send(response, 200, { type: 'application/json', body })
   }
 }
 
 /** A failure of the cluster is a result that the page shows, not an HTTP error. */
-async function replyOf(handler: Handler, query: URLSearchParams): Promise<Reply<unknown>> {
+async function replyOf(handler: Handler, query: URLSearchParams): Promise<string> {
   try {
-    return await handler(query)
+    return JSON.stringify(await handler(query))
   } catch (error) {
-    return { failure: failureOf(error) }
+    return JSON.stringify({ failure: failureOf(error) })
   }
 }
 

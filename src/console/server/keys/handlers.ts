@@ -1,12 +1,12 @@
-/** The routes that read keys. Keys and values are never cached, so RBAC applies to every read. */
+/** The routes that read keys. Values are never cached, so RBAC applies to every read. */
 import type { KeyRef } from '../../api/data.ts'
 import type { Routes } from '../../api/routes.ts'
 import { Cached } from '../cached.ts'
 import type { Handler } from '../http/console-server.ts'
 import { integerParameter, textParameter } from '../http/parameters.ts'
 import type { Source } from '../source.ts'
-import { listConflicts, readConflict, readConflictedKeys } from './conflicts.ts'
-import { listKeys, readHotKeys, readKey, readKeyspaces } from './keys.ts'
+import { listConflicts, readConflict } from './conflicts.ts'
+import { listKeys, readKey, readKeyspaces } from './keys.ts'
 
 const KEYS_MAX = 1000
 /** Cache lifetime of the list of keyspaces, in milliseconds. */
@@ -31,8 +31,6 @@ export function dataHandlers(source: Source) {
       const key = keyOf(query)
       return { data: await readKey(await kv(), hints, key) }
     },
-    hotKeys: async () => ({ data: await readHotKeys(admin) }),
-    conflictedKeys: async () => ({ data: await readConflictedKeys(admin) }),
     conflicts: async (query) => {
       const key = keyOf(query)
       return { data: await listConflicts(await kv(), key) }

@@ -16,6 +16,7 @@ const PREVIEW_LENGTH = 200
 const VALUE_LENGTH = 16_384
 /** A listing ends early once it has fetched this many bytes of values. */
 const LISTED_BYTES_MAX = 32 * 1024 * 1024
+const LISTING_MS_MAX = 15_000
 const VERSIONS_SHOWN = 20
 const HOT_KEYS_SHOWN = 10
 
@@ -59,14 +60,24 @@ export async function listKeys(
   const range = prefix === '' ? {} : { prefix: bytesOfName(prefix) }
   const rows: api.KeyRow[] = []
   let [bytes, hasMore] = [0, false]
-  for await (const row of kv.scan({ keyspace, ...range, limit: limit + 1 })) {
-    hasMore = rows.length === limit || bytes > LISTED_BYTES_MAX
-    if (hasMore) break
-    bytes += bytesOf(row.value)
-    const value = shownValue(row.value, PREVIEW_LENGTH)
-    rows.push({ key: keyText(keyOfBytes(row.keyBytes)), value, timestamp: row.timestamp })
+  // A rare prefix would otherwise scan the whole keyspace.
+  const signal = AbortSignal.timeout(LISTING_MS_MAX)
+  try {
+    for await (const row of kv.scan({ keyspace, ...range, signal, limit: limit + 1 })) {
+      hasMore = rows.length === limit || bytes > LISTED_BYTES_MAX
+      if (hasMore) break
+      bytes += bytesOf(row.value)
+      const value = shownValue(row.value, PREVIEW_LENGTH)
+      rows.push({ key: keyText(keyOfBytes(row.keyBytes)), value, timestamp: row.timestamp })
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error
   }
-  return { rows: rows.sort((a, b) => (a.key < b.key ? -1 : 1)), hasMore }
+  return {
+    rows: rows.sort((a, b) => (a.key < b.key ? -1 : 1)),
+    hasMore,
+    isTimedOut: signal.aborted,
+  }
 }
 
 export async function readKey(

@@ -11,7 +11,7 @@ export interface Refresh {
   readonly revision?: number
   /** Keep showing the result for the previous parameters until the new one arrives. */
   readonly keepsPrevious?: boolean
-  /** Do not fetch again when the window gets the focus. */
+  /** Do not fetch again on focus, or after a failure. */
   readonly isOnce?: boolean
   /** Do not fetch. */
   readonly isPaused?: boolean
@@ -19,6 +19,9 @@ export interface Refresh {
 
 /** The failure code for a console whose server does not respond. */
 export const CONSOLE_STOPPED = 'CONSOLE_STOPPED'
+/** Data that is not polled is fetched again after one of these failures. */
+const TRANSIENT = ['NO_QUORUM', 'DEADLINE', 'OVERLOADED']
+const RETRY_MS = 2000
 /** A tab in the background polls this many times more slowly. */
 const HIDDEN_FACTOR = 5
 
@@ -63,8 +66,10 @@ export function useApi<Name extends keyof Routes>(
         const kept = isStopped && earlier?.url === url ? earlier.reply : {}
         return { url, reply: { ...kept, ...reply } }
       })
-      if (everyMs === undefined) return
-      timer = setTimeout(() => void load(), everyMs * (document.hidden ? HIDDEN_FACTOR : 1))
+      const isRetried = !isOnce && TRANSIENT.includes(reply.failure?.code ?? '')
+      const pauseMs = everyMs ?? (isRetried ? RETRY_MS : undefined)
+      if (pauseMs === undefined) return
+      timer = setTimeout(() => void load(), pauseMs * (document.hidden ? HIDDEN_FACTOR : 1))
     }
     if (!isOnce) addEventListener('focus', () => void load(), { signal })
     void load()

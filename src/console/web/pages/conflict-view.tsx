@@ -40,7 +40,7 @@ export function ConflictView({
   readonly target: KeyRef
   readonly at: string | number
 }): VNode {
-  const reply = useApi('conflict', { ...target, at }, { isOnce: true })
+  const reply = useApi('conflict', { ...target, at })
   const outcome = reply.data && OUTCOMES[reply.data.outcome]
   const aside = (
     <>

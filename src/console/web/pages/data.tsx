@@ -99,7 +99,7 @@ function Keys(props: {
   const reply = useApi(
     'keys',
     { keyspace, prefix, limit },
-    { revision, keepsPrevious: true, isPaused: isDenied },
+    { revision, keepsPrevious: true, isPaused: isDenied, isOnce: prefix !== '' },
   )
   const search = (event: Event): void => {
     event.preventDefault()
@@ -137,10 +137,10 @@ function Keys(props: {
         </p>
       )}
       <Loaded reply={reply}>
-        {({ rows, hasMore }) => (
+        {({ rows, hasMore, isTimedOut }) => (
           <>
             {rows.length === 0 ? (
-              <NoKeys {...props} />
+              !isTimedOut && <NoKeys {...props} />
             ) : (
               <Table label="Keys" headings={['Key', 'Value', '>Written']} class="keys">
                 {rows.map(({ key, value, timestamp }) => (
@@ -157,6 +157,12 @@ function Keys(props: {
                   </tr>
                 ))}
               </Table>
+            )}
+            {isTimedOut && (
+              <p class="note alarming">
+                The search took too long and was stopped, so keys may be missing. Use kvctl scan for
+                a complete list.
+              </p>
             )}
             {hasMore && (
               <p class="note">

@@ -1,31 +1,55 @@
 /** The top of the Overview page: whether the cluster is healthy, why not, and what it survives. */
 import type { VNode } from 'preact'
 import type { Finding, Overview, Tolerance } from '../../api/cluster.ts'
+import type { Reply } from '../../api/routes.ts'
 import { capitalized, counted, time } from '../lib/format.ts'
 import { Badge, Card, Command } from '../parts/basics.tsx'
 import { Icon } from '../parts/icon.tsx'
 
-export const HEALTH_TONES = { healthy: 'good', degraded: 'warning', unavailable: 'bad' } as const
+export const HEALTH_TONES = {
+  healthy: 'good',
+  degraded: 'warning',
+  unavailable: 'bad',
+  unknown: 'bad',
+} as const
 
 const HEADLINES = {
   healthy: 'The cluster is healthy',
   degraded: 'The cluster is degraded',
   unavailable: 'Some data is unavailable',
+  unknown: 'The responding node cannot reach most of the cluster',
 }
 
-export function Health(props: { readonly overview: Overview; readonly isStale: boolean }): VNode {
-  const { health, problems, tolerance, replicationFactor } = props.overview
-  const tone = HEALTH_TONES[health]
+/** The status knows nothing of, for example, a stopped backup, but the diagnosis does. */
+export function diagnosedHealth(
+  health: Overview['health'],
+  findings: readonly Finding[],
+): Overview['health'] {
+  const hasError = findings.some(({ severity }) => severity === 'error')
+  return health === 'healthy' && hasError ? 'degraded' : health
+}
+
+export function Health(props: {
+  readonly overview: Overview
+  readonly findings: readonly Finding[]
+  readonly isStale: boolean
+}): VNode {
+  const { problems, tolerance, replicationFactor } = props.overview
+  const health = diagnosedHealth(props.overview.health, props.findings)
+  const warnings = props.findings.filter(({ severity }) => severity === 'warning').length
+  const isWarned = health === 'healthy' && warnings > 0
+  const tone = isWarned ? 'warning' : HEALTH_TONES[health]
+  const headline = isWarned
+    ? `The cluster is available, with ${counted(warnings, 'warning')}`
+    : HEADLINES[health]
+  const allWell = `Every node is up, and every shard has a leader and ${counted(replicationFactor, 'replica')}.`
   return (
     <section class={`card health ${tone}`}>
       <Icon name={tone} />
       <div>
-        <h2>{props.isStale ? `Last known state: ${health}` : HEADLINES[health]}</h2>
+        <h2>{props.isStale ? `Last known state: ${health}` : headline}</h2>
         {problems.length === 0 ? (
-          <p>
-            Every node is up, and every shard has a leader and{' '}
-            {counted(replicationFactor, 'replica')}.
-          </p>
+          <p>{tone === 'good' ? allWell : 'See the diagnosis below.'}</p>
         ) : (
           <ul>
             {problems.map((problem) => (
@@ -34,7 +58,7 @@ export function Health(props: { readonly overview: Overview; readonly isStale: b
           </ul>
         )}
       </div>
-      <Survival tolerance={tolerance} />
+      {health !== 'unknown' && <Survival tolerance={tolerance} />}
     </section>
   )
 }
@@ -59,10 +83,14 @@ function Survival({ tolerance: { nodes, domains } }: { readonly tolerance: Toler
 
 const SEVERITY_TONES = { error: 'bad', warning: 'warning', note: 'info' } as const
 
-export function Findings({ findings }: { readonly findings: readonly Finding[] }): VNode | null {
-  if (findings.length === 0) return null
+export function Findings({ reply }: { readonly reply: Reply<readonly Finding[]> }): VNode | null {
+  const { data: findings = [], failure } = reply
+  if (findings.length === 0 && failure === undefined) return null
   return (
     <Card title="Diagnosis" aside="From kvctl doctor">
+      {failure && (
+        <p class="note alarming">The diagnosis could not be updated: {failure.message}</p>
+      )}
       <ul class="findings">
         {findings.map(({ severity, problem, since, impact, advice, next }) => (
           <li>

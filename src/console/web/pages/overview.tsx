@@ -18,9 +18,8 @@ const PERIODS = [
   [60, '1 hour'],
 ] as const
 
-export function OverviewPage({ query, setup }: PageProps): VNode {
+export function OverviewPage({ query, setup, findings }: PageProps): VNode {
   const overview = useApi('overview', {}, LIVE)
-  const findings = useApi('findings', {}, SLOW)
   const traffic = useApi('traffic', {}, SLOW)
   const work = useApi('work', {}, LIVE)
   const [minutes] = PERIODS.find(([each]) => String(each) === query.get('minutes')) ?? PERIODS[0]
@@ -30,12 +29,16 @@ export function OverviewPage({ query, setup }: PageProps): VNode {
       <Loaded reply={overview}>
         {(data) => (
           <>
-            <Health overview={data} isStale={overview.failure !== undefined} />
+            <Health
+              overview={data}
+              findings={findings.data ?? []}
+              isStale={overview.failure !== undefined}
+            />
             <Figures overview={data} traffic={traffic.failure ? undefined : traffic.data} />
           </>
         )}
       </Loaded>
-      <Findings findings={findings.data ?? []} />
+      <Findings reply={findings} />
       <div class="section-head">
         <h2>Traffic</h2>
         {missing > 0 && <small>without {counted(missing, 'node')} that did not report</small>}
@@ -62,7 +65,7 @@ function Figures(props: {
   const leaderless = shards - shardsWithLeader
   const shardTrouble =
     leaderless > 0
-      ? `${count(leaderless)} without a leader`
+      ? `${count(leaderless)} without a known leader`
       : `${count(underReplicated)} under-replicated`
   const figures = [
     [

@@ -8,6 +8,7 @@ export const STATE_TONES: Readonly<Record<ShardState, Tone>> = {
   healthy: 'good',
   moving: 'info',
   'under-replicated': 'warning',
+  unknown: 'neutral',
   leaderless: 'bad',
 }
 

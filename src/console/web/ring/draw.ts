@@ -39,6 +39,7 @@ export class Painter {
     outline: themeColor('text'),
     moving: themeColor('blue'),
     'under-replicated': themeColor('amber'),
+    unknown: themeColor('faint'),
     leaderless: themeColor('red'),
   }
 

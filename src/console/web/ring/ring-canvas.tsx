@@ -119,5 +119,5 @@ function describeRing(ring: Ring): string[] {
 function describeArc({ count: shards, shard, leader, load, bytes: size }: Arc): string[] {
   const figures = `${rate(load)} req/s · ${bytes(size)}`
   if (shards > 1) return [counted(shards, 'shard'), `each up to ${figures}`, 'click to zoom in']
-  return [`Shard ${shard}`, leader === 0 ? 'no leader' : `led by node ${leader}`, figures]
+  return [`Shard ${shard}`, leader === 0 ? 'no known leader' : `led by node ${leader}`, figures]
 }
