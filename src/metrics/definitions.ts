@@ -59,7 +59,7 @@ const REQUESTS = [
   gauge('ringkv_watches', 'Number of open client watches.', ({ node }) => node.watches),
   gauge(
     'ringkv_watch_lag_seconds',
-    'Longest time since the client of an open watch was last up to date. A watch whose client stops reading is dropped after 30 s.',
+    'Longest time since a connected client was last up to date with one of its watches.',
     ({ node }) => node.watchLagSeconds,
   ),
 ]
@@ -100,7 +100,7 @@ const TRANSACTIONS = [
   ),
   counter(
     'ringkv_lock_waits_total',
-    'Times that a read or write had to wait for a lock on this node.',
+    'Reads and writes that had to wait for a lock on this node.',
     ({ meters }) => meters.lockWaits,
   ),
   gauge(

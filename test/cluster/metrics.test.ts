@@ -143,6 +143,17 @@ describe('metrics of a cluster', () => {
     assert.equal(metersOf(follower).requests.kinds.watch.succeeded, 1)
   })
 
+  it('show a growing lag after the gateway has freed a watch that is not read', async () => {
+    const client = cluster.client(follower)
+    const watch = { watch: 1, key: Buffer.from(key) }
+    await cluster.waitFor(client.ask({ watch }))
+    await cluster.time.pass(45_000)
+    const { watches, watchLagSeconds } = await gaugesOf(follower)
+    assert.deepEqual([watches, Math.round(watchLagSeconds)], [0, 45])
+    await cluster.waitFor(client.exchange({ watch: { ...watch, watch: 2, keyspace: 'unknown' } }))
+    assert.deepEqual([...metersOf(follower).requests.kinds.watch.errors], [['KEYSPACE_UNKNOWN', 1]])
+  })
+
   it('keep a history whose samples have the same timestamps on all nodes', async () => {
     cluster.node(leader).diskLatencyMs = () => 40
     await cluster.time.pass(10_000)

@@ -7,6 +7,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { bindToScope, runInScope } from '../../base/request-scope.ts'
+import { asRingKvError } from '../../net/wire/error-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
 import { KeyspaceNotInMap } from '../../net/wire/request-context.ts'
@@ -133,7 +134,7 @@ export class Gateway implements SessionHandler {
   }
 
   stalledWatches(): readonly StalledWatch[] {
-    return this.watches.stalled.list(this.context.options.monotonic.monotonicMs())
+    return this.watches.stalled.list()
   }
 
   /** The longest time since the client of a watch was last up to date, in milliseconds. */
@@ -172,7 +173,7 @@ export class Gateway implements SessionHandler {
 
   private handleRequest(from: Requester, request: wire.Request): void {
     if (this.isRejecting) {
-      this.context.respondError(from, request.id, shuttingDownError())
+      this.reject(from, request, shuttingDownError())
       return
     }
     if (!this.isReady) {
@@ -183,8 +184,15 @@ export class Gateway implements SessionHandler {
       this.dispatch(from, request)
     } catch (error) {
       if (error instanceof KeyspaceNotInMap) this.awaitKeyspace(from, request, error.keyspace)
-      else this.context.respondError(from, request.id, error)
+      else this.reject(from, request, error)
     }
+  }
+
+  private reject(from: Requester, request: wire.Request, error: unknown): void {
+    // Every other kind of request counts its own result.
+    if (request.body === 'watch')
+      this.observer.meters.requests.countError('watch', asRingKvError(error).code)
+    this.context.respondError(from, request.id, error)
   }
 
   /** Reduces the request's timeout by the time it has spent waiting. */
@@ -207,7 +215,7 @@ export class Gateway implements SessionHandler {
       try {
         this.dispatch(from, request)
       } catch (error) {
-        this.context.respondError(from, request.id, error)
+        this.reject(from, request, error)
       }
     })
     const stop = cluster.onChange(() => {
@@ -234,12 +242,7 @@ export class Gateway implements SessionHandler {
         this.handleRequest(from, request)
       } else if (options.monotonic.monotonicMs() < deadlineMs)
         this.awaitReady(from, request, deadlineMs)
-      else
-        this.context.respondError(
-          from,
-          request.id,
-          new RingKvError('NO_QUORUM', this.notReadyReason()),
-        )
+      else this.reject(from, request, new RingKvError('NO_QUORUM', this.notReadyReason()))
     })
   }
 

@@ -89,6 +89,9 @@ export class MeteredRequest implements Requester, RequestScope {
     if (this.timing.isTraced && code !== 'UNAUTHENTICATED')
       response.trace = traceOf(this.finished(code, endMs))
     this.from.respond(id, response)
+    // The SDK sends `begin` as a latency probe, which waits on purpose under load.
+    if (endMs - this.startMs >= this.observer.slowMs && this.meters.kind !== 'begin')
+      this.observer.onSlow(this.finished(code, endMs), this.request, this.from)
   }
 
   commandSent(id: OperationId | undefined): void {
@@ -113,11 +116,7 @@ export class MeteredRequest implements Requester, RequestScope {
     this.isCounted = true
     if (code === 'OK') meters.succeeded++
     else observer.meters.requests.countError(meters.kind, code)
-    const durationMs = endMs - this.startMs
-    meters.latency.observe(durationMs)
-    // The SDK sends `begin` as a latency probe, which waits on purpose under load.
-    if (durationMs >= observer.slowMs && meters.kind !== 'begin')
-      observer.onSlow(this.finished(code, endMs), this.request, this.from)
+    meters.latency.observe(endMs - this.startMs)
     return endMs
   }
 

@@ -6,8 +6,6 @@ import type { Key, KeyspaceId } from '../../base/ids.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 
 const REMEMBERED_MAX = 100
-/** How long a stalled watch is remembered, in milliseconds. */
-const REMEMBERED_MS = 3_600_000
 
 export interface StalledWatch {
   readonly from: Requester
@@ -23,7 +21,7 @@ export class StalledWatches {
   private watches: StalledWatch[] = []
 
   add(watch: StalledWatch): void {
-    if (this.watches.length >= REMEMBERED_MAX) this.list(watch.sinceMs)
+    if (this.watches.length >= REMEMBERED_MAX) this.list()
     if (this.watches.length < REMEMBERED_MAX) this.watches.push(watch)
   }
 
@@ -34,10 +32,8 @@ export class StalledWatches {
   }
 
   /** In the order in which they stalled. */
-  list(nowMs: number): readonly StalledWatch[] {
-    this.watches = this.watches.filter(
-      ({ from, sinceMs }) => from.connected && nowMs - sinceMs < REMEMBERED_MS,
-    )
+  list(): readonly StalledWatch[] {
+    this.watches = this.watches.filter(({ from }) => from.connected)
     return this.watches
   }
 }

@@ -94,7 +94,7 @@ export class GatewayWatches implements WatchHost {
 
   lagMs(): number {
     const nowMs = this.context.options.monotonic.monotonicMs()
-    let lagMs = 0
+    let lagMs = Math.max(0, ...this.stalled.list().map(({ sinceMs }) => nowMs - sinceMs))
     for (const clientWatches of this.clientWatches.values())
       for (const { clientWatch } of clientWatches.values())
         lagMs = Math.max(lagMs, clientWatch.lagMs(nowMs))
@@ -170,9 +170,7 @@ export class GatewayWatches implements WatchHost {
     this.checkClusterVersion(watch)
     this.remove(from, watchId)
     const bytes = this.bytesOf(watch, body)
-    const { requests } = context.options.meters
     if (!budget.take(bytes)) {
-      requests.countError('watch', 'OVERLOADED')
       throw rejectionError(
         'OVERLOADED',
         `this node has reached its limit of watches (${this.size}): close some, use another node, or raise its --memory`,
@@ -181,7 +179,7 @@ export class GatewayWatches implements WatchHost {
     }
     const clientWatch = new ClientWatch(this, watch, (body.token ?? NO_TOKEN).length > 0)
     this.size++
-    requests.kinds.watch.succeeded++
+    context.options.meters.requests.kinds.watch.succeeded++
     let clientWatches = this.clientWatches.get(from)
     if (clientWatches === undefined)
       this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))

@@ -286,6 +286,8 @@ export class ShardLeader {
   }
 
   private waitsForLock(call: CommandCall, locked: KeyRef): void {
+    // A command that moves on to wait for the next holder is still in the same wait.
+    if (call.marks?.at(-1)?.stage === 'lock_wait') return
     this.replica.load.lockWait(locked)
     const { meters, monotonic } = this.replica.environment
     meters.lockWaits++

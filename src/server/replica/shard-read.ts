@@ -103,6 +103,8 @@ export class ShardRead {
   /** Rows loaded from the engine for this read. Set only during the step that uses them. */
   private fetched: RowFetch | undefined = undefined
   private hasReadEngine = false
+  /** A read is woken by the release of any lock, but counts as only one wait. */
+  private hasWaitedForLock = false
 
   constructor(host: ReadHost, call: ReadCall, untilMs: number) {
     this.host = host
@@ -178,14 +180,19 @@ export class ShardRead {
   }
 
   private wait(reason: WaitReason): void {
-    if (reason === 'lock') this.host.replica.environment.meters.lockWaits++
+    if (reason === 'lock' && !this.hasWaitedForLock) {
+      this.hasWaitedForLock = true
+      this.host.replica.environment.meters.lockWaits++
+    }
     this.enter(reason === 'lock' ? 'lock_wait' : reason === 'round' ? 'read_index' : 'read_wait')
     this.host.wait(this, reason)
   }
 
   private enter(stage: Stage): void {
     if (stage === 'engine_read') this.hasReadEngine = true
-    this.call.marks?.push({ stage, atMs: this.host.replica.environment.monotonic.monotonicMs() })
+    const { marks } = this.call
+    if (marks === undefined || marks.at(-1)?.stage === stage) return
+    marks.push({ stage, atMs: this.host.replica.environment.monotonic.monotonicMs() })
   }
 
   private chooseScanTimestamp(): void {
@@ -376,7 +383,7 @@ export class ShardRead {
     switch (result.kind) {
       case 'locked': {
         const { read } = this.call
-        if ('keyspace' in read)
+        if ('keyspace' in read && !this.hasWaitedForLock)
           this.host.replica.load.lockWait({ keyspace: read.keyspace, key: result.key })
         this.wait('lock')
         break
