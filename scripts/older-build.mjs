@@ -28,9 +28,11 @@ function git(...args) {
 }
 
 function beforeNewestVersion() {
-  // Each cluster version is defined on a line that names its software release.
-  const raised = git('log', '-1', '--format=%H', "-Gsoftware: '", '--', VERSIONS).toString().trim()
-  return `${raised}^`
+  // Each cluster version is defined on a line that names its software release. The line may have
+  // arrived with a merge, whose changes git searches only with --first-parent.
+  const search = ['-1', '--first-parent', '--no-patch', "-Gsoftware: '"]
+  const raised = git('log', ...search, '--format=%H', '--', VERSIONS)
+  return `${raised.toString().trim()}^`
 }
 
 const revision = commit ?? beforeNewestVersion()
