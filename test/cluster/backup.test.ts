@@ -444,7 +444,7 @@ describe('an import', () => {
     assert.equal(s.usageOf(keyspace).keys, 0)
   })
 
-  it('replaces "default" for a running client, whose old contexts are rejected', async () => {
+  it('replaces the default keyspace for a running client, whose old contexts are rejected', async () => {
     const s = await Setup.started()
     await s.run(s.kv.put('a', 'backed up'))
     const asOf = s.now
