@@ -53,6 +53,10 @@ export interface BackupAccess {
 }
 
 export interface BackupMetadata {
+  /**
+   * `ID@TIMESTAMP`: the cluster id and the time of the bootstrap. The id alone is a name that an
+   * administrator may reuse for the successor of a lost cluster.
+   */
   readonly clusterId: string
   /** The moment that `keyspaces` describes. No later keyspace event is dated at or before it. */
   readonly at: number

@@ -218,6 +218,16 @@ describe('backup and restore', function () {
       assert.equal(rig.store.files.size, 1)
     })
 
+    it('is refused for a later cluster with the same id, and changes no file', async () => {
+      await create()
+      const before = new Map(rig.store.files)
+      const successor = await BackupRig.start({ nodes: 1, settings: { initialShards: 1 } }, 5000)
+      successor.store = rig.store
+      const refused = successor.wait(successor.kvctl().create())
+      await failsWith(refused, 'wrong-cluster', /belongs to cluster rig@\d+, not to rig@\d+/)
+      assert.deepEqual(rig.store.files, before)
+    })
+
     it('fails if the store truncates or alters an upload, and does not count it', async () => {
       const faults = [
         { target: /manifest$/, nth: 1, alter: (file: Buffer) => file.subarray(0, -1) },

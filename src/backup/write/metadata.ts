@@ -20,8 +20,14 @@ export function checkCluster({ descriptor, store }: Repository, clusterId: strin
 }
 
 /** Throws `HistoryLost` if a lost quorum was recovered since `lineage` was read. */
-export async function checkLineage({ client }: WriteContext, lineage: string): Promise<void> {
-  if ((await client.metadata()).lineage === lineage) return
+export async function checkLineage(
+  { client, repository }: WriteContext,
+  lineage: string,
+): Promise<void> {
+  const metadata = await client.metadata()
+  // A running backup can outlive its cluster, and reach the successor at the same addresses.
+  checkCluster(repository, metadata.clusterId)
+  if (metadata.lineage === lineage) return
   throw new HistoryLost('the cluster was recovered from a lost quorum, which can lose writes')
 }
 

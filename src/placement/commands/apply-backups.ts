@@ -103,8 +103,9 @@ function exportMetadata(
   }
   state.keyspaceHistory = { ...history, closed: Math.max(history.closed, at) }
   const { access } = view
+  const { id, createdAt } = state.cluster!
   const metadata: BackupMetadata = {
-    clusterId: state.cluster!.id,
+    clusterId: `${id}@${createdAt}`,
     at,
     keyspaces: keyspacesAt(history, view, at),
     events: history.events.filter((event) => after > 0 && event.at > after && event.at <= at),
