@@ -1,10 +1,8 @@
 /** The options that `backup` and `restore` share. */
 import type { Command } from 'commander'
+import { BACKUP_RATE_MIN, BACKUP_WORKERS_MAX } from '../../../base/backup-limits.ts'
 import { usageError } from '../common/exit.ts'
 import { parseBytes, parseCount, parseDuration } from '../syntax/units.ts'
-
-const WORKERS_MAX = 32
-const RATE_MIN = 1024
 
 export interface RepositoryFlags {
   readonly keyFile?: string
@@ -30,17 +28,18 @@ export function withTransferOptions(command: Command, workers: number): Command 
     )
     .option(
       '--workers <count>',
-      `number of concurrent requests, at most ${WORKERS_MAX}`,
+      `number of concurrent requests, at most ${BACKUP_WORKERS_MAX}`,
       String(workers),
     )
 }
 
 export function parseTransfer(flags: TransferFlags): { workers: number; bytesPerSecond: number } {
   const workers = parseCount(flags.workers, '--workers')
-  if (workers > WORKERS_MAX) throw usageError(`--workers must be at most ${WORKERS_MAX}`)
+  if (workers > BACKUP_WORKERS_MAX)
+    throw usageError(`--workers must be at most ${BACKUP_WORKERS_MAX}`)
   if (flags.rate === undefined) return { workers, bytesPerSecond: 0 }
   const bytesPerSecond = parseBytes(flags.rate.replace(/\/s$/, ''))
-  if (bytesPerSecond < RATE_MIN)
+  if (bytesPerSecond < BACKUP_RATE_MIN)
     throw usageError('--rate must be at least 1KiB; omit it for no limit')
   return { workers, bytesPerSecond }
 }

@@ -7,6 +7,11 @@ import { ContinuousBackup } from '../../../backup/write/continuous.ts'
 import { createIncrement, createSnapshot } from '../../../backup/write/create.ts'
 import { expire } from '../../../backup/write/expire.ts'
 import { protectionName, Writer, type WriterOptions } from '../../../backup/write/writer.ts'
+import {
+  BACKUP_PERIOD_MS_MIN,
+  PROTECTION_AGE_MS_MAX,
+  SEGMENT_EVERY_MS_MIN,
+} from '../../../base/backup-limits.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable, quoted } from '../../../base/printable.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
@@ -15,8 +20,8 @@ import { formatBytes } from '../syntax/units.ts'
 import { parsePeriod, parseTransfer, type RepositoryFlags, type TransferFlags } from './flags.ts'
 import { contenderOf, type Job } from './job.ts'
 import { counted, describeManifest, intervalData, manifestData, printIntervals } from './layouts.ts'
+import { notifyReady } from './readiness.ts'
 
-const MAX_AGE_MS_MAX = 30 * 86_400_000
 /** A continuous backup counts as stale after this many missed segments, and no sooner than this. */
 const STALE = { segments: 3, leastMs: 300_000 }
 
@@ -79,9 +84,12 @@ export async function runContinuously(
 ): Promise<void> {
   const { output } = job.session
   const schedule = {
-    segmentEveryMs: parsePeriod(flags.segmentEvery, '--segment-every', 100),
-    snapshotEveryMs: parsePeriod(flags.snapshotEvery, '--snapshot-every', 1000),
-    keepMs: flags.keep === undefined ? undefined : parsePeriod(flags.keep, '--keep', 1000),
+    segmentEveryMs: parsePeriod(flags.segmentEvery, '--segment-every', SEGMENT_EVERY_MS_MIN),
+    snapshotEveryMs: parsePeriod(flags.snapshotEvery, '--snapshot-every', BACKUP_PERIOD_MS_MIN),
+    keepMs:
+      flags.keep === undefined
+        ? undefined
+        : parsePeriod(flags.keep, '--keep', BACKUP_PERIOD_MS_MIN),
   }
   const options = await writerOptions(job, 'run', location, flags, keyspaces)
   if (schedule.segmentEveryMs * 2 > options.maxAgeMs) {
@@ -98,9 +106,10 @@ export async function runContinuously(
     hasPrinted = true
   }
   try {
-    await Writer.with({ ...options, staleAfterMs }, (writer) =>
-      new ContinuousBackup(writer, schedule, print).run(job.stop),
-    )
+    await Writer.with({ ...options, staleAfterMs }, (writer) => {
+      notifyReady(protectionName(writer.context.repository), job.runtime.notify)
+      return new ContinuousBackup(writer, schedule, print).run(job.stop)
+    })
   } catch (error) {
     if (!isBackupError(error, 'interrupted')) throw error
   }
@@ -157,8 +166,8 @@ async function writerOptions(
   flags: WriterFlags,
   keyspaces: Keyspaces,
 ): Promise<WriterOptions> {
-  const maxAgeMs = parsePeriod(flags.maxAge, '--max-age', 1000)
-  if (maxAgeMs > MAX_AGE_MS_MAX) throw usageError('--max-age must be at most 30d')
+  const maxAgeMs = parsePeriod(flags.maxAge, '--max-age', BACKUP_PERIOD_MS_MIN)
+  if (maxAgeMs > PROTECTION_AGE_MS_MAX) throw usageError('--max-age must be at most 30d')
   return {
     ...parseTransfer(flags),
     ...{ store: await job.store(location), key: job.key(flags), keyspaces, mayCreate: true },
