@@ -6,12 +6,13 @@ import type { AdminTransport } from '../client/api/backup-client.ts'
 import { checkInterrupted, sleep, type Runtime } from './runtime.ts'
 
 /** How long one call is retried, in milliseconds. */
-const PATIENCE_MS = 120_000
+const RETRY_FOR_MS = 120_000
 const BACKOFF_MS = { first: 50, max: 2000 }
 
 /**
  * Makes the transports retry transient failures, which is safe because all backup calls are
- * idempotent. Nothing is retried until a call has succeeded, so a wrong address fails quickly.
+ * idempotent. Each retry uses the next transport, since a node that responds may be cut off from
+ * its peers. Until a call has succeeded only two are tried, so a wrong address fails quickly.
  */
 export function withRetries(
   transports: readonly AdminTransport[],
@@ -19,19 +20,23 @@ export function withRetries(
 ): AdminTransport[] {
   const jitter = new SeededRandom(runtime.clock.wallMicros())
   let wasReached = false
-  return transports.map((transport) => ({
+  return transports.map((transport, first) => ({
     close: () => transport.close(),
     async call(name, request) {
-      const deadlineMs = runtime.clock.monotonicMs() + PATIENCE_MS
+      const deadlineMs = runtime.clock.monotonicMs() + RETRY_FOR_MS
       for (let attempt = 1; ; attempt++) {
         checkInterrupted(runtime)
         try {
-          const response = await transport.call(name, request)
+          const response = await transports[(first + attempt - 1) % transports.length]!.call(
+            name,
+            request,
+          )
           wasReached = true
           return response
         } catch (error) {
           const isTransient = error instanceof RingKvError && error.retry !== 'no'
-          if (!isTransient || !wasReached || runtime.clock.monotonicMs() > deadlineMs) throw error
+          const mayRetry = wasReached || (attempt === 1 && transports.length > 1)
+          if (!isTransient || !mayRetry || runtime.clock.monotonicMs() > deadlineMs) throw error
         }
         await sleep(runtime, backoffMs(attempt, BACKOFF_MS.first, BACKOFF_MS.max, jitter))
       }

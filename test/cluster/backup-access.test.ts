@@ -61,7 +61,7 @@ describe('users in a backup', () => {
 })
 
 describe('the audit log of backups and restores', () => {
-  it('has one bulk call per keyspace and minute, without rows or password hashes', async () => {
+  it('has one repeated call per subject and minute, without rows or password hashes', async () => {
     const cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 1 } })
     const { node, time } = cluster.node(1)
     const lines: string[] = []
@@ -75,7 +75,12 @@ describe('the audit log of backups and restores', () => {
     })
     type Handler = (call: object, callback: (failure: null) => void) => void
     const done: Handler = (_call, callback) => callback(null)
-    const handlers = { ImportRows: done, ImportAccess: done, ExportMetadata: done }
+    const handlers = {
+      ImportRows: done,
+      ImportAccess: done,
+      ExportMetadata: done,
+      ProtectBackup: done,
+    }
     const guards = guarded(node, handlers as unknown as Handlers<typeof ADMIN_SERVICE>, audit)
     const call = (name: keyof typeof handlers, request: object): void => {
       const context = { getPeer: () => '10.0.0.1:1', getPath: () => `/ringkv.v1.Admin/${name}` }
@@ -87,7 +92,8 @@ describe('the audit log of backups and restores', () => {
     await cluster.time.pass(61_000)
     call('ImportRows', { keyspace: 2, block })
     call('ImportAccess', { accessJson: 'confidential' })
-    call('ExportMetadata', { at: 5 })
+    for (const at of [5, 6]) call('ExportMetadata', { at })
+    for (const name of ['a', 'b', 'a']) call('ProtectBackup', { name })
     const begun = lines
       .map((line) => JSON.parse(line) as { action: string; target?: object; outcome: string })
       .filter(({ outcome }) => outcome === 'begun')
@@ -99,6 +105,8 @@ describe('the audit log of backups and restores', () => {
         ['ImportRows', { keyspace: 2 }],
         ['ImportAccess', {}],
         ['ExportMetadata', { at: 5 }],
+        ['ProtectBackup', { name: 'a' }],
+        ['ProtectBackup', { name: 'b' }],
       ],
     )
   })

@@ -221,7 +221,7 @@ describe('an export', () => {
     for (const change of [...bad, { range: { start: 5, end: 5 } }, { after: query.at + 1 }]) {
       await s.rejects(s.backup.exportPage({ ...query, ...change }), 'INVALID_ARGUMENT')
     }
-    await s.rejects(s.backup.exportPage({ ...query, keyspace: 9 }), 'KEYSPACE_UNKNOWN')
+    await s.rejects(s.backup.exportPage({ ...query, keyspace: 9 }), 'NO_QUORUM', /9 does not exist/)
     await s.rejects(s.backup.exportPage({ ...query, at: query.at + 6e7 }), 'CLOCK_AHEAD')
   })
 
@@ -317,7 +317,7 @@ describe('an import', () => {
     await s.cluster.time.pass(3 * RETENTION_MS)
     await s.run(s.backup.importRows(keyspace, rows[1]!))
     await s.rejects(s.kv.get('b', { keyspace: `#${keyspace}` }), 'KEYSPACE_UNKNOWN')
-    await s.rejects(exportAll(s.backup, { keyspace, at: s.now }), 'KEYSPACE_UNKNOWN')
+    await s.rejects(exportAll(s.backup, { keyspace, at: s.now }), 'NO_QUORUM', /does not exist/)
     assert.equal((await s.run(s.backup.metadata())).keyspaces.length, 1)
     for (const shard of s.cluster.shards) {
       const check = (id: number) =>
@@ -442,6 +442,45 @@ describe('an import', () => {
     await s.cluster.time.pass(3_000)
     assert.deepEqual((await s.run(s.backup.listImports())).imports, [])
     assert.equal(s.usageOf(keyspace).keys, 0)
+  })
+
+  it("rejects an old offline session's edits, and treats a key that it never read as new", async () => {
+    const s = await Setup.started()
+    await s.run(s.kv.put('read', 'backed up'))
+    await s.run(s.kv.put('unread', 'backed up'))
+    const session = new OfflineSession({ actor: 'ada' })
+    await s.run(session.fetch(s.kv, ['read']))
+    const asOf = s.now
+    await s.restore(await s.snapshot(asOf), asOf, 'default', 'previous')
+    await s.cluster.time.pass(1_000)
+    for (const key of ['read', 'unread', 'new']) session.put(key, 'offline')
+    const conflicts = await s.sdk.conflictsOf(session.commit(s.kv))
+    assert.deepEqual(conflicts.map(({ key, reason }) => `${key} ${reason}`).sort(), [
+      'read UNKNOWN_CONTEXT',
+      'unread INCOMPATIBLE',
+    ])
+    assert.equal(await s.run(s.kv.get('new')), undefined)
+    await s.run(session.takeTheirs(s.kv, ['read', 'unread']))
+    await s.run(session.commit(s.kv))
+    assert.equal((await s.run(s.kv.get('new')))?.value, 'offline')
+  })
+
+  it('rejects a watch from a time at which its name meant the replaced keyspace', async () => {
+    const s = await Setup.started()
+    await s.run(s.kv.put('a', 'backed up'))
+    const asOf = s.now
+    const rows = await s.snapshot(asOf)
+    const { timestamp: seen } = await s.run(s.kv.put('a', 'damaged'))
+    await s.restore(rows, asOf, 'default', 'previous')
+    await s.cluster.time.pass(1_000)
+    const published = s.now
+    await s.run(s.kv.put('b', 'later'))
+    const firstEvent = async (from: number) => {
+      for await (const event of s.kv.watch({ from })) return event.type
+      return undefined
+    }
+    await s.rejects(firstEvent(seen), 'SNAPSHOT_TOO_OLD', /restored/)
+    assert.equal(await s.run(firstEvent(published)), 'put')
   })
 
   it('replaces the default keyspace for a running client, whose old contexts are rejected', async () => {

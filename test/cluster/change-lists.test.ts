@@ -4,6 +4,7 @@ import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, timestamp, type Key, type ShardId } from '../../src/base/ids.ts'
 import { RELEASE } from '../../src/base/release.ts'
 import { readChangePage } from '../../src/server/replica/changes-page.ts'
+import { ExportSearches } from '../../src/server/replica/export-searches.ts'
 import type { ChangesPosition } from '../../src/shard/reads/changes.ts'
 import { tableBounds } from '../../src/shard/rows/keys.ts'
 import { joinedEngine } from '../../src/server/context/joined-engine.ts'
@@ -45,6 +46,7 @@ describe('the change index of a replica', () => {
   async function search(node: RigNode, from = since): Promise<{ keys: string[]; listed: boolean }> {
     const engine = joinedEngine(node.directory.engine)
     const keys: string[] = []
+    const searches = new ExportSearches()
     let listed = true
     for (const { machine } of node.node.store.replicas()) {
       const { range } = machine.descriptor
@@ -54,7 +56,7 @@ describe('the change index of a replica', () => {
       let next: ChangesPosition | undefined
       do {
         const query = { filter, since: timestamp(from), from: next, maxBytes: 10_000 }
-        const page = await cluster.waitFor(readChangePage(machine, engine, query))
+        const page = await cluster.waitFor(readChangePage(machine, engine, searches, query))
         if (page.kind !== 'page') assert.fail('the history is too old')
         keys.push(...page.changes.map(({ key }) => key))
         next = page.next

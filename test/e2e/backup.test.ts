@@ -70,7 +70,7 @@ describe('kvctl backup and restore', () => {
     assert.deepEqual([intervals[0].from, keyspaces], [written[0].at, ['saved-a', 'saved-b']])
     assert.match(
       await kvctl('restore', 'whole', '--plan'),
-      /^4: moment[^]*in the way: keyspace saved-a exists/,
+      /^4: moment[^]*obstacle: keyspace saved-a exists/,
     )
     assert.match(await kvctl('restore', 'whole', '--at', '-1h'), /^3: .*restorable moments are/)
     const restored = await json(

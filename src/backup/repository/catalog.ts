@@ -4,7 +4,14 @@ import { ROW_FORMAT } from '../../versions/row-block.ts'
 import { BackupError, damagedFile, isBackupError } from '../errors.ts'
 import { inParallel } from '../runtime.ts'
 import { intervalsOf, type Interval } from './intervals.ts'
-import { ABANDONED, filesOf, isSameSpan, MANIFEST_SCHEMA, type Manifest } from './manifest.ts'
+import {
+  ABANDONED,
+  filesOf,
+  isSameSpan,
+  MANIFEST_SCHEMA,
+  withSharedMetadata,
+  type Manifest,
+} from './manifest.ts'
 import { directoryOf, isSnapshot, MANIFEST, parsePath, type Span } from './paths.ts'
 import { validated, type Repository } from './repository.ts'
 
@@ -43,9 +50,13 @@ export class Catalog {
   /**
    * A listing is not atomic: one that overlaps a merge can miss both the merged segment and its
    * sources. So it is repeated until it finds no manifest that the previous one lacked.
+   * @param known its segments' manifests, which never change, are not read again. Those of
+   *   snapshots are, because expiry relies on them.
    */
-  static async load(repository: Repository): Promise<Catalog> {
-    const manifests = new Map<string, ManifestRead>()
+  static async load(repository: Repository, known?: Catalog): Promise<Catalog> {
+    const segments = known?.intact.filter((manifest) => !isSnapshot(manifest)) ?? []
+    const manifests = new Map<string, ManifestRead>(segments.map((it) => [directoryOf(it), it]))
+    const shared = new Map<string, unknown>()
     let listing = await list(repository)
     for (let listings = 1; ; listings++) {
       const unread = [...listing].filter(
@@ -53,7 +64,7 @@ export class Catalog {
       )
       if (listings > 1 && unread.length === 0) break
       await inParallel(unread, READERS, async ([directory, span]) => {
-        manifests.set(directory, await readManifest(repository, span))
+        manifests.set(directory, await readManifest(repository, span, shared))
       })
       if (listings === LISTINGS_MAX) break
       listing = await list(repository)
@@ -116,7 +127,11 @@ async function list({ store }: Repository): Promise<Listing> {
   return listing
 }
 
-async function readManifest(repository: Repository, span: Span): Promise<ManifestRead> {
+async function readManifest(
+  repository: Repository,
+  span: Span,
+  shared: Map<string, unknown>,
+): Promise<ManifestRead> {
   const path = directoryOf(span) + MANIFEST
   try {
     const json = await repository.readDocument(path, z.unknown())
@@ -128,7 +143,8 @@ async function readManifest(repository: Repository, span: Span): Promise<Manifes
         `${path} has row format ${manifest.rowFormat}, and this release reads formats up to ${ROW_FORMAT}; use a newer release`,
       )
     }
-    return isSameSpan(manifest, span) ? manifest : damagedFile(path, 'it describes another time')
+    if (!isSameSpan(manifest, span)) return damagedFile(path, 'it describes another time')
+    return withSharedMetadata(manifest, shared)
   } catch (error) {
     if (isBackupError(error, 'missing', 'damaged')) return error
     throw error

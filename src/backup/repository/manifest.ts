@@ -112,6 +112,24 @@ export function withoutRepeats<State extends { readonly at: number }>(
   return timeline.filter((_, index) => texts[index] !== texts[index - 1])
 }
 
+/**
+ * Every manifest repeats all keyspaces, users and roles, and a repository can have a hundred
+ * thousand manifests. This keeps one copy of equal metadata in memory.
+ * @param shared the copies so far, by their JSON
+ */
+export function withSharedMetadata(manifest: Manifest, shared: Map<string, unknown>): Manifest {
+  const share = <Value>(value: Value): Value => {
+    const json = JSON.stringify(value)
+    if (!shared.has(json)) shared.set(json, value)
+    return shared.get(json) as Value
+  }
+  return {
+    ...manifest,
+    keyspaces: manifest.keyspaces.map(({ at, list }) => ({ at, list: share(list) })),
+    cluster: manifest.cluster.map(({ at, ...state }) => ({ at, ...share(state) })),
+  }
+}
+
 export function isSameSpan(a: Span, b: Span): boolean {
   return a.from === b.from && a.to === b.to
 }

@@ -40,14 +40,7 @@ export class Repository {
   }
 
   static async open(store: Store, key: EncryptionKey | undefined): Promise<Repository> {
-    const file = await store.read(DESCRIPTOR_PATH)
-    if (file === undefined) {
-      throw new BackupError(
-        'no-repository',
-        `${store.location} is not a backup repository: it has no ${DESCRIPTOR_PATH}`,
-      )
-    }
-    return new Repository(store, parseDescriptor(store, file), key)
+    return new Repository(store, await readDescriptor(store), key)
   }
 
   /** Creates a repository in an empty location. */
@@ -64,6 +57,12 @@ export class Repository {
     // If another process wins the race, its descriptor is opened.
     await store.create(DESCRIPTOR_PATH, Buffer.from(`${text}\n`))
     return Repository.open(store, key)
+  }
+
+  /** Throws if the repository was deleted, unmounted or replaced since it was opened. */
+  async checkPresent(): Promise<void> {
+    if ((await readDescriptor(this.store)).id === this.descriptor.id) return
+    throw new BackupError('no-repository', `${this.store.location} now holds another repository`)
   }
 
   /** Writes a file of compressed blocks under a path that no other process can choose. */
@@ -115,7 +114,14 @@ export class Repository {
   }
 }
 
-function parseDescriptor(store: Store, file: Buffer): Descriptor {
+async function readDescriptor(store: Store): Promise<Descriptor> {
+  const file = await store.read(DESCRIPTOR_PATH)
+  if (file === undefined) {
+    throw new BackupError(
+      'no-repository',
+      `${store.location} is not a backup repository: it has no ${DESCRIPTOR_PATH}`,
+    )
+  }
   const path = `${store.location}/${DESCRIPTOR_PATH}`
   const json = parseJson(path, file)
   const { sha256, ...fields } = validated(path, z.record(z.string(), z.unknown()), json)

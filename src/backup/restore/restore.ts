@@ -9,7 +9,7 @@ import { FILE_BYTES } from '../repository/row-files.ts'
 import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
 import { loadKeyspace, type Checkpoint, type LoadContext } from './load-keyspace.ts'
 import { findMoment } from './moment.ts'
-import { namesInTheWay } from './plan.ts'
+import { nameConflicts } from './obstacles.ts'
 import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan.ts'
 
 /** A running backup can merge the segments of a load once per level. */
@@ -59,7 +59,7 @@ export async function restore(
   progress.expectedRows = plan.keyspaces.reduce((sum, { rows }) => sum + rows, 0)
   const restored = []
   for (const keyspace of plan.keyspaces) restored.push(await restoreHidden(context, plan, keyspace))
-  if (!options.replace) refuse(await namesInTheWay(target, plan.keyspaces))
+  if (!options.replace) refuse(await nameConflicts(target, plan.keyspaces))
   // Before publishing, so that repeating the command completes a restore that fails in between.
   if (options.withUsers)
     await client.importAccess(plan.moment.cluster.access as unknown as BackupAccess)

@@ -20,6 +20,8 @@ export async function commit(context: WriteContext, manifest: Manifest): Promise
       `${repository.store.location} accepted ${path} but did not store all of it; check the storage`,
     )
   }
+  // Writes also succeed where the repository has vanished, but could never be restored.
+  await repository.checkPresent()
   context.checkLock()
   await writeOnce(context, directory + MANIFEST, manifest)
   return manifest

@@ -39,7 +39,7 @@ export class ContinuousBackup {
   }
 
   /**
-   * Runs until it is interrupted, or fails in a way that waiting cannot cure.
+   * Runs until it is interrupted, or fails with an error that is not transient.
    * @param stop aborts the runtime's signal, to end a background snapshot
    */
   async run(stop: () => void): Promise<never> {
@@ -66,7 +66,7 @@ export class ContinuousBackup {
       this.isCatalogStale = false
       await step()
     } catch (error) {
-      if (!mayPass(error)) throw error
+      if (!isTransient(error)) throw error
       this.isCatalogStale = true
       this.writer.context.runtime.notify(`will retry: ${messageOf(error)}`)
     }
@@ -130,6 +130,7 @@ export class ContinuousBackup {
       before,
       isPlan: false,
       keepsUnfinished: true,
+      known: writer.catalog,
     })
     runtime.notify(`expired ${snapshots} snapshots and ${segments} segments`)
     await writer.refresh()
@@ -154,7 +155,7 @@ export class ContinuousBackup {
   }
 }
 
-function mayPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   return (
     isBackupError(error, 'unavailable', 'full', 'rejected', 'missing', 'damaged') ||
     hasCode(

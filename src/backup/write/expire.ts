@@ -15,6 +15,8 @@ export interface ExpireOptions {
   readonly isPlan: boolean
   /** For a caller that may be taking a snapshot itself. */
   readonly keepsUnfinished?: boolean
+  /** As in `Catalog.load`. */
+  readonly known?: Catalog
 }
 
 export interface Expiry {
@@ -29,16 +31,17 @@ export interface Expiry {
 export async function expire(
   repository: Repository,
   runtime: Runtime,
-  { before, isPlan, keepsUnfinished = false }: ExpireOptions,
+  { before, isPlan, keepsUnfinished = false, known }: ExpireOptions,
 ): Promise<Expiry> {
-  const catalog = await Catalog.load(repository)
+  const catalog = await Catalog.load(repository, known)
   const expired = expiredEntries(catalog, before)
-  const kept = new Catalog(catalog.entries.filter((entry) => !expired.includes(entry)))
+  const isExpired = new Set(expired)
+  const kept = new Catalog(catalog.entries.filter((entry) => !isExpired.has(entry)))
   const unfinished = unfinishedSnapshots(kept).filter(({ to }) => to < before && !keepsUnfinished)
   if (!isPlan) {
     await deleteEntries(repository, runtime, expired)
     for (const entry of unfinished) await abandonSnapshot(repository, entry)
-    await deleteGarbage(repository, runtime, await Catalog.load(repository))
+    await deleteGarbage(repository, runtime, await Catalog.load(repository, kept))
   }
   const removed = [...expired, ...unfinished]
   const counted = removed.filter(({ state }) => state !== 'abandoned')

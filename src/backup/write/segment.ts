@@ -11,7 +11,7 @@ import { checkLineage, isSelected, keyspaceOf, manifestOf } from './metadata.ts'
 interface History {
   readonly timeline: Manifest['keyspaces']
   /** The keyspaces that enter the backup. One that was just created is known to be empty. */
-  readonly arrivals: readonly { keyspace: number; at: number; isEmpty: boolean }[]
+  readonly added: readonly { keyspace: number; at: number; isEmpty: boolean }[]
   /** The interval in which each keyspace is part of the backup. */
   readonly spans: ReadonlyMap<number, Span>
 }
@@ -23,7 +23,6 @@ export async function writeSegment(
 ): Promise<Manifest | undefined> {
   const { repository, client } = context
   const from = previous.to
-  await checkLineage(context, previous.lineage)
   const metadata = await client.metadata({ after: from })
   const current = manifestOf(repository, metadata)
   const span = { from, to: metadata.at }
@@ -44,7 +43,7 @@ export async function writeSegment(
       })
       return rowSetOf(what.keyspace, written.slice(first))
     }
-    for (const { keyspace, at, isEmpty } of history.arrivals) {
+    for (const { keyspace, at, isEmpty } of history.added) {
       copies.push({ ...(isEmpty ? rowSetOf(keyspace, []) : await save({ keyspace, at })), at })
     }
     for (const [keyspace, { from: after, to: at }] of history.spans) {
@@ -89,13 +88,13 @@ function historyOf(
 ): History {
   const current = new Map(initial.map((keyspace) => [keyspace.id, keyspace]))
   const timeline = [{ at: span.from, list: [...initial] }]
-  const arrivals: History['arrivals'][number][] = []
+  const added: History['added'][number][] = []
   const spans = new Map(initial.map(({ id }) => [id, span]))
   for (const { at, id, before, after } of events) {
     const from = spans.get(id)?.from ?? at
     if (after !== undefined && isSelected(repository, after)) {
       if (!current.has(id)) {
-        arrivals.push({ keyspace: id, at, isEmpty: before === undefined && !after.restored })
+        added.push({ keyspace: id, at, isEmpty: before === undefined && !after.restored })
         spans.set(id, { from, to: span.to })
       }
       current.set(id, keyspaceOf(after))
@@ -104,5 +103,5 @@ function historyOf(
     if (timeline.at(-1)!.at === at) timeline.pop()
     timeline.push({ at, list: [...current.values()].sort((a, b) => a.id - b.id) })
   }
-  return { timeline: withoutRepeats(timeline), arrivals, spans }
+  return { timeline: withoutRepeats(timeline), added, spans }
 }

@@ -98,7 +98,7 @@ export async function abandonSnapshot(
   entry: Pick<Entry, 'from' | 'to' | 'files'>,
 ): Promise<void> {
   const directory = directoryOf(entry)
-  // Deleting the checkpoints first makes room on a full disk.
+  // Deleting the checkpoints first frees space on a full disk.
   for (const name of entry.files.keys()) {
     if (!DATA_FILE.test(name)) await repository.store.delete(directory + name)
   }

@@ -2,37 +2,26 @@
  * The holder of a repository's lock. It appends snapshots and segments, and keeps the repository's
  * protected timestamp at the oldest moment that it still has to read.
  */
-import type { BackupClient } from '../../client/api/backup-client.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { hasCode } from '../cluster.ts'
-import { BackupError } from '../errors.ts'
 import { Catalog } from '../repository/catalog.ts'
-import type { EncryptionKey } from '../repository/encryption-key.ts'
 import { WriterLock, type Contender } from '../repository/lock.ts'
 import type { Manifest } from '../repository/manifest.ts'
-import { DESCRIPTOR_PATH } from '../repository/paths.ts'
-import { Repository } from '../repository/repository.ts'
+import type { Repository } from '../repository/repository.ts'
 import { FILE_BYTES } from '../repository/row-files.ts'
 import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
-import type { Store } from '../store/store.ts'
 import { deleteGarbage, unfinishedSnapshots } from './expire.ts'
 import type { WriteContext } from './export-rows.ts'
-import { checkCluster, HistoryLost } from './metadata.ts'
+import { checkLineage, HistoryLost } from './metadata.ts'
+import { openForCluster, type OpenOptions } from './open-for-cluster.ts'
 import { writeSegment } from './segment.ts'
 import { abandonSnapshot, finishSnapshot, loadSnapshot, startSnapshot } from './snapshot.ts'
 import type { StartedSnapshot } from './snapshot.ts'
 
-export interface WriterOptions {
-  readonly store: Store
-  readonly key: EncryptionKey | undefined
-  readonly client: BackupClient
+export interface WriterOptions extends OpenOptions {
   readonly runtime: Runtime
   readonly progress: Progress
   readonly contender: Contender
-  /** Whether an empty location becomes a new repository. */
-  readonly mayCreate: boolean
-  /** Undefined = what the repository holds, and all keyspaces for a new one. */
-  readonly keyspaces: readonly string[] | undefined
   readonly workers: number
   /** Limits snapshots and changes separately; 0 = unlimited. */
   readonly bytesPerSecond: number
@@ -85,7 +74,7 @@ export class Writer {
   }
 
   async refresh(): Promise<void> {
-    this.catalog = await Catalog.load(this.context.repository)
+    this.catalog = await Catalog.load(this.context.repository, this.catalog)
   }
 
   async deleteGarbage(): Promise<void> {
@@ -98,6 +87,7 @@ export class Writer {
     const { end } = this.catalog
     if (end === undefined) return 'lost'
     const segment = await this.unlessLost(`the changes since ${describeTime(end.to)}`, async () => {
+      await checkLineage(this.context, end.lineage)
       await this.protect(end.to)
       return writeSegment(this.context, end)
     })
@@ -110,11 +100,12 @@ export class Writer {
   /** Finds an interrupted snapshot that can be continued, and abandons all others. */
   async interruptedSnapshot(): Promise<StartedSnapshot | undefined> {
     const { repository, runtime } = this.context
+    // A snapshot that failed may have stored its manifest, and then needs no more protection.
+    this.snapshotAt = undefined
     const unfinished = unfinishedSnapshots(this.catalog)
     const newest = unfinished.at(-1)
     if (newest === undefined) return undefined
     let started: StartedSnapshot | undefined
-    this.snapshotAt = undefined
     if (newest.to > (this.catalog.newestSnapshot?.to ?? 0)) {
       const at = await this.unlessLost('the interrupted snapshot', () => this.protect(newest.to))
       if (at !== 'lost' && at <= newest.to) started = await loadSnapshot(repository, newest)
@@ -188,27 +179,4 @@ export class Writer {
       return 'lost'
     }
   }
-}
-
-async function openForCluster(options: WriterOptions): Promise<Repository> {
-  const { store, key, client, mayCreate } = options
-  const wanted = options.keyspaces && [...new Set(options.keyspaces)].sort()
-  const isNew = mayCreate && (await store.read(DESCRIPTOR_PATH)) === undefined
-  const existing = isNew ? undefined : await Repository.open(store, key)
-  const { clusterId, keyspaces } = await client.metadata()
-  const unknown = wanted?.find((name) => !keyspaces.some((keyspace) => keyspace.name === name))
-  if (isNew && unknown !== undefined) {
-    throw new BackupError('not-found', `the cluster has no keyspace ${JSON.stringify(unknown)}`)
-  }
-  const repository =
-    existing ?? (await Repository.create(store, key, { clusterId, keyspaces: wanted ?? null }))
-  checkCluster(repository, clusterId)
-  const held = repository.descriptor.keyspaces
-  if (wanted !== undefined && wanted.join() !== held?.join()) {
-    throw new BackupError(
-      'invalid',
-      `${store.location} holds ${held === null ? 'all keyspaces' : `the keyspaces ${held.join(', ')}`}; omit --keyspace, or use another repository`,
-    )
-  }
-  return repository
 }

@@ -61,6 +61,26 @@ export function keyspacesAt(
   return [...keyspaces.values()].sort((a, b) => a.id - b.id)
 }
 
+/**
+ * For each keyspace that has had a selected name at or after `from`, the first such time. A backup
+ * that ends at `from` still has to read that keyspace, whatever its name is now.
+ */
+export function selectedSince(
+  history: KeyspaceHistory,
+  view: ClusterView,
+  from: number,
+  isSelected: (name: string) => boolean,
+): Map<number, number> {
+  const initial = keyspacesAt(history, view, from).filter(({ name }) => isSelected(name))
+  const since = new Map(initial.map(({ id }) => [id, from]))
+  for (const { at, id, after } of history.events) {
+    if (at > from && after !== undefined && isSelected(after.name) && !since.has(id)) {
+      since.set(id, at)
+    }
+  }
+  return since
+}
+
 /** A hidden keyspace counts as absent. */
 function eventOf(at: number, id: number, before?: Keyspace, after?: Keyspace): KeyspaceEvent {
   return {

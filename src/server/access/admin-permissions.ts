@@ -3,6 +3,7 @@
  * mutates state.
  */
 import { keyspaceId } from '../../base/ids.ts'
+import { isReplacedName } from '../../base/replaced-name.ts'
 import type { ADMIN_SERVICE } from '../../net/grpc/services.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Authorizer } from './authorizer.ts'
@@ -18,11 +19,8 @@ interface Rule<Request> {
   readonly check: Check<Request> | undefined
   /** Whether the RPC can mutate state, and is therefore recorded in the audit log. */
   readonly changes: boolean
-  /**
-   * Overrides `changes` for the audit log. `always`: the RPC reveals secrets. `sampled`: it moves
-   * rows in bulk, and is recorded once a minute per user and keyspace.
-   */
-  readonly audit?: 'always' | 'sampled'
+  /** Set if a backup or restore repeats the RPC. It is then audited once a minute, even a read. */
+  readonly audit?: 'sampled'
 }
 
 const observeRule = {
@@ -136,10 +134,10 @@ export const ADMIN_PERMISSIONS: { readonly [Name in keyof Service]: Rule<Request
   TakeInvitation: { check: undefined, changes: false },
   RevokeCertificates: securityRule,
   ListRevoked: { ...securityRule, changes: false },
-  ProtectBackup: backupRule,
+  ProtectBackup: { ...backupRule, audit: 'sampled' },
   ReleaseBackup: backupRule,
   ListBackups: observeOr('backup'),
-  ExportMetadata: { ...backupRule, changes: false, audit: 'always' },
+  ExportMetadata: { ...backupRule, changes: false, audit: 'sampled' },
   ExportRows: { ...backupRule, changes: false, audit: 'sampled' },
   BeginImport: restoreRule,
   NoteImport: { ...restoreRule, audit: 'sampled' },
@@ -147,7 +145,17 @@ export const ADMIN_PERMISSIONS: { readonly [Name in keyof Service]: Rule<Request
   AbortImport: restoreRule,
   ImportRows: { ...restoreRule, audit: 'sampled' },
   FinishImport: { ...restoreRule, audit: 'sampled' },
-  PublishImports: restoreRule,
+  PublishImports: {
+    check: (authorizer, { keyspaces }) => {
+      authorizer.cluster('restore')
+      // A name of the caller's choice could be one that the caller may read.
+      for (const { name, replacedName } of keyspaces) {
+        if (!replacedName || isReplacedName(name ?? '', replacedName)) continue
+        checkRename(authorizer, name ?? '', replacedName)
+      }
+    },
+    changes: true,
+  },
   ImportAccess: {
     check: (authorizer) => {
       authorizer.cluster('restore')
@@ -156,14 +164,18 @@ export const ADMIN_PERMISSIONS: { readonly [Name in keyof Service]: Rule<Request
     changes: true,
   },
   RenameKeyspace: {
-    // Permissions are granted on names, so a rename changes who can read the keys. The caller must
-    // not gain anything by it.
-    check: (authorizer, { name, newName }) => {
-      authorizer.keyspace(name)
-      authorizer.keyspace(newName)
-      authorizer.range('read', { keyspace: name })
-      authorizer.range('write', { keyspace: name })
-    },
+    check: (authorizer, { name, newName }) => checkRename(authorizer, name, newName),
     changes: true,
   },
+}
+
+/**
+ * Permissions are granted on names, so a rename changes who can read the keys. The caller must not
+ * gain anything by it.
+ */
+function checkRename(authorizer: Authorizer, name: string, newName: string): void {
+  authorizer.keyspace(name)
+  authorizer.keyspace(newName)
+  authorizer.range('read', { keyspace: name })
+  authorizer.range('write', { keyspace: name })
 }

@@ -1,10 +1,13 @@
 /**
- * Limits the audit records of calls that a backup or restore repeats many times a second. One call
- * per user, action and keyspace is recorded in each interval.
+ * Limits the audit records of calls that a backup or restore repeats, which would otherwise rotate
+ * all other records away. One call per user, action and keyspace or repository is recorded in each
+ * interval.
  */
 import type { Clock } from '../../base/clock.ts'
 
 const INTERVAL_MS = 60_000
+/** No valid name is longer. The request has not been validated yet. */
+const NAME_CHARS_MAX = 128
 
 export class AuditSampler {
   private readonly clock: Clock
@@ -31,5 +34,6 @@ export class AuditSampler {
 }
 
 function nameOf(user: string, request: unknown): string {
-  return `${(request as { keyspace?: number }).keyspace} ${user}`
+  const { keyspace, name } = request as { keyspace?: number; name?: string }
+  return `${keyspace ?? name?.slice(0, NAME_CHARS_MAX)} ${user}`
 }

@@ -71,6 +71,14 @@ export function checkFormat(format: number): void {
   }
 }
 
+/** Retryable, because a caller takes `KEYSPACE_UNKNOWN` to mean that the rows are gone for good. */
+export function notInMap(id: number): RingKvError {
+  return new RingKvError(
+    'NO_QUORUM',
+    `keyspace ${id} does not exist in this node's map, which may be out of date`,
+  )
+}
+
 function checkRequest(view: ClusterView, request: wire.ExportRowsRequest): void {
   const { at, after, maxBytes } = request
   checkFormat(request.format)
@@ -81,6 +89,7 @@ function checkRequest(view: ClusterView, request: wire.ExportRowsRequest): void 
   const keyspace = view.keyspace(id)
   const dropped = view.dropped(id)
   const isVisible = keyspace !== undefined && keyspace.hidden === undefined
+  if (!isVisible && !view.isDropped(id)) throw notInMap(id)
   if (!isVisible && (dropped === undefined || dropped.wasHidden === true)) {
     throw new RingKvError('KEYSPACE_UNKNOWN', `there is no keyspace with id ${id}`)
   }

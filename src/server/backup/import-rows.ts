@@ -10,7 +10,7 @@ import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import { RowCursor } from '../../versions/row-block.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { checkBlock } from './check-block.ts'
-import { checkFormat } from './export-rows.ts'
+import { checkFormat, notInMap } from './export-rows.ts'
 import type { ShardCalls } from './shard-calls.ts'
 
 export type HiddenKeyspace = Keyspace & Required<Pick<Keyspace, 'hidden'>>
@@ -27,10 +27,11 @@ interface Group {
 const COMMAND_BYTES = 512 << 10
 const COMMAND_ROWS = 2048
 
-/** @throws RingKvError KEYSPACE_UNKNOWN, or CONFLICT for a visible keyspace */
+/** @throws RingKvError KEYSPACE_UNKNOWN, NO_QUORUM, or CONFLICT for a visible keyspace */
 export function hiddenKeyspace(view: ClusterView, id: number): HiddenKeyspace {
   const keyspace = view.keyspace(keyspaceId(id))
   if (keyspace?.hidden !== undefined) return keyspace as HiddenKeyspace
+  if (keyspace === undefined && !view.isDropped(keyspaceId(id))) throw notInMap(id)
   throw keyspace === undefined
     ? new RingKvError('KEYSPACE_UNKNOWN', `there is no hidden keyspace ${id}`)
     : new RingKvError(

@@ -89,7 +89,7 @@ export class GatewayWatches implements WatchHost {
 
   /**
    * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM,
-   * OVERLOADED, SHUTTING_DOWN, UNIMPLEMENTED, WRONG_CLUSTER
+   * OVERLOADED, SHUTTING_DOWN, SNAPSHOT_TOO_OLD, UNIMPLEMENTED, WRONG_CLUSTER
    */
   poll(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
     if (this.isDraining) throw shuttingDownError()
@@ -148,6 +148,7 @@ export class GatewayWatches implements WatchHost {
     const { context, budget } = this
     const watch = decodeWatch(context.cluster, body, this.clusterFingerprint)
     this.checkStartTimestamp(body.from ?? 0)
+    this.checkNotBeforeRestore(watch, body)
     this.checkClusterVersion(watch)
     this.remove(from, watchId)
     const bytes = this.bytesOf(watch, body)
@@ -185,6 +186,21 @@ export class GatewayWatches implements WatchHost {
     if (ahead <= FROM_AHEAD_MICROS) return
     throw this.context.futureTimestampError(
       `a watch from ${from} would start ${Math.round(ahead / 1e6)} s in the future; timestamps are in microseconds since 1970`,
+    )
+  }
+
+  /**
+   * The rows of a restore are not events, so the client would miss that they replaced what it has
+   * read. A token identifies its keyspace and needs no such check.
+   * @throws RingKvError SNAPSHOT_TOO_OLD
+   */
+  private checkNotBeforeRestore({ keyspace }: Watch, body: wire.WatchRequest.$Properties): void {
+    const from = (body.token?.length ?? 0) > 0 ? 0 : (body.from ?? 0)
+    const readableFrom = this.context.cluster.rules(keyspace)?.readableFrom ?? 0
+    if (from === 0 || from >= readableFrom) return
+    throw rejectionError(
+      'SNAPSHOT_TOO_OLD',
+      `the keyspace was restored at ${readableFrom}, and has no changes from ${from}: scan it again`,
     )
   }
 

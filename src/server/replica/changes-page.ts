@@ -1,24 +1,20 @@
 /** Reads one page of a catch-up search (shard/reads/changes.ts) from an engine snapshot. */
-import type { Timestamp } from '../../base/ids.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import {
   bytesOfChange,
-  isBefore,
   type Change,
   type ChangedKey,
-  type ChangesFilter,
   type ChangesPlan,
   type ChangesPosition,
   type KeyVersions,
 } from '../../shard/reads/changes.ts'
-import { ListedKeys, type ListedKey } from '../../shard/reads/listed-keys.ts'
+import type { ListedKey, ListedKeys } from '../../shard/reads/listed-keys.ts'
 import type { ReadTooOld } from '../../shard/reads/reads.ts'
 import { scanPages, type Engine, type EngineReader } from '../../storage/engine.ts'
+import type { ChangesQuery, ExportSearches } from './export-searches.ts'
 
 /** Number of listed keys whose rows are read at once. Each row can hold a value of 1 MiB. */
 const KEYS_PER_READ = 16
-/** Number of concurrent searches of one shard whose listed keys are kept between pages. */
-const UNFINISHED_MAX = 8
 
 export interface ChangesPage {
   readonly changes: readonly Change[]
@@ -32,18 +28,6 @@ interface Found {
   readonly versions: () => KeyVersions | Promise<KeyVersions>
 }
 
-export interface ChangesQuery {
-  readonly filter: ChangesFilter
-  readonly since: Timestamp
-  /** Inclusive; undefined = no bound. */
-  readonly until?: Timestamp | undefined
-  readonly from: ChangesPosition | undefined
-  readonly maxBytes: number
-}
-
-/** For each shard, the last queries of `readChangePage` that have a next page, oldest first. */
-const unfinished = new WeakMap<ShardMachine, { query: ChangesQuery; listed: ListedKeys }[]>()
-
 /**
  * One page of the versions in (`since`, `until`], for a caller that keeps no state between pages.
  * The page may be empty although the search is not complete.
@@ -51,38 +35,24 @@ const unfinished = new WeakMap<ShardMachine, { query: ChangesQuery; listed: List
 export async function readChangePage(
   machine: ShardMachine,
   engine: Pick<Engine, 'snapshot'>,
+  searches: ExportSearches,
   query: ChangesQuery,
 ): Promise<(ChangesPage & { readonly kind: 'page' }) | ReadTooOld> {
   const { filter, since, until = Infinity, from, maxBytes } = query
   const plan = machine.planChanges(filter, since, from)
   if (plan.kind === 'too-old') return plan
-  const searches = unfinished.get(machine) ?? []
-  unfinished.set(machine, searches)
-  const index = searches.findIndex((last) => continues(query, last.query))
-  const listed = index < 0 ? new ListedKeys() : searches.splice(index, 1)[0]!.listed
+  const source = { shard: machine.shard, segment: machine.segment }
+  const listed = searches.take(source, query)
   const snapshot = engine.snapshot()
   const { changes, next } = await readChanges(plan, snapshot, maxBytes, listed).finally(() =>
     snapshot.close(),
   )
-  if (next !== undefined && searches.push({ query, listed }) > UNFINISHED_MAX) searches.shift()
+  if (next !== undefined) searches.keep(source, query, listed)
   return {
     kind: 'page',
     changes: changes.filter(({ version }) => version.timestamp <= until),
     next,
   }
-}
-
-/** Whether `query` asks for a page of the same search as `last`, and not for an earlier one. */
-function continues({ filter, since, from }: ChangesQuery, last: ChangesQuery): boolean {
-  if (from === undefined || since !== last.since) return false
-  if (last.from !== undefined && isBefore(from.token, from.key, last.from)) return false
-  const { keyspace, range, start, end } = last.filter
-  // A caller may move the start of the range along with its position.
-  const isSameRange =
-    filter.range.end === range.end &&
-    filter.range.start >= range.start &&
-    filter.range.start <= from.token
-  return isSameRange && filter.keyspace === keyspace && filter.start === start && filter.end === end
 }
 
 /**

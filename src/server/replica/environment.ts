@@ -9,6 +9,7 @@ import type { Engine } from '../../storage/engine.ts'
 import type { CommitBacklog } from '../calls/commit-backlog.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { NodeConditions } from './node-conditions.ts'
+import type { ExportSearches } from './export-searches.ts'
 import type { ReplicaEvent } from './replica-event.ts'
 import type { WatchedShards } from './watched-shards.ts'
 
@@ -24,6 +25,7 @@ export interface ReplicaEnvironment {
   readonly conditions: NodeConditions
   readonly logTruncator: Pick<LogTruncator, 'durablyApplied'>
   readonly watched: WatchedShards
+  readonly exportSearches: ExportSearches
   readonly commitBacklog: CommitBacklog
   /** Schedules a turn of the Raft driver for this shard. */
   wake(shard: ShardId): void

@@ -8,10 +8,13 @@ import type { TokenRange } from '../../shard/descriptor.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { ExportPosition, ExportRead } from '../../shard/messages/request.ts'
 import { SnapshotPlan } from '../../shard/reads/export.ts'
-import { reachedEnd, type Engine, type EngineReader } from '../../storage/engine.ts'
+import { reachedEnd, type EngineReader } from '../../storage/engine.ts'
 import { writeRow } from '../../versions/row-block.ts'
 import { rejected, snapshotTooOld, type CallRejection, type ReadOutcome } from '../calls/calls.ts'
 import { readChangePage } from './changes-page.ts'
+import type { ReplicaEnvironment } from './environment.ts'
+
+type NodeParts = Pick<ReplicaEnvironment, 'engine' | 'exportSearches'>
 
 interface Page {
   readonly block: Buffer
@@ -33,12 +36,12 @@ export function isExportLocked(machine: ShardMachine, read: ExportRead): boolean
 /** Plans the page and takes its engine snapshot in the caller's event-loop turn. */
 export async function exportPage(
   machine: ShardMachine,
-  engine: Engine,
+  node: NodeParts,
   read: ExportRead,
 ): Promise<ReadOutcome> {
   const range = { start: read.from.token, end: Math.min(read.end, machine.descriptor.range.end) }
   const readPage = read.after === 0 ? snapshotPage : changesPage
-  const page = rejectionOf(machine, read) ?? (await readPage(machine, engine, read, range))
+  const page = rejectionOf(machine, read) ?? (await readPage(machine, node, read, range))
   if ('code' in page) return page
   const next = page.next ?? { token: range.end, key: NO_KEY, since: undefined }
   return { kind: 'read', reply: { kind: 'export', block: page.block, next, readAt: read.at } }
@@ -65,7 +68,7 @@ function rejectionOf(machine: ShardMachine, read: ExportRead): CallRejection | u
 
 async function snapshotPage(
   machine: ShardMachine,
-  engine: Engine,
+  { engine }: NodeParts,
   read: ExportRead,
   range: TokenRange,
 ): Promise<Page> {
@@ -114,7 +117,7 @@ async function readSnapshot(
 
 async function changesPage(
   machine: ShardMachine,
-  engine: Engine,
+  { engine, exportSearches }: NodeParts,
   { keyspace, after, at, from, maxBytes }: ExportRead,
   range: TokenRange,
 ): Promise<Page | CallRejection> {
@@ -123,7 +126,7 @@ async function changesPage(
   const { incarnation } = machine.descriptor
   const filter = { keyspace, range, start: NO_KEY, end: NO_KEY }
   const query = { filter, since: after, until: at, from, maxBytes }
-  const page = await readChangePage(machine, engine, query)
+  const page = await readChangePage(machine, engine, exportSearches, query)
   if (page.kind === 'too-old') return snapshotTooOld(after, page.gcPoint)
   for (const { key, version } of page.changes) writeRow(writer, key, version, incarnation)
   return { block: writer.finish(), next: page.next }

@@ -288,7 +288,7 @@ export class ShardRead {
       this.host.wait(this, 'lock')
       return
     }
-    exportPage(machine, environment.engine, read).then(
+    exportPage(machine, environment, read).then(
       (outcome) =>
         this.isolated(() => {
           if (this.host.canServe) this.respond(outcome)

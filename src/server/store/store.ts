@@ -35,6 +35,7 @@ import type { Peers } from '../peers/peers.ts'
 import type { NodeConditions } from '../replica/node-conditions.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
+import { ExportSearches } from '../replica/export-searches.ts'
 import { WatchedShards } from '../replica/watched-shards.ts'
 import { SnapshotReceiver } from '../snapshot/receiver.ts'
 import { SnapshotSender } from '../snapshot/sender.ts'
@@ -99,6 +100,7 @@ export class Store extends Replicas implements ReplicaOwner {
       ...{
         logTruncator: this.logTruncator,
         watched: this.watched,
+        exportSearches: new ExportSearches(),
         commitBacklog: this.commitBacklog,
       },
       readMode: config.reads,

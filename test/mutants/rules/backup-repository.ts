@@ -2,6 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const BACKUP = 'test/backup/backup.test.ts'
+const CONTINUITY = 'test/backup/continuity.test.ts'
 const REPOSITORY = 'test/backup/repository.test.ts'
 
 export const BACKUP_REPOSITORY: MutantGroup = {
@@ -14,6 +15,14 @@ export const BACKUP_REPOSITORY: MutantGroup = {
       find: 'if (!checksumOf(identity, content).equals(file.subarray(-CHECKSUM_BYTES))) {',
       put: 'if (checksumOf(identity, content).length === 0) {',
       caughtBy: { tests: [REPOSITORY] },
+    },
+    {
+      name: 'successor-continues-repository',
+      rule: 'a new cluster with the id of a lost one does not write to its repository',
+      where: 'src/placement/commands/apply-backups.ts',
+      find: '@${createdAt}`',
+      put: '@${createdAt * 0}`',
+      caughtBy: { tests: [BACKUP] },
     },
     {
       name: 'paused-writer-regains-lock',
@@ -54,6 +63,30 @@ export const BACKUP_REPOSITORY: MutantGroup = {
       find: ' || totals.checksum !== loaded.totals.checksum',
       put: '',
       caughtBy: { tests: [BACKUP] },
+    },
+    {
+      name: 'restore-inherits-foreign-moment',
+      rule: 'a restore takes the moment of an interrupted one only if it is the same request',
+      where: 'src/backup/restore/imports.ts',
+      find: ' && label.endsWith(suffix)',
+      put: " && suffix !== ''",
+      caughtBy: { tests: [CONTINUITY] },
+    },
+    {
+      name: 'expiry-trusts-cached-snapshot',
+      rule: "a snapshot's manifest is read again before expiry relies on it",
+      where: 'src/backup/repository/catalog.ts',
+      find: '.filter((manifest) => !isSnapshot(manifest))',
+      put: '',
+      caughtBy: { tests: ['test/backup/catalog.test.ts'] },
+    },
+    {
+      name: 'backup-outlives-repository',
+      rule: 'a backup is reported only while its repository exists',
+      where: 'src/backup/write/commit.ts',
+      find: '  await repository.checkPresent()\n',
+      put: '',
+      caughtBy: { tests: [CONTINUITY] },
     },
   ],
 }

@@ -111,6 +111,20 @@ describe('the protected timestamp of a backup', () => {
     assert.equal(codeOf(machine, protect(5, 1)), 'SNAPSHOT_TOO_OLD')
     assert.equal(codeOf(machine, protect(5, 1, { name: '' })), 'INVALID_ARGUMENT')
   })
+
+  it('follows a name that passes to another keyspace, and keeps the first until it is read', () => {
+    const machine = atVersion()
+    for (const name of ['users', 'next']) send(machine, keyspaceCommand(name))
+    const protectedIds = (now: number, readAt: number): number[] => {
+      const { hold } = replyOf(machine, 'hold', protect(now, readAt, { keyspaces: ['users'] }))
+      return [1, 2, 3].filter((id) => protects(hold, keyspaceId(id)))
+    }
+    assert.deepEqual(protectedIds(0, 0), [2])
+    send(machine, rename('users', 'former'))
+    send(machine, rename('next', 'users'))
+    assert.deepEqual(protectedIds(3.5, 0), [2, 3])
+    assert.deepEqual(protectedIds(4, 3.5), [3])
+  })
 })
 
 describe('the record of a dropped keyspace', () => {

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { replacedName } from '../../../src/base/replaced-name.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
@@ -331,6 +332,18 @@ describe('permissions of Admin RPCs', () => {
       assert.equal(renames(grants.filter((it) => it !== missing)), false)
   })
 
+  it('do not let restore move a replaced keyspace to a name that the caller may read', () => {
+    const caller = userWith([{ right: 'restore' }, { right: 'read', keyspace: 'mine', prefix: '' }])
+    const publishes = (name: string, replaced: string) =>
+      allows(caller, 'PublishImports', { keyspaces: [{ name, replacedName: replaced }] })
+    assert.equal(publishes(KEYSPACE, 'mine'), false)
+    assert.equal(publishes(KEYSPACE, replacedName('mine', 1, 1)), false)
+    assert.equal(publishes(KEYSPACE, ''), true)
+    for (const name of [KEYSPACE, 'x'.repeat(64)])
+      for (const number of [1, 12])
+        assert.equal(publishes(name, replacedName(name, 1, number)), true)
+  })
+
   it('are exactly the one that the RPC needs', () => {
     for (const [name, needed] of Object.entries(ADMIN) as [keyof typeof ADMIN, string][]) {
       const request = {
@@ -339,6 +352,7 @@ describe('permissions of Admin RPCs', () => {
         id: PROTECTED_TIMESTAMP,
         oldPassword: '',
         newName: 'other',
+        keyspaces: [],
       }
       for (const permission of CLUSTER_PERMISSIONS) {
         const expected = needed.split(' or ').includes(permission) || needed === 'nothing'

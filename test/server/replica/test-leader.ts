@@ -27,6 +27,7 @@ import type { ReplicaEnvironment } from '../../../src/server/replica/environment
 import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
 import type { LeaderRaft, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
 import type { ReplicaEvent } from '../../../src/server/replica/replica-event.ts'
+import { ExportSearches } from '../../../src/server/replica/export-searches.ts'
 import { WatchedShards } from '../../../src/server/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../src/shard/machine.ts'
 import { decodeBatch, encodeCommand } from '../../../src/shard/entries/command-codec.ts'
@@ -172,6 +173,7 @@ export class TestReplicaContext implements ReplicaContext {
       conditions: this.conditions,
       logTruncator: { durablyApplied: () => undefined },
       watched: new WatchedShards(),
+      exportSearches: new ExportSearches(),
       commitBacklog: new CommitBacklog(),
       wake: this.wake,
       emit: (event) => this.events.push(event),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { timestamp, TOKEN_END, type Key } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { readChangePage } from '../../../src/server/replica/changes-page.ts'
+import { ExportSearches } from '../../../src/server/replica/export-searches.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
 import type { ChangesFilter, ChangesPosition } from '../../../src/shard/reads/changes.ts'
 import { isHeadKey, TABLE } from '../../../src/shard/rows/keys.ts'
@@ -34,6 +35,9 @@ const ALL: ChangesFilter = {
   start: '' as Key,
   end: '' as Key,
 }
+
+/** Each test shard stands for a node of its own. */
+const caches = new WeakMap<TestShard, ExportSearches>()
 
 let sequence = 0
 const id = () => operationId(++sequence, T0 + 100_000 * SECOND)
@@ -79,7 +83,9 @@ class Search {
     const filter = { ...this.filter, range }
     const query = { filter, since: timestamp(this.since), from, maxBytes }
     const engine = { snapshot: () => this.snapshot() }
-    const page = await readChangePage(this.shard.machine, engine, query)
+    const searches = caches.get(this.shard) ?? new ExportSearches()
+    caches.set(this.shard, searches)
+    const page = await readChangePage(this.shard.machine, engine, searches, query)
     if (page.kind !== 'page') assert.fail('the history is too old')
     for (const { key, version } of page.changes) this.found.push(`${key}=${plain(version.value)}`)
     this.from = page.next

@@ -1,6 +1,7 @@
 /** `kvctl restore`. */
 import { hasCode } from '../../../backup/cluster.ts'
-import { importsOf, planRestore } from '../../../backup/restore/plan.ts'
+import { importsOf } from '../../../backup/restore/imports.ts'
+import { planRestore } from '../../../backup/restore/plan.ts'
 import type { PlannedKeyspace, RestorePlan, Target } from '../../../backup/restore/plan.ts'
 import { restore, type RestoredKeyspace } from '../../../backup/restore/restore.ts'
 import { systemClock } from '../../../base/clock.ts'
@@ -69,9 +70,7 @@ export async function abortRestores({ client, session }: Job, flags: RestoreFlag
   const { plan = false } = flags
   const imports = importsOf(await client.listImports())
   if (!plan) for (const { keyspace } of imports) await client.abortImport(keyspace)
-  const discarded = imports.map(({ label, asOf }) => {
-    return { into: label.split('/').at(-1)!, at: formatTimestamp(asOf) }
-  })
+  const discarded = imports.map(({ name, asOf }) => ({ into: name, at: formatTimestamp(asOf) }))
   if (output.structured) {
     output.data({ plan, discarded })
     return
@@ -173,7 +172,7 @@ function printPlan(output: Output, plan: RestorePlan, flags: RestoreFlags): void
   ])
   output.list({ ...PLANNED, rows: plan.keyspaces })
   for (const text of warnings) output.line(output.paint('yellow', `warning: ${printable(text)}`))
-  for (const text of obstacles) output.line(output.paint('red', `in the way: ${printable(text)}`))
+  for (const text of obstacles) output.line(output.paint('red', `obstacle: ${printable(text)}`))
 }
 
 function printResult(

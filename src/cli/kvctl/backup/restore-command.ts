@@ -24,7 +24,7 @@ export function addRestoreCommand(
     )
     .option('--with-users', 'also restore users, roles and passwords')
     .option('--with-settings', 'also restore the cluster settings')
-    .option('--plan', 'show what would be restored, and what is in the way')
+    .option('--plan', 'show what would be restored, and any obstacles')
     .addOption(
       new Option('--abort', 'discard the hidden keyspaces of all unfinished restores').conflicts([
         ...['at', 'into', 'replace', 'withUsers', 'withSettings'],

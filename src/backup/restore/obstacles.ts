@@ -1,0 +1,79 @@
+/** Finds what prevents a planned restore, and what the operator should know before it starts. */
+import { describeTime } from '../../versions/describe.ts'
+import { storedBytesOf } from '../repository/manifest.ts'
+import type { ClusterFacts, Import } from './imports.ts'
+import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan.ts'
+
+/** Every cluster has the keyspace `default`, so that name conflicts only if it has keys. */
+export async function nameConflicts(
+  target: Target,
+  keyspaces: readonly PlannedKeyspace[],
+): Promise<string[]> {
+  const obstacles: string[] = []
+  for (const { name, replacedName } of keyspaces) {
+    if (replacedName === undefined || (name === 'default' && (await target.isDefaultEmpty())))
+      continue
+    obstacles.push(
+      `keyspace ${name} exists; swap it with --replace, or restore beside it with --keyspace and --into`,
+    )
+  }
+  return obstacles
+}
+
+type Draft = Omit<RestorePlan, 'obstacles' | 'warnings'>
+
+export function obstaclesOf(
+  { moment, keyspaces, now }: Draft,
+  request: RestoreRequest,
+  facts: ClusterFacts,
+): string[] {
+  const obstacles: string[] = []
+  if (moment.at > now) {
+    obstacles.push(
+      `the moment is later than the time of this cluster, ${describeTime(now)}; check the clocks`,
+    )
+  }
+  if (keyspaces.length === 0) obstacles.push('the repository has no keyspace at this moment')
+  // The stored size is a lower bound: superseded versions aside, the nodes compress no better.
+  const leastBytes = keyspaces
+    .filter(({ isResumed }) => !isResumed)
+    .reduce((sum, { source }) => sum + storedBytesOf(source.copy.files), 0)
+  if (facts.diskFreeBytes > 0 && leastBytes * facts.replicas > facts.diskFreeBytes) {
+    obstacles.push('the nodes do not have enough free disk space; free space or add nodes')
+  }
+  if (request.withUsers && moment.cluster.access === undefined) {
+    obstacles.push('the backup has no users, because its cluster was insecure; omit --with-users')
+  } else if (request.withUsers && !facts.secure) {
+    obstacles.push('this cluster is insecure and cannot have users; omit --with-users')
+  }
+  return obstacles
+}
+
+export function warningsOf(
+  plan: Draft,
+  request: RestoreRequest,
+  imports: readonly Import[],
+): string[] {
+  const warnings: string[] = []
+  if (plan.keyspaces.some(({ isResumed }) => isResumed)) {
+    warnings.push(
+      `resuming the interrupted restore to ${describeTime(plan.moment.at)}; "kvctl restore --abort" discards it`,
+    )
+  }
+  const others = imports.filter(({ label }) => plan.keyspaces.every((it) => it.label !== label))
+  for (const at of new Set(others.map(({ asOf }) => asOf))) {
+    warnings.push(
+      `another restore, with --at ${describeTime(at)}, is running or was interrupted; "kvctl restore --abort" discards it`,
+    )
+  }
+  if (plan.diskFreeBytes > 0 && plan.diskBytes > plan.diskFreeBytes) {
+    warnings.push('the nodes may not have enough free disk space')
+  }
+  const settings = Object.entries(plan.settings).map(([name, value]) => `${name}=${value}`)
+  if (settings.length > 0 && !request.withSettings) {
+    warnings.push(
+      `the backup has other settings (${settings.join(', ')}); --with-settings restores them`,
+    )
+  }
+  return warnings
+}
