@@ -100,6 +100,7 @@ const LAYERS = {
     layout: ['topology', 'remote', 'plan'],
     cluster: ['topology', 'remote', 'certificates', 'plan'],
     rolling: ['topology', 'remote', 'plan', 'cluster'],
+    backup: ['topology', 'remote', 'certificates', 'plan', 'cluster'],
   },
   backup: {
     store: [''],

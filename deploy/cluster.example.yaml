@@ -39,3 +39,12 @@ hosts:
     labels: { zone: c }
     nodes: auto
     disks: [/var/lib]
+
+# A continuous backup; see docs/operations/backup.md. File names are relative to this file.
+# backup:
+#   host: 10.0.0.1             # the host that runs it
+#   repository: s3://backups/example # or a directory on that host, such as a network mount
+#   credentialsFile: backup.env # for S3: lines such as AWS_ACCESS_KEY_ID=…
+#   keyFile: backup.key        # encrypts it; create with: (umask 077; openssl rand -hex 32 > backup.key)
+#   snapshotEvery: 1d
+#   keep: 14d                  # by default forever

@@ -2,7 +2,7 @@
 # Installs the TLS files of nodes. All three files are replaced atomically, by switching a symbolic
 # link. A running node reloads them without a restart.
 #
-#   PORTS                 the gRPC ports of the nodes
+#   PORTS                 the gRPC ports of the nodes, or NAME.backup for the backup service
 #   USER_NAME             the system user that runs the nodes
 #   CA, CERTIFICATE, KEY  the contents of the files
 set -eu

@@ -14,6 +14,7 @@ import { certificatesIn, commonNameOf } from '../../security/pem.ts'
 import { readPublic } from '../../security/private-file.ts'
 import { usageError } from '../kvctl/common/exit.ts'
 import { certificatesAt } from '../kvctl/layouts/certificate.ts'
+import { backupCertificateSteps } from './backup-changes.ts'
 import {
   withChanges,
   withHosts,
@@ -68,7 +69,8 @@ Without a CA key, nothing is renewed: replace the files there, and this command 
       if (session.isDryRun) {
         const certificateOf: CertificateOf = (host) =>
           canSign && due.includes(hostFileOf(host)) ? undefined : certificates.of(host)
-        session.showPlan([planOf(session, await inspect(session), certificateOf)])
+        const backup = await backupCertificateSteps(session, certificateOf, canSign ? due : [])
+        session.showPlan([[...planOf(session, await inspect(session), certificateOf), ...backup]])
         return
       }
       if (canSign && due.length === 0) {
@@ -185,7 +187,9 @@ async function distribute(session: DeploySession, certificateOf: CertificateOf):
   await certificates.verify(hosts)
   checkTrustedBy(session.topology.cluster.version, certificates.userFiles.ca)
   const states = await inspectHosts(remote, hosts, parallel)
-  await session.execute([planOf(session, states, certificateOf)])
+  const backup = await backupCertificateSteps(session, certificateOf)
+  // The backup service goes first, since only the nodes' files reveal an interrupted rotation step.
+  await session.execute([backup, planOf(session, states, certificateOf)])
   const running = hosts.flatMap((host) =>
     host.nodes
       .filter(({ port }) => isRunning(states.get(host.address)!.nodes.get(port)!))

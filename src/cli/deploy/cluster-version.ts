@@ -46,13 +46,13 @@ export async function endUpgrade(session: DeploySession, finalize: boolean): Pro
   })
 }
 
-async function withAdmin(
+export async function withAdmin<Result>(
   session: DeploySession,
-  work: (admin: AdminClient) => Promise<void>,
-): Promise<void> {
+  work: (admin: AdminClient) => Promise<Result>,
+): Promise<Result> {
   const admin = session.admin()
   try {
-    await work(admin)
+    return await work(admin)
   } finally {
     admin.close()
   }

@@ -5,7 +5,9 @@ import { differences } from '../../deploy/plan/differences.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
 import type { Step } from '../../deploy/plan/step.ts'
+import { BACKUP_NAME } from '../../deploy/topology/backup-relations.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
+import { pendingBackup } from './backup-changes.ts'
 import { CHANGED_SETTINGS, type ChangedSetting } from './layouts.ts'
 import { replicasMismatch } from './replication-factor.ts'
 import { runRollingRestart } from './rolling.ts'
@@ -24,17 +26,28 @@ export function addConfigCommand(program: Command, environment: Environment): vo
       `
 Nodes read their settings at startup, so this command restarts them like "rolling-restart" and
 writes the settings of a host's nodes just before their restart. With --dry-run it only shows the
-differences. To change cluster-wide settings, use "kvctl config set", and to change the
-replication factor, "kvctl cluster replicas".`,
+differences. It also installs, changes, moves or removes the backup service. To change cluster-wide
+settings, use "kvctl config set", and to change the replication factor, "kvctl cluster replicas".`,
     )
   config.action(() =>
-    withSession(config, environment, (session) =>
-      run(session, parseDuration(config.opts<{ wait: string }>().wait)),
-    ),
+    withSession(config, environment, async (session) => {
+      const waitMs = parseDuration(config.opts<{ wait: string }>().wait)
+      const backup = await pendingBackup(session)
+      await run(
+        session,
+        waitMs,
+        backup.differences.map((each) => ({ node: BACKUP_NAME, ...each })),
+      )
+      await backup.apply()
+    }),
   )
 }
 
-async function run(session: DeploySession, backWithinMs: number): Promise<void> {
+async function run(
+  session: DeploySession,
+  backWithinMs: number,
+  ofBackup: readonly ChangedSetting[],
+): Promise<void> {
   const { hosts, remote, parallel, output } = session
   const recording = session.layout.planRecording(hosts)
   const states = await inspectHosts(remote, hosts, parallel)
@@ -42,7 +55,7 @@ async function run(session: DeploySession, backWithinMs: number): Promise<void> 
   if (mismatch !== undefined) throw new PlanError(mismatch)
   session.showLayout()
   const { changed, idle, running } = changesOf(session, states)
-  output.list({ ...CHANGED_SETTINGS, rows: changed })
+  output.list({ ...CHANGED_SETTINGS, rows: [...changed, ...ofBackup] })
   if (session.isDryRun) return
   if (changed.length === 0) {
     if (recording.length > 0) await session.audited('config', () => session.execute(recording))

@@ -12,6 +12,7 @@ import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { awaitServing } from '../../deploy/plan/serving.ts'
 import { usageError } from '../kvctl/common/exit.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
+import { pendingBackup } from './backup-changes.ts'
 import { printEnvironment } from './environment.ts'
 import { reportOutdated } from './joining.ts'
 import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
@@ -63,13 +64,14 @@ async function run(
   const plan = () => planDeploy({ ...deployment, isBootstrapped: isBootstrapped(states) })
   // Plan first: planning rejects unsafe deployments before anything is changed.
   const first = plan()
+  const backup = await pendingBackup(session, { startsStopped: true })
   session.showLayout()
   if (session.isSecure) {
     const origin = await previewCertificates(certificates, topology)
     if (!isBootstrapped(states)) session.notify(origin)
   }
   if (session.isDryRun) {
-    session.showPlan([...recording, ...first])
+    session.showPlan([...recording, ...first, ...backup.plan])
     return
   }
   await runPreflight(session, hosts, flags)
@@ -85,5 +87,7 @@ async function run(
   reportOutdated(session, await inspect())
   const mismatch = await replicasMismatch(session)
   if (mismatch !== undefined) session.notify(mismatch)
+  // The environment comes first, because it is needed to restore if the backup cannot start.
   printEnvironment(session)
+  await backup.apply()
 }

@@ -5,12 +5,13 @@ import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { prompt } from '../kvctl/common/prompt.ts'
 import { CliError, EXIT_CONFLICT } from '../kvctl/common/exit.ts'
+import { backupErasure } from './backup-changes.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
 export function addDestroyCommand(program: Command, environment: Environment): void {
   const destroy = withChanges(program.command('destroy'))
     .description(
-      'stop all nodes and delete their data, the installed software and the certificates',
+      'stop all nodes and delete their data, the installed software and the certificates, but no backup',
     )
     .option('--yes <name>', 'confirm with the name of the cluster instead of being prompted')
   destroy.action(() =>
@@ -25,7 +26,8 @@ async function run(session: DeploySession, yes: string | undefined): Promise<voi
   const { name } = topology.cluster
   const states = await inspectHosts(remote, hosts, parallel)
   const forgetting = session.layout.planForgetting(nodesOf(session))
-  const plan = [...planErasure(topology, hosts, states), ...forgetting]
+  const backup = await backupErasure(session, hosts)
+  const plan = [...backup, ...planErasure(topology, hosts, states), ...forgetting]
   if (session.isDryRun) {
     session.showPlan(plan)
     return

@@ -11,6 +11,7 @@ import { planReplacement } from '../../deploy/plan/replacement.ts'
 import { hostOf } from '../../deploy/topology/address.ts'
 import { CliError, EXIT_NOT_FOUND } from '../kvctl/common/exit.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
+import { followWithBackup } from './backup-changes.ts'
 import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
 import { KEEP_CERTIFICATES_OPTION, leave, revokeCertificates } from './leaving.ts'
 import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
@@ -38,7 +39,11 @@ back with its data. Its certificates are revoked. Example:
   ringkv-deploy replace 10.0.0.2`,
     )
   replace.action((name: string) =>
-    withSession(replace, environment, (session) => run(session, name, replace.opts<Flags>())),
+    withSession(replace, environment, async (session) => {
+      const flags = replace.opts<Flags>()
+      await run(session, name, flags)
+      await followWithBackup(session, { keepCertificates: flags.keepCertificates })
+    }),
   )
 }
 

@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
+import { followWithBackup } from './backup-changes.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
@@ -25,6 +26,7 @@ export function addResumeCommand(program: Command, environment: Environment): vo
       const left = progress.left.filter((address) => known.has(address))
       const { wait } = command.opts<{ wait: string }>()
       await runRollingRestart(session, { ...progress, left }, parseDuration(wait))
+      if (progress.version !== undefined) await followWithBackup(session)
       printRestarted(session, { left })
     }),
   )

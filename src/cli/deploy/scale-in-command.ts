@@ -9,6 +9,7 @@ import { inspectHosts } from '../../deploy/plan/execute.ts'
 import type { States } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
+import { assertBackupHostStays, backupErasure, followWithBackup } from './backup-changes.ts'
 import { KEEP_CERTIFICATES_OPTION, leave, revokeCertificates } from './leaving.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
@@ -55,13 +56,17 @@ async function run(
         'to remove the whole cluster, run "ringkv-deploy destroy"',
     )
   }
+  assertBackupHostStays(session, staying)
   // Inspect the hosts before moving any data: an unreachable host could not be cleaned up.
   const whole = topology.hosts.filter(({ address }) =>
     leaving.some((host) => host.address === address),
   )
   const inspect = () => inspectHosts(remote, lost ? [] : whole, parallel)
-  const erasure = (states: States) => (lost ? [] : planErasure(topology, leaving, states))
   const states = await inspect()
+  const emptied = whole.filter((host) => !staying.some(({ address }) => address === host.address))
+  const backup = lost ? [] : await backupErasure(session, emptied)
+  const erasure = (now: States) => (lost ? [] : [...backup, ...planErasure(topology, leaving, now)])
+  const followUp = () => followWithBackup(session, { gone: addresses, keepCertificates })
   // Connect to the remaining nodes, which stay available throughout.
   const admin = session.admin(staying.flatMap(({ nodes }) => nodes.map(({ address }) => address)))
   let revoked: readonly string[] = []
@@ -82,6 +87,7 @@ async function run(
       }))
       const revocations = retired.map((host) => ({ host, title: 'revoke its certificates' }))
       session.showPlan([moves, revocations, ...erasure(states)].filter((stage) => stage.length > 0))
+      await followUp()
       return
     }
     await session.audited(`scale-in ${names.join(' ')}`, async () => {
@@ -94,6 +100,7 @@ async function run(
   } finally {
     admin.close()
   }
+  await followUp()
   if (output.structured) output.data({ removed: addresses, revoked })
   else output.line(`OK removed ${addresses.join(', ')}; ${adviceFor(leaving, staying, file)}`)
 }

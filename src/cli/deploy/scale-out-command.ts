@@ -4,6 +4,7 @@ import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { awaitBalance } from '../../deploy/cluster/waiting.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
+import { followWithBackup } from './backup-changes.ts'
 import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
 import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
 import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
@@ -27,7 +28,10 @@ stays available. Examples:
     )
   scaleOut.action((file: string | undefined) => {
     if (file !== undefined) scaleOut.setOptionValue('file', file)
-    return withSession(scaleOut, environment, (session) => run(session, scaleOut.opts<Flags>()))
+    return withSession(scaleOut, environment, async (session) => {
+      await run(session, scaleOut.opts<Flags>())
+      await followWithBackup(session)
+    })
   })
 }
 

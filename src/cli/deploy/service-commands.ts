@@ -3,13 +3,16 @@
  */
 import type { Command } from 'commander'
 import { printableLines } from '../../base/printable.ts'
+import { backupUnitName } from '../../deploy/backup/files.ts'
 import { awaitStart } from '../../deploy/cluster/crashes.ts'
 import { serviceStep } from '../../deploy/plan/deploy-plan.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Script } from '../../deploy/remote/script.ts'
+import { BACKUP_NAME } from '../../deploy/topology/backup-relations.ts'
 import { CliError, EXIT_FAILED } from '../kvctl/common/exit.ts'
 import { parseCount } from '../kvctl/syntax/units.ts'
+import { awaitBackup, backupServiceSteps, selectionOf } from './backup-service.ts'
 import { logLineText, readLogLine } from './log-line.ts'
 import {
   withChanges,
@@ -31,23 +34,29 @@ const DONE = { start: 'started', stop: 'stopped', restart: 'restarted' } as cons
 export function addServiceCommands(program: Command, environment: Environment): void {
   for (const action of ['start', 'stop', 'restart'] as const) {
     const command = withChanges(program.command(`${action} [node...]`)).description(
-      `${ACTIONS[action]} (by node or host address; default: all nodes)`,
+      `${ACTIONS[action]} (by node or host address, or "backup"; default: all)`,
     )
     command.action((names: readonly string[]) =>
       withSession(command, environment, async (session) => {
-        const nodes = session.nodesNamed(names)
+        const { nodes, backupHost } = selectionOf(session, names)
         const addresses = nodes.map(({ address }) => address)
         const hosts = hostsWith(session.hosts, (address) => addresses.includes(address))
         const steps = hosts.map((host) => serviceStep(host, action, host.nodes))
+        const backup = await backupServiceSteps(session, backupHost, action, names.length > 0)
+        const stages = action === 'stop' ? [backup, steps] : [steps, backup]
         if (session.isDryRun) {
-          session.showPlan([steps])
+          session.showPlan(stages.filter((stage) => stage.length > 0))
           return
         }
         await session.audited(action, async () => {
+          if (action === 'stop') return session.execute(stages)
           await session.execute([steps])
-          if (action !== 'stop') await awaitStart(session, hosts)
+          await awaitStart(session, hosts)
+          await session.execute([backup])
+          for (const { host } of backup) await awaitBackup(session, host)
         })
-        if (session.output.structured) session.output.data({ [DONE[action]]: addresses })
+        const done = [...addresses, ...backup.map(() => BACKUP_NAME)]
+        if (session.output.structured) session.output.data({ [DONE[action]]: done })
       }),
     )
   }
@@ -55,16 +64,23 @@ export function addServiceCommands(program: Command, environment: Environment): 
 
 export function addLogsCommand(program: Command, environment: Environment): void {
   const logs = withHosts(program.command('logs [node...]'))
-    .description('print the most recent log lines of nodes (default: all nodes)')
+    .description('print the most recent log lines of nodes, or of "backup" (default: all)')
     .option('-n, --lines <count>', 'number of lines per node', '20')
   logs.action((names: readonly string[]) =>
     withSession(logs, environment, async (session) => {
       const { output } = session
       const count = parseCount(logs.opts<{ lines: string }>().lines, '--lines')
-      const requests = session.nodesNamed(names).map(({ address, host, port }): ScriptRequest => {
-        const command = `journalctl --unit ringkv@${port} --lines ${count} --no-pager --output cat`
-        return { target: address, host, script: scriptOf(command) }
-      })
+      const requestOf = (target: string, host: string, unit: string): ScriptRequest => {
+        const command = `journalctl --unit ${unit} --lines ${count} --no-pager --output cat`
+        return { target, host, script: scriptOf(command) }
+      }
+      const { nodes, backupHost } = selectionOf(session, names)
+      const requests = nodes.map(({ address, host, port }) =>
+        requestOf(address, host, `ringkv@${port}`),
+      )
+      if (backupHost !== undefined) {
+        requests.push(requestOf(BACKUP_NAME, backupHost.address, backupUnitName(session.topology)))
+      }
       const responses = await runScripts(session, requests)
       const lines = responses.flatMap(({ target, text = '' }) => {
         const written = text.split('\n').filter((line) => line !== '')

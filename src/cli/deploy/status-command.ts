@@ -8,6 +8,7 @@ import type { Remote } from '../../deploy/remote/ssh.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
 import { stateText, type Node } from '../kvctl/layouts/node.ts'
+import { reportBackup } from './backup-service.ts'
 import { HOST_STATES, isHealthy, NODE_STATES, type NodeStatus } from './layouts.ts'
 import { withHosts, withSession, type DeploySession, type Environment } from './session.ts'
 
@@ -33,7 +34,11 @@ export function addStatusCommand(program: Command, environment: Environment): vo
         output.list({ ...HOST_STATES, rows: hosts })
       } else output.list({ ...NODE_STATES, rows })
       for (const { node, problems } of rows) for (const text of problems) notify(`${node}: ${text}`)
-      if (!rows.every(isHealthy)) throw new CliError(EXIT_UNHEALTHY, '')
+      const responding = session.hosts.filter(
+        (_, index) => hosts[index]![0]?.unit !== 'unreachable',
+      )
+      const isBackupHealthy = await reportBackup(session, responding)
+      if (!isBackupHealthy || !rows.every(isHealthy)) throw new CliError(EXIT_UNHEALTHY, '')
     }),
   )
 }

@@ -8,6 +8,7 @@ import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { isVersion } from '../../deploy/topology/schema.ts'
 import { usageError } from '../kvctl/common/exit.ts'
 import { parseDuration } from '../kvctl/syntax/units.ts'
+import { followWithBackup } from './backup-changes.ts'
 import { packageName, withPackage, type PackageFlags } from './package-file.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
@@ -56,6 +57,7 @@ installed. Rollback is possible until you run "kvctl cluster finalize".`,
       if (nodes.length === 0 && isEnded && flags.finalize !== true && !session.isDryRun) {
         session.notify(`nothing to do: all nodes already run ${version}`)
       } else await runRollingRestart(session, progress, parseDuration(flags.wait))
+      await followWithBackup(session)
       printRestarted(session, progress)
     }),
   )

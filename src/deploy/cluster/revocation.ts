@@ -57,15 +57,25 @@ export function certificatesToRevoke(
   host: string,
   found: readonly string[],
 ): Revocation[] {
+  return revocationsOf(folder, hostFileOf({ address: host }), `node ${host}`, found)
+}
+
+/** Like `certificatesToRevoke`, for the predecessors of any certificate file. */
+export function revocationsOf(
+  folder: CertificateFolder,
+  ownFile: string,
+  name: string,
+  found: readonly string[],
+): Revocation[] {
   const current = folder.files().map((file) => readFileSync(folder.fileOf(file), 'utf8'))
   const seen = new Set(current.map((pem) => new X509Certificate(pem).fingerprint256))
   const revocations: Revocation[] = []
-  for (const pem of [...archivedFor(folder, host), ...found]) {
+  for (const pem of [...archivedFor(folder, ownFile), ...found]) {
     const certificate = new X509Certificate(pem)
     const endsAt = lifetimeOf(certificate).expiresMs * 1000
     if (seen.has(certificate.fingerprint256) || endsAt <= systemClock.wallMicros()) continue
     seen.add(certificate.fingerprint256)
-    revocations.push({ ...certificateIdOf(certificate), name: `node ${host}`, endsAt })
+    revocations.push({ ...certificateIdOf(certificate), name, endsAt })
   }
   return revocations
 }
@@ -75,11 +85,11 @@ export function certificatesOn(state: HostState | undefined): string[] {
   return [...(state?.nodes.values() ?? [])].flatMap(({ certificate }) => certificate || [])
 }
 
-function archivedFor(folder: CertificateFolder, host: string): string[] {
+function archivedFor(folder: CertificateFolder, ownFile: string): string[] {
   const archive = folder.fileOf(ARCHIVE)
   if (!existsSync(archive)) return []
   return readdirSync(archive)
-    .filter((file) => /^(.*)-[0-9A-F]+\.crt$/i.exec(file)?.[1] === stemOf(host))
+    .filter((file) => /^(.*)-[0-9A-F]+\.crt$/i.exec(file)?.[1] === basename(ownFile, '.crt'))
     .map((file) => readFileSync(join(archive, file), 'utf8'))
 }
 

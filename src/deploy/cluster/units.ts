@@ -41,18 +41,20 @@ export async function unitsOn(remote: Remote, host: Host): Promise<Units> {
 
 /** Parses the output of `systemctl show`, which has one paragraph per unit. */
 export function readUnits(text: string, nodes: readonly Node[]): Units {
-  const paragraphs = text.split('\n\n').map((paragraph) => {
-    return new Map([...paragraph.matchAll(/^(\w+)=(.*)$/gm)].map(([, key, value]) => [key, value]))
-  })
+  const paragraphs = text.split('\n\n')
   return new Map(
     nodes.map(({ address, port }): [string, Unit] => {
-      const fields = paragraphs.find((each) => each.get('Id') === `ringkv@${port}.service`)
-      if (fields === undefined) throw new Error(`systemd did not report on ringkv@${port}`)
-      const field = (name: string): string => fields.get(name) ?? ''
-      const state = stateOf(field('ActiveState'), field('SubState'), field('Job') !== '')
-      return [address, { state, restarts: Number(field('NRestarts')), status: field('StatusText') }]
+      const own = paragraphs.find((each) => each.split('\n').includes(`Id=ringkv@${port}.service`))
+      if (own === undefined) throw new Error(`systemd did not report on ringkv@${port}`)
+      return [address, readUnit(own)]
     }),
   )
+}
+
+export function readUnit(paragraph: string): Unit {
+  const field = (name: string): string => RegExp(`^${name}=(.*)$`, 'm').exec(paragraph)?.[1] ?? ''
+  const state = stateOf(field('ActiveState'), field('SubState'), field('Job') !== '')
+  return { state, restarts: Number(field('NRestarts')), status: field('StatusText') }
 }
 
 function stateOf(active: string, sub: string, hasJob: boolean): Unit['state'] {
@@ -78,12 +80,12 @@ export function lastLinesOf(journal: string): string {
  * and its exit status. Lines of earlier and later runs are ignored.
  */
 export function lastFailureIn(journal: string): string {
-  const runs = journal.split(/^Starting .*RingKV node.*$/m)
+  const runs = journal.split(/^Starting .*RingKV (?:node|backup).*$/m)
   const run = runs.findLast((each) => each.includes(': Failed with result '))
   if (run === undefined) return 'its journal does not show why'
   const lines = run.split('\n').filter((line) => line.trim() !== '' && !line.startsWith('{'))
   const isOfSystemd = (line: string): boolean =>
-    /^(ringkv@\d+\.service: (?!Failed (at|to) )|(Started|Stopp\w+|Failed to start) .*RingKV node)/.test(
+    /^(ringkv\S+\.service: (?!Failed (at|to) )|(Started|Stopp\w+|Failed to start) .*RingKV (node|backup))/.test(
       line,
     )
   const printed = lines.filter((line) => !isOfSystemd(line) && !/^\s+(at |\d+: 0x)/.test(line))

@@ -66,7 +66,7 @@ export class ClusterLayout {
       if (layout !== undefined) this.layouts.set(address, layout)
       return { ...host, listen: listenAddressOf(host, facts), nodes: layout?.nodes ?? host.nodes }
     })
-    this.topology = { cluster, hosts }
+    this.topology = { ...given, hosts }
   }
 
   /** What an administrator may not expect of the layout of these hosts, one line each. */

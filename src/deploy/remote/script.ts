@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 
 export type ScriptName =
+  | 'backup'
   | 'certify'
   | 'check'
   | 'configure'

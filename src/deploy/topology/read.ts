@@ -6,6 +6,7 @@ import { closestMatch } from 'leven'
 import { isMap, isNode, isScalar, type Document } from 'yaml'
 import type { z } from 'zod'
 import { parseYaml } from '../../config/yaml-text.ts'
+import { backupProblems } from './backup-relations.ts'
 import { relationProblems, type Problem } from './relations.ts'
 import { FREE_SETTINGS, topologySchema } from './schema.ts'
 import { topologyOf, type Topology } from './topology.ts'
@@ -40,7 +41,7 @@ export function readTopology(text: string, file: string): Topology {
     fail(sorted.flatMap((issue) => problemsOf(issue, input)).map(explained))
   }
   const topology = topologyOf(result.data)
-  const problems = relationProblems(topology)
+  const problems = [...relationProblems(topology), ...backupProblems(topology)]
   if (problems.length > 0) fail(problems.map(explained))
   return topology
 }
@@ -84,13 +85,13 @@ function knownKeys(path: readonly PropertyKey[]): readonly string[] {
   return Object.keys(def.shape ?? {})
 }
 
-/** A schema without its default. Of several forms, only the first has keys. */
+/** A schema that is neither optional nor has a default. Of several forms, only the first has keys. */
 function bare(schema: z.core.$ZodType): z.core.$ZodType {
   const { def } = schema._zod as {
     def: { type: string; innerType?: z.core.$ZodType; options?: readonly z.core.$ZodType[] }
   }
   if (def.type === 'union') return def.options![0]!
-  return def.type === 'default' ? bare(def.innerType!) : schema
+  return def.innerType === undefined ? schema : bare(def.innerType)
 }
 
 function valueAt(input: unknown, path: readonly PropertyKey[]): unknown {

@@ -6,9 +6,9 @@ import type { Host, Topology } from './topology.ts'
 
 const PORT_MAX = 65_535
 /** The installation directory on a host. */
-const INSTALLED = '/opt/ringkv'
+export const INSTALLED = '/opt/ringkv'
 /** Directories that the system empties by itself, and that the systemd unit hides. */
-const TEMPORARY = ['/tmp', '/var/tmp', '/run/user']
+export const TEMPORARY = ['/tmp', '/var/tmp', '/run/user']
 
 /** A validation error, and the path in the file at which to fix it. */
 export interface Problem {
@@ -127,6 +127,6 @@ function directoryProblems(
   })
 }
 
-function contains(outer: string, inner: string): boolean {
+export function contains(outer: string, inner: string): boolean {
   return inner === outer || inner.startsWith(`${outer}/`)
 }

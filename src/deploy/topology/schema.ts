@@ -7,6 +7,7 @@ import { isIP, isIPv6 } from 'node:net'
 import { z } from 'zod'
 import { configSchema } from '../../config/config.ts'
 import { numeric, oneOf } from '../../config/value-schemas.ts'
+import { backupSchema } from './backup-schema.ts'
 
 /** Settings of `kvd` that are derived from the rest of the file and cannot be set directly. */
 const DERIVED: ReadonlySet<string> = new Set([
@@ -248,6 +249,7 @@ export const topologySchema = z.strictObject(
       .array(hostSchema, 'expected a list of hosts')
       .min(1, 'at least one host is required')
       .describe('The hosts of the cluster, at least one.'),
+    backup: backupSchema.optional(),
   },
   'expected a mapping with cluster and hosts',
 )

@@ -1,11 +1,13 @@
 /** The resolved topology, with all defaults filled in, which all commands work with. */
 import { posix } from 'node:path'
 import { addressOf } from './address.ts'
+import type { BackupSection } from './backup-schema.ts'
 import type { ClusterPlan, TopologyFile } from './schema.ts'
 
 export interface Topology {
   readonly cluster: ClusterPlan
   readonly hosts: readonly Host[]
+  readonly backup?: BackupSection | undefined
 }
 
 export interface Host {
@@ -66,7 +68,8 @@ export interface Node {
 export type Slot = Pick<Node, 'port' | 'http' | 'data'>
 
 export function topologyOf(file: TopologyFile): Topology {
-  return { cluster: file.cluster, hosts: file.hosts.map((host) => hostFrom(file, host)) }
+  const { cluster, backup } = file
+  return { cluster, backup, hosts: file.hosts.map((host) => hostFrom(file, host)) }
 }
 
 export function nodesOf({ hosts }: Pick<Topology, 'hosts'>): readonly Node[] {

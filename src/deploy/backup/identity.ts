@@ -1,0 +1,129 @@
+/** The identity of the backup service in a secure cluster: a user, its role and its certificate. */
+import { existsSync } from 'node:fs'
+import { systemClock } from '../../base/clock.ts'
+import { RingKvError } from '../../base/errors.ts'
+import type { AdminClient } from '../../client/api/admin-client.ts'
+import { readCredentials, type CredentialFiles } from '../../security/credentials.ts'
+import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
+import { lifetimeOf } from '../../security/lifetime.ts'
+import { readPrivate, readPublic } from '../../security/private-file.ts'
+import {
+  CERTIFICATE_VALIDITY_MS,
+  type CertificateFolder,
+  type HostCertificate,
+} from '../certificates/folder.ts'
+import { withRetries } from '../cluster/admin.ts'
+import { PlanError } from '../plan/deploy-plan.ts'
+
+/** The name of the cluster's user, of its role, and of the system user on the host. */
+export const BACKUP_USER = 'ringkv-backup'
+export const BACKUP_CERTIFICATE = fileOf({ user: BACKUP_USER })
+
+export type AccessAdmin = Pick<
+  AdminClient,
+  | 'listUsers'
+  | 'listRoles'
+  | 'addUser'
+  | 'addRole'
+  | 'changeUser'
+  | 'changeRole'
+  | 'dropUser'
+  | 'dropRole'
+>
+
+/** Returns undefined if the certificate does not exist yet. */
+export function backupCertificateIn(folder: CertificateFolder): HostCertificate | undefined {
+  const files = filesIn(folder)
+  if (![files.ca, files.certificate, files.key].every((file) => existsSync(file))) return undefined
+  return {
+    ca: readPublic(files.ca, 'the CA certificate'),
+    certificate: readPublic(files.certificate, 'the certificate'),
+    key: readPrivate(files.key, 'the private key'),
+  }
+}
+
+/** Without a CA key, throws unless the administrator has supplied a usable certificate. */
+export function checkSuppliedCertificate(folder: CertificateFolder): void {
+  if (!folder.exists || folder.canSign) return
+  const files = filesIn(folder)
+  if (backupCertificateIn(folder) !== undefined) readCredentials(files, nowMs())
+  else {
+    throw new RingKvError(
+      'NOT_FOUND',
+      `the backup service needs a certificate for the user ${BACKUP_USER}: supply ${files.certificate} ` +
+        `and ${files.key}, or put the CA key in ${folder.authorityKey}`,
+    )
+  }
+}
+
+/** Issues the certificate if it is missing or has expired, and in any case if `isExposed`. */
+export async function issueBackupCertificate(
+  folder: CertificateFolder,
+  isExposed: boolean,
+): Promise<void> {
+  const isUsable =
+    backupCertificateIn(folder) !== undefined &&
+    lifetimeOf(folder.certificatesOf(BACKUP_CERTIFICATE)[0]!).expiresMs > nowMs()
+  if (!folder.canSign || (isUsable && !isExposed)) return
+  await (await folder.store()).reissue({ user: BACKUP_USER }, CERTIFICATE_VALIDITY_MS)
+}
+
+export async function hasBackupUser(admin: AccessAdmin): Promise<boolean> {
+  return (await withRetries(() => admin.listUsers())).some(({ name }) => name === BACKUP_USER)
+}
+
+/** Creates what is missing of the user and the role. Throws `PlanError` if either can do more. */
+export function ensureBackupUser(admin: AccessAdmin): Promise<void> {
+  const name = BACKUP_USER
+  const rights = [{ name: 'backup' }]
+  return withRetries(async () => {
+    const role = (await admin.listRoles()).find((each) => each.name === name)
+    const user = (await admin.listUsers()).find((each) => each.name === name)
+    const surplus = [
+      ...(role?.rights ?? []).flatMap((it) =>
+        it.name === 'backup' ? [] : `the permission ${it.name!}`,
+      ),
+      ...(user?.roles ?? []).flatMap((it) => (it === name ? [] : `the role ${it}`)),
+    ]
+    if (surplus.length > 0) {
+      throw new PlanError(
+        `the backup service must have only the permission "backup", but ${name} also has ` +
+          `${surplus.join(', ')}; revoke that with "kvctl role revoke" or "kvctl user revoke"`,
+      )
+    }
+    if (role === undefined) await admin.addRole({ name, rights }).catch(unless('ALREADY_EXISTS'))
+    else if (!role.rights?.length) await admin.changeRole({ name, grant: rights })
+    if (user === undefined)
+      await admin.addUser({ name, roles: [name] }).catch(unless('ALREADY_EXISTS'))
+    else if (!user.roles?.length) await admin.changeUser({ name, grant: [name] })
+  })
+}
+
+/** Keeps the role if an administrator has granted it to other users. */
+export function dropBackupUser(admin: AccessAdmin): Promise<void> {
+  return withRetries(async () => {
+    await admin.dropUser(BACKUP_USER).catch(unless('NOT_FOUND'))
+    const role = (await admin.listRoles()).find(({ name }) => name === BACKUP_USER)
+    if (role?.users?.some((user) => user !== BACKUP_USER) === true) return
+    await admin.dropRole(BACKUP_USER).catch(unless('NOT_FOUND'))
+  })
+}
+
+/** Ignores the error with which the cluster rejects a repeated request. */
+function unless(code: 'ALREADY_EXISTS' | 'NOT_FOUND'): (error: unknown) => void {
+  return (error) => {
+    if (!(error instanceof RingKvError) || error.code !== code) throw error
+  }
+}
+
+function filesIn(folder: CertificateFolder): CredentialFiles {
+  return {
+    ca: folder.fileOf(AUTHORITY_FILE),
+    certificate: folder.fileOf(BACKUP_CERTIFICATE),
+    key: folder.fileOf(keyFileOf(BACKUP_CERTIFICATE)),
+  }
+}
+
+function nowMs(): number {
+  return systemClock.wallMicros() / 1000
+}
