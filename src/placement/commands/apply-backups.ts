@@ -2,7 +2,7 @@
 import type { BackupMetadata } from '../../base/backup-metadata.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
-import { keyspacesAt } from '../state/keyspace-history.ts'
+import { keyspacesAt, selectedSince } from '../state/keyspace-history.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import {
   PROTECTED_TIMESTAMPS_MAX,
@@ -37,7 +37,7 @@ export function applyBackupCommand(state: PlacementState, command: BackupCommand
 
 function protectBackup(state: PlacementState, command: BackupCommandOf<'protect-backup'>): Outcome {
   const { view } = state
-  const { at, name, maxAgeMs, staleAfterMs, keyspaces: chosen } = command
+  const { at, name, maxAgeMs, staleAfterMs, keyspaces: names } = command
   const known = backupNamed(view, name)
   const active = known !== undefined && known.expiresAt > at ? known : undefined
   const readAt = timestamp(Math.max(command.readAt, active?.readAt ?? 0))
@@ -45,11 +45,11 @@ function protectBackup(state: PlacementState, command: BackupCommandOf<'protect-
   if (expiresAt <= at) {
     return reject('SNAPSHOT_TOO_OLD', `${readAt} is older than the maximum age of ${maxAgeMs} ms`)
   }
-  const isChosen = (each: { name: string }): boolean =>
-    chosen.length === 0 || chosen.includes(each.name)
-  const exposed = view.keyspaces().find((keyspace) => {
-    const wasProtected = active !== undefined && protects(active, keyspace.id)
-    return isChosen(keyspace) && !wasProtected && readAt < at - keyspace.retentionMs * 1000
+  const isSelected = (each: string): boolean => names.length === 0 || names.includes(each)
+  const needed = selectedSince(state.keyspaceHistory, view, readAt, isSelected)
+  const exposed = view.keyspaces().find(({ id, retentionMs }) => {
+    const wasProtected = active !== undefined && protects(active, id)
+    return !wasProtected && (needed.get(id) ?? at) < at - retentionMs * 1000
   })
   if (exposed !== undefined) {
     return reject(
@@ -64,7 +64,7 @@ function protectBackup(state: PlacementState, command: BackupCommandOf<'protect-
       `the limit of ${others.length} protected timestamps is reached: release unused ones`,
     )
   }
-  const except = view.keyspaces().flatMap((keyspace) => (isChosen(keyspace) ? [] : [keyspace.id]))
+  const except = view.keyspaces().flatMap(({ id }) => (needed.has(id) ? [] : [id]))
   const backedUpTo = Math.max(command.backedUpTo, known?.backup?.backedUpTo ?? 0)
   const record: ProtectedTimestamp = {
     id: known?.id ?? state.next.hold++,
