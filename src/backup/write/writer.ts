@@ -89,7 +89,10 @@ export class Writer {
     const segment = await this.unlessLost(`the changes since ${describeTime(end.to)}`, async () => {
       await checkLineage(this.context, end.lineage)
       await this.protect(end.to)
-      return writeSegment(this.context, end)
+      return writeSegment(this.context, end).catch((error: unknown) => {
+        // The version stays in the history, so only a later snapshot can get past it.
+        throw hasCode(error, 'VALUE_TOO_LARGE') ? new HistoryLost(error.message) : error
+      })
     })
     if (segment === undefined || segment === 'lost') return segment
     this.catalog = this.catalog.with(segment)
@@ -133,9 +136,15 @@ export class Writer {
     const { repository, runtime } = this.context
     const context = { ...this.context, rate: new RateLimit(runtime, this.options.bytesPerSecond) }
     const what = `the snapshot at ${describeTime(started.plan.to)}`
-    const snapshot = await this.unlessLost(what, () => finishSnapshot(context, started))
-    if (snapshot === 'lost')
-      await abandonSnapshot(repository, { ...started.plan, files: new Map() })
+    const abandon = () => abandonSnapshot(repository, { ...started.plan, files: new Map() })
+    const snapshot = await this.unlessLost(what, () => finishSnapshot(context, started)).catch(
+      async (error: unknown) => {
+        // Resuming would meet the same value again.
+        if (hasCode(error, 'VALUE_TOO_LARGE')) await abandon()
+        throw error
+      },
+    )
+    if (snapshot === 'lost') await abandon()
     this.snapshotAt = undefined
     return snapshot
   }

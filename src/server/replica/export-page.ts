@@ -3,13 +3,14 @@
  * version in an interval. The state as of that timestamp must be immutable (shard-read.ts).
  */
 import { ByteWriter } from '../../base/bytes.ts'
-import type { Key } from '../../base/ids.ts'
+import { keyText, type Key } from '../../base/ids.ts'
+import { truncated } from '../../base/text.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { ExportPosition, ExportRead } from '../../shard/messages/request.ts'
 import { SnapshotPlan } from '../../shard/reads/export.ts'
 import { reachedEnd, type EngineReader } from '../../storage/engine.ts'
-import { writeRow } from '../../versions/row-block.ts'
+import { BLOCK_BYTES_MAX, RowCursor, writeRow } from '../../versions/row-block.ts'
 import { rejected, snapshotTooOld, type CallRejection, type ReadOutcome } from '../calls/calls.ts'
 import { readChangePage } from './changes-page.ts'
 import type { ReplicaEnvironment } from './environment.ts'
@@ -24,6 +25,8 @@ interface Page {
 
 /** Number of history lookups in flight. It is small because each may return a large value. */
 const LOOKUPS_AT_ONCE = 8
+/** Maximum length of a key in an error message. */
+const KEY_CHARS_MAX = 100
 const NO_KEY = '' as Key
 
 /** Whether a transaction that is still prepared may commit a version that the export needs. */
@@ -43,6 +46,8 @@ export async function exportPage(
   const readPage = read.after === 0 ? snapshotPage : changesPage
   const page = rejectionOf(machine, read) ?? (await readPage(machine, node, read, range))
   if ('code' in page) return page
+  const tooLarge = oversizedRow(page.block)
+  if (tooLarge !== undefined) return tooLarge
   const next = page.next ?? { token: range.end, key: NO_KEY, since: undefined }
   return { kind: 'read', reply: { kind: 'export', block: page.block, next, readAt: read.at } }
 }
@@ -64,6 +69,20 @@ function rejectionOf(machine: ShardMachine, read: ExportRead): CallRejection | u
   }
   const gcPoint = machine.gcPoint(keyspace)
   return (after || liveAt) < gcPoint ? snapshotTooOld(after || liveAt, gcPoint) : undefined
+}
+
+/** A list can grow beyond what one request can import. A backup of it could not be restored. */
+function oversizedRow(block: Buffer): CallRejection | undefined {
+  if (block.length <= BLOCK_BYTES_MAX) return undefined
+  for (const row = new RowCursor(block); row.next();) {
+    const bytes = row.end - row.start
+    if (bytes <= BLOCK_BYTES_MAX) continue
+    return rejected(
+      'VALUE_TOO_LARGE',
+      `key "${truncated(keyText(row.key), KEY_CHARS_MAX)}" has ${bytes} bytes with its value, and a backup holds at most ${BLOCK_BYTES_MAX}: shrink or delete it`,
+    )
+  }
+  return undefined
 }
 
 async function snapshotPage(
