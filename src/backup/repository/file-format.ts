@@ -29,6 +29,8 @@ export function compressBlock(block: Uint8Array): Buffer {
   // Quality 1 is several times faster than deflate, and Node.js 20 has no zstd.
   const params = {
     [constants.BROTLI_PARAM_QUALITY]: 1,
+    // A window of 64 KiB takes about a third less time than the default, for similar sizes.
+    [constants.BROTLI_PARAM_LGWIN]: 16,
     [constants.BROTLI_PARAM_SIZE_HINT]: block.length,
   }
   return brotliCompressSync(block, { params })

@@ -1,6 +1,7 @@
 /** Connects a backup or restore to its process: signals, progress, files and the cluster. */
 import { setMaxListeners } from 'node:events'
 import { hostname } from 'node:os'
+import { setFlagsFromString } from 'node:v8'
 import { withRetries } from '../../../backup/cluster.ts'
 import { BackupError, type BackupErrorKind } from '../../../backup/errors.ts'
 import { EncryptionKey } from '../../../backup/repository/encryption-key.ts'
@@ -21,6 +22,11 @@ import type { RepositoryFlags } from './flags.ts'
 
 /** Interval between progress messages where there is no terminal, in milliseconds. */
 const REPORT_MS = 30_000
+/**
+ * The heap growth between two full collections, in percent. V8 counts new buffers against it, and
+ * the heap of a job is so small that by default every few blocks cause a full collection.
+ */
+const HEAP_GROWTH_PERCENT = 300
 
 const EXIT_CODES: Partial<Record<BackupErrorKind, number>> = {
   invalid: exit.EXIT_USAGE,
@@ -65,6 +71,7 @@ export class Job {
     environment: Environment,
     work: (job: Job) => Promise<void>,
   ): Promise<void> {
+    setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
     const job = new Job(session, environment)
     process.once('SIGINT', job.stop).once('SIGTERM', job.stop)
     try {
