@@ -1,12 +1,15 @@
 /**
  * Benchmarks backup and restore on three real nodes, each figure as a ratio within this run. The
- * rows are 1 KiB of random text. A tenth of them is also backed up and restored alone, to compare
- * kvctl's memory.
+ * rows are 1 KiB of random text. A tenth of them is also backed up, verified and restored alone, to
+ * compare kvctl's memory.
  *
- *   npm run bench:backup -- --rows 1000000
+ *   npm run bench:backup -- --rows 1000000 --rounds 3 --seconds 10 --rate 200
+ *
+ * Periods of `--seconds` without and with a backup alternate for `--rounds`, under an open-loop
+ * foreground load of `--rate` requests per second, half of them writes.
  */
 import { randomBytes } from 'node:crypto'
-import { appendFileSync, rmSync } from 'node:fs'
+import { appendFileSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -14,6 +17,7 @@ import { SeededRandom } from '../src/base/random.ts'
 import { parseMoment } from '../src/cli/kvctl/syntax/times.ts'
 import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import { Child } from '../test/e2e/harness/child.ts'
+import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvctlProgram } from '../test/e2e/harness/program.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { cpuSeconds, peakMib } from './process-usage.ts'
@@ -21,15 +25,20 @@ import { cpuSeconds, peakMib } from './process-usage.ts'
 const { values } = parseArgs({
   options: {
     rows: { type: 'string', default: '1000000' },
-    seconds: { type: 'string', default: '30' },
+    rounds: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '10' },
+    rate: { type: 'string', default: '200' },
   },
 })
 const ROWS = Number(values.rows)
-const RUN_MS = Number(values.seconds) * 1000
-/** The foreground load is open-loop: this many requests per second, half of them writes. */
-const FOREGROUND_RATE = 500
+const ROUNDS = Number(values.rounds)
+const PERIOD_MS = Number(values.seconds) * 1000
+const FOREGROUND_RATE = Number(values.rate)
 /** Time for engine writes and compactions to finish before a measurement, in milliseconds. */
-const SETTLE_MS = Math.min(20_000, RUN_MS)
+const SETTLE_MS = Math.min(10_000, ROWS / 20)
+/** The default interval between segments, and how many of them the lag is observed for. */
+const SEGMENT_SECONDS = 10
+const SEGMENTS = 3
 
 const random = new SeededRandom(1)
 const cluster = await Cluster.start({ shards: defaultInitialShards(3) })
@@ -40,6 +49,14 @@ const newValue = (): string => randomBytes(768).toString('base64')
 const remove = (name: string): void =>
   rmSync(join(cluster.directory, name), { recursive: true, force: true })
 
+function directoryBytes(name: string): number {
+  const path = join(cluster.directory, name)
+  if (!existsSync(path)) return 0
+  return readdirSync(path, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0)
+}
+
 function spawn(line: string): Child {
   const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
   return new Child(kvctlProgram(), line.split(' '), { cwd: cluster.directory, environment })
@@ -49,17 +66,27 @@ function spawn(line: string): Child {
 interface Cost {
   readonly seconds: number
   readonly cpu: number
+  /** The client's part of `cpu`. */
+  readonly clientCpu: number
 }
 
-/** The CPU time of the nodes and this process so far, in seconds. */
-function cpuSoFar(): number {
-  const pids = [process.pid, ...cluster.nodes.map((node) => node.process!.pid)]
-  return pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
+/** The cost of a kvctl command, and its peak resident memory. */
+type CommandCost = Cost & { readonly mib: number }
+
+const nodesCpu = (): number =>
+  cluster.nodes.reduce((sum, node) => sum + cpuSeconds(node.process!.pid), 0)
+
+/** Returns a function that gives the cost since this call, from the client's CPU time. */
+function startCost(): (clientCpu: number) => Cost {
+  const [startMs, startCpu] = [performance.now(), nodesCpu()]
+  return (clientCpu) => {
+    const seconds = (performance.now() - startMs) / 1000
+    return { seconds, cpu: nodesCpu() - startCpu + clientCpu, clientCpu }
+  }
 }
 
-/** Runs kvctl, and returns its cost and peak resident memory. */
-async function kvctl(line: string): Promise<Cost & { mib: number }> {
-  const [startMs, startCpu] = [performance.now(), cpuSoFar()]
+async function kvctl(line: string): Promise<CommandCost> {
+  const cost = startCost()
   const child = spawn(line)
   let [mib, cpu] = [0, 0]
   const sampler = setInterval(() => {
@@ -73,7 +100,7 @@ async function kvctl(line: string): Promise<Cost & { mib: number }> {
   const { code } = await child.exited
   clearInterval(sampler)
   if (code !== 0) throw new Error(`kvctl ${line}: ${child.stderr}`)
-  return { seconds: (performance.now() - startMs) / 1000, cpu: cpu + cpuSoFar() - startCpu, mib }
+  return { ...cost(cpu), mib }
 }
 
 async function load(keyspace: string, rows: number): Promise<Cost> {
@@ -89,17 +116,17 @@ async function load(keyspace: string, rows: number): Promise<Cost> {
   return cost
 }
 
-async function scan(): Promise<Cost> {
-  const [startMs, startCpu] = [performance.now(), cpuSoFar()]
-  const rows = client.scan({ keyspace: 'large' })
+async function scan(keyspace: string, expectedRows: number): Promise<Cost> {
+  const [cost, startCpu] = [startCost(), cpuSeconds(process.pid)]
+  const rows = client.scan({ keyspace })
   let count = 0
   while ((await rows.next()).done !== true) count++
-  if (count !== ROWS) throw new Error(`the scan returned ${count} rows`)
-  return { seconds: (performance.now() - startMs) / 1000, cpu: cpuSoFar() - startCpu }
+  if (count !== expectedRows) throw new Error(`the scan returned ${count} rows`)
+  return cost(cpuSeconds(process.pid) - startCpu)
 }
 
-/** Runs the foreground load until `work` ends, and returns its p99 latency in milliseconds. */
-async function foregroundP99(work: Promise<unknown>): Promise<number> {
+/** Runs the foreground load until `work` ends, and returns its latencies in milliseconds. */
+async function foreground(work: Promise<unknown>): Promise<number[]> {
   const latencies: Promise<number>[] = []
   const startMs = performance.now()
   const issuer = setInterval(() => {
@@ -113,20 +140,35 @@ async function foregroundP99(work: Promise<unknown>): Promise<number> {
     }
   }, 2)
   await work.finally(() => clearInterval(issuer))
-  const sorted = (await Promise.all(latencies)).sort((a, b) => a - b)
-  return sorted[Math.floor(sorted.length * 0.99)]!
+  return Promise.all(latencies)
+}
+
+function percentile(latencies: readonly number[], share: number): number {
+  return [...latencies].sort((a, b) => a - b)[Math.floor(latencies.length * share)]!
+}
+
+/** Continues a snapshot for one period, or until it is complete. */
+async function snapshotForPeriod(): Promise<void> {
+  const child = spawn('backup create busy --keyspace large --no-protection')
+  await Promise.race([child.exited, pause(PERIOD_MS)])
+  const wasInterrupted = child.running
+  child.signal('SIGTERM')
+  const { code } = await child.exited
+  if (code !== 0 && !wasInterrupted) throw new Error(`kvctl backup create: ${child.stderr}`)
 }
 
 /** The greatest age of the restorable point, which is reached just before a segment is saved. */
 async function greatestLagSeconds(): Promise<number> {
   const run = spawn('backup run large -o json')
-  await run.waitForOutput('\n', 600_000)
+  const lines = (): string[] => run.stdout.split('\n').slice(0, -1)
+  await eventually('the backup has caught up', () => lines().length > 0 || !run.running, 600_000)
   let lagMs = 0
-  for (const endMs = performance.now() + RUN_MS; performance.now() < endMs;) {
+  while (run.running && lines().length <= SEGMENTS) {
+    const { to, at } = JSON.parse(lines().at(-1)!) as { to?: string; at: string }
     await pause(20)
-    const { to, at } = JSON.parse(run.stdout.split('\n').at(-2)!) as { to?: string; at: string }
     lagMs = Math.max(lagMs, Date.now() - parseMoment(to ?? at) / 1000)
   }
+  if (!run.running) throw new Error(`kvctl backup run: ${run.stderr}`)
   run.signal('SIGTERM')
   await run.exited
   return lagMs / 1000
@@ -137,43 +179,55 @@ function report(title: string, a: number, b: number, unit: string): void {
   console.log(`${title.padEnd(44)} ${number(a)} / ${number(b)} ${unit} = ${(a / b).toFixed(2)}`)
 }
 
-function reportRates(title: string, a: Cost, b: Cost): void {
-  report(title, ROWS / a.seconds, ROWS / b.seconds, 'rows/s')
-  report('  per second of CPU', ROWS / a.cpu, ROWS / b.cpu, 'rows')
+function reportRates(title: string, rows: number, a: Cost, b: Cost): void {
+  report(title, rows / a.seconds, rows / b.seconds, 'rows/s')
+  report('  per second of CPU', rows / a.cpu, rows / b.cpu, 'rows')
+  report('  CPU time of the client alone', a.clientCpu, b.clientCpu, 's')
+}
+
+async function compareLatencies(idleSnapshot: Cost): Promise<void> {
+  await foreground(pause(PERIOD_MS))
+  let seconds = 0
+  for (let round = 1; round <= ROUNDS; round++) {
+    const without = await foreground(pause(PERIOD_MS))
+    const during = await foreground(snapshotForPeriod())
+    seconds += during.length / FOREGROUND_RATE
+    const title = `p99 during a backup / without, round ${round}`
+    report(title, percentile(during, 0.99), percentile(without, 0.99), 'ms')
+    report('  p50', percentile(during, 0.5), percentile(without, 0.5), 'ms')
+  }
+  // A lower bound: an interruption discards the rows of the unfinished file.
+  const rows = (ROWS * directoryBytes('busy')) / directoryBytes('large')
+  report('snapshot under this load / idle', rows / seconds, ROWS / idleSnapshot.seconds, 'rows/s')
+  remove('busy')
 }
 
 try {
-  await load('small', Math.floor(ROWS / 10))
+  const smallRows = Math.floor(ROWS / 10)
+  const smallLoad = await load('small', smallRows)
+  const smallScan = await scan('small', smallRows)
   const smallBackup = await kvctl('backup create small --keyspace small --no-protection')
+  reportRates('snapshot / SDK scan, a tenth', smallRows, smallBackup, smallScan)
+  const smallVerify = await kvctl('backup verify small')
   const smallRestore = await kvctl('restore small --keyspace small --into small-copy')
+  reportRates('restore / kvctl load, a tenth', smallRows, smallRestore, smallLoad)
+
   const loaded = await load('large', ROWS)
   await pause(SETTLE_MS)
-  const scanned = await scan()
+  const scanned = await scan('large', ROWS)
   const backup = await kvctl('backup create large --keyspace large')
-  reportRates('snapshot / SDK scan', backup, scanned)
+  reportRates('snapshot / SDK scan', ROWS, backup, scanned)
+  report('memory of a snapshot, all rows / a tenth', backup.mib, smallBackup.mib, 'MiB')
+  const verify = await kvctl('backup verify large')
+  report('memory of verify, all rows / a tenth', verify.mib, smallVerify.mib, 'MiB')
 
-  await foregroundP99(pause(RUN_MS / 3))
-  const before = await foregroundP99(pause(RUN_MS))
-  const loadedBackup = kvctl('backup create loaded --keyspace large --no-protection')
-  const during = await foregroundP99(loadedBackup)
-  const after = await foregroundP99(pause(RUN_MS))
-  remove('loaded')
-  report('foreground p99 during a backup / without', during, (before + after) / 2, 'ms')
-  console.log(`  without: ${before.toFixed(1)} ms before, ${after.toFixed(1)} ms after`)
-  report(
-    '  that snapshot / the one on an idle cluster',
-    ROWS / (await loadedBackup).seconds,
-    ROWS / backup.seconds,
-    'rows/s',
-  )
-
+  await compareLatencies(backup)
   const lag = greatestLagSeconds()
-  await foregroundP99(lag)
-  report('greatest lag of backup run / its interval', await lag, 10, 's')
+  await foreground(lag)
+  report('greatest lag of backup run / its interval', await lag, SEGMENT_SECONDS, 's')
 
   const restore = await kvctl('restore large --keyspace large --into large-copy')
-  reportRates('restore / kvctl load', restore, loaded)
-  report('memory of a snapshot, all rows / a tenth', backup.mib, smallBackup.mib, 'MiB')
+  reportRates('restore / kvctl load', ROWS, restore, loaded)
   report('memory of a restore, all rows / a tenth', restore.mib, smallRestore.mib, 'MiB')
 } finally {
   await cluster.destroy()
