@@ -19,6 +19,7 @@ const OBSERVATION_MS = 3_000
 const NETWORKS = namespacesAllowed()
 
 describe('a failover', () => {
+  const cluster = useCluster({ nodes: 5, namespaces: NETWORKS })
   const stopped = (node: ClusterNode): void => node.pause()
   const isolated = (node: ClusterNode): void => node.isolate()
   for (const [what, injectFault] of [
@@ -30,8 +31,6 @@ describe('a failover', () => {
       continue
     }
     describe(`when a leader among five nodes ${what}`, () => {
-      const cluster = useCluster({ nodes: 5, namespaces: NETWORKS })
-
       it('leaves no request at another gateway waiting for the old leader', async () => {
         const { nodes } = cluster.current
         const keys: string[] = []

@@ -32,6 +32,8 @@ export interface ClusterOptions {
 
 const LOG_LINES_SHOWN = 40
 const ADMIN_TIMEOUT_MS = 2000
+/** Faster polling takes CPU time from the nodes that are starting. */
+const HEALTH_POLL_MS = 100
 
 export class ClusterNode {
   readonly id: number
@@ -232,6 +234,7 @@ export class Cluster {
           return true
         },
         timeoutMs,
+        HEALTH_POLL_MS,
       )
     } catch (error) {
       throw new Error(`${(error as Error).message}\nstatus: ${[...seen.values()].join('\n')}`)
