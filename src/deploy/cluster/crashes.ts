@@ -13,6 +13,8 @@ import { until, type Waiter } from './waiting.ts'
 const CHECK_INTERVAL_MS = 1000
 /** Time for which started nodes are watched, unless all become ready earlier. */
 const START_WATCH_MS = 10_000
+/** The same for a node that has not reported to systemd yet, as when a busy host is loading it. */
+const SILENT_WATCH_MS = 60_000
 
 interface Connections {
   readonly remote: Remote
@@ -85,11 +87,14 @@ export async function awaitStart(
   hosts: readonly Host[],
 ): Promise<void> {
   const watch = new CrashWatch(session, hosts)
-  const giveUpAt = systemClock.monotonicMs() + START_WATCH_MS
+  const startedAt = systemClock.monotonicMs()
   await until(session, async () => {
     const unready = [...(await watch.check())].filter(([, { state }]) => state !== 'ready')
     if (unready.length === 0) return ''
-    if (systemClock.monotonicMs() < giveUpAt) return 'waiting for the nodes to become ready'
+    const isSilent = unready.some(([, { status }]) => status === '')
+    if (systemClock.monotonicMs() - startedAt < (isSilent ? SILENT_WATCH_MS : START_WATCH_MS)) {
+      return 'waiting for the nodes to become ready'
+    }
     for (const [address] of unready) session.notify(`${address} is running but not ready yet`)
     session.notify('run "ringkv-deploy status" to follow the start')
     return ''
