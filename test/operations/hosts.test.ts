@@ -1,7 +1,8 @@
 /**
  * The life of one secure cluster, deployed with the release package to hosts that run real systemd.
  * Each chapter continues with the cluster that the previous one leaves. Clients run throughout and
- * none of their requests may fail, and every shard must stay on three hosts.
+ * none of their requests may fail, and every shard must stay on three hosts. Its backup, on a real S3
+ * server, finally restores it into a successor.
  *
  * Hosts also fail in the middle of commands. Such a command must name the host, the problem and the
  * remedy, and must succeed when it is repeated after the repair.
@@ -12,6 +13,7 @@ import { EXIT_CONFLICT } from '../../src/cli/kvctl/common/exit.ts'
 import { hostsAllowed } from '../e2e/harness/hosts.ts'
 import { changes } from './hosts/changes.ts'
 import { deployment } from './hosts/deployment.ts'
+import { Drill } from './hosts/drill.ts'
 import { failures } from './hosts/failures.ts'
 import { scaling } from './hosts/scaling.ts'
 import { FINAL, NAME, Story } from './hosts/story.ts'
@@ -20,6 +22,7 @@ import { upgrades } from './hosts/upgrades.ts'
 describe('a cluster on hosts with systemd', function () {
   this.timeout(360_000)
   const story = new Story()
+  const drill = new Drill(story)
 
   before(async function () {
     if (!hostsAllowed()) this.skip()
@@ -35,6 +38,7 @@ describe('a cluster on hosts with systemd', function () {
   describe('changes', () => changes(story))
   describe('scaling', () => scaling(story))
   describe('upgrades', () => upgrades(story))
+  describe('the backup', () => drill.beforeTheLoss())
   describe('the end', () => {
     it('is destroyed only if its name is confirmed', async () => {
       const { administrator } = story
@@ -46,4 +50,5 @@ describe('a cluster on hosts with systemd', function () {
       for (const id of FINAL) story.assertErased(id)
     })
   })
+  describe('its successor', () => drill.afterTheLoss())
 })

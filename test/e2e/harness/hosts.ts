@@ -25,6 +25,8 @@ export class Hosts {
   readonly sshConfig = join(this.folder, 'ssh_config')
   /** A command prefix that execs a program on the hosts' network, so that signals reach it. */
   readonly enter: readonly string[] = [SCRIPT, this.folder, 'enter']
+  /** The address at which the hosts reach a program that runs with `enter`. */
+  readonly ownAddress = '10.93.0.254'
   /** The ids of the hosts that have power. */
   readonly running = new Set<number>()
   private readonly lab: ChildProcess

@@ -1,16 +1,16 @@
-/** A real S3-compatible server on loopback: SeaweedFS, whose `weed` must be on the PATH. */
+/** A real S3-compatible server: SeaweedFS, whose `weed` must be on the PATH. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { sendS3Request } from '../../../src/backup/store/s3-request.ts'
-import { findS3Settings } from '../../../src/backup/store/s3-settings.ts'
-import { eventually } from './eventually.ts'
+import { fileURLToPath } from 'node:url'
+import { Child } from './child.ts'
 import { freePorts } from './ports.ts'
 
 const SERVICES = ['master', 'volume', 'filer', 's3']
+const BUCKET_PROGRAM = fileURLToPath(new URL('s3-bucket.ts', import.meta.url))
 
 export function isS3ServerInstalled(): boolean {
   return spawnSync('weed', ['version']).status === 0
@@ -24,7 +24,7 @@ export class S3Server {
   private readonly process: ChildProcess
   private readonly kill = (): void => void this.process.kill('SIGKILL')
 
-  private constructor(host: string, ports: readonly number[]) {
+  private constructor(host: string, ports: readonly number[], enter: readonly string[]) {
     const { directory } = this
     const credentials = { accessKey: 'ringkv', secretKey: randomBytes(16).toString('hex') }
     const identity = { name: 'ringkv', credentials: [credentials], actions: ['Admin'] }
@@ -41,7 +41,8 @@ export class S3Server {
       ...[`-dir=${directory}`, '-s3', `-s3.config=${directory}/s3.json`],
       ...['-master.volumeSizeLimitMB=256', '-volume.max=32'],
     ]
-    this.process = spawn('weed', ['server', ...flags], {
+    const [command, ...args] = [...enter, 'weed', 'server', ...flags]
+    this.process = spawn(command, args, {
       cwd: directory,
       stdio: ['ignore', log, log],
     })
@@ -55,27 +56,16 @@ export class S3Server {
 
   /**
    * Starts the server, and waits until its bucket accepts files.
-   * @param host another local address, for clients in network namespaces
+   * @param enter a command prefix that execs a program in the network namespace that has `host`
    */
-  static async start(host = '127.0.0.1'): Promise<S3Server> {
-    const server = new S3Server(host, await freePorts(2 * SERVICES.length))
-    const settings = findS3Settings(server.bucket, server.variables)
-    const put = async (target: string, body = ''): Promise<boolean> => {
-      const request = { method: 'PUT', target, body: Buffer.from(body) } as const
-      return (await sendS3Request(settings, request).catch(() => undefined))?.status === 200
-    }
-    try {
-      await eventually(
-        'the S3 server accepts a file',
-        () => put('').then(() => put('ready', 'x'.repeat(4096))),
-        120_000,
-      )
-      return server
-    } catch (error) {
-      process.stderr.write(readFileSync(join(server.directory, 'log'), 'utf8').slice(-4000))
-      await server.stop()
-      throw error
-    }
+  static async start(host = '127.0.0.1', enter: readonly string[] = []): Promise<S3Server> {
+    const server = new S3Server(host, await freePorts(2 * SERVICES.length), enter)
+    const options = { environment: server.variables, wrapper: enter }
+    const waiter = new Child('--import=tsx', [BUCKET_PROGRAM, server.bucket], options)
+    if ((await waiter.exited).code === 0) return server
+    const log = readFileSync(join(server.directory, 'log'), 'utf8').slice(-4000)
+    await server.stop()
+    throw new Error(`${waiter.stderr}\n${log}`)
   }
 
   url(prefix: string): string {

@@ -5,7 +5,6 @@ import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
 import { eventually } from './eventually.ts'
 
-const EVERY_MS = 20
 const KEYS = 50
 
 export class SteadyLoad {
@@ -18,9 +17,10 @@ export class SteadyLoad {
   private turn = 0
   private successes = 0
 
-  constructor(kv: RingKvClient) {
+  /** @param everyMs the interval at which a get and a put are started */
+  constructor(kv: RingKvClient, everyMs = 20) {
     this.kv = kv
-    this.timer = setInterval(() => this.begin(), EVERY_MS)
+    this.timer = setInterval(() => this.begin(), everyMs)
   }
 
   /** Asserts that no request has failed so far, and that at least one has succeeded. */

@@ -16,6 +16,8 @@ export class Administrator {
   readonly topology: string
   /** The environment variables that `deploy` printed, for kvctl and clients. */
   environment: Readonly<Record<string, string>> = {}
+  /** Further variables for kvctl. */
+  variables: Readonly<Record<string, string>> = {}
   private readonly hosts: Hosts
   /** The TMPDIR of `ringkv-deploy`. As on macOS, it is too long for the path of a socket. */
   private readonly temporary: string
@@ -63,8 +65,12 @@ export class Administrator {
   }
 
   startKvctl(...args: readonly string[]): Child {
-    const options = { environment: this.environment, wrapper: this.hosts.enter }
-    return new Child(kvctlProgram(), args, options)
+    return this.startKvctlWith({}, ...args)
+  }
+
+  startKvctlWith(overrides: Readonly<Record<string, string>>, ...args: readonly string[]): Child {
+    const environment = { ...this.environment, ...this.variables, ...overrides }
+    return new Child(kvctlProgram(), args, { environment, wrapper: this.hosts.enter })
   }
 
   /** Runs `kvctl`, asserts that it succeeds, and returns what it prints. */

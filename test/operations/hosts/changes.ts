@@ -108,6 +108,16 @@ export function changes(story: Story): void {
       INITIAL.map((id) => story.pidsOn(id)),
       before,
     )
+    if (story.backup !== undefined) {
+      const local = (file: string) =>
+        readFileSync(story.pathOf(`${NAME}-tls`, 'certs', file), 'utf8')
+      const installed = story.hosts.run(
+        2,
+        `cd /etc/ringkv/${NAME}.backup.tls && cat ca.crt node.crt`,
+      )
+      assert.equal(installed, local('ca.crt') + local('client-ringkv-backup.crt'))
+      await story.awaitBackup()
+    }
     await story.assertLoadHealthy()
   })
 }

@@ -5,7 +5,7 @@ import { VERSION } from '../../../src/base/version.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_UNHEALTHY } from '../../../src/cli/kvctl/common/exit.ts'
 import { packageForNewerGlibc } from '../../e2e/harness/host-package.ts'
 import { hasNewestNode } from '../../e2e/harness/newest-node.ts'
-import { assertPrinted, INITIAL, PORTS, type Story } from './story.ts'
+import { assertPrinted, BACKUP_UNIT, INITIAL, NAME, PORTS, type Story } from './story.ts'
 
 /** A `date` that is ten seconds behind, because the hosts share this machine's clock. */
 const LATE = '#!/bin/sh\nexec /run/date --date "10 seconds ago" "$@"\n'
@@ -122,6 +122,24 @@ export function deployment(story: Story): void {
     // A limit on a single unit would also cap its page cache.
     for (const limit of ['MemoryHigh', 'MemoryMax']) assert.equal(story.unit(2, limit), 'infinity')
     assert.match(run('systemctl show --property MemoryMax system-ringkv.slice'), /=\d+$/m)
+  })
+
+  it('runs the backup in a sandbox, with its own user and secrets that nothing shows', async function () {
+    const { backup, administrator } = story
+    if (backup === undefined) return this.skip()
+    const run = (command: string): string => story.hosts.run(2, command)
+    const files = `cd /etc/ringkv/${NAME}.backup && stat -c "%a %U" credentials key ../${NAME}.backup.tls/node.key`
+    assert.equal(run(files), '600 root\n400 ringkv-backup\n600 ringkv-backup\n')
+    const pid = story.backupUnit('MainPID')
+    assert.equal(run(`ps -o user:20= -p ${pid}`), 'ringkv-backup\n')
+    assert.match(run(`cat /proc/${pid}/status`), /^NoNewPrivs:\s+1\nSeccomp:\s+2$/m)
+    assert.match(run(`findmnt --task ${pid} --noheadings --output OPTIONS /`), /^ro,/)
+    const logs = await administrator.deploy('logs', 'backup')
+    assert.match(logs, /^backup Started .*RingKV backup/m)
+    backup.assertNoSecretIn(
+      run(`cat /proc/${pid}/cmdline; systemctl show ${BACKUP_UNIT}; journalctl`),
+    )
+    backup.assertNoSecretIn(readFileSync(`${administrator.topology}.audit`, 'utf8'))
   })
 
   it('keeps a second administrator out, even if only a host whose shell prints is locked', async () => {

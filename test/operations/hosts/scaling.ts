@@ -1,8 +1,9 @@
 /** Hosts that join, replace another and leave. */
 import assert from 'node:assert/strict'
+import { VERSION } from '../../../src/base/version.ts'
 import { EXIT_UNHEALTHY } from '../../../src/cli/kvctl/common/exit.ts'
 import { releasePackage } from '../../e2e/harness/host-package.ts'
-import { assertPrinted, FINAL, type Story } from './story.ts'
+import { assertPrinted, FINAL, NAME, type Story } from './story.ts'
 
 export function scaling(story: Story): void {
   // New hosts use their own Node.js, which is the version that runs the tests.
@@ -19,8 +20,10 @@ export function scaling(story: Story): void {
       await status(),
       `is missing; if it is lost, run "ringkv-deploy replace ${story.addressOf(2)} `,
     )
+    if (story.backup !== undefined) story.backup.host = 3
     story.writeTopology(FINAL)
     await administrator.deploy('replace', story.addressOf(2), ...packageFlag())
+    story.assertBackupRuns(VERSION)
     await story.awaitHealthy()
   })
 
@@ -42,6 +45,12 @@ export function scaling(story: Story): void {
     const revoked = await story.administrator.kvctl('cert', 'revoked')
     for (const id of [2, 4]) assert(revoked.includes(`node ${story.addressOf(id)}`), revoked)
     story.writeTopology(FINAL)
+    if (story.backup !== undefined) {
+      // The replaced host had the backup service.
+      assert.match(revoked, /user ringkv-backup/)
+      const endpoints = story.hosts.run(3, `cat /etc/ringkv/${NAME}.backup/endpoints`)
+      assert(endpoints.includes(story.addressOf(5)) && !endpoints.includes(address), endpoints)
+    }
     await story.administrator.deploy('status')
     await story.administrator.kvctl('status')
     await story.assertLoadHealthy()

@@ -5,7 +5,7 @@ import type { AdminClient } from '../../../src/client/api/admin-client.ts'
 import { eventually } from '../../e2e/harness/eventually.ts'
 
 const HOSTS_MIN = 3
-const POLL_MS = 200
+const POLL_MS = 500
 
 export class SpreadWatch {
   private readonly admin: AdminClient

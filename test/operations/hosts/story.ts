@@ -8,10 +8,13 @@ import type { Child } from '../../e2e/harness/child.ts'
 import { eventually } from '../../e2e/harness/eventually.ts'
 import { packageName, releasePackage } from '../../e2e/harness/host-package.ts'
 import { Hosts } from '../../e2e/harness/hosts.ts'
+import { isS3ServerInstalled } from '../../e2e/harness/s3-server.ts'
 import { Administrator } from './administrator.ts'
+import { StoryBackup } from './backup.ts'
 import { HostLoad } from './load.ts'
 
 export const NAME = 'story'
+export const BACKUP_UNIT = `ringkv-backup-${NAME}`
 /** The hosts of the first deployment, with two nodes each. */
 export const INITIAL = [1, 2, 3] as const
 /** The hosts after scaling, again with two nodes each. Host 4 joins and leaves, with one. */
@@ -28,12 +31,16 @@ export class Story {
   administrator!: Administrator
   /** The `kvd` settings of the topology file. Repair comes due soon after a node fails. */
   readonly settings: Record<string, string> = { nodeDownAfter: '15s' }
+  /** Undefined if no S3 server is installed. The cluster then has no backup. */
+  backup: StoryBackup | undefined
   private load: HostLoad | undefined
 
   async begin(): Promise<void> {
     const archive = releasePackage()
     this.hosts = await Hosts.start(5)
     this.administrator = new Administrator(this.hosts)
+    if (isS3ServerInstalled()) this.backup = await StoryBackup.start(this.hosts)
+    this.administrator.variables = this.backup?.variables ?? {}
     symlinkSync(archive, this.pathOf(packageName()))
     this.hosts.run(2, `echo '${TALKING}' >/home/admin/.bashrc`)
     this.writeTopology(INITIAL)
@@ -43,6 +50,7 @@ export class Story {
     try {
       await this.stopLoad()
     } finally {
+      await this.backup?.server.stop()
       await (this.hosts as Hosts | undefined)?.destroy()
     }
   }
@@ -76,7 +84,35 @@ export class Story {
         ssh: logins[id],
         ...(nodes ?? (id <= INITIAL.length ? derived : listed(id))),
       })),
+      backup: this.backup && { host: this.addressOf(this.backup.host), ...this.backup.section },
     })
+  }
+
+  /** A property of the backup service's systemd unit. */
+  backupUnit(property: string): string {
+    const command = `systemctl show --property ${property} --value ${BACKUP_UNIT}`
+    return this.hosts.run(this.backup!.host, command).trim()
+  }
+
+  /** Waits until the repository has all writes so far. The hosts share this machine's clock. */
+  async awaitBackup(): Promise<void> {
+    const nowMs = Date.now()
+    await until('the backup reaches the present', async () => {
+      const printed = await this.administrator.kvctl('backup', 'status', '-o', 'json')
+      const [{ backedUpTo }] = JSON.parse(printed) as [{ backedUpTo: string }]
+      return Date.parse(backedUpTo) > nowMs
+    })
+  }
+
+  /** Asserts that the backup service, if there is one, holds its repository and runs this release. */
+  assertBackupRuns(version: string): void {
+    if (this.backup === undefined) return
+    assert.equal(this.backupUnit('ActiveState'), 'active')
+    const command = this.hosts.run(
+      this.backup.host,
+      `cat /proc/${this.backupUnit('MainPID')}/cmdline`,
+    )
+    assert(command.includes(`/opt/ringkv/${version}/dist/cli/kvctl.js`), command)
   }
 
   /** A property of a node's systemd unit. */
@@ -98,6 +134,9 @@ export class Story {
   showJournals(): void {
     for (const id of this.hosts.running) {
       console.log(`---- host ${id}\n${this.journalOf(id).split('\n').slice(-30).join('\n')}`)
+      console.log(
+        this.hosts.run(id, `journalctl --quiet --unit ${BACKUP_UNIT} --lines 20 --output cat`),
+      )
     }
   }
 
@@ -106,7 +145,7 @@ export class Story {
     const files =
       'find /srv /opt /etc /mnt -path "*ringkv*" -o -path "/mnt/disk?/*" ! -name lost+found'
     assert.equal(this.hosts.run(id, files), '')
-    assert.equal(this.hosts.run(id, 'systemctl list-units --all --no-legend "ringkv@*"'), '')
+    assert.equal(this.hosts.run(id, 'systemctl list-units --all --no-legend "ringkv*"'), '')
   }
 
   async startLoad(): Promise<void> {

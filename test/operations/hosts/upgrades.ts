@@ -55,6 +55,7 @@ export function upgrades(story: Story): void {
       assert.equal(links, `${NEWER}\n${VERSION}\n`)
       assert.deepEqual(runningOn(id), [NEWER, NEWER])
     }
+    story.assertBackupRuns(NEWER)
     assert.match(
       readFileSync(administrator.topology, 'utf8'),
       new RegExp(`version: ${NEWER}$`, 'm'),
@@ -67,6 +68,7 @@ export function upgrades(story: Story): void {
     const flags = ['--limit', story.addressOf(3), '--package', 'not-needed.tar.gz']
     await story.administrator.deploy('upgrade', VERSION, ...flags)
     assert.deepEqual(runningOn(3), [VERSION, VERSION])
+    story.assertBackupRuns(VERSION)
     await story.awaitHealthy()
   })
 }
