@@ -1,6 +1,6 @@
 /**
- * The data of a format fixture. Both functions use only what RingKV 0.1.0 offered, so that they run
- * with the SDK and the kvctl of every release.
+ * The data of a format fixture. `writeContents` and `readContents` use only what RingKV 0.1.0
+ * offered, so that they run with the SDK and the kvctl of every release.
  */
 import assert from 'node:assert/strict'
 import type * as Sdk from '../../src/client/index.ts'
@@ -13,7 +13,6 @@ const DAY_MS = 86_400_000
 const FILLER_KEYS = 200
 /** Above the size from which a value gets a row of its own. */
 const LARGE_BYTES = 100_000
-const KEYSPACES = ['default', 'users', 'late']
 const KEYS_WITH_HISTORY = ['doc', 'counter', 'list', 'deleted', 'large', 'expiring']
 
 /** @param restart stops one node cleanly and starts it again, so that it has a checkpoint */
@@ -75,6 +74,13 @@ export async function writeContents(
   }
 }
 
+/** From format 6 on: a repository's protected timestamp, imported rows and a renamed keyspace. */
+export async function writeRestoredKeyspace(kvctl: Kvctl, repository: string): Promise<void> {
+  await kvctl('backup', 'create', repository)
+  await kvctl('restore', repository, '--keyspace', 'default', '--into', 'restored')
+  await kvctl('keyspace', 'rename', 'restored', 'renamed')
+}
+
 async function tokenAfterFirstEvent(kv: Sdk.RingKvClient): Promise<Uint8Array> {
   const { timestamp } = await kv.put('watched:1', 'before the token')
   for await (const { token } of kv.watch({ prefix: 'watched:', from: timestamp - 1 })) return token
@@ -84,7 +90,8 @@ async function tokenAfterFirstEvent(kv: Sdk.RingKvClient): Promise<Uint8Array> {
 /** Everything that a user can read, as plain JSON. */
 export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<unknown> {
   const rows: Record<string, Sdk.KeyedEntry[]> = {}
-  for (const keyspace of KEYSPACES) {
+  const keyspaces = await listed(kvctl, 'keyspace', KEYSPACE_FIELDS)
+  for (const keyspace of keyspaces.map(({ name }) => String(name))) {
     const found: Sdk.KeyedEntry[] = (rows[keyspace] = [])
     for await (const row of kv.scan({ keyspace })) found.push(row)
   }
@@ -94,7 +101,7 @@ export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<
     rows,
     history: history.map(({ versions }) => versions),
     conflicts: conflicts.map((log) => log.conflicts),
-    keyspaces: await listed(kvctl, 'keyspace', KEYSPACE_FIELDS),
+    keyspaces,
     shards: await listed(kvctl, 'shard', SHARD_FIELDS),
   }
   return JSON.parse(JSON.stringify(contents, toJson))
@@ -103,7 +110,11 @@ export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<
 const KEYSPACE_FIELDS = ['id', 'name', 'partition', 'policy', 'retentionMs', 'quotaBytes']
 const SHARD_FIELDS = ['shard', 'start', 'end', 'replicas']
 
-async function listed(kvctl: Kvctl, noun: string, fields: readonly string[]): Promise<unknown> {
+async function listed(
+  kvctl: Kvctl,
+  noun: string,
+  fields: readonly string[],
+): Promise<Record<string, unknown>[]> {
   const items = JSON.parse(await kvctl(noun, 'list', '-o', 'json')) as Record<string, unknown>[]
   return items.map((item) => {
     for (const field of fields) assert.ok(field in item, `${field} in ${JSON.stringify(item)}`)
