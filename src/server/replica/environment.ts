@@ -11,6 +11,7 @@ import type { CommitBacklog } from '../calls/commit-backlog.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { HotKeys } from './hot-keys.ts'
 import type { NodeConditions } from './node-conditions.ts'
+import type { ExportSearches } from './export-searches.ts'
 import type { ReplicaEvent } from './replica-event.ts'
 import type { WatchedShards } from './watched-shards.ts'
 
@@ -26,6 +27,7 @@ export interface ReplicaEnvironment {
   readonly conditions: NodeConditions
   readonly logTruncator: Pick<LogTruncator, 'durablyApplied'>
   readonly watched: WatchedShards
+  readonly exportSearches: ExportSearches
   readonly commitBacklog: CommitBacklog
   readonly hotKeys: HotKeys
   readonly meters: Meters

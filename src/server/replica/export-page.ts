@@ -3,15 +3,19 @@
  * version in an interval. The state as of that timestamp must be immutable (shard-read.ts).
  */
 import { ByteWriter } from '../../base/bytes.ts'
-import type { Key } from '../../base/ids.ts'
+import { keyText, type Key } from '../../base/ids.ts'
+import { truncated } from '../../base/text.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { ExportPosition, ExportRead } from '../../shard/messages/request.ts'
 import { SnapshotPlan } from '../../shard/reads/export.ts'
-import { reachedEnd, type Engine, type EngineReader } from '../../storage/engine.ts'
-import { writeRow } from '../../versions/row-block.ts'
+import { reachedEnd, type EngineReader } from '../../storage/engine.ts'
+import { BLOCK_BYTES_MAX, RowCursor, writeRow } from '../../versions/row-block.ts'
 import { rejected, snapshotTooOld, type CallRejection, type ReadOutcome } from '../calls/calls.ts'
 import { readChangePage } from './changes-page.ts'
+import type { ReplicaEnvironment } from './environment.ts'
+
+type NodeParts = Pick<ReplicaEnvironment, 'engine' | 'exportSearches'>
 
 interface Page {
   readonly block: Buffer
@@ -21,6 +25,8 @@ interface Page {
 
 /** Number of history lookups in flight. It is small because each may return a large value. */
 const LOOKUPS_AT_ONCE = 8
+/** Maximum length of a key in an error message. */
+const KEY_CHARS_MAX = 100
 const NO_KEY = '' as Key
 
 /** Whether a transaction that is still prepared may commit a version that the export needs. */
@@ -33,13 +39,15 @@ export function isExportLocked(machine: ShardMachine, read: ExportRead): boolean
 /** Plans the page and takes its engine snapshot in the caller's event-loop turn. */
 export async function exportPage(
   machine: ShardMachine,
-  engine: Engine,
+  node: NodeParts,
   read: ExportRead,
 ): Promise<ReadOutcome> {
   const range = { start: read.from.token, end: Math.min(read.end, machine.descriptor.range.end) }
   const readPage = read.after === 0 ? snapshotPage : changesPage
-  const page = rejectionOf(machine, read) ?? (await readPage(machine, engine, read, range))
+  const page = rejectionOf(machine, read) ?? (await readPage(machine, node, read, range))
   if ('code' in page) return page
+  const tooLarge = oversizedRow(page.block)
+  if (tooLarge !== undefined) return tooLarge
   const next = page.next ?? { token: range.end, key: NO_KEY, since: undefined }
   return { kind: 'read', reply: { kind: 'export', block: page.block, next, readAt: read.at } }
 }
@@ -63,9 +71,23 @@ function rejectionOf(machine: ShardMachine, read: ExportRead): CallRejection | u
   return (after || liveAt) < gcPoint ? snapshotTooOld(after || liveAt, gcPoint) : undefined
 }
 
+/** A list can grow beyond what one request can import. A backup of it could not be restored. */
+function oversizedRow(block: Buffer): CallRejection | undefined {
+  if (block.length <= BLOCK_BYTES_MAX) return undefined
+  for (const row = new RowCursor(block); row.next();) {
+    const bytes = row.end - row.start
+    if (bytes <= BLOCK_BYTES_MAX) continue
+    return rejected(
+      'VALUE_TOO_LARGE',
+      `key "${truncated(keyText(row.key), KEY_CHARS_MAX)}" has ${bytes} bytes with its value, and a backup holds at most ${BLOCK_BYTES_MAX}: shrink or delete it`,
+    )
+  }
+  return undefined
+}
+
 async function snapshotPage(
   machine: ShardMachine,
-  engine: Engine,
+  { engine }: NodeParts,
   read: ExportRead,
   range: TokenRange,
 ): Promise<Page> {
@@ -114,7 +136,7 @@ async function readSnapshot(
 
 async function changesPage(
   machine: ShardMachine,
-  engine: Engine,
+  { engine, exportSearches }: NodeParts,
   { keyspace, after, at, from, maxBytes }: ExportRead,
   range: TokenRange,
 ): Promise<Page | CallRejection> {
@@ -123,7 +145,7 @@ async function changesPage(
   const { incarnation } = machine.descriptor
   const filter = { keyspace, range, start: NO_KEY, end: NO_KEY }
   const query = { filter, since: after, until: at, from, maxBytes }
-  const page = await readChangePage(machine, engine, query)
+  const page = await readChangePage(machine, engine, exportSearches, query)
   if (page.kind === 'too-old') return snapshotTooOld(after, page.gcPoint)
   for (const { key, version } of page.changes) writeRow(writer, key, version, incarnation)
   return { block: writer.finish(), next: page.next }

@@ -311,7 +311,7 @@ export class ShardRead {
       this.wait('lock')
       return
     }
-    exportPage(machine, environment.engine, read).then(
+    exportPage(machine, environment, read).then(
       (outcome) =>
         this.isolated(() => {
           if (this.host.canServe) this.respond(outcome)

@@ -36,6 +36,7 @@ import type { NodeConditions } from '../replica/node-conditions.ts'
 import { HotKeys } from '../replica/hot-keys.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
+import { ExportSearches } from '../replica/export-searches.ts'
 import { WatchedShards } from '../replica/watched-shards.ts'
 import { SnapshotReceiver } from '../snapshot/receiver.ts'
 import { SnapshotSender } from '../snapshot/sender.ts'
@@ -101,6 +102,7 @@ export class Store extends Replicas implements ReplicaOwner {
       ...{
         logTruncator: this.logTruncator,
         watched: this.watched,
+        exportSearches: new ExportSearches(),
         commitBacklog: this.commitBacklog,
         hotKeys: this.hotKeys,
       },

@@ -29,6 +29,7 @@ import { HotKeys } from '../../../src/server/replica/hot-keys.ts'
 import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
 import type { LeaderRaft, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
 import type { ReplicaEvent } from '../../../src/server/replica/replica-event.ts'
+import { ExportSearches } from '../../../src/server/replica/export-searches.ts'
 import { WatchedShards } from '../../../src/server/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../src/shard/machine.ts'
 import { decodeBatch, encodeCommand } from '../../../src/shard/entries/command-codec.ts'
@@ -175,6 +176,7 @@ export class TestReplicaContext implements ReplicaContext {
       conditions: this.conditions,
       logTruncator: { durablyApplied: () => undefined },
       watched: new WatchedShards(),
+      exportSearches: new ExportSearches(),
       commitBacklog: new CommitBacklog(),
       hotKeys: new HotKeys(),
       meters: new Meters(),
