@@ -23,7 +23,9 @@ if (process.env.npm_command === 'exec' && existsSync('dist/cli/kvctl.js')) proce
 
 const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc')
 rmSync('dist', { recursive: true, force: true })
-execFileSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], { stdio: 'inherit' })
+// `npm run check` checks the types. Doing so here too would slow down every installation.
+const compile = [tsc, '-p', 'tsconfig.build.json', '--noCheck']
+execFileSync(process.execPath, compile, { stdio: 'inherit' })
 mkdirSync('dist/gen', { recursive: true })
 for (const file of readdirSync('src/gen')) copyFileSync(`src/gen/${file}`, `dist/gen/${file}`)
 const BUNDLED = {
