@@ -118,7 +118,8 @@ tests:
         exp_samples: []
       - expr: *firing
         eval_time: 45m
-        exp_samples: [{ labels: '{alertname="RingKVShardsUnderReplicated", cluster="c"}', value: 1 }]
+        exp_samples:
+          [{ labels: '{alertname="RingKVShardsUnderReplicated", cluster="c"}', value: 1 }]
 
   - name: a running task raises nothing, and a blocked one does
     interval: 1m
@@ -215,17 +216,17 @@ tests:
         eval_time: 45m
         exp_samples: [{ labels: '{alertname="RingKVFrequentElections", cluster="c"}', value: 1 }]
 
-  - name: one stalled watch raises nothing, and a client that keeps stalling does
+  - name: a watcher that pauses raises nothing, and one that stops reading does
     interval: 1m
     input_series:
       - series: ringkv_watch_lag_seconds{cluster="c", instance="a"}
-        values: 25 0x14 25 5 25 5 25 5 25 5 25 5 25 5 25 5 25 5
+        values: 30 90 150 0x6 30+60x10
     promql_expr_test:
       - expr: *firing
-        eval_time: 12m
+        eval_time: 9m
         exp_samples: []
       - expr: *firing
-        eval_time: 29m
+        eval_time: 17m
         exp_samples: [{ labels: '{alertname="RingKVWatchStalled", cluster="c"}', value: 1 }]
 
   - name: free space falls below a tenth
@@ -370,7 +371,8 @@ tests:
         exp_samples: []
       - expr: *firing
         eval_time: 16m
-        exp_samples: [{ labels: '{alertname="RingKVProtectedTimestampAging", cluster="c"}', value: 1 }]
+        exp_samples:
+          [{ labels: '{alertname="RingKVProtectedTimestampAging", cluster="c"}', value: 1 }]
 
   - name: a certificate has less than two weeks left
     interval: 1m

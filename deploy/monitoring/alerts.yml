@@ -1,4 +1,5 @@
 # Alert rules for RingKV. After a change, run: promtool test rules alerts.test.yml
+# A runbook is a path in the source repository.
 groups:
   - name: ringkv-availability
     rules:
@@ -71,11 +72,11 @@ groups:
 
   - name: ringkv-requests
     rules:
-      # Under light load, even a single failure would exceed 1%.
+      # Under light load, even a single failure would exceed 1%. Idle clients send "begin" as a probe.
       - alert: RingKVRequestsFailing
         expr: |
           sum by (cluster) (rate(ringkv_request_failures_total[2m]))
-          / sum by (cluster) (rate(ringkv_requests_total[2m])) > 0.01
+          / sum by (cluster) (rate(ringkv_requests_total{kind!="begin"}[2m])) > 0.01
           and sum by (cluster) (increase(ringkv_request_failures_total[2m])) > 10
         for: 5m
         labels: { severity: critical }
@@ -110,8 +111,8 @@ groups:
           runbook: docs/operations/monitoring.md#ringkvfrequentelections
 
       - alert: RingKVWatchStalled
-        expr: max_over_time(ringkv_watch_lag_seconds[2m]) > 20
-        for: 10m
+        expr: ringkv_watch_lag_seconds > 60
+        for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'A client of {{ $labels.instance }} does not read its watch.'
@@ -204,11 +205,11 @@ groups:
     rules:
       # Lower the threshold if your certificates are short-lived.
       - alert: RingKVCertificateExpiring
-        expr: min by (cluster, certificate) (ringkv_certificate_left_seconds) < 14 * 86400
+        expr: ringkv_certificate_left_seconds < 14 * 86400
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'A certificate of {{ $labels.cluster }} ({{ $labels.certificate }}) expires in {{ $value | humanizeDuration }}.'
+          summary: 'A certificate of {{ $labels.instance }} ({{ $labels.certificate }}) expires in {{ $value | humanizeDuration }}.'
           runbook: docs/operations/monitoring.md#ringkvcertificateexpiring
 
       - alert: RingKVLoginsFailing

@@ -91,9 +91,14 @@ function copyOf(value: unknown, options: CopyOptions, depth: number): unknown {
     isSecret(name, item) || (options.hidesData && USER_DATA.test(name))
       ? REDACTED
       : copyOf(item, options, depth + 1)
-  if (Array.isArray(value)) return value.slice(0, ITEMS_MAX).map((item) => copy('', item))
+  if (Array.isArray(value)) {
+    const rest = value.length > ITEMS_MAX ? [`… ${value.length - ITEMS_MAX} more`] : []
+    return [...value.slice(0, ITEMS_MAX).map((item) => copy('', item)), ...rest]
+  }
   const fields = value instanceof Error ? errorFields(value, options) : value
-  const entries = Object.entries(fields).slice(0, ITEMS_MAX)
+  const entries = Object.entries(fields)
+  const omitted = entries.splice(ITEMS_MAX).length
+  if (omitted > 0) entries.push(['…', `${omitted} more`])
   return Object.fromEntries(entries.map(([name, item]) => [name, copy(name, item)]))
 }
 

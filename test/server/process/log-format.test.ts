@@ -38,6 +38,11 @@ describe('a log line', () => {
     }
   })
 
+  it('says how many items of a long list are left out', () => {
+    const { list } = parse(lineOf('m', { list: Array(40).fill(1) }))
+    assert.deepEqual(list, [...Array<number>(32).fill(1), '… 8 more'])
+  })
+
   it('keeps the frames of an exception with a long message', () => {
     const { error } = parse(lineOf('m', { error: new RangeError('x'.repeat(1 << 20)) }))
     assert.equal(error.type, 'RangeError')
