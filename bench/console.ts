@@ -16,6 +16,7 @@ import { AT, machine, memberOf, NODES, REPLICAS, send, SHARDS } from './large-pl
 
 const RUNS = 5
 const TARGET_MS = 2000
+const GIVE_UP_MS = 20_000
 const GIB = 2 ** 30
 const SAMPLES = 360
 /** Each page, and an element that exists once it has rendered. Drawing sets a canvas width. */
@@ -83,8 +84,12 @@ async function renderMs(name: string, rendered: string): Promise<number> {
   try {
     await kvctl.waitForOutput('Ctrl-C')
     await page.goto(`${consoleUrl(kvctl.stdout)}#/${name}`)
-    await page.waitForFunction(`document.querySelector(${JSON.stringify(rendered)}) !== null`)
-    const ms = await page.evaluate<number>('new Promise(requestAnimationFrame)')
+    const ms = await page.evaluate<number>(`(async () => {
+      const frame = () => new Promise(requestAnimationFrame)
+      while (!document.querySelector('${rendered}') && performance.now() < ${GIVE_UP_MS}) await frame()
+      await frame()
+      return performance.now()
+    })()`)
     if (screenshots !== undefined) await page.screenshot({ path: join(screenshots, `${name}.png`) })
     return ms
   } finally {

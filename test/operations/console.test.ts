@@ -292,7 +292,7 @@ describe('web console', () => {
     await eventually('node 1 leads nothing', async () => (await leaders.innerText()) === '0')
     await open('overview')
     await see('The cluster is degraded')
-    await see('no further node')
+    await see('no further failure')
     await see(/node 1/i, '.findings')
     await assertClean()
     await open('data?key=greeting')

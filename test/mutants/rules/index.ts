@@ -27,6 +27,7 @@ import { STORAGE } from './storage.ts'
 import { VERSIONS } from './versions.ts'
 import { BACKUP_REPOSITORY } from './backup-repository.ts'
 import { CHANGE_FEED } from './change-feed.ts'
+import { CONSOLE_GROUP } from './console.ts'
 import { DIAGNOSTICS } from './diagnostics.ts'
 import { WATCHES_GROUP } from './watches.ts'
 
@@ -58,6 +59,7 @@ export const GROUPS: readonly MutantGroup[] = [
   VERSIONS,
   ACCESS_GROUP,
   DIAGNOSTICS,
+  CONSOLE_GROUP,
   CONNECTION_LIMITS,
   PROCESS_GROUP,
   BACKUP_REPOSITORY,

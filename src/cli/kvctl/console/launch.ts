@@ -89,13 +89,18 @@ async function connectKv(admin: AdminClient, options: ConsoleOptions): Promise<R
   }
 }
 
+/** A finding's command starts with `kvctl`, which a checkout runs as `npx kvctl`. */
+function withContext(line: string, hints: Hints): string {
+  return hints.complete(line.replace(/^kvctl/, /^(npx )?kvctl/.exec(hints.command(''))![0]))
+}
+
 function shownFinding(finding: Finding, hints: Hints): ShownFinding {
   return {
     severity: finding.severity,
     problem: printable(finding.problem),
     impact: printable(finding.impact),
     advice: printable(hints.within(finding.advice)),
-    next: printable(hints.complete(finding.next)),
+    next: printable(withContext(finding.next, hints)),
     since: finding.since === null ? 0 : Date.parse(finding.since) * 1000,
   }
 }

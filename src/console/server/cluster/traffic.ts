@@ -32,8 +32,12 @@ export class TrafficHistory {
       for (const [at, value] of (values ?? []).entries()) {
         const time = start / 1e6 + (at * stepMs) / 1000
         const sample = this.samples.get(time) ?? new Map<string, number>()
-        if (Number.isFinite(value)) sample.set(name ?? '', value)
-        this.samples.set(time, sample)
+        // A node that has died since must not take its share out of the earlier samples.
+        const isKept = missing.length > 0 && sample.has(name ?? '')
+        if (Number.isFinite(value) && !isKept) sample.set(name ?? '', value)
+        // The history starts with the first sample, and later gaps stay gaps.
+        if (sample.size > 0 || time > Math.min(...this.samples.keys()))
+          this.samples.set(time, sample)
       }
     }
     const newest = Math.max(...this.samples.keys())

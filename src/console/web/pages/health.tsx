@@ -74,8 +74,8 @@ function Survival({ tolerance: { nodes, domains } }: { readonly tolerance: Toler
   const others = domains.map(({ label, count }) => counted(count, label)).join(', ')
   return (
     <p class="survival">
-      Survives the failure of
-      <b>{nodes === 0 ? 'no further node' : `any ${counted(nodes, 'node')}`}</b>
+      {nodes === 0 ? 'Survives' : 'Survives the failure of'}
+      <b>{nodes === 0 ? 'no further failure' : `any ${counted(nodes, 'node')}`}</b>
       {nodes > 0 && others !== '' && `or ${others}`}
     </p>
   )

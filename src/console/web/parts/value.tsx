@@ -7,7 +7,9 @@ import { exactTime } from '../lib/format.ts'
 export function Preview({ value: { type, text, isCut } }: { readonly value: ShownValue }): VNode {
   if (type === 'deleted') return <span class="muted">no value</span>
   if (text === '') return <span class="muted">empty {type}</span>
-  const line = type === 'list' ? `[${text.replaceAll('\n', ', ')}${isCut ? '' : ']'}` : text
+  const prefix = type === 'bytes' ? '0x' : ''
+  const line =
+    type === 'list' ? `[${text.replaceAll('\n', ', ')}${isCut ? '' : ']'}` : prefix + text
   return <code class="preview">{isCut ? `${line}…` : line}</code>
 }
 

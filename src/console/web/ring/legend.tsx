@@ -34,7 +34,7 @@ export function Legend({
           <i class={role} /> {role}
         </li>
       ))}
-      {(['under-replicated', 'leaderless'] as const).map(
+      {(['moving', 'under-replicated', 'leaderless'] as const).map(
         (state) =>
           ring.arcs.some((arc) => arc.state === state) && (
             <li>
