@@ -42,6 +42,17 @@ describe('the logs of a cluster', () => {
     })
   }
 
+  it('show only transfers during a rolling restart', async () => {
+    lines = []
+    for (const node of cluster.all) {
+      await cluster.waitFor(node.shutDown())
+      await cluster.start(node.id)
+      await cluster.ready()
+      await cluster.time.pass(3000)
+    }
+    assert.deepEqual([...new Set(logged(/^elected/).map(({ cause }) => cause))], ['transfer'])
+  })
+
   it('tell the elections of new shards from those after a restart of all nodes', async () => {
     const causes = (): unknown[] => [...new Set(logged(/^elected/).map(({ cause }) => cause))]
     assert(causes().includes('new-shard'), causes().join())
