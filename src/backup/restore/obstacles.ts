@@ -2,7 +2,7 @@
 import { describeTime } from '../../versions/describe.ts'
 import { storedBytesOf } from '../repository/manifest.ts'
 import type { ClusterFacts, Import } from './imports.ts'
-import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan.ts'
+import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
 
 /** Every cluster has the keyspace `default`, so that name conflicts only if it has keys. */
 export async function nameConflicts(

@@ -1,68 +1,18 @@
 /** Plans a restore: what it would load, and what prevents it. Changes nothing. */
 import { replacedName } from '../../base/replaced-name.ts'
-import type { BackupClient } from '../../client/api/backup-client.ts'
 import { BackupError } from '../errors.ts'
 import { Catalog } from '../repository/catalog.ts'
 import { storedBytesOf, totalsOf } from '../repository/manifest.ts'
 import type { Repository } from '../repository/repository.ts'
 import { problemsOf } from '../repository/verify.ts'
 import { importsOf, interruptedAt, labelOf } from './imports.ts'
-import { filesOfSource, findMoment, type KeyspaceSource, type Moment } from './moment.ts'
+import { filesOfSource, findMoment } from './moment.ts'
 import { nameConflicts, obstaclesOf, warningsOf } from './obstacles.ts'
+import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
 
 const KEYSPACE_NAME = /^[A-Za-z][A-Za-z0-9._-]{0,63}$/
 /** Describes the clocks of the source cluster, and is never restored. */
 const CLOCK_SETTING = 'clockShiftMs'
-
-export interface RestoreRequest {
-  /** Undefined = the moment of an interrupted restore, or else the newest one. */
-  readonly at: number | undefined
-  /** Undefined = all. */
-  readonly keyspaces: readonly string[] | undefined
-  /** The new name of the only keyspace. */
-  readonly into: string | undefined
-  readonly replace: boolean
-  readonly withUsers: boolean
-  readonly withSettings: boolean
-}
-
-/** The cluster that receives the data. */
-export interface Target {
-  readonly client: BackupClient
-  /** Whether the keyspace `default` is known to have no keys. */
-  readonly isDefaultEmpty: () => Promise<boolean>
-  /** Undefined if the caller may not read them. */
-  readonly settings: () => Promise<Readonly<Record<string, number>> | undefined>
-  readonly changeSettings: (settings: Readonly<Record<string, number>>) => Promise<void>
-}
-
-export interface PlannedKeyspace {
-  readonly source: KeyspaceSource
-  readonly name: string
-  /** The name that the live keyspace gets; undefined if there is none. */
-  readonly replacedName: string | undefined
-  /** Identifies the hidden keyspace. */
-  readonly label: string
-  readonly isResumed: boolean
-  /** The rows to read, including superseded versions, and their stored and encoded sizes. */
-  readonly rows: number
-  readonly storedBytes: number
-  readonly rowBytes: number
-}
-
-export interface RestorePlan {
-  readonly moment: Moment
-  readonly keyspaces: readonly PlannedKeyspace[]
-  /** The backed-up settings that differ from the cluster's. */
-  readonly settings: Readonly<Record<string, number>>
-  /** An estimate for all replicas, and the free space of all nodes. */
-  readonly diskBytes: number
-  readonly diskFreeBytes: number
-  readonly obstacles: readonly string[]
-  readonly warnings: readonly string[]
-  /** The target cluster's time. */
-  readonly now: number
-}
 
 export async function planRestore(
   repository: Repository,

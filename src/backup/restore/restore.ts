@@ -10,7 +10,7 @@ import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
 import { loadKeyspace, type Checkpoint, type LoadContext } from './load-keyspace.ts'
 import { findMoment } from './moment.ts'
 import { nameConflicts } from './obstacles.ts'
-import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan.ts'
+import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
 
 /** A running backup can merge the segments of a load once per level. */
 const LOAD_ATTEMPTS = 4

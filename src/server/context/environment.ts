@@ -13,17 +13,8 @@ import type { NodeHandlers, Transport } from '../../net/peer/transport.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { RaftLog } from '../../storage/raft-log.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import type { Certificates } from '../access/certificates.ts'
-
-/**
- * Writes a log line; docs/operations/monitoring.md "Logs" defines the levels and the common fields.
- * Another node's id goes in `peerNode`. No line may contain a key or a value.
- */
-export type NodeLog = (
-  level: 'debug' | 'info' | 'warn' | 'error',
-  message: string,
-  fields?: Record<string, unknown>,
-) => void
 
 /** The latest measurement of the process's disk, memory and CPU. */
 export interface Resources {

@@ -6,7 +6,7 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 export interface ClusterBootstrapOptions {

@@ -17,7 +17,7 @@ import type { Segment } from '../../base/ids.ts'
 import { segmentBounds } from '../../shard/rows/keys.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 
 const CHECK_INTERVAL_MS = 20_000
 /** A shard is compacted once its collected bytes reach this fraction of its remaining bytes. */

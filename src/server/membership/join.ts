@@ -14,7 +14,7 @@ import { PROTOCOL, VERSION } from '../../base/version.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { RejectedByPeer, type JoinResponse, type JoinRequest } from '../../net/peer/transport.ts'
 import type { DataDirectory, NodeMembership } from '../../storage/data-directory.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import { ADDRESS_UNREACHABLE, fatalForJoiningNode } from './rejections.ts'
 
 const RETRY_MS = 500

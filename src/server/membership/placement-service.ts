@@ -30,7 +30,7 @@ import { PlacementController, type PlacementVerdict } from '../control/controlle
 import type { PlacementReplica, ProposalOutcome } from '../control/placement-replica.ts'
 import type { SendSplit } from '../control/split-operators.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 

@@ -10,7 +10,8 @@ import { PROTOCOL, VERSION } from '../../base/version.ts'
 import type { Config } from '../../config/config.ts'
 import type { StatusReport, NodeRejection } from '../../net/peer/transport.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
-import type { NodeLog, Resources } from '../context/environment.ts'
+import type { Resources } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import { fatalForMember } from './rejections.ts'
 
 /** Interval at which an unchanged rejection is logged again. */

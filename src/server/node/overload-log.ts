@@ -1,5 +1,5 @@
 /** Logs periods of overload: their start, a count once a minute, and their end. */
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 
 const REPEAT_SECONDS = 60
 /** Seconds without a rejection after which the overload has ended. */

@@ -6,7 +6,7 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
 import type { ClusterClock } from './cluster-clock.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 
 export interface ClockMonitorOptions {
   readonly self: NodeId

@@ -8,7 +8,8 @@ import { VERSION } from '../../base/version.ts'
 import type { Config } from '../../config/config.ts'
 import type { NetEvent } from '../../net/grpc/net-log.ts'
 import { Audit } from '../admin/audit.ts'
-import type { NodeLog, ProcessAlarm } from '../context/environment.ts'
+import type { ProcessAlarm } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import { AuditFile } from './audit-file.ts'
 
 export interface AuditLog {

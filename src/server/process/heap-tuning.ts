@@ -10,7 +10,7 @@ import { measureMemory } from 'node:vm'
 import type { Scheduler } from '../../base/clock.ts'
 import type { Config } from '../../config/config.ts'
 import { heapLimitFor, heapOption, partsWithinHeap } from '../../config/heap.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import { IdleHeapShrinker } from './idle-heap-shrinker.ts'
 
 /**

@@ -22,7 +22,7 @@ import {
   type FileSystem,
 } from '../../storage/file-system.ts'
 import { StartCancelled } from '../membership/join.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 
 export interface InvitationOptions {
   readonly config: Config

@@ -4,7 +4,7 @@
  * written at once, and one more line counts the rest. Errors are never held back.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 
 export const INTERVAL_MS = 5_000
 /** Lines with one message that are written individually in an interval. */

@@ -8,7 +8,7 @@ import { networkInterfaces } from 'node:os'
 import { hostOfAddress } from '../../base/address.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 
 export interface Network {
   /** The IP addresses of a name or literal; empty if it does not resolve. */

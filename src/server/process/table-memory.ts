@@ -3,7 +3,7 @@
  * every open table in memory, and reads them again for a table that it had to close.
  */
 import type { Engine } from '../../storage/engine.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 
 export const TABLE_CHECK_INTERVAL_MS = 60_000
 /** RocksDB's `num_levels`. */

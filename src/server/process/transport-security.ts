@@ -14,7 +14,8 @@ import { readNodeCredentials } from '../../security/credentials.ts'
 import { checkHandshake } from '../../security/handshake.ts'
 import { RenewedCredentials, type RenewalOptions } from '../../security/renewal.ts'
 import type { Audit } from '../admin/audit.ts'
-import type { NodeEnvironment, NodeLog, ProcessAlarm } from '../context/environment.ts'
+import type { NodeEnvironment, ProcessAlarm } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import {
   certificateAlarms,
   validitiesOf,

@@ -36,7 +36,7 @@ import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
 import type { Replica } from '../multiraft/replica.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import {
   CHECK_INTERVAL_MS,
   IncomingSnapshot,

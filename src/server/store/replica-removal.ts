@@ -21,7 +21,7 @@ import type { PlacementReplica } from '../control/placement-replica.ts'
 import { PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-import type { NodeLog } from '../context/environment.ts'
+import type { NodeLog } from '../../base/node-log.ts'
 import type { Replicas } from './replicas.ts'
 
 export interface ReplicaRemovalOptions {

@@ -2,7 +2,7 @@
 import { hasCode } from '../../../backup/cluster.ts'
 import { importsOf } from '../../../backup/restore/imports.ts'
 import { planRestore } from '../../../backup/restore/plan.ts'
-import type { PlannedKeyspace, RestorePlan, Target } from '../../../backup/restore/plan.ts'
+import type { PlannedKeyspace, RestorePlan, Target } from '../../../backup/restore/plan-types.ts'
 import { restore, type RestoredKeyspace } from '../../../backup/restore/restore.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable } from '../../../base/printable.ts'
