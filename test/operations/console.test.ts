@@ -83,6 +83,8 @@ describe('web console', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
+  const pidOf = (id: number) =>
+    Number(readFileSync(join(directory, `data/node-${id}/LOCK`), 'utf8'))
   const open = (place: string) => page.goto(`${url}#/${place}`)
   const see = (text: string | RegExp, within = 'main') =>
     page.locator(within).getByText(text).first().waitFor()
@@ -282,25 +284,31 @@ describe('web console', () => {
 
   it('keeps working and shows leaders move when the node that it talks to is killed', async () => {
     await open('ring')
-    await see('via node 1')
-    const leaders = rows('Nodes on the ring').first().locator('.gauge b').first()
-    await eventually('node 1 leads shards', async () => (await leaders.innerText()) !== '0')
-    assert.equal(await paste(await shownCommand(/^kill/)), 0)
-    await see('Node 1 stopped responding')
-    await see(/Leader moved from node 1|Node \d elected leader/)
-    await see('via node 2')
-    await eventually('node 1 leads nothing', async () => (await leaders.innerText()) === '0')
+    const id = Number(/via node (\d)/.exec(await page.getByText('via node').innerText())![1])
+    const leaders = rows('Nodes on the ring')
+      .nth(id - 1)
+      .locator('.gauge b')
+      .first()
+    await eventually('the node leads shards', async () => (await leaders.innerText()) !== '0')
+    const kills = [1, 2, 3].map((each) => `kill -9 ${pidOf(each)}`)
+    const suggested = await shownCommand(/^kill/)
+    assert.ok(kills.includes(suggested), suggested)
+    assert.equal(await paste(kills[id - 1]!), 0)
+    await see(`Node ${id} stopped responding`)
+    await see(new RegExp(`Leader moved from node ${id}|Node \\d elected leader`))
+    await see(new RegExp(`via node [^${id}]`))
+    await eventually('the node leads nothing', async () => (await leaders.innerText()) === '0')
     await open('overview')
     await see('The cluster is degraded')
     await see('no further failure')
-    await see(/node 1/i, '.findings')
+    await see(`Node ${id} `, '.findings')
     await assertClean()
     await open('data?key=greeting')
     await see('hello', '.value')
     await open('ring')
     await see('Restart the node')
     dev.type('r\n')
-    await see('Node 1 is up')
+    await see(`Node ${id} is up`)
   })
 
   it('shows replicas move to a node that joins', async () => {
@@ -314,7 +322,7 @@ describe('web console', () => {
 
   it('says that the cluster is down, and keeps showing its last state', async () => {
     for (const id of [1, 2, 3, 4]) {
-      process.kill(Number(readFileSync(join(directory, `data/node-${id}/LOCK`), 'utf8')), 'SIGKILL')
+      process.kill(pidOf(id), 'SIGKILL')
     }
     await see('The cluster is down or cannot be reached')
     await see('This is the last known state')

@@ -41,7 +41,8 @@ export interface Source {
   readonly kv: () => Promise<KeyReader>
   /** Builds the commands that the pages show. */
   readonly hints: Hints
-  readonly setup: () => Setup
+  /** @param leadersOf the number of shards that a node led when it was last seen */
+  readonly setup: (leadersOf: (node: number) => number) => Setup
   /** The problems that `kvctl status` reports. */
   readonly problems: (status: wire.StatusResponse) => readonly string[]
   /** The findings of `kvctl doctor`. */

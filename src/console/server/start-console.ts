@@ -13,7 +13,6 @@ import type { Source } from './source.ts'
  */
 export function startConsole(source: Source, assets: string, port: number): Promise<ConsoleServer> {
   const handlers: { readonly [Name in keyof Routes]: Handler<Routes[Name]> } = {
-    setup: () => Promise.resolve({ data: source.setup() }),
     ...clusterHandlers(source),
     ...dataHandlers(source),
   }

@@ -27,7 +27,7 @@ export interface ConsoleOptions {
   /** 0 = any free port. */
   readonly port: number
   readonly hints: Hints
-  readonly tour?: () => readonly TourStep[]
+  readonly tour?: (leadersOf: (node: number) => number) => readonly TourStep[]
 }
 
 const FINDINGS_SHOWN = 50
@@ -47,7 +47,11 @@ export async function launchConsole(options: ConsoleOptions): Promise<ConsoleSer
         connecting = undefined
         throw error
       })),
-    setup: () => ({ version: VERSION, commands: exampleCommands(hints), tour: tour() }),
+    setup: (leadersOf) => ({
+      version: VERSION,
+      commands: exampleCommands(hints),
+      tour: tour(leadersOf),
+    }),
     problems: (status) => problemsOf(status).map((text) => hints.within(text)),
     diagnose: async (map) => {
       const findings = await diagnose(admin, map)

@@ -20,7 +20,11 @@ export function startDevConsole(
   return launchConsole({
     ...{ endpoints, port, hints: new Hints('npx kvctl', contextOf(plan)) },
     adminOptions: { timeoutMs: TIMEOUT_MS, tls, clusterId, discover: true },
-    tour: () => tourOf(plan, nodes()),
+    tour: (leadersOf) =>
+      tourOf(
+        plan,
+        nodes().toSorted((a, b) => leadersOf(b.id) - leadersOf(a.id)),
+      ),
   })
 }
 
@@ -36,6 +40,7 @@ function contextOf(plan: DevPlan): HintOptions {
   return { endpoints: endpoints.join(','), ...files }
 }
 
+/** @param nodes ordered by the number of shards that they lead, most first */
 function tourOf(plan: DevPlan, nodes: readonly DevNode[]): TourStep[] {
   const context = contextOf(plan)
   const data = isInDefaultDirectory(plan) ? undefined : plan.data

@@ -14,7 +14,7 @@ import { ChangeLog } from './changes.ts'
 import { nodeRowsOf, previewRebalance } from './nodes.ts'
 import { overviewOf, readWork, withChanges } from './overview.ts'
 import { findShard, loadsOf, ringOf, shardDetailOf, type Loads } from './ring.ts'
-import { healthOf, readMap, snapshotOf } from './snapshot.ts'
+import { healthOf, readMap, snapshotOf, type Snapshot } from './snapshot.ts'
 import { TrafficHistory } from './traffic.ts'
 
 /**
@@ -28,13 +28,15 @@ const CHANGES_SHOWN = 30
 export function clusterHandlers(source: Source) {
   const { admin } = source
   const changes = new ChangeLog()
-  let size = { nodes: 0, shards: 0 }
-  const viewMs = (): number => Math.max(VIEW_MS.min, VIEW_MS.perShard * size.shards)
-  const allNodesMs = (): number => Math.max(ALL_NODES_MS.min, ALL_NODES_MS.perNode * size.nodes)
+  let last: Snapshot | undefined
+  const leadersOf = (node: number): number => last?.nodes.get(node)?.leaders ?? 0
+  const viewMs = (): number => Math.max(VIEW_MS.min, VIEW_MS.perShard * (last?.shards.length ?? 0))
+  const allNodesMs = (): number =>
+    Math.max(ALL_NODES_MS.min, ALL_NODES_MS.perNode * (last?.nodes.size ?? 0))
   const user = new Cached(viewMs, () => admin.whoAmI())
   const snapshot = new Cached(viewMs, async () => {
     const taken = snapshotOf(await readMap(admin))
-    size = taken.map.status
+    last = taken
     changes.observe(taken, systemClock.wallMicros())
     return taken
   })
@@ -65,6 +67,7 @@ export function clusterHandlers(source: Source) {
   }
 
   return {
+    setup: () => Promise.resolve({ data: source.setup(leadersOf) }),
     identity,
     overview: () =>
       mapReply(snapshot.get(), (taken) => overviewOf(taken, source.problems(taken.map.status))),
