@@ -19,8 +19,11 @@ interface Rule<Request> {
   readonly check: Check<Request> | undefined
   /** Whether the RPC can mutate state, and is therefore recorded in the audit log. */
   readonly changes: boolean
-  /** Set if a backup or restore repeats the RPC. It is then audited once a minute, even a read. */
-  readonly audit?: 'sampled'
+  /**
+   * Audits the RPC even if it is a read. `sampled` = once a minute, because a backup or restore
+   * repeats it.
+   */
+  readonly audit?: 'always' | 'sampled'
 }
 
 const observeRule = {
