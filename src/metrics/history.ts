@@ -19,6 +19,7 @@ export interface ProcessTimes {
   readonly cpuMs: number
   /** The longest delay of a tick since the previous sample. */
   readonly eventLoopDelayMs: number
+  readonly meanEventLoopDelayMs: number
 }
 
 export interface HistorySample {
@@ -103,14 +104,14 @@ function totalsOf(meters: Meters, cpuMs: number) {
   }
 }
 
-function gaugesOf(node: NodeMeasures, { eventLoopDelayMs }: ProcessTimes) {
+function gaugesOf(node: NodeMeasures, { eventLoopDelayMs, meanEventLoopDelayMs }: ProcessTimes) {
   const { memoryBytes, memoryLimitBytes, diskFreeBytes, diskTotalBytes } = node
   const { replicas, leaders, shardsWithoutLeader, shardsUnderReplicated, applyLagEntries } = node
   const { sessions, watches, peersUnreachable } = node
   return {
     ...{ memoryBytes, memoryLimitBytes, diskFreeBytes, diskTotalBytes, eventLoopDelayMs },
     ...{ replicas, leaders, shardsWithoutLeader, shardsUnderReplicated, applyLagEntries },
-    ...{ sessions, watches, peersUnreachable },
+    ...{ sessions, watches, peersUnreachable, meanEventLoopDelayMs },
     nodesNotUp: node.nodes.suspect + node.nodes.down,
     tasksBlocked: node.tasks.blocked,
     clockOffsetMs: node.clockOffsetSeconds * 1000,

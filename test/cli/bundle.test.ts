@@ -28,10 +28,13 @@ describe('diagnostics with calls that fail', () => {
   it('the bundle has what an older cluster offers, without the keys in its status', async () => {
     const admin = new OlderCluster([], { timeoutMs: 1 })
     const files = new Map<string, string>()
-    const bundle = new Bundle({ admin, nodes: [], profile: undefined }, (name, content) => {
-      files.set(name, String(content))
-      return Promise.resolve()
-    })
+    const bundle = new Bundle(
+      { admin, connectTo: () => admin, nodes: [], profile: undefined },
+      (name, content) => {
+        files.set(name, String(content))
+        return Promise.resolve()
+      },
+    )
     assert.equal(await bundle.collect(), undefined)
     assert.deepEqual([...files.keys()].sort(), [
       'doctor.json',

@@ -154,6 +154,12 @@ describe('kvctl doctor', () => {
     assert.deepEqual(withLatencies(300), ['warning|disk-slow|1|'])
   })
 
+  it('warns of a hot key from 1,000 requests a second, and notes it below', () => {
+    const at = (value: number) =>
+      found({ observed: { symptoms: [{ kind: 'hot-key', node: 1, shard: 4, value }] } })
+    assert.deepEqual([...at(300), ...at(1_000)], ['note|hot-key|1|4', 'warning|hot-key|1|4'])
+  })
+
   it('keeps hostile keys and labels as short text, and out of its commands', () => {
     const hostile = `\x1b[2J\n"kvctl keyspace drop x" $(id) ${'x'.repeat(2 ** 20)}`
     const key = { keyspace: 'default', key: Buffer.from(hostile) }
@@ -165,7 +171,7 @@ describe('kvctl doctor', () => {
     const quoting = findings.filter(({ problem }) => problem.includes('$(id)'))
     assert.deepEqual(
       quoting.map(({ kind }) => kind),
-      ['zone-lost', 'hot-key', 'watch-stalled'],
+      ['zone-lost', 'watch-stalled', 'hot-key'],
     )
     for (const { advice, next } of findings) assert.doesNotMatch(advice + next, /drop|\$/)
     for (const line of printed(findings)) assert.match(line, /^[^\p{Cc}]{0,300}$/u)

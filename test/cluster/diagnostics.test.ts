@@ -1,5 +1,6 @@
 /** The diagnostics calls of the Admin service: merging, partial results and permissions. */
 import assert from 'node:assert/strict'
+import { Bundle } from '../../src/cli/kvctl/diagnostics/bundle.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { addRole, addUser, login } from '../../src/server/admin/users.ts'
@@ -125,6 +126,23 @@ describe('diagnostics calls', () => {
     )
     await assert.rejects(cluster.waitFor(admin.showConfig(2)), { code: 'NO_QUORUM' })
     assert.equal((await cluster.waitFor(admin.showConfig(0)))['nodeId'], '1')
+  })
+
+  it('give the bundle a node that only kvctl can reach, and reject an unknown one', async () => {
+    cluster.network.isolate(cluster.node(3).id)
+    await cluster.time.pass(10_000)
+    const connectTo = (at: string) =>
+      new RigAdmin(
+        cluster,
+        cluster.all.find(({ address }) => address === at),
+      )
+    const bundleOf = (nodes: number[]) =>
+      new Bundle({ admin, connectTo, nodes, profile: undefined }, () => Promise.resolve())
+    const bundle = bundleOf([3])
+    await cluster.waitFor(bundle.collect())
+    assert.deepEqual(bundle.gaps, [])
+    assert.equal(bundle.files.filter((name) => name.startsWith('nodes/3/')).length, 3)
+    await assert.rejects(cluster.waitFor(bundleOf([99]).collect()), { code: 'NOT_FOUND' })
   })
 
   it('reject unknown nodes, shards, series and orders, and excessive limits', async () => {

@@ -37,7 +37,7 @@ describe('kvctl doctor in a simulated cluster', function () {
 
   async function problems(via = cluster.running[0]!): Promise<Finding[]> {
     const findings = await new RigOperator(cluster).doctor(via)
-    return findings.filter(({ severity }) => severity !== 'note')
+    return findings.filter(({ severity, kind }) => severity !== 'note' || kind === 'hot-key')
   }
 
   /** Asserts the kinds of all problems, and that the first one is dated near the incident's start. */

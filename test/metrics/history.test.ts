@@ -9,7 +9,11 @@ describe('the metrics history', () => {
   let history: MetricsHistory
 
   const record = (second: number, cpuMs = 0): void =>
-    history.record(second * 1e6, second * 1000, node, { cpuMs, eventLoopDelayMs: 0 })
+    history.record(second * 1e6, second * 1000, node, {
+      cpuMs,
+      eventLoopDelayMs: 0,
+      meanEventLoopDelayMs: 0,
+    })
   const seconds = (since?: number): number[] => history.samples(since).map(({ at }) => at / 1e6)
 
   beforeEach(() => {

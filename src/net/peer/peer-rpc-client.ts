@@ -24,6 +24,7 @@ import {
   encodeStatusReport,
 } from './placement-codec.ts'
 import { decodeMembersResponse, encodeMembersRequest } from './members-codec.ts'
+import { ERROR_TRAILER } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
@@ -37,6 +38,7 @@ import {
 } from './check-codec.ts'
 import { decodeSurvivor, type Survivor } from './survivor-codec.ts'
 import {
+  InspectionFailed,
   RejectedByPeer,
   type ClusterReports,
   type Inspection,
@@ -144,7 +146,10 @@ export class PeerRpcClient {
     try {
       return await this.call(INTERNAL_SERVICE.Inspect, request, timeoutMs)
     } catch (error) {
-      if ((error as Partial<ServiceError>).code === status.UNIMPLEMENTED) return {}
+      const { code, message, metadata } = error as Partial<ServiceError>
+      if (code === status.UNIMPLEMENTED) return {}
+      const isFromHandler = (metadata?.get(ERROR_TRAILER).length ?? 0) > 0
+      if (isFromHandler || code === status.RESOURCE_EXHAUSTED) throw new InspectionFailed(message)
       throw error
     }
   }

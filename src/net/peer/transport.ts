@@ -458,6 +458,9 @@ export interface NodeHandlers {
   inspect(request: Inspection): Promise<InspectionResult>
 }
 
+/** The node is running, but could not produce the result of an inspection. */
+export class InspectionFailed extends Error {}
+
 /** One subject of `Internal.Inspect`. Diagnostics pass wire messages through, up to the caller. */
 export type Inspection = Omit<wire.InspectRequest.$Properties, 'clusterId' | 'to'>
 /** Empty if the node does not support the subject. */

@@ -34,7 +34,7 @@ function hasWrites({ values }: HistorySample): boolean {
 
 /** A busy event loop delays the completion of a write too, which is not the disk's fault. */
 function diskLatencyMs({ values }: HistorySample): number {
-  return Math.max(0, values.logWriteMs / values.logWrites - values.eventLoopDelayMs)
+  return Math.max(0, values.logWriteMs / values.logWrites - values.meanEventLoopDelayMs)
 }
 
 export interface DiskFilling {

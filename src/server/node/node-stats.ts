@@ -32,6 +32,8 @@ export class NodeStats {
   /** The start of the current interval of the history, in cluster time; 0 = not known yet. */
   private intervalStart = 0
   private eventLoopDelayMs = 0
+  /** The ticks since the last sample, and the sum of their delays. */
+  private ticks = { count: 0, lateMs: 0 }
 
   constructor(context: NodeContext, sources: NodeStatsSources) {
     const { self, meters, environment, eventLoopLag } = context
@@ -50,6 +52,8 @@ export class NodeStats {
     }
     eventLoopLag.onTick((lateMs) => {
       this.eventLoopDelayMs = Math.max(this.eventLoopDelayMs, lateMs)
+      this.ticks.count++
+      this.ticks.lateMs += lateMs
     })
   }
 
@@ -80,8 +84,14 @@ export class NodeStats {
     if (previous === 0) return
     const record = (node: NodeMeasures): void => {
       const { cpuMs, eventLoopDelayMs } = this
+      const meanEventLoopDelayMs = this.ticks.lateMs / (this.ticks.count || 1)
       this.eventLoopDelayMs = 0
-      this.history.record(at, clock.monotonicMs(), node, { cpuMs, eventLoopDelayMs })
+      this.ticks = { count: 0, lateMs: 0 }
+      this.history.record(at, clock.monotonicMs(), node, {
+        cpuMs,
+        eventLoopDelayMs,
+        meanEventLoopDelayMs,
+      })
     }
     this.run(this.measureNode(), record, (error) => {
       log('error', 'failed to sample the metrics', { error })

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId } from '../../../src/base/ids.ts'
-import type { InspectionResult } from '../../../src/net/peer/transport.ts'
+import { InspectionFailed, type InspectionResult } from '../../../src/net/peer/transport.ts'
 import { fanOut } from '../../../src/server/admin/diagnostics/fan-out.ts'
 import { NodeTime, RigTime } from '../../cluster/rig/rig-time.ts'
 
 const NODES = Array.from({ length: 1_000 }, (_, i) => nodeId(i + 1))
 const TIMEOUT_MS = 3_000
 
-type Behavior = 'healthy' | 'older' | 'refuses' | 'hangs' | 'silent'
+type Behavior = 'healthy' | 'older' | 'refuses' | 'hangs' | 'silent' | 'throws'
 
 async function run(behaviorOf: (node: NodeId) => Behavior) {
   const time = new RigTime()
@@ -22,6 +22,7 @@ async function run(behaviorOf: (node: NodeId) => Behavior) {
       scheduler.after(10, () => {
         inFlight--
         if (behavior === 'refuses') reject(new Error('connection refused'))
+        else if (behavior === 'throws') reject(new InspectionFailed('a bug'))
         else resolve(behavior === 'older' ? {} : { log: {} })
       })
     })
@@ -38,13 +39,13 @@ async function run(behaviorOf: (node: NodeId) => Behavior) {
 
 describe('the fan-out to 1,000 nodes', () => {
   it('bounds the calls in flight, and says why each missing node is missing', async () => {
-    const odd: Behavior[] = ['older', 'refuses', 'hangs', 'silent']
+    const odd: Behavior[] = ['older', 'refuses', 'hangs', 'silent', 'throws']
     const { missing, parts, inFlightMax } = await run((node) => odd[node - 1] ?? 'healthy')
     assert.deepEqual(
       missing.map(({ reason }) => reason),
-      ['unsupported', 'unreachable', 'timeout', 'unreachable'],
+      ['unsupported', 'unreachable', 'timeout', 'unreachable', 'failed'],
     )
-    assert.equal(parts, 996)
+    assert.equal(parts, 995)
     assert.ok(inFlightMax <= 64, `${inFlightMax} calls in flight`)
   })
 

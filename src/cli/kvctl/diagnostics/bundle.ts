@@ -13,6 +13,8 @@ const NODES_AT_ONCE = 16
 
 export interface BundleOptions {
   readonly admin: AdminClient
+  /** Creates a client that calls only this address. */
+  readonly connectTo: (address: string) => AdminClient
   /** The nodes whose own files are collected; empty = all. */
   readonly nodes: readonly number[]
   /** Undefined = no CPU profiles. */
@@ -41,11 +43,22 @@ export class Bundle {
     const { admin } = this.options
     const status = await this.json('status.json', async () => withoutKeys(await admin.status()))
     if (status === undefined) return this.gaps[0]!.error
-    const [nodes = [], shards = []] = await Promise.all([
+    const [nodes, shards] = await Promise.all([
       this.json('nodes.json', () => admin.listNodes()),
       this.json('shards.json', () => admin.listShards()),
     ])
-    const diagnosis = async () => findingsOf(await examine(admin, { status, nodes, shards }, true))
+    const members = (nodes ?? []).filter(({ intent }) => intent !== 'removed')
+    const addresses = new Map(members.map(({ id, address }) => [id ?? 0, address ?? '']))
+    const unknown = this.options.nodes.find((id) => addresses.size > 0 && !addresses.has(id))
+    if (unknown !== undefined) throw new RingKvError('NOT_FOUND', `there is no node ${unknown}`)
+    const diagnosis = async () => {
+      const known = {
+        status,
+        nodes: nodes ?? (await admin.listNodes()),
+        shards: shards ?? (await admin.listShards()),
+      }
+      return findingsOf(await examine(admin, known, true))
+    }
     await Promise.all([
       this.json('doctor.json', diagnosis),
       this.json('version.json', () => admin.showVersion()),
@@ -59,20 +72,29 @@ export class Bundle {
       this.json('slow.json', () => admin.listSlowRequests({ limit: 1_000, hideKeys: true })),
       this.json('hot.json', () => admin.listHotKeys({ limit: 100, hideKeys: true })),
     ])
-    const members = nodes.flatMap(({ id, intent }) => (intent === 'removed' ? [] : (id ?? 0)))
-    const chosen = this.options.nodes.length > 0 ? this.options.nodes : members
+    const chosen = this.options.nodes.length > 0 ? this.options.nodes : [...addresses.keys()]
     // A node that has no map yet lists no members.
     const queue = new Set(chosen.length > 0 ? chosen : [status.nodeId]).values()
     const work = async (): Promise<void> => {
-      for (const node of queue) await this.collectNode(node)
+      for (const node of queue) await this.collectNode(node, addresses.get(node))
     }
     await Promise.all(Array.from({ length: NODES_AT_ONCE }, work))
     return undefined
   }
 
-  private async collectNode(node: number): Promise<void> {
-    const { admin, profile } = this.options
-    const history = async () => {
+  private async collectNode(node: number, address: string | undefined): Promise<void> {
+    const { profile, connectTo } = this.options
+    const direct = address === undefined ? undefined : connectTo(address)
+    // A node that is cut off from the others may still be reachable from here.
+    const either =
+      <Data>(read: (admin: AdminClient) => Promise<Data>) =>
+      () =>
+        read(this.options.admin).catch((error: unknown) => {
+          if (!direct || !(error instanceof RingKvError && error.code === 'NO_QUORUM')) throw error
+          return read(direct).catch(() => Promise.reject(error))
+        })
+    const config = async (admin: AdminClient) => parsed(await admin.showConfig(node))
+    const history = async (admin: AdminClient) => {
       const { start, stepMs, series, missing } = await admin.showHistory({ nodes: [node] })
       const reason = missing[0]?.reason
       if (reason === 'unsupported')
@@ -80,18 +102,19 @@ export class Bundle {
       if (reason) throw new RingKvError('NO_QUORUM', `node ${node} did not respond (${reason})`)
       return { start, stepMs, series }
     }
-    const log = async () => (await admin.listLogLines(node)).map((line) => `${line}\n`).join('')
+    const log = async (admin: AdminClient) =>
+      (await admin.listLogLines(node)).map((line) => `${line}\n`).join('')
     await Promise.all([
-      this.json(`nodes/${node}/history.json`, history),
-      this.json(`nodes/${node}/config.json`, async () => parsed(await admin.showConfig(node))),
-      this.file(`nodes/${node}/log.jsonl`, log, printableJson),
+      this.json(`nodes/${node}/history.json`, either(history)),
+      this.json(`nodes/${node}/config.json`, either(config)),
+      this.file(`nodes/${node}/log.jsonl`, either(log), printableJson),
       profile &&
         this.file(
           `nodes/${node}/cpu.cpuprofile.gz`,
           () => profile(node),
           (bytes) => bytes,
         ),
-    ])
+    ]).finally(() => direct?.close())
   }
 
   private json<Data>(name: string, read: () => Promise<Data>): Promise<Data | undefined> {

@@ -58,8 +58,15 @@ async function bundle(session: CliSession, flags: BundleFlags): Promise<void> {
   const timeoutMs = 3 * (session.timeoutMs + seconds * 1000)
   const patient = new AdminClient(session.endpoints, { ...session.adminOptions, timeoutMs })
   const profile = seconds === 0 ? undefined : (node: number) => patient.showProfile(node, seconds)
+  const admin = session.admin()
+  const connectTo = (address: string) =>
+    new AdminClient([address], {
+      ...session.adminOptions,
+      clusterId: admin.clusterId,
+      discover: false,
+    })
   try {
-    await writeBundle(session, flags.file, { admin: session.admin(), nodes, profile })
+    await writeBundle(session, flags.file, { admin, connectTo, nodes, profile })
   } finally {
     patient.close()
   }

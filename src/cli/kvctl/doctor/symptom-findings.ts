@@ -19,6 +19,8 @@ const SLOW_MS = 20
 const SLOW_FACTOR = 4
 /** From this latency on, a disk is slow whatever the others take. */
 const VERY_SLOW_MS = 250
+/** Requests per second below which a hot key is only a note, since one leader serves them easily. */
+const HOT_WARNING_RATE = 1_000
 
 export function symptomFindings(cluster: Cluster): Finding[] {
   return [
@@ -85,7 +87,9 @@ function flappingNode(symptom: Symptom): Finding {
 function hotKey(symptom: Symptom): Finding {
   const { node, shard, key, value, reference } = symptom
   const share = Math.min(100, Math.round((100 * (value ?? 0)) / (reference || 1)))
-  return warning('hot-key', symptom, {
+  return finding((value ?? 0) < HOT_WARNING_RATE ? 'note' : 'warning', 'hot-key', {
+    nodes: [node ?? 0],
+    since: symptom.since,
     shards: [shard ?? 0],
     problem: `the key ${keyLabel(key)} in shard ${shard ?? 0} is hot: ${Math.round(value ?? 0)} requests a second, ${share}% of the load of node ${node ?? 0}`,
     impact: 'One leader serves a key, so neither splits nor more nodes can spread this load.',
@@ -101,7 +105,7 @@ function stalledWatch(symptom: Symptom): Finding {
   const more =
     (value ?? 0) > 1 ? `, as have ${counted((value ?? 0) - 1, 'other watcher')} there` : ''
   return warning('watch-stalled', symptom, {
-    problem: `a watcher of ${what} (client ${detail || 'unknown'}) on node ${node ?? 0} has stopped reading${more}`,
+    problem: `a watcher of ${what}${detail ? ` (client ${detail})` : ''} on node ${node ?? 0} has stopped reading${more}`,
     impact:
       "It gets no changes, and cannot resume once it is further behind than the keyspace's retention.",
     advice: 'Find out why that client does not consume its events, or restart it.',
@@ -121,7 +125,7 @@ function unexaminedNodes({ observed }: Cluster): Finding[] {
       impact: 'A slow or filling disk, a hot key or a stalled watcher there would go unnoticed.',
       advice: isOlder
         ? 'Finish the upgrade: older releases have no diagnostics.'
-        : 'The response took too long. Try again.',
+        : 'The query took too long or failed. Try again, then check the logs.',
       next: 'kvctl node list -o wide',
     }),
   ]

@@ -4,7 +4,7 @@
  */
 import type { Scheduler } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
-import type { InspectionResult } from '../../../net/peer/transport.ts'
+import { InspectionFailed, type InspectionResult } from '../../../net/peer/transport.ts'
 
 const IN_FLIGHT_MAX = 64
 /** How long one node may take, in milliseconds. */
@@ -12,7 +12,7 @@ const NODE_TIMEOUT_MS = 2_000
 
 export interface MissingNode {
   readonly node: NodeId
-  readonly reason: 'unreachable' | 'timeout' | 'unsupported'
+  readonly reason: 'unreachable' | 'timeout' | 'failed' | 'unsupported'
 }
 
 export interface FanOut<Part> {
@@ -46,7 +46,9 @@ export async function fanOut<Part>(
     const own = deadline(scheduler, options.nodeTimeoutMs ?? NODE_TIMEOUT_MS)
     // The first call after a restart of the node may fail on the old connection.
     const call = inspect(node).catch(async () => (own.hasPassed() ? 'timeout' : inspect(node)))
-    const settled = call.catch(() => 'unreachable' as const)
+    const settled = call.catch((error: unknown) =>
+      error instanceof InspectionFailed ? ('failed' as const) : ('unreachable' as const),
+    )
     const result = await Promise.race([settled, own.passed, overall.passed])
     own.end()
     if (typeof result === 'string') return isLive(node) ? result : 'unreachable'

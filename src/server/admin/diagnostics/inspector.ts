@@ -1,7 +1,11 @@
 /** What one diagnostics call needs: the nodes to query, their responses, and the caller's view of keys. */
 import { RingKvError } from '../../../base/errors.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
-import type { Inspection, InspectionResult } from '../../../net/peer/transport.ts'
+import {
+  InspectionFailed,
+  type Inspection,
+  type InspectionResult,
+} from '../../../net/peer/transport.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOf } from '../../../net/wire/request-context.ts'
 import type { Node } from '../../node/node.ts'
@@ -53,7 +57,11 @@ export class Inspector {
       isUnresponsive: (id) => id !== self && peers.isUnresponsive(id),
       inspect: async (id) => {
         const request = { [subject]: requestFor(id) }
-        return id === self ? diagnostics.inspect(request) : transport.inspect(id, request)
+        if (id !== self) return transport.inspect(id, request)
+        return diagnostics.inspect(request).catch((error: unknown) => {
+          environment.log('error', 'a request failed with an unexpected error', { error })
+          throw new InspectionFailed(String(error))
+        })
       },
       partOf: (result) => result[subject],
       each: each as (part: InspectionResult[Name], node: NodeId) => void,
@@ -83,6 +91,14 @@ export class Inspector {
     if (missing.reason !== 'unsupported')
       throw new RingKvError('NO_QUORUM', `node ${missing.node} did not respond (${missing.reason})`)
     throw new RingKvError('UNIMPLEMENTED', `node ${missing.node} does not support the request`)
+  }
+
+  /** Client addresses need the same permission as the logs that contain them. */
+  get maySeeClients(): boolean {
+    const { access } = this.node.requests
+    return (
+      !access.isSecure || access.authorizerFor(callerOf(this.request)).permissions.allows('operate')
+    )
   }
 
   mayRead(observed: ObservedKey | null | undefined): boolean {

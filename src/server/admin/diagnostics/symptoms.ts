@@ -30,7 +30,8 @@ export async function listSymptoms(
       if (observers.has(from)) responded.push(from)
       for (const symptom of part.symptoms ?? []) {
         const id = `${symptom.kind}/${symptom.node}`
-        if (symptom.node === from) symptoms.push(inspector.guarded(symptom))
+        const detail = inspector.maySeeClients ? (symptom.detail ?? '') : ''
+        if (symptom.node === from) symptoms.push(inspector.guarded({ ...symptom, detail }))
         else ofPeers.set(id, [...(ofPeers.get(id) ?? []), symptom])
       }
     },
