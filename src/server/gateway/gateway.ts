@@ -97,6 +97,7 @@ export class Gateway implements SessionHandler {
 
   /** While this node is partitioned from the majority, clients prefer other nodes. */
   setCutOff(isCutOff: boolean): void {
+    if (isCutOff) this.watches.cutOffMs = this.context.options.monotonic.monotonicMs()
     if (isCutOff === this.isCutOff) return
     this.isCutOff = isCutOff
     for (const session of this.sessions) session.notifyCutOff(isCutOff)

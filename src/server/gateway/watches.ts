@@ -61,6 +61,8 @@ export class GatewayWatches implements WatchHost {
   readonly context: GatewayContext
   readonly window = new SendWindow(WINDOW_BYTES)
   readonly stalled = new StalledWatches()
+  /** The last monotonic time at which this node was cut off, which makes clients leave it. */
+  cutOffMs = -Infinity
   private readonly budget: ByteBudget
   private readonly sources: WatchSources
   private readonly clientWatches = new Map<Requester, Map<number, WatchEntry>>()
@@ -274,7 +276,7 @@ export class GatewayWatches implements WatchHost {
 
   private recordStall(from: Requester, watchId: number, entry: WatchEntry): void {
     const { keys, activeMs } = entry.clientWatch
-    if (activeMs - entry.resumedMs < FAILOVER_MS) return
+    if (activeMs - Math.max(entry.resumedMs, this.cutOffMs) < FAILOVER_MS) return
     this.stalled.add({
       from,
       watchId,
