@@ -79,7 +79,7 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     }
     if (identity !== undefined) attachCaller(call, identity)
     let logOutcome: ReturnType<Audit['begin']> | undefined
-    const isAudited = sampler?.isDue(user, call.request) ?? changes
+    const isAudited = sampler?.isDue(user, call.request) ?? (changes || mode === 'always')
     if (isAudited && !(call.request instanceof UndecodableRequest)) {
       try {
         logOutcome = audit?.begin(auditEntryOf(call, user, audit))
