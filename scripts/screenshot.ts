@@ -37,6 +37,6 @@ try {
   console.log(PATH)
 } finally {
   await browser.close()
-  await killAll(children)
+  await killAll(children.filter(({ running }) => running))
   rmSync(cwd, { recursive: true, force: true })
 }

@@ -79,7 +79,7 @@ describe('web console', () => {
     await browser.close()
     admin.close()
     await kv.close()
-    await killAll(children)
+    await killAll(children.filter(({ running }) => running))
     rmSync(directory, { recursive: true, force: true })
   })
 
