@@ -80,6 +80,7 @@ describe('the audit log of backups and restores', () => {
       ImportAccess: done,
       ExportMetadata: done,
       ProtectBackup: done,
+      ShowProfile: done,
     }
     const guards = guarded(node, handlers as unknown as Handlers<typeof ADMIN_SERVICE>, audit)
     const call = (name: keyof typeof handlers, request: object): void => {
@@ -94,6 +95,8 @@ describe('the audit log of backups and restores', () => {
     call('ImportAccess', { accessJson: 'confidential' })
     for (const at of [5, 6]) call('ExportMetadata', { at })
     for (const name of ['a', 'b', 'a']) call('ProtectBackup', { name })
+    // A read that is not sampled is recorded every time.
+    for (const seconds of [1, 1]) call('ShowProfile', { seconds })
     const begun = lines
       .map((line) => JSON.parse(line) as { action: string; target?: object; outcome: string })
       .filter(({ outcome }) => outcome === 'begun')
@@ -107,6 +110,8 @@ describe('the audit log of backups and restores', () => {
         ['ExportMetadata', { at: 5 }],
         ['ProtectBackup', { name: 'a' }],
         ['ProtectBackup', { name: 'b' }],
+        ['ShowProfile', { seconds: 1 }],
+        ['ShowProfile', { seconds: 1 }],
       ],
     )
   })
