@@ -38,6 +38,20 @@ export function failures(story: Story): void {
     return until('the repair of every shard waits for a host', blocked)
   }
 
+  it('serves metrics to another host, at the targets that ringkv-deploy lists', async () => {
+    const groups = JSON.parse(await story.administrator.deploy('targets')) as {
+      targets: [string]
+    }[]
+    const targets = groups.flatMap((group) => group.targets)
+    assert.equal(targets.length, INITIAL.length * PORTS.length)
+    for (const target of targets.filter((it) => it.startsWith(`${story.addressOf(1)}:`))) {
+      const scrape = `fetch('http://${target}/metrics').then((it) => it.text()).then(console.log)`
+      const metrics = story.hosts.run(3, `${process.execPath} -e "${scrape}"`)
+      assert.match(metrics, /^ringkv_requests_total\{/m)
+      assert.doesNotMatch(metrics, /keyspace="default"/)
+    }
+  })
+
   it('restarts a node that crashes', async () => {
     await story.awaitHealthy()
     // The next process gets a short watchdog, for the next test. The unit's own takes a minute.
@@ -64,6 +78,13 @@ export function failures(story: Story): void {
     )
     await story.administrator.kvctl('put', 'outage', 'written')
     await story.assertLoadHealthy()
+  })
+
+  it('shows the outage, and no routine line, with journalctl -p warning', () => {
+    const command = "journalctl --unit 'ringkv@*' --priority warning --output cat"
+    const warnings = [2, 3].map((id) => story.hosts.run(id, command)).join('')
+    assert.match(warnings, /"node \d+ is down"/)
+    assert.doesNotMatch(warnings, /"level":30/)
   })
 
   it('starts the nodes of a host when it boots, and they catch up', async () => {

@@ -77,7 +77,7 @@ export class Story {
       nodes: (id === 5 ? derived.disks : ['/srv/ringkv']).map((data) => ({ data })),
     })
     this.administrator.write({
-      cluster: { name: NAME, version: VERSION, shards: 4 },
+      cluster: { name: NAME, version: VERSION, shards: 4, httpOn: 'address' },
       defaults: { settings: this.settings },
       hosts: ids.map((id) => ({
         address: this.addressOf(id),
