@@ -222,13 +222,14 @@ try {
   report('memory of verify, all rows / a tenth', verify.mib, smallVerify.mib, 'MiB')
 
   await compareLatencies(backup)
-  const lag = greatestLagSeconds()
-  await foreground(lag)
-  report('greatest lag of backup run / its interval', await lag, SEGMENT_SECONDS, 's')
 
   const restore = await kvctl('restore large --keyspace large --into large-copy')
   reportRates('restore / kvctl load', ROWS, restore, loaded)
   report('memory of a restore, all rows / a tenth', restore.mib, smallRestore.mib, 'MiB')
+
+  const lag = greatestLagSeconds()
+  await foreground(lag)
+  report('greatest lag of backup run / its interval', await lag, SEGMENT_SECONDS, 's')
 } finally {
   await cluster.destroy()
 }
