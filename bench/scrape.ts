@@ -2,7 +2,8 @@
  * Measures for how long a scrape of `/metrics` blocks the event loop. One real node in this process
  * leads all shards, and each shard holds keys. It prints the CPU time of the longest turn of the
  * event loop during a scrape, and during an equally long time without one. CPU time does not depend
- * on other load on the machine, but it includes this process's other threads and the HTTP client.
+ * on other load on the machine. It includes the HTTP client, and before Node.js 24 also the other
+ * threads of this process.
  *
  *   node scripts/run-compiled.mjs bench/scrape.ts [--shards 10000] [--base-port 29600]
  */
@@ -38,7 +39,8 @@ const data = mkdtempSync(join(tmpdir(), 'ringkv-scrape-'))
 process.on('exit', () => rmSync(data, { recursive: true, force: true }))
 
 function cpuMs(): number {
-  const { user, system } = process.cpuUsage()
+  const newer = process as { threadCpuUsage?: () => NodeJS.CpuUsage }
+  const { user, system } = newer.threadCpuUsage?.() ?? process.cpuUsage()
   return (user + system) / 1000
 }
 
