@@ -53,8 +53,10 @@ interface WatchEntry {
   readonly bytes: number
   /** The name by which the client opened the keyspace. */
   readonly name: string
-  /** Monotonic time at which the watch was resumed here; -Infinity if it started here. */
-  readonly resumedMs: number
+  /** Monotonic time at which this node received the watch. */
+  readonly createdMs: number
+  /** Whether the watch came with a token, possibly from another node. */
+  readonly wasResumed: boolean
 }
 
 export class GatewayWatches implements WatchHost {
@@ -187,8 +189,8 @@ export class GatewayWatches implements WatchHost {
     if (clientWatches === undefined)
       this.clientWatches.set(from, (clientWatches = new Map<number, WatchEntry>()))
     const name = body.keyspace || DEFAULT_KEYSPACE_NAME
-    const resumedMs = clientWatch.hasToken ? clientWatch.activeMs : -Infinity
-    clientWatches.set(watchId, { clientWatch, bytes, name, resumedMs })
+    const { activeMs: createdMs, hasToken: wasResumed } = clientWatch
+    clientWatches.set(watchId, { clientWatch, bytes, name, createdMs, wasResumed })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
     this.sources.add(clientWatch)
     return clientWatch
@@ -276,7 +278,10 @@ export class GatewayWatches implements WatchHost {
 
   private recordStall(from: Requester, watchId: number, entry: WatchEntry): void {
     const { keys, activeMs } = entry.clientWatch
-    if (activeMs - Math.max(entry.resumedMs, this.cutOffMs) < FAILOVER_MS) return
+    const { createdMs, wasResumed } = entry
+    if (wasResumed && activeMs - createdMs < FAILOVER_MS) return
+    // A node also counts as cut off while it starts, which says nothing about later watches.
+    if (this.cutOffMs >= createdMs && activeMs - this.cutOffMs < FAILOVER_MS) return
     this.stalled.add({
       from,
       watchId,
