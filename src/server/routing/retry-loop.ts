@@ -274,6 +274,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         runInScope(this.scope, () => {
           attempt.endMs = clock.monotonicMs()
           attempt.remote = response.times
+          if (response.kind === 'error') attempt.rejection = errorCodeOfWire(response.code)
           this.onForwardResponse(node, response, relayedTo !== undefined)
         }),
     )

@@ -2,7 +2,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { shardId } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { HOT_ORDERS, hottest } from '../../diagnostics/hot-spots.ts'
+import { combined, HOT_ORDERS, hottest } from '../../diagnostics/hot-spots.ts'
 import type { Node } from '../../node/node.ts'
 import { checkedLimit, type Inspector } from './inspector.ts'
 
@@ -47,8 +47,8 @@ export async function listHotKeys(
     'hot',
     () => ({ order, limit }),
     (part) => {
-      keys = hottest([...keys, ...(part.keys ?? [])], order, limit)
-      shards = hottest([...shards, ...(part.shards ?? [])], order, limit)
+      keys = hottest(combined([...keys, ...(part.keys ?? [])]), order, limit)
+      shards = hottest(combined([...shards, ...(part.shards ?? [])]), order, limit)
       requests += part.requests ?? 0
     },
   )
