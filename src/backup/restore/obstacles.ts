@@ -62,8 +62,9 @@ export function warningsOf(
   }
   const others = imports.filter(({ label }) => plan.keyspaces.every((it) => it.label !== label))
   for (const at of new Set(others.map(({ asOf }) => asOf))) {
+    const names = others.filter(({ asOf }) => asOf === at).map(({ name }) => name)
     warnings.push(
-      `another restore, with --at ${describeTime(at)}, is running or was interrupted; "kvctl restore --abort" discards it`,
+      `another restore of ${names.join(', ')}, with --at ${describeTime(at)}, is running or was interrupted; "kvctl restore --abort" discards it`,
     )
   }
   if (plan.diskFreeBytes > 0 && plan.diskBytes > plan.diskFreeBytes) {

@@ -104,7 +104,7 @@ export function snapshotTooOld(at: Timestamp, oldest: Timestamp): CallRejection 
   const seconds = Math.ceil((oldest - at) / 1_000_000)
   return rejected(
     'SNAPSHOT_TOO_OLD',
-    `timestamp ${at} is outside the keyspace's retention: ` +
+    `timestamp ${at} is before the keyspace's retention, or before its restore: ` +
       `the oldest readable timestamp is ${oldest}, ${seconds} s later`,
   )
 }

@@ -42,6 +42,7 @@ Examples:
 
   withWriterOptions(backup.command('create <repository>'))
     .description('take a consistent snapshot, or resume an interrupted one')
+    .addHelpText('after', '\nExample:\n  kvctl backup create /backups/prod')
     .option('--incremental', 'save only the changes since the end of the repository')
     .option(
       '--no-protection',
@@ -53,6 +54,7 @@ Examples:
 
   withWriterOptions(backup.command('run <repository>'))
     .description('back up continuously: save changes, take snapshots and expire old data')
+    .addHelpText('after', '\nExample:\n  kvctl backup run s3://backups/prod --keep 14d')
     .option('--segment-every <duration>', 'interval between change segments', '10s')
     .option('--snapshot-every <duration>', 'interval between snapshots', '1d')
     .option('--keep <duration>', 'how far back moments stay restorable (default: forever)')
@@ -64,18 +66,21 @@ Examples:
 
   withKeyFile(backup.command('list <repository>'))
     .description('list the snapshots and the restorable intervals')
+    .addHelpText('after', '\nExample:\n  kvctl backup list /backups/prod')
     .action((location: string, flags: RepositoryFlags, self: Command) =>
       whole(self, async (job) => (await reading()).list(job, location, flags)),
     )
 
   withKeyFile(backup.command('verify <repository>'))
     .description('read every file, check all checksums, and report what any damage costs')
+    .addHelpText('after', '\nExample:\n  kvctl backup verify /backups/prod')
     .action((location: string, flags: RepositoryFlags, self: Command) =>
       whole(self, async (job) => (await reading()).verifyRepository(job, location, flags)),
     )
 
   withKeyFile(backup.command('expire <repository>'))
     .description('delete the data that only earlier moments need')
+    .addHelpText('after', '\nExample:\n  kvctl backup expire /backups/prod --before -14d')
     .requiredOption('--before <time>', 'oldest moment to keep: -14d, or 2027-01-31T12:00:00Z')
     .option('--plan', 'show what would be deleted')
     .action((location: string, flags: ExpireFlags, self: Command) =>
@@ -85,6 +90,7 @@ Examples:
   backup
     .command('status')
     .description("list the cluster's backups and their protected timestamps")
+    .addHelpText('after', '\nExample:\n  kvctl backup status')
     .action((_flags: object, self: Command) =>
       whole(self, async (job) => (await reading()).status(job)),
     )
@@ -92,6 +98,7 @@ Examples:
   backup
     .command('release <name>')
     .description('release the protected timestamp of a repository that is no longer written')
+    .addHelpText('after', '\nExample:\n  kvctl backup release backup-5f3a9c0e7d21b846')
     .action((name: string, _flags: object, self: Command) =>
       whole(self, async (job) => (await writing()).release(job, name)),
     )

@@ -1,4 +1,5 @@
 /** `kvctl restore`. */
+import { isBackupError } from '../../../backup/errors.ts'
 import { hasCode } from '../../../backup/cluster.ts'
 import { importsOf } from '../../../backup/restore/imports.ts'
 import { planRestore } from '../../../backup/restore/plan.ts'
@@ -61,7 +62,14 @@ export async function restoreRepository(
     return
   }
   for (const warning of plan.warnings) runtime.notify(`warning: ${warning}`)
-  const restored = await job.showingProgress(() => restore(repository, target, plan, options))
+  const restored = await job
+    .showingProgress(() => restore(repository, target, plan, options))
+    .catch((error: unknown) => {
+      if (isBackupError(error, 'damaged') || isBackupError(error, 'missing')) {
+        runtime.notify('the rows loaded so far stay hidden; "kvctl restore --abort" discards them')
+      }
+      throw error
+    })
   printResult(session.output, plan, flags, restored)
 }
 
