@@ -1,4 +1,4 @@
-/** The directory and S3 stores. test/operations/backup-drill.test.ts uses a real S3 server. */
+/** The directory and S3 stores. test/operations/s3-store.test.ts uses a real S3 server. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,6 @@
-/** The debug bundle and the diagnosis with nodes of an older release, and with calls that time out. */
+/**
+ * The debug bundle and the diagnosis with nodes of an older release, and with calls that time out.
+ */
 import assert from 'node:assert/strict'
 import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
 import { Bundle } from '../../src/cli/kvctl/diagnostics/bundle.ts'

@@ -268,7 +268,7 @@ describe('the protected timestamp of a backup', () => {
     await s.rejects(exportAll(s.backup, { keyspace, at }), 'SNAPSHOT_TOO_OLD')
     await s.rejects(s.backup.protect({ name: 'repository', at }), 'SNAPSHOT_TOO_OLD')
     assert.equal((await s.run(s.backup.listBackups()))[0]?.at, at)
-    assert.equal(Math.floor(s.node.stats.ofNode().backupProtectionRatio), 4)
+    assert.equal(Math.floor((await s.run(s.node.stats.measure())).node.backupProtectionRatio), 4)
     await s.run(s.backup.release('repository'))
     assert.deepEqual(await s.run(s.backup.listBackups()), [])
   })

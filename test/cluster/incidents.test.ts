@@ -40,7 +40,9 @@ describe('kvctl doctor in a simulated cluster', function () {
     return findings.filter(({ severity, kind }) => severity !== 'note' || kind === 'hot-key')
   }
 
-  /** Asserts the kinds of all problems, and that the first one is dated near the incident's start. */
+  /**
+   * Asserts the kinds of all problems, and that the first one is dated near the incident's start.
+   */
   async function diagnosed(kinds: readonly string[], toleranceSeconds: number): Promise<Finding> {
     const found = await problems()
     assert.deepEqual(
@@ -115,7 +117,7 @@ describe('kvctl doctor in a simulated cluster', function () {
     await cluster.waitFor(first)
     begin()
     void reading!.next()
-    await cluster.waitFor(closed!.return!())
+    await cluster.waitFor(closed!.return())
     await repeat(120, 10_000, (i) => kv.put(`orders/${i}`, 'new'))
     const { nodes, problem } = await diagnosed(['watch-stalled'], 2)
     assert.match(

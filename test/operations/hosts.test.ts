@@ -1,8 +1,8 @@
 /**
  * The life of one secure cluster, deployed with the release package to hosts that run real systemd.
  * Each chapter continues with the cluster that the previous one leaves. Clients run throughout and
- * none of their requests may fail, and every shard must stay on three hosts. Its backup, on a real S3
- * server, finally restores it into a successor.
+ * none of their requests may fail, and every shard must stay on three hosts. Its backup, on a real
+ * S3 server, finally restores it into a successor.
  *
  * Hosts also fail in the middle of commands. Such a command must name the host, the problem and the
  * remedy, and must succeed when it is repeated after the repair.

@@ -57,7 +57,9 @@ export async function backupServiceSteps(
   return []
 }
 
-/** Waits until the service holds its repository, and returns the name of its protected timestamp. */
+/**
+ * Waits until the service holds its repository, and returns the name of its protected timestamp.
+ */
 export async function awaitBackup(session: DeploySession, host: Host): Promise<string> {
   const giveUpAt = systemClock.monotonicMs() + START_TIMEOUT_MS
   let name = ''

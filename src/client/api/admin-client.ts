@@ -385,7 +385,9 @@ export class AdminClient {
     return this.call('ListSymptoms', request)
   }
 
-  /** This and the next two calls throw `NOT_FOUND`, and `NO_QUORUM` if the node does not respond. */
+  /**
+   * This and the next two calls throw `NOT_FOUND`, and `NO_QUORUM` if the node does not respond.
+   */
   async listLogLines(node: number): Promise<string[]> {
     return (await this.call('ListLogLines', { node })).lines
   }

@@ -64,10 +64,11 @@ function settingsOf({ cluster }: Topology, backup: BackupSection, directory: str
   const flags = Object.entries(options).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name} ${value.replaceAll(/\s/g, '')}`],
   )
+  const words = [backup.repository, ...flags].join(' ')
   return [
     `EnvironmentFile=${directory}/endpoints`,
     ...(backup.credentialsFile === undefined ? [] : [`EnvironmentFile=${directory}/credentials`]),
-    `ExecStart=/opt/ringkv/current/deploy/host/run.sh kvctl backup run ${backup.repository} ${flags.join(' ')}`,
+    `ExecStart=/opt/ringkv/current/deploy/host/run.sh kvctl backup run ${words}`,
     '',
   ].join('\n')
 }

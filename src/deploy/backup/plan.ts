@@ -64,7 +64,9 @@ export function planBackupRemoval(
   }
 }
 
-/** Installs or changes the service. On another host, it is removed just before the new one starts. */
+/**
+ * Installs or changes the service. On another host, it is removed just before the new one starts.
+ */
 export function planBackup(
   topology: Topology,
   installed: readonly InstalledBackup[],

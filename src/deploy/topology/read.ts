@@ -85,7 +85,9 @@ function knownKeys(path: readonly PropertyKey[]): readonly string[] {
   return Object.keys(def.shape ?? {})
 }
 
-/** A schema that is neither optional nor has a default. Of several forms, only the first has keys. */
+/**
+ * A schema that is neither optional nor has a default. Of several forms, only the first has keys.
+ */
 function bare(schema: z.core.$ZodType): z.core.$ZodType {
   const { def } = schema._zod as {
     def: { type: string; innerType?: z.core.$ZodType; options?: readonly z.core.$ZodType[] }

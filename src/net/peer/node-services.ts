@@ -97,6 +97,14 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
   const { options, handlers } = services
   const rejectionOf = (call: { getPeer(): string; readonly request: Introduction }) =>
     rejectMisdirected(options, call.request, call.getPeer(), options.log) ?? null
+  /** A handler that responds at once, unless the call is meant for another node or cluster. */
+  const checked =
+    <Request extends Introduction, Response>(respond: (request: Request) => Response) =>
+    (call: { getPeer(): string; readonly request: Request }, callback: sendUnaryData<Response>) => {
+      const rejection = rejectionOf(call)
+      if (rejection === null) callback(null, respond(call.request))
+      else callback(rejection)
+    }
   return {
     Forward: (call: ServerDuplexStream<Buffer, Buffer>) => {
       new ForwardServer(call, options, handlers)
@@ -137,22 +145,8 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
         )
         .catch(failed(options, 'ProposePlacement', callback))
     },
-    Reports: (
-      call: Unary<wire.ReportsRequest, wire.ReportsResponse>,
-      callback: sendUnaryData<wire.ReportsResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) callback(null, encodeReports(handlers.reports()))
-      else callback(rejection)
-    },
-    Work: (
-      call: Unary<wire.ReportsRequest, wire.PlacementResponse>,
-      callback: sendUnaryData<wire.PlacementResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) callback(null, encodePlacementResponse(handlers.work()))
-      else callback(rejection)
-    },
+    Reports: checked(() => encodeReports(handlers.reports())),
+    Work: checked(() => encodePlacementResponse(handlers.work())),
     ChangeMembers: (
       call: Unary<wire.ChangeMembersRequest, wire.ChangeMembersResponse>,
       callback: sendUnaryData<wire.ChangeMembersResponse.$Properties>,
@@ -184,34 +178,15 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
         callback(null, { contacts: encodeContacts(known) })
       } else callback(rejection)
     },
-    DigestRange: (
-      call: Unary<wire.DigestRequest, wire.DigestResponse>,
-      callback: sendUnaryData<wire.DigestResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) {
-        callback(null, encodeDigestResponse(handlers.digest(decodeDigestRequest(call.request))))
-      } else callback(rejection)
-    },
-    CheckReplicas: (
-      call: Unary<wire.CheckReplicasRequest, wire.CheckShardResponse>,
-      callback: sendUnaryData<wire.CheckShardResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) {
-        const { shard, check } = call.request
-        callback(null, encodeReport(handlers.checkReplicas({ shard: shardId(shard), check })))
-      } else callback(rejection)
-    },
-    Survivor: (
-      call: Unary<wire.SurvivorRequest, wire.SurvivingReplica>,
-      callback: sendUnaryData<wire.SurvivingReplica.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) {
-        callback(null, encodeSurvivor(handlers.survivor(shardId(call.request.shard))))
-      } else callback(rejection)
-    },
+    DigestRange: checked((request: wire.DigestRequest) =>
+      encodeDigestResponse(handlers.digest(decodeDigestRequest(request))),
+    ),
+    CheckReplicas: checked(({ shard, check }: wire.CheckReplicasRequest) =>
+      encodeReport(handlers.checkReplicas({ shard: shardId(shard), check })),
+    ),
+    Survivor: checked(({ shard }: wire.SurvivorRequest) =>
+      encodeSurvivor(handlers.survivor(shardId(shard))),
+    ),
     Inspect: (
       call: Unary<wire.InspectRequest, wire.InspectResponse>,
       callback: sendUnaryData<wire.InspectResponse.$Properties>,

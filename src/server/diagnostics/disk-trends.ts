@@ -1,4 +1,7 @@
-/** Reads the state of a node's disk from its metrics history: latency, and the time until it is full. */
+/**
+ * Reads the state of a node's disk from its metrics history: latency, and the time until it is
+ * full.
+ */
 import { HISTORY_INTERVAL_MS, type HistorySample } from '../../metrics/history.ts'
 
 const INTERVAL_MICROS = HISTORY_INTERVAL_MS * 1000

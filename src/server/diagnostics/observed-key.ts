@@ -1,4 +1,7 @@
-/** Converts a key for a diagnostic result. The Admin service hides it from callers who may not read it. */
+/**
+ * Converts a key for a diagnostic result. The Admin service hides it from callers who may not read
+ * it.
+ */
 import { keyBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'

@@ -64,7 +64,9 @@ function isUnderReplicated(shards: ShardMap, slot: number, health: MapHealth): b
   return voters < health.votersWanted
 }
 
-/** The usage of each keyspace at cluster time `now`, summed over the shards that this node leads. */
+/**
+ * The usage of each keyspace at cluster time `now`, summed over the shards that this node leads.
+ */
 export function* sumKeyspaces(
   view: ClusterView,
   replicas: Iterable<KvReplica>,

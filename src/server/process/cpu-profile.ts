@@ -1,4 +1,6 @@
-/** Records a CPU profile of this process with V8's sampling profiler. It opens no debugging port. */
+/**
+ * Records a CPU profile of this process with V8's sampling profiler. It opens no debugging port.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'

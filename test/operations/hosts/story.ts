@@ -104,7 +104,9 @@ export class Story {
     })
   }
 
-  /** Asserts that the backup service, if there is one, holds its repository and runs this release. */
+  /**
+   * Asserts that the backup service, if there is one, holds its repository and runs this release.
+   */
   assertBackupRuns(version: string): void {
     if (this.backup === undefined) return
     assert.equal(this.backupUnit('ActiveState'), 'active')

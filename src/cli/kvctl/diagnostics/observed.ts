@@ -1,4 +1,6 @@
-/** Formats what the diagnostics calls have in common: keys that may be hidden, and missing nodes. */
+/**
+ * Formats what the diagnostics calls have in common: keys that may be hidden, and missing nodes.
+ */
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { printable } from '../../../base/printable.ts'
 import { truncated } from '../../../base/text.ts'

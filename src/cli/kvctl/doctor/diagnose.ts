@@ -1,4 +1,7 @@
-/** The diagnosis behind `kvctl doctor` and the console: reads the cluster's state and applies the rules. */
+/**
+ * The diagnosis behind `kvctl doctor` and the console: reads the cluster's state and applies the
+ * rules.
+ */
 import { RingKvError, type ErrorCode } from '../../../base/errors.ts'
 import type { AdminClient } from '../../../client/api/admin-client.ts'
 import { backupFindings } from './backup-findings.ts'
@@ -48,7 +51,9 @@ export async function examine(
   }
 }
 
-/** On an overloaded cluster the symptoms may take too long, which must not cost the other findings. */
+/**
+ * On an overloaded cluster the symptoms may take too long, which must not cost the other findings.
+ */
 function timedOut(error: unknown): 'timeout' {
   unless('NO_QUORUM')(error)
   return 'timeout'

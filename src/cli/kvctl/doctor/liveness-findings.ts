@@ -1,4 +1,6 @@
-/** `kvctl doctor` rules for nodes that do not respond. A whole zone, rack or host is one finding. */
+/**
+ * `kvctl doctor` rules for nodes that do not respond. A whole zone, rack or host is one finding.
+ */
 import { quoted } from '../../../base/printable.ts'
 import { truncated } from '../../../base/text.ts'
 import { DOMAINS, type Node } from '../layouts/node.ts'

@@ -1,4 +1,6 @@
-/** `kvctl doctor` rules for individual nodes: reported problems, disk space, clocks and versions. */
+/**
+ * `kvctl doctor` rules for individual nodes: reported problems, disk space, clocks and versions.
+ */
 import { clockOffsetText } from '../cluster/status-problems.ts'
 import { finding, onsetOf, type Cluster, type Finding } from './finding.ts'
 import { timeAdvice } from './recovery-findings.ts'
@@ -89,7 +91,7 @@ const REPORTED: Readonly<Record<string, Explanation>> = {
   'replicas-differ': [
     'warning',
     'A replica may be damaged, and could return wrong data.',
-    'Placement replaces a replica that a majority contradicts. To see the keys, run kvctl shard check with the shard.',
+    'Placement replaces a replica that a majority contradicts. To see the keys, run "kvctl shard check SHARD".',
   ],
 }
 const UNKNOWN: Explanation = [

@@ -1,4 +1,6 @@
-/** `kvctl doctor` rules for what the nodes observe over time: disks, hot keys, watches and flapping. */
+/**
+ * `kvctl doctor` rules for what the nodes observe over time: disks, hot keys, watches and flapping.
+ */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { keyLabel } from '../diagnostics/observed.ts'
 import { formatBytes, formatSeconds } from '../syntax/units.ts'
@@ -14,12 +16,16 @@ import {
 
 type Symptom = wire.Symptom.$Properties
 
-/** A disk is slow from this log write latency on, if it is `SLOW_FACTOR` times that of the others. */
+/**
+ * A disk is slow from this log write latency on, if it is `SLOW_FACTOR` times that of the others.
+ */
 const SLOW_MS = 20
 const SLOW_FACTOR = 4
 /** From this latency on, a disk is slow whatever the others take. */
 const VERY_SLOW_MS = 250
-/** Requests per second below which a hot key is only a note, since one leader serves them easily. */
+/**
+ * Requests per second below which a hot key is only a note, since one leader serves them easily.
+ */
 const HOT_WARNING_RATE = 1_000
 
 export function symptomFindings(cluster: Cluster): Finding[] {

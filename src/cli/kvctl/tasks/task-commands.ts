@@ -19,7 +19,7 @@ export function addTaskCommands(program: Command, run: RunCommand): void {
 export function addEventsCommand(program: Command, run: RunCommand): void {
   const events = program
     .command('events')
-    .description('list recent changes to nodes and shards')
+    .description('list recent changes that placement made; elections are in the logs')
     .addHelpText(
       'after',
       `

@@ -31,7 +31,7 @@ export function rejectionOf(
   if (!isToken(/^\/([^/?]*)/.exec(url)?.[1] ?? '', token)) {
     return {
       status: 403,
-      reason: 'the token is missing or wrong: open the whole address that kvctl printed',
+      reason: 'the token is missing or wrong: open the whole address that the console printed',
     }
   }
   if (method !== 'GET' && method !== 'HEAD') {

@@ -1,4 +1,7 @@
-/** What one diagnostics call needs: the nodes to query, their responses, and the caller's view of keys. */
+/**
+ * What one diagnostics call needs: the nodes to query, their responses, and the caller's view of
+ * keys.
+ */
 import { RingKvError } from '../../../base/errors.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import {
@@ -109,7 +112,9 @@ export class Inspector {
     return permissions.coversKey('read', observed.keyspace, bytesOf(observed.key))
   }
 
-  /** The item with its key hidden, unless the caller may read the key and has not asked to hide it. */
+  /**
+   * The item with its key hidden, unless the caller may read the key and has not asked to hide it.
+   */
   guarded<Item extends { readonly key?: ObservedKey | null }>(item: Item): Item {
     const { key } = item
     const hidesAll = 'hideKeys' in this.request && this.request.hideKeys === true
