@@ -136,7 +136,7 @@ export const READS_GROUP: MutantGroup = {
       find: `      this.wait('readBound')
       return
 `,
-      put: "      this.wait('ceiling')\n",
+      put: "      this.wait('readBound')\n",
       caughtBy: { tests: [READS] },
     },
     {
