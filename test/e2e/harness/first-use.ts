@@ -205,7 +205,9 @@ export function firstUse(findNode: () => string): void {
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
     dev.type('r\n')
     await eventually('the node is back', async () => {
-      const { nodesUp } = JSON.parse(await kvctl('status', '-o', 'json')) as { nodesUp: number }
+      // The other nodes count it as up for a few seconds after its death, so ask the node itself.
+      const status = await kvctl('status', '-o', 'json', '--endpoints', `127.0.0.1:${basePort + 1}`)
+      const { nodesUp } = JSON.parse(status) as { nodesUp: number }
       return nodesUp === 3 && dev.stdout.includes('node 1 restarted')
     })
   })
