@@ -10,6 +10,8 @@ import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
 const RELATIVE_IMPORT = /(?:from |import\()['"](\.[^'"]+)\.[jt]s['"]/g
 const RELATIVE_LINK = /(?<=\]\()(?![a-z]+:|#)[^)]+/g
 const GUIDE = 'docs/guide/client.md'
+// Most of a bundle is generated protobuf code. Names are kept, for stack traces.
+const COMPACT = { minifySyntax: true, minifyWhitespace: true, lineLimit: 200 }
 const FORMATS = { esm: 'module', cjs: 'commonjs' }
 
 const { version, license, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'))
@@ -21,7 +23,7 @@ const bundled = new Set()
 for (const [format, type] of Object.entries(FORMATS)) {
   const outdir = join(root, format, 'client')
   const options = { format, outdir, splitting: format === 'esm', metafile: true }
-  const { metafile } = await build({ ...CLIENT_BUNDLE, ...options })
+  const { metafile } = await build({ ...CLIENT_BUNDLE, ...COMPACT, ...options })
   for (const input of Object.keys(metafile.inputs)) {
     const [folder] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []
     if (folder !== undefined) bundled.add(folder)
