@@ -18,6 +18,31 @@ export function hostOf({ config, address }: RigNode): string {
   return config.labels['host'] ?? address
 }
 
+const KNOWN_MOVES = new WeakMap<RigCluster, Set<string>>()
+
+/**
+ * Whether these two voters are the source and the target of a move of a shard's only replica. Such
+ * a move promotes the target before it removes the source, and the data was on one host anyway.
+ * Moves are remembered, because every placement member may be down at a later check.
+ */
+function isMoveOfOnlyReplica(cluster: RigCluster, shard: number, voters: ReplicaPlace[]): boolean {
+  if (voters.length !== 2) return false
+  const known = KNOWN_MOVES.get(cluster) ?? new Set<string>()
+  KNOWN_MOVES.set(cluster, known)
+  const nameOf = (id: number, nodes: number[]): string => `${id} ${nodes.sort().join()}`
+  for (const { node } of cluster.running) {
+    for (const { shard: id, action } of node.store.placement?.machine.operators() ?? []) {
+      if (action.kind === 'replace') known.add(nameOf(id, [action.add, action.remove]))
+    }
+  }
+  return known.has(
+    nameOf(
+      shard,
+      voters.map(({ node }) => node),
+    ),
+  )
+}
+
 /** Checks both halves of a joint membership, on every running node. */
 export function assertDistinctHosts(cluster: RigCluster): void {
   for (const { node } of cluster.running) {
@@ -29,7 +54,8 @@ export function assertDistinctHosts(cluster: RigCluster): void {
         for (const place of voters.filter(isChosen)) {
           const host = hostAt(place)
           const beside = voters.filter((other) => host !== undefined && hostAt(other) === host)
-          assert(beside.length <= 1, `shard ${shard} has ${beside.length} voters on host ${host}`)
+          const isAllowed = beside.length <= 1 || isMoveOfOnlyReplica(cluster, shard, voters)
+          assert(isAllowed, `shard ${shard} has ${beside.length} voters on host ${host}`)
         }
       }
     }
