@@ -23,8 +23,8 @@ import { useCluster } from '../e2e/harness/cluster.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const CLIENT_BYTES_MAX = 20e6
-/** Installing from git builds the project. */
-const BUILD_TIMEOUT_MS = 600_000
+/** Installing from git builds the project twice, while other tests use the machine. */
+const BUILD_TIMEOUT_MS = 1_200_000
 
 async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   return (await promisify(execFile)(program, args, { cwd })).stdout
