@@ -13,7 +13,8 @@ import type { ClusterNode } from './harness/real-cluster.ts'
 
 /** The request timeout, far below the time after which an unresponsive connection is closed. */
 const TIMEOUT_MS = 5_000
-const REQUEST_INTERVAL_MS = 100
+/** Each round is 32 puts. At a higher rate, five new nodes on busy cores time out from overload. */
+const REQUEST_INTERVAL_MS = 300
 const OBSERVATION_MS = 3_000
 
 const NETWORKS = namespacesAllowed()
