@@ -63,6 +63,8 @@ export const RELEASE: Release = releaseOf([
   { software: '0.5.0', evaluation: 1, largeBytes: 65_536 },
   // Backup and restore: the shard commands that import rows need evaluation version 2.
   { software: '0.6.0', evaluation: 2, largeBytes: 65_536, listsChanges: true },
+  // Evaluation version 3 pops list elements, and list versions may be stored as deltas.
+  { software: '0.7.0', evaluation: 3, largeBytes: 65_536, listsChanges: true },
 ])
 
 /**

@@ -224,7 +224,7 @@ describe('a release that does not support the cluster version', () => {
     assert.equal(kind, 'version-refused')
     assert.match(
       message,
-      /has version 7, but this software supports 1 to 6: install RingKV 7\.0\.0/,
+      /has version 8, but this software supports 1 to 7: install RingKV 7\.0\.0/,
     )
     await cluster.install(2, NEXT)
     await cluster.ready()
@@ -270,8 +270,8 @@ describe('a release that does not support the cluster version', () => {
     for (const error of [old, far]) {
       assert(error instanceof FatalError && error.kind === 'version-refused', String(error))
     }
-    assert.match(String(old), /install RingKV 0\.6\.0 or newer/)
-    assert.match(String(far), /supports 7 to 8: install RingKV 0\.6\.0, and upgrade further after/)
+    assert.match(String(old), /install RingKV 0\.7\.0 or newer/)
+    assert.match(String(far), /supports 8 to 9: install RingKV 0\.7\.0, and upgrade further after/)
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 3)
     cluster.assertHealthy()
   })
