@@ -10326,6 +10326,9 @@ export namespace ringkv {
             /** ScanRequest floor. */
             floor: number;
 
+            /** ScanRequest reverse. */
+            reverse: boolean;
+
             /**
              * Encodes the specified ScanRequest message. Does not implicitly {@link ringkv.v1.ScanRequest.verify|verify} messages.
              * @param message ScanRequest message or plain object to encode
@@ -10386,6 +10389,9 @@ export namespace ringkv {
                 /** ScanRequest floor */
                 floor?: (number|null);
 
+                /** ScanRequest reverse */
+                reverse?: (boolean|null);
+
             }
 
             /** Shape of a ScanRequest. */
@@ -10425,6 +10431,9 @@ export namespace ringkv {
 
             /** ScanResponse parts. */
             parts: ringkv.v1.ScanPart.$Properties[];
+
+            /** ScanResponse reverse. */
+            reverse: boolean;
 
             /**
              * Encodes the specified ScanResponse message. Does not implicitly {@link ringkv.v1.ScanResponse.verify|verify} messages.
@@ -10468,6 +10477,9 @@ export namespace ringkv {
                 /** ScanResponse parts */
                 parts?: (ringkv.v1.ScanPart.$Properties[]|null);
 
+                /** ScanResponse reverse */
+                reverse?: (boolean|null);
+
             }
 
             /** Shape of a ScanResponse. */
@@ -10478,6 +10490,7 @@ export namespace ringkv {
               keyspaceId?: number|null;
               partition?: ringkv.v1.PartitionRule.$Shape|null;
               parts?: ringkv.v1.ScanPart.$Shape[]|null;
+              reverse?: boolean|null;
             };
         }
 

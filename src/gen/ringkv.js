@@ -14366,6 +14366,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.consistency = 0;
                 this.maxStalenessMs = 0;
                 this.floor = 0;
+                this.reverse = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -14403,6 +14404,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 11, wireType 0 =*/88).uint32(message.maxStalenessMs);
                 if (message.floor != null && message.floor !== 0)
                     writer.uint32(/* id 12, wireType 0 =*/96).uint64(message.floor);
+                if (message.reverse != null && message.reverse !== false)
+                    writer.uint32(/* id 13, wireType 0 =*/104).bool(message.reverse);
                 return writer;
             };
 
@@ -14504,6 +14507,12 @@ export const ringkv = $root.ringkv = (() => {
                             message.floor = reader.uint64();
                             continue;
                         }
+                    case 13: {
+                            if (wireType !== 0)
+                                break;
+                            message.reverse = reader.bool();
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -14529,6 +14538,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.keyspaceId = 0;
                 this.partition = null;
                 this.parts = $util.emptyArray;
+                this.reverse = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -14556,6 +14566,8 @@ export const ringkv = $root.ringkv = (() => {
                 if (message.parts != null && message.parts.length)
                     for (let i = 0; i < message.parts.length; ++i)
                         $root.ringkv.v1.ScanPart.encode(message.parts[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.reverse != null && message.reverse !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.reverse);
                 return writer;
             };
 
@@ -14623,6 +14635,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (!(message.parts && message.parts.length))
                                 message.parts = [];
                             message.parts.push($root.ringkv.v1.ScanPart.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.reverse = reader.bool();
                             continue;
                         }
                     }

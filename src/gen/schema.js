@@ -3,7 +3,7 @@ export const MESSAGES = {
  ],
  "BatchGetRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "keys", "keys", "bytes" ], [ 3, "at", "at", "uint64" ], [ 4, "consistency", "consistency", "enum Consistency" ], [ 5, "max_staleness_ms", "maxStalenessMs", "uint32" ], [ 6, "floor", "floor", "uint64" ]
  ],
- "ScanRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "prefix", "prefix", "bytes" ], [ 3, "start", "start", "bytes" ], [ 4, "end", "end", "bytes" ], [ 5, "limit", "limit", "uint32" ], [ 6, "at", "at", "uint64" ], [ 7, "cursor", "cursor", "bytes" ], [ 8, "keys_only", "keysOnly", "bool" ], [ 9, "partition_of", "partitionOf", "bytes" ], [ 10, "consistency", "consistency", "enum Consistency" ], [ 11, "max_staleness_ms", "maxStalenessMs", "uint32" ], [ 12, "floor", "floor", "uint64" ]
+ "ScanRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "prefix", "prefix", "bytes" ], [ 3, "start", "start", "bytes" ], [ 4, "end", "end", "bytes" ], [ 5, "limit", "limit", "uint32" ], [ 6, "at", "at", "uint64" ], [ 7, "cursor", "cursor", "bytes" ], [ 8, "keys_only", "keysOnly", "bool" ], [ 9, "partition_of", "partitionOf", "bytes" ], [ 10, "consistency", "consistency", "enum Consistency" ], [ 11, "max_staleness_ms", "maxStalenessMs", "uint32" ], [ 12, "floor", "floor", "uint64" ], [ 13, "reverse", "reverse", "bool" ]
  ],
  "WatchRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "prefix", "prefix", "bytes" ], [ 4, "start", "start", "bytes" ], [ 5, "end", "end", "bytes" ], [ 6, "token", "token", "bytes" ], [ 7, "from", "from", "uint64" ], [ 8, "watch", "watch", "uint64" ], [ 9, "partition_of", "partitionOf", "bytes" ], [ 10, "progress_interval_ms", "progressIntervalMs", "uint32" ]
  ],
