@@ -247,6 +247,11 @@ export class ByteReader {
     return this.position >= this.end
   }
 
+  /** A second reader at the same position, for looking ahead. */
+  fork(): ByteReader {
+    return new ByteReader(this.buffer, this.position, this.end)
+  }
+
   u8(): number {
     return this.buffer[this.take(1)]!
   }

@@ -10,6 +10,7 @@
  */
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
+import { listLength } from './types/list.ts'
 import { valueBytes, withOwnBytes } from './value-codec.ts'
 import {
   areSimpleFlags,
@@ -43,7 +44,7 @@ export function packVersion(version: Version, incarnation: string): PackedVersio
 
 function isLarge({ value }: Version): boolean {
   if (value === undefined) return false
-  if (value.type === 'list' && value.value.length > ELEMENTS_MAX) return true
+  if (value.type === 'list' && listLength(value) > ELEMENTS_MAX) return true
   return valueBytes(value) > VALUE_BYTES_MAX
 }
 

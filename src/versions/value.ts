@@ -26,6 +26,10 @@ export interface BytesValue {
 /** An ordered list of scalars, which may have different types. Lists cannot be nested. */
 export interface ListValue {
   readonly type: 'list'
+  /**
+   * A long list decodes all of its elements on each access. Prefer `listLength` and `sliceList`
+   * (types/list.ts).
+   */
   readonly value: readonly Scalar[]
 }
 

@@ -58,7 +58,8 @@ function checkRow(row: RowCursor, asOf: number, limits: Limits): void {
   const problem = versionProblem(version)
   if (problem !== undefined) throw new MalformedBytes(problem)
   // Replicas must agree on the bytes, whether they store a version as it came or encode it again.
-  writeVersion(scratch.reset(), version, INCARNATION)
+  // Copying the value decodes a long list, whose bytes would otherwise be written back unchecked.
+  writeVersion(scratch.reset(), { ...version, value: { ...version.value! } }, INCARNATION)
   if (!scratch.view().equals(row.block.subarray(row.versionStart, row.end))) {
     throw new MalformedBytes('the version is not in its canonical encoding')
   }

@@ -9,7 +9,7 @@ import { INT_MAX, INT_MIN, type IntValue } from '../value.ts'
 import type { Type } from './type.ts'
 
 const TAG = 0
-const INT_BYTES = 8
+export const INT_BYTES = 8
 
 export const INT: Type<IntValue> = {
   noun: 'an int',

@@ -1,6 +1,7 @@
 /**
  * The `list` value type: a sequence of scalars, which may have different types. A merge preserves
- * concurrent insertions and deletions.
+ * concurrent insertions and deletions. A short list is an array of elements, and a long one is held
+ * as encoded chunks (list-chunks.ts).
  *
  * The size-limit message is stored in abort records and must not change (see
  * txn/stored-messages.ts).
@@ -12,6 +13,14 @@ import { mergeLists } from '../merge-list.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { RETAINED_RATIO_MAX } from './bytes.ts'
 import { readTagged, varintBytes } from './encoding.ts'
+import {
+  Chunks,
+  chunksOf,
+  encodeChunks,
+  heldChunks,
+  readChunks,
+  SHORT_LIST_BYTES,
+} from './list-chunks.ts'
 import { SCALARS_BY_TAG, scalarsEqual, typeOfScalar } from './scalars.ts'
 import type { Type } from './type.ts'
 
@@ -21,9 +30,11 @@ export const LIST: Type<ListValue> = {
   noun: 'a list',
 
   tags: [TAG],
-  write(writer, { value: elements }) {
-    writer.u8(TAG).varint(elements.length)
-    for (const element of elements) typeOfScalar(element).write(writer, element)
+  write(writer, list) {
+    writer.u8(TAG).varint(listLength(list))
+    const chunks = heldChunks(list)
+    if (chunks !== undefined) for (const { text } of chunks.items) writer.rawLatin1(text)
+    else for (const element of list.value) typeOfScalar(element).write(writer, element)
   },
   read(reader) {
     const count = reader.varint()
@@ -34,14 +45,13 @@ export const LIST: Type<ListValue> = {
         `a list of ${count} elements does not fit in ${reader.remaining} bytes`,
       )
     }
+    if (reader.remaining > SHORT_LIST_BYTES) return readChunks(reader, count).toList()
     const elements: Scalar[] = []
     for (let i = 0; i < count; i++) elements.push(readTagged(SCALARS_BY_TAG, reader))
     return { type: 'list', value: elements }
   },
-  encodedBytes({ value: elements }) {
-    let total = 1 + varintBytes(elements.length)
-    for (const element of elements) total += typeOfScalar(element).encodedBytes(element)
-    return total
+  encodedBytes(list) {
+    return 1 + varintBytes(listLength(list)) + elementBytes(list)
   },
   isWellFormed({ value: elements }) {
     return elements.every((element) => typeOfScalar(element).isWellFormed(element))
@@ -50,6 +60,7 @@ export const LIST: Type<ListValue> = {
    * All elements share one buffer, because a buffer for each would cost more than their contents.
    */
   withOwnBytes(list) {
+    if (isLongList(list)) return heldChunks(list) ? list : chunksOf(list).toList()
     const buffers = new Set<ArrayBufferLike>()
     let bytes = 0
     for (const { type, value } of list.value) {
@@ -78,9 +89,8 @@ export const LIST: Type<ListValue> = {
   order: undefined,
 
   edit(list, edit, valueByteLimit) {
-    const elements = edited(list.value, edit)
-    if (elements === undefined) return undefined
-    const value: ListValue = { type: 'list', value: elements }
+    const value = edited(list, edit)
+    if (value === undefined) return undefined
     const size = LIST.encodedBytes(value)
     // The list may already exceed a limit that was lowered, and removing elements must still work.
     if (edit.op !== 'remove' && size > valueByteLimit) {
@@ -135,17 +145,46 @@ export const LIST: Type<ListValue> = {
   },
 }
 
-function edited(list: readonly Scalar[], edit: Edit): readonly Scalar[] | undefined {
-  switch (edit.op) {
-    case 'append':
-      return list.concat(edit.elements)
-    case 'prepend':
-      return edit.elements.concat(list)
-    case 'remove':
-      return list.filter((element) => !edit.elements.some((gone) => scalarsEqual(gone, element)))
-    case 'increment':
-      return undefined
-  }
+/** The number of elements. */
+export function listLength(list: ListValue): number {
+  return heldChunks(list)?.count ?? list.value.length
+}
+
+/** The elements [start, end), where 0 ≤ start ≤ end. A long list is not decoded. */
+export function sliceList(list: ListValue, start: number, end: number): ListValue {
+  const sliced = heldChunks(list)?.slice(start, end)
+  return sliced?.toList() ?? { type: 'list', value: list.value.slice(start, end) }
+}
+
+export function isLongList(list: ListValue): boolean {
+  return elementBytes(list) > SHORT_LIST_BYTES
+}
+
+function elementBytes(list: ListValue): number {
+  const chunks = heldChunks(list)
+  if (chunks !== undefined) return chunks.bytes
+  let total = 0
+  for (const element of list.value) total += typeOfScalar(element).encodedBytes(element)
+  return total
+}
+
+function edited(list: ListValue, edit: Edit): ListValue | undefined {
+  if (edit.op === 'increment') return undefined
+  const chunks = heldChunks(list)
+  if (chunks === undefined) return { type: 'list', value: editedArray(list.value, edit) }
+  if (edit.op === 'remove') return chunks.without(edit.elements).toList()
+  const added = encodeChunks(edit.elements)
+  const [front, back] = edit.op === 'append' ? [chunks, added] : [added, chunks]
+  return new Chunks().addAll(front).addAll(back).toList()
+}
+
+function editedArray(
+  list: readonly Scalar[],
+  { op, elements }: Exclude<Edit, { op: 'increment' }>,
+): readonly Scalar[] {
+  if (op === 'append') return list.concat(elements)
+  if (op === 'prepend') return elements.concat(list)
+  return list.filter((element) => !elements.some((gone) => scalarsEqual(gone, element)))
 }
 
 function describeElement(element: Scalar, maxBytes: number): string {

@@ -1,8 +1,9 @@
 /** The scalar value types, which are the types that a list element can have. */
+import { MalformedBytes, type ByteReader } from '../../base/bytes.ts'
 import type { Scalar } from '../value.ts'
 import { BYTES } from './bytes.ts'
 import { byTag } from './encoding.ts'
-import { INT } from './int.ts'
+import { INT, INT_BYTES } from './int.ts'
 import { STRING } from './string.ts'
 import type { Type } from './type.ts'
 
@@ -16,6 +17,19 @@ export const SCALARS_BY_TAG = byTag(Object.values(SCALARS) as Type<Scalar>[])
 /** The type of `scalar`. Pass only values of that type to its functions. */
 export function typeOfScalar(scalar: Scalar): Type<Scalar> {
   return SCALARS[scalar.type] as Type<Scalar>
+}
+
+/**
+ * Moves past one encoded scalar. Every type but `int` has a length prefix.
+ * @throws MalformedBytes
+ */
+export function skipScalar(reader: ByteReader): void {
+  const tag = reader.u8()
+  const type = SCALARS_BY_TAG[tag]
+  if (type === undefined) {
+    throw new MalformedBytes(`unknown value tag ${tag} at offset ${reader.offset - 1}`)
+  }
+  reader.skip(type === (INT as Type<Scalar>) ? INT_BYTES : reader.varint())
 }
 
 export function scalarsEqual(a: Scalar, b: Scalar): boolean {

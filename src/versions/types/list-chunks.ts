@@ -1,0 +1,181 @@
+/**
+ * The in-memory form of a long list: its encoded elements, cut into immutable chunks. An edit
+ * replaces only the chunks that it touches, and the new list shares the others with the old one.
+ *
+ * Where the chunks are cut depends on how a replica obtained the list, so no result may depend on
+ * it.
+ */
+import { ByteReader, ByteWriter } from '../../base/bytes.ts'
+import type { ListValue, Scalar } from '../value.ts'
+import { readTagged } from './encoding.ts'
+import { SCALARS_BY_TAG, skipScalar, typeOfScalar } from './scalars.ts'
+
+/** A list is *long* if its encoded elements exceed this many bytes. */
+export const SHORT_LIST_BYTES = 2048
+/** Maximum size of a chunk, in bytes, unless it is a single element. */
+export const CHUNK_BYTES = 4096
+
+/** One or more whole elements. */
+interface Chunk {
+  /** Their encoding as a Latin-1 string, which retains no request or buffer pool. */
+  readonly text: string
+  readonly count: number
+}
+
+const scratch = new ByteWriter(CHUNK_BYTES)
+const CHUNKS = Symbol('chunks')
+
+interface ChunkedList extends ListValue {
+  readonly [CHUNKS]?: Chunks
+}
+
+/** A sequence of chunks. It must not change once `toList` has been called. */
+export class Chunks {
+  readonly items: Chunk[] = []
+  /** Number of elements. */
+  count = 0
+  /** Encoded size of the elements. */
+  bytes = 0
+
+  /** Appends a chunk, merging it with the last one if they fit in one. */
+  add(chunk: Chunk): this {
+    if (chunk.count === 0) return this
+    const { items } = this
+    const last = items.at(-1)
+    if (last === undefined || last.text.length + chunk.text.length > CHUNK_BYTES) items.push(chunk)
+    else items[items.length - 1] = { text: last.text + chunk.text, count: last.count + chunk.count }
+    this.count += chunk.count
+    this.bytes += chunk.text.length
+    return this
+  }
+
+  addAll({ items }: Chunks): this {
+    for (const chunk of items) this.add(chunk)
+    return this
+  }
+
+  /** The elements [start, end). */
+  slice(start: number, end: number): Chunks {
+    const sliced = new Chunks()
+    let first = 0
+    for (const chunk of this.items) {
+      const from = Math.max(start - first, 0)
+      const to = Math.min(end - first, chunk.count)
+      if (from < to) sliced.add(to - from === chunk.count ? chunk : partOf(chunk, from, to))
+      first += chunk.count
+    }
+    return sliced
+  }
+
+  /** The elements that equal none of `gone`. Equal scalars have equal encodings. */
+  without(gone: readonly Scalar[]): Chunks {
+    const texts = new Set(gone.map(textOf))
+    const searched = texts.size <= SEARCHED_MAX ? [...texts] : undefined
+    const kept = new Chunks()
+    for (const chunk of this.items) {
+      const mayHaveOne = searched?.some((text) => chunk.text.includes(text)) ?? true
+      kept.add(mayHaveOne ? filtered(chunk, texts) : chunk)
+    }
+    return kept
+  }
+
+  /** Bytes of the chunks that `other` does not share. */
+  bytesNotIn(other: Chunks): number {
+    const shared = new Set(other.items)
+    let bytes = 0
+    for (const chunk of this.items) if (!shared.has(chunk)) bytes += chunk.text.length
+    return bytes
+  }
+
+  /** The encoded elements, as a Latin-1 string. */
+  text(): string {
+    return this.items.map(({ text }) => text).join('')
+  }
+
+  /** A long list keeps the chunks and decodes them on each access to `value`. */
+  toList(): ListValue {
+    if (this.bytes <= SHORT_LIST_BYTES) return { type: 'list', value: decoded(this) }
+    const list = Object.defineProperty({ type: 'list' }, 'value', DECODED_ON_ACCESS)
+    return Object.defineProperty(list, CHUNKS, { value: this }) as ChunkedList
+  }
+}
+
+/** Up to this many elements, a substring search is faster than looking up every element. */
+const SEARCHED_MAX = 8
+
+/** The elements are not cached, because they would take several times the memory of the chunks. */
+const DECODED_ON_ACCESS: PropertyDescriptor = {
+  enumerable: true,
+  get(this: ChunkedList): Scalar[] {
+    return decoded(this[CHUNKS]!)
+  },
+}
+
+/** Undefined if the list is an array of elements. */
+export function heldChunks(list: ChunkedList): Chunks | undefined {
+  return list[CHUNKS]
+}
+
+export function chunksOf(list: ListValue): Chunks {
+  return heldChunks(list) ?? encodeChunks(list.value)
+}
+
+export function encodeChunks(elements: readonly Scalar[]): Chunks {
+  scratch.reset()
+  for (const element of elements) typeOfScalar(element).write(scratch, element)
+  return readChunks(new ByteReader(scratch.finish()), elements.length)
+}
+
+/**
+ * Reads `count` elements without decoding them.
+ * @throws MalformedBytes
+ */
+export function readChunks(reader: ByteReader, count: number): Chunks {
+  const chunks = new Chunks()
+  const ahead = reader.fork()
+  const cut = (end: number, upTo: number): Chunks =>
+    chunks.add({ text: reader.rawLatin1(end - reader.offset), count: upTo - chunks.count })
+  for (let i = 0; i < count; i++) {
+    const start = ahead.offset
+    skipScalar(ahead)
+    if (ahead.offset - reader.offset > CHUNK_BYTES) cut(start, i)
+  }
+  return cut(ahead.offset, count)
+}
+
+function decoded({ items }: Chunks): Scalar[] {
+  const elements: Scalar[] = []
+  for (const chunk of items) {
+    const reader = readerOf(chunk)
+    while (!reader.done) elements.push(readTagged(SCALARS_BY_TAG, reader))
+  }
+  return elements
+}
+
+function partOf(chunk: Chunk, from: number, to: number): Chunk {
+  const reader = readerOf(chunk)
+  for (let i = 0; i < from; i++) skipScalar(reader)
+  const start = reader.offset
+  for (let i = from; i < to; i++) skipScalar(reader)
+  return { text: chunk.text.slice(start, reader.offset), count: to - from }
+}
+
+function filtered(chunk: Chunk, gone: ReadonlySet<string>): Chunk {
+  const kept: string[] = []
+  for (const reader = readerOf(chunk); !reader.done;) {
+    const start = reader.offset
+    skipScalar(reader)
+    const text = chunk.text.slice(start, reader.offset)
+    if (!gone.has(text)) kept.push(text)
+  }
+  return kept.length === chunk.count ? chunk : { text: kept.join(''), count: kept.length }
+}
+
+function readerOf({ text }: Chunk): ByteReader {
+  return new ByteReader(Buffer.from(text, 'latin1'))
+}
+
+function textOf(element: Scalar): string {
+  typeOfScalar(element).write(scratch.reset(), element)
+  return scratch.finish().toString('latin1')
+}
