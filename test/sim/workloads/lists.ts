@@ -26,6 +26,7 @@ const STEPS_MAX = 4
 const WAYS = ['interactively', 'interactively', 'at once', 'at once', 'plainly'] as const
 /** How long one set of keys is used, which keeps lists short. */
 const EPOCH_MS = 4_000
+const PADDED_BYTES = 700
 
 type Way = (typeof WAYS)[number]
 type PlannedStep = { readonly key: string; readonly element: Element | undefined }
@@ -122,7 +123,7 @@ export class Lists implements Workload {
         const steps: ListStep[] = []
         for (const plannedStep of plannedSteps) {
           if (plannedStep.element !== undefined)
-            transaction.listAppend(plannedStep.key, [plannedStep.element])
+            transaction.listAppend(plannedStep.key, [scalarOf(plannedStep)])
           const list =
             plannedStep.element === undefined
               ? await transaction.getList(plannedStep.key)
@@ -146,7 +147,7 @@ export class Lists implements Workload {
     if (element === undefined) {
       return [stepOf(plannedStep, elementsOf(await client.getList(key, { timeoutMs })))]
     }
-    const { value } = await client.listAppend(key, [element], { timeoutMs })
+    const { value } = await client.listAppend(key, [scalarOf(plannedStep)], { timeoutMs })
     const append = stepOf(plannedStep, undefined)
     return value === undefined
       ? [append]
@@ -161,7 +162,7 @@ export class Lists implements Workload {
     const then = plannedSteps.map(({ key, element }) =>
       element === undefined
         ? { op: 'get' as const, key }
-        : { op: 'append' as const, key, elements: [element] },
+        : { op: 'append' as const, key, elements: [scalarOf({ key, element })] },
     )
     const { results } = await worker.client.transactOnce({ then }, { timeoutMs })
     return plannedSteps.map((plannedStep, i) => {
@@ -187,9 +188,14 @@ function stepOf({ key, element }: PlannedStep, elements: readonly Element[] | un
   return element === undefined ? { f: 'read', key, elements } : { f: 'append', key, element }
 }
 
+/** The first key of each epoch gets padded elements, so that its versions are stored as deltas. */
+function scalarOf({ key, element }: PlannedStep): Element | string {
+  return key.endsWith('-0') ? String(element).padEnd(PADDED_BYTES) : element!
+}
+
 /** An absent list counts as empty. */
 function elementsOf(value: unknown): readonly Element[] {
-  return ((value ?? []) as readonly bigint[]).map(Number)
+  return ((value ?? []) as readonly (bigint | string)[]).map(Number)
 }
 
 function shownWish({ key, element }: PlannedStep): string {
