@@ -101,7 +101,7 @@ export interface Engine extends EngineReader {
 }
 
 /** The remainder of `range` after a page whose last row is `last`. */
-function rangeAfter(range: ScanRange, last: Row): ScanRange {
+export function rangeAfter<Range extends ScanRange>(range: Range, last: Row): Range {
   if (range.reverse === true) return { ...range, lt: last.key }
   return { ...range, gte: Buffer.concat([last.key, Buffer.alloc(1)]) }
 }

@@ -300,6 +300,7 @@ export const aRead = fc.oneof(
     limit: fc.nat(),
     maxBytes: fc.nat(),
     keysOnly: fc.boolean(),
+    reverse: fc.boolean(),
     anyReplica: fc.boolean(),
   }),
   plain({

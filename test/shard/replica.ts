@@ -39,8 +39,8 @@ import { ShardMachine } from '../../src/shard/machine.ts'
 import type { ConfirmResult, PointsResult } from '../../src/shard/reads/reads.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
 import type { FetchRange, RowFetch } from '../../src/shard/reads/row-fetch.ts'
-import type { ScanPage, ScanRead } from '../../src/shard/reads/scan.ts'
-import type { Row } from '../../src/storage/engine.ts'
+import type { EngineReads, ScanPage, ScanRead } from '../../src/shard/reads/scan.ts'
+import { rowBytes, type Row, type ScanRange } from '../../src/storage/engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import {
   NO_PLAN,
@@ -125,6 +125,25 @@ export class SyncEngine {
     return keys
       .map((key) => Buffer.from(key, 'latin1'))
       .map((key) => ({ key, value: this.get(key)! }))
+  }
+
+  /** Serves the reads of `reads`, with the page limits of a real engine. */
+  run<Result>(reads: EngineReads<Result>): Result {
+    let step = reads.next()
+    while (step.done !== true) step = reads.next(step.value.map((range) => this.iterate(range)))
+    return step.value
+  }
+
+  iterate(range: ScanRange): Row[] {
+    const rows = range.reverse === true ? this.read(range).reverse() : this.read(range, range.limit)
+    const page: Row[] = []
+    let bytes = 0
+    for (const row of rows.slice(0, range.limit)) {
+      page.push(row)
+      bytes += rowBytes(row)
+      if (bytes >= (range.maxBytes ?? Infinity)) break
+    }
+    return page
   }
 
   readAll(ranges: readonly FetchRange[]): Row[][] {
@@ -302,18 +321,11 @@ export class TestReplica {
     )
   }
 
-  /** One page of a scan, from at most `pageRows` engine rows. */
-  scan(read: ScanRead, at: number, pageRows = Infinity): ScanPage {
+  /** One page of a scan. */
+  scan(read: ScanRead, at: number): ScanPage {
     const planned = this.machine.planScan(read, timestamp(at))
     assert(planned.kind === 'plan', `scan: ${planned.kind}`)
-    const rows = this.engine.read(planned.plan.bounds, pageRows)
-    const exhausted = rows.length < pageRows
-    let page = planned.plan.page(rows, exhausted)
-    if (page.kind === 'needs') {
-      page = planned.plan.page(rows, exhausted, this.engine.readAll(page.ranges))
-    }
-    assert(page.kind === 'page')
-    return page
+    return this.engine.run(planned.plan.page())
   }
 
   private reading<Result extends { readonly kind: string }>(

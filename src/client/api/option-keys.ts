@@ -50,6 +50,7 @@ export const OPTIONS = {
     limit: 1,
     pageRows: 1,
     keysOnly: 1,
+    reverse: 1,
   }),
   past: new KnownKeys<ConflictsOptions>('the options of history and conflicts', {
     ...KEYSPACE,

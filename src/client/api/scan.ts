@@ -3,6 +3,7 @@
  * any number of shards sees one consistent snapshot. Nodes divide the rest of a long scan into
  * parts, several of which are fetched in parallel.
  */
+import { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
 import { keyBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -30,6 +31,11 @@ export interface ScanOptions extends ReadOptions {
   readonly end?: KeyInput
   /** Scan only the partition of this key, in key order. Default: all partitions. */
   readonly partitionOf?: KeyInput
+  /**
+   * Return the rows in descending key order; the bounds keep their meaning. Needs `partitionOf` and
+   * cluster version 7. Default: false.
+   */
+  readonly reverse?: boolean
   /** Stop after this many rows. Default: no limit. */
   readonly limit?: number
   /** Rows per page, at most 10,000. Up to four pages are prefetched. Default: 1,000. */
@@ -159,6 +165,7 @@ function scanRequest(core: ClientCore, options: ScanOptions): wire.ScanRequest.$
   }
   return {
     keyspace: core.keyspaceOf(options),
+    reverse: isReverse(options),
     prefix: boundBytes(prefix, 'the prefix'),
     start: boundBytes(start, 'start'),
     end: boundBytes(end, 'end'),
@@ -168,6 +175,31 @@ function scanRequest(core: ClientCore, options: ScanOptions): wire.ScanRequest.$
     partitionOf: boundBytes(partitionOf, 'partitionOf'),
     ...core.consistency(options),
   }
+}
+
+/** @throws `INVALID_ARGUMENT` if the option is not a boolean, or is set without a partition. */
+export function isReverse(options: Pick<ScanOptions, 'reverse' | 'partitionOf'>): boolean {
+  const { reverse = false, partitionOf } = options
+  if (typeof reverse !== 'boolean') throw invalid('reverse must be true or false')
+  if (reverse && partitionOf === undefined) {
+    throw invalid('a reverse scan needs partitionOf: keys are ordered only within a partition')
+  }
+  return reverse
+}
+
+/**
+ * A server before release 0.7.0 ignores `reverse` and responds in ascending order.
+ * @throws `UNIMPLEMENTED` if the response does not confirm the requested order.
+ */
+export function checkOrder(
+  request: wire.ScanRequest.$Properties,
+  response: wire.ScanResponse.$Properties | null | undefined,
+): void {
+  if (request.reverse !== true || response?.reverse === true) return
+  throw new RingKvError(
+    'UNIMPLEMENTED',
+    'the node does not support reverse scans: upgrade the cluster to RingKV 0.7.0 or newer',
+  )
 }
 
 /** `what` names the bound in errors. */
@@ -189,6 +221,7 @@ function fetchPage(
     core.deadline(options),
     signal,
     ({ scan: page }) => {
+      checkOrder(request, page)
       const rows = (page?.rows ?? []).map(decodeKeyedRow)
       return { rows, next: startsOf(page, rows.at(-1)) }
     },

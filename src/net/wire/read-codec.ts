@@ -16,7 +16,14 @@ import { partitionOf, tokenOf, type PartitionRule } from '../../base/token.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Read, ReadRow } from '../../shard/messages/request.ts'
 import type { wire } from './protobuf.ts'
-import { boundOf, invalid, keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
+import {
+  boundOf,
+  invalid,
+  keyOf,
+  keyspaceOf,
+  optionalKeyOf,
+  type RequestContext,
+} from './request-context.ts'
 import { encodeValue } from './value-codec.ts'
 
 export type PointRead = Extract<Read, { readonly kind: 'get' }>
@@ -45,6 +52,8 @@ export interface ScanPage {
   /** Maximum rows of this page. */
   readonly limit: number
   readonly keysOnly: boolean
+  /** Descending key order; only with `token`. */
+  readonly reverse: boolean
   /** True if followers may serve the page. */
   readonly anyReplica: boolean
 }
@@ -55,7 +64,7 @@ export interface ScanPosition {
 }
 
 /** The default and maximum number of rows per page. */
-const SCAN_ROWS_DEFAULT = 1000
+export const SCAN_ROWS_DEFAULT = 1000
 const SCAN_ROWS_MAX = 10_000
 
 /** Maximum keys per `BatchGet`. */
@@ -66,6 +75,8 @@ const CURSOR_VERSION_BARE = 1
 const CURSOR_VERSION = 2
 /** The cursor of a scan part also contains the part's end. */
 const CURSOR_VERSION_PART = 3
+/** The cursor of a reverse scan has the fields of version 2. */
+const CURSOR_VERSION_REVERSE = 4
 
 /** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID */
 export function decodeGet(
@@ -103,8 +114,12 @@ export function decodeScan(
   if (prefix !== '' && (start !== '' || end !== '')) {
     throw invalid('a scan takes a prefix, or start and end, not both')
   }
-  const partition = boundOf(context, request.partitionOf)
-  const cursor = decodeCursor(request.cursor, keyspace.id)
+  const partition = optionalKeyOf(context, request.partitionOf)
+  const reverse = request.reverse ?? false
+  if (reverse && partition === '') {
+    throw invalid('a reverse scan needs partition_of: keys are ordered only within a partition')
+  }
+  const cursor = decodeCursor(request.cursor, keyspace.id, reverse)
   const wanted = request.limit ?? 0
   const { partition: rule } = keyspace
   const partitionText = partition === '' ? undefined : partitionOf(partition, rule)
@@ -120,6 +135,7 @@ export function decodeScan(
     at: cursor?.at ?? timestamp(request.at ?? 0),
     limit: Math.min(wanted === 0 ? SCAN_ROWS_DEFAULT : wanted, SCAN_ROWS_MAX),
     keysOnly: request.keysOnly ?? false,
+    reverse,
     anyReplica: false,
   }
 }
@@ -138,13 +154,14 @@ export function endOfPrefix(prefix: Key): Key {
  * @param until as in `ScanPage`
  */
 export function encodeCursor(
-  keyspace: KeyspaceId,
+  { keyspace, reverse }: Pick<ScanPage, 'keyspace' | 'reverse'>,
   position: ScanPosition,
   at: Timestamp,
   until?: number,
 ): Buffer {
+  const forwardVersion = until === undefined ? CURSOR_VERSION : CURSOR_VERSION_PART
   const writer = new ByteWriter(32)
-    .u8(until === undefined ? CURSOR_VERSION : CURSOR_VERSION_PART)
+    .u8(reverse ? CURSOR_VERSION_REVERSE : forwardVersion)
     .varint(keyspace)
     .u32be(position.token)
     .varint(at)
@@ -155,13 +172,17 @@ export function encodeCursor(
 function decodeCursor(
   bytes: Uint8Array | null | undefined,
   keyspace: KeyspaceId,
+  reverse: boolean,
 ): (Pick<ScanPage, 'at' | 'until'> & { readonly position: ScanPosition }) | undefined {
   if (bytes === null || bytes === undefined || bytes.length === 0) return undefined
   try {
     const reader = new ByteReader(bytes)
     const version = reader.u8()
-    if (version < CURSOR_VERSION_BARE || version > CURSOR_VERSION_PART) {
+    if (version < CURSOR_VERSION_BARE || version > CURSOR_VERSION_REVERSE) {
       throw new MalformedBytes(`cursor version ${version}`)
+    }
+    if (reverse !== (version === CURSOR_VERSION_REVERSE)) {
+      throw invalid('the cursor was issued by a scan in the opposite direction')
     }
     if (version !== CURSOR_VERSION_BARE && reader.varint() !== keyspace) {
       throw new RingKvError(

@@ -81,11 +81,19 @@ export function keyOf(context: RequestContext, bytes: Uint8Array | null | undefi
   return keyOfBytes(bytes!)
 }
 
-/** A bound of a range: may be empty. @throws RingKvError KEY_INVALID */
+/** Like `keyOf`, but the key may be empty. @throws RingKvError KEY_INVALID */
+export function optionalKeyOf(context: RequestContext, bytes: Uint8Array | null | undefined): Key {
+  return bytes?.length ? keyOf(context, bytes) : ('' as Key)
+}
+
+/**
+ * A bound of a range. It may be empty, or be a key followed by a zero byte, which is the least
+ * bound above that key even if the key has the maximum length.
+ * @throws RingKvError KEY_INVALID
+ */
 export function boundOf(context: RequestContext, bytes: Uint8Array | null | undefined): Key {
-  return bytes === null || bytes === undefined || bytes.length === 0
-    ? ('' as Key)
-    : keyOf(context, bytes)
+  const followsLongestKey = bytes?.length === context.limits.keyBytes + 1 && bytes.at(-1) === 0
+  return followsLongestKey ? keyOfBytes(bytes) : optionalKeyOf(context, bytes)
 }
 
 /** A value of `size` encoded bytes. @throws RingKvError VALUE_TOO_LARGE */

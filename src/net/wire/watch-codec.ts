@@ -15,6 +15,7 @@ import {
   invalid,
   keyOf,
   keyspaceOf,
+  optionalKeyOf,
   type RequestContext,
 } from './request-context.ts'
 import {
@@ -74,7 +75,7 @@ export function decodeWatch(
   // Decoded first, so that a token from another cluster is reported ahead of any other error.
   const resume = decodeResumeToken(bytesOf(request.token), cluster)
   const keyspace = keyspaceOf(context, request.keyspace)
-  const key = boundOf(context, request.key)
+  const key = optionalKeyOf(context, request.key)
   const prefix = boundOf(context, request.prefix)
   const start = boundOf(context, request.start)
   const end = boundOf(context, request.end)
@@ -82,7 +83,7 @@ export function decodeWatch(
   if (chosen.filter(Boolean).length > 1) {
     throw invalid('a watch takes only one of key, prefix, or start and end')
   }
-  const member = boundOf(context, request.partitionOf)
+  const member = optionalKeyOf(context, request.partitionOf)
   if (key !== '' && member !== '') throw invalid('a watch takes a key or a partition, not both')
   const { id, partition: rule } = keyspace
   const common = { keyspace: id, ...progressOf(request) }

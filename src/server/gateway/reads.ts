@@ -2,7 +2,7 @@
  * The gateway's handlers for point reads, batch reads and scans. They decode the request and choose
  * its read timestamp.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../base/errors.ts'
 import type { Timestamp, Token } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import {
@@ -20,6 +20,9 @@ import { readSnapshot } from './read-snapshot.ts'
 import { expectReply } from './replies.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
+
+/** The first cluster version whose nodes can scan in descending order. */
+const REVERSE_SINCE_VERSION = 7
 
 export class GatewayReads {
   private readonly context: GatewayContext
@@ -61,6 +64,7 @@ export class GatewayReads {
   scan(from: Requester, request: wire.Request, body: wire.ScanRequest.$Properties): void {
     const { context } = this
     const page = decodeScan(context.cluster, body)
+    if (page.reverse) checkReverseIsEnabled(context)
     context.checkReadTime(page.at)
     new ScanCoordinator(context, from, request, this.withReadTimestamp(page, body)).start()
   }
@@ -85,6 +89,19 @@ export class GatewayReads {
         : [page.token]
     return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
   }
+}
+
+/**
+ * An older replica cannot decode a reverse read, and an older gateway cannot continue the scan.
+ * @throws RingKvError UNIMPLEMENTED
+ */
+function checkReverseIsEnabled({ cluster }: GatewayContext): void {
+  const version = cluster.view.clusterVersion.number
+  if (version >= REVERSE_SINCE_VERSION) return
+  throw rejectionError(
+    'UNIMPLEMENTED',
+    `a reverse scan requires cluster version ${REVERSE_SINCE_VERSION}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,
+  )
 }
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {

@@ -10,6 +10,9 @@
  * A full page shows how much of the ring yields one page. The response divides the remainder into
  * segments of that size (`parts` on the wire), which the client can read in parallel.
  *
+ * A shard bounds its own work for a page. To bound the sum over many shards without matching rows,
+ * the page also ends at a shard boundary once half of the request's time has passed.
+ *
  * A shard may split while it is being read. Ranges only shrink, so a reply covers at least the
  * range that the _current_ map assigns to the shard at the sub-scan's first token. Rows beyond that
  * range are discarded, and a new sub-scan reads the remainder.
@@ -22,6 +25,7 @@ import { wire } from '../../net/wire/protobuf.ts'
 import {
   encodeCursor,
   encodeRow,
+  SCAN_ROWS_DEFAULT,
   type ScanPage,
   type ScanPosition,
 } from '../../net/wire/read-codec.ts'
@@ -72,6 +76,8 @@ export class ScanCoordinator {
   private readonly request: wire.Request
   private readonly page: ScanPage
   private readonly deadlineMs: number
+  /** Monotonic time after which the page ends at the next shard boundary, in milliseconds. */
+  private readonly lateMs: number
   private readonly until: number
   private readonly rows: ReadRow[] = []
   private bytes = 0
@@ -81,6 +87,8 @@ export class ScanCoordinator {
   private window: number
   /** The first token that no sub-scan covers. */
   private nextToken: number
+  /** Another partition has the same token, and its rows use up a shard's row limit. */
+  private sharesToken = false
   private isMerging = false
   private finished = false
 
@@ -90,6 +98,7 @@ export class ScanCoordinator {
     this.request = request
     this.page = page
     this.deadlineMs = context.deadlineOf(request)
+    this.lateMs = (context.options.monotonic.monotonicMs() + this.deadlineMs) / 2
     this.until = page.until ?? RING_END
     // A scan that resumes inside a shard usually finds a full page there, and so does a segment.
     const isResumed =
@@ -104,11 +113,14 @@ export class ScanCoordinator {
   start(): void {
     const { after, token } = this.page
     if (token === undefined) this.readAhead(after)
-    else {
-      this.nextToken = RING_END
-      this.subScans.push({ token, after, end: RING_END, result: undefined })
-      this.send(this.subScans[0]!)
-    }
+    else this.readPartition(token, after)
+  }
+
+  private readPartition(token: number, after: ScanPosition | undefined): void {
+    this.nextToken = RING_END
+    const subScan: SubScan = { token, after, end: RING_END, result: undefined }
+    this.subScans.push(subScan)
+    this.send(subScan)
   }
 
   /**
@@ -129,7 +141,7 @@ export class ScanCoordinator {
   }
 
   private send(subScan: SubScan): void {
-    const { keyspace, token, start, end, keysOnly, limit, anyReplica } = this.page
+    const { keyspace, token, start, end, keysOnly, reverse, limit, anyReplica } = this.page
     const read = {
       kind: 'scan' as const,
       keyspace,
@@ -139,9 +151,10 @@ export class ScanCoordinator {
       after: subScan.after,
       until: this.until,
       at: this.at,
-      limit: limit - this.rows.length,
+      limit: this.sharesToken ? SCAN_ROWS_DEFAULT : limit - this.rows.length,
       maxBytes: PAGE_BYTES,
       keysOnly,
+      reverse,
       anyReplica,
     }
     this.context.router.send({
@@ -197,7 +210,10 @@ export class ScanCoordinator {
       this.bytes += rowBytes(row)
     }
     if (next !== undefined && next.token < coveredEnd) {
-      this.respond(next)
+      if (this.wasCutByOtherPartition(rows)) {
+        this.sharesToken = true
+        this.readPartition(subScan.token, next)
+      } else this.respond(next)
       return
     }
     if (isTruncated && coveredEnd < this.until) {
@@ -213,7 +229,20 @@ export class ScanCoordinator {
     const remainder =
       coveredEnd < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
     if (remainder >= this.until) this.respond(undefined)
-    else if (this.isFull) this.respond({ token: remainder, key: '' as Key })
+    else if (this.isFull || this.isLate) this.respond({ token: remainder, key: '' as Key })
+  }
+
+  /**
+   * Whether the shard stopped at a small row limit, although the page is not full. The partition is
+   * then read once more with the default limit.
+   */
+  private wasCutByOtherPartition(rows: readonly ReadRow[]): boolean {
+    const { limit } = this.page
+    return !this.isFull && !this.sharesToken && limit < SCAN_ROWS_DEFAULT && rows.length === limit
+  }
+
+  private get isLate(): boolean {
+    return this.context.options.monotonic.monotonicMs() >= this.lateMs
   }
 
   /**
@@ -265,15 +294,16 @@ export class ScanCoordinator {
   /** Sends the page. The next page, if any, continues after `position`. */
   private respond(position: ScanPosition | undefined): void {
     this.finished = true
-    const { keyspace, token, rule, until } = this.page
+    const { keyspace, token, rule, until, reverse } = this.page
     this.from.respond(this.request.id, {
       scan: {
         rows: this.rows.map(encodeRow),
-        cursor: position === undefined ? null : encodeCursor(keyspace, position, this.at, until),
+        cursor: position === undefined ? null : encodeCursor(this.page, position, this.at, until),
         parts: position === undefined ? [] : this.segmentsFrom(position),
         readAt: timestamp(this.at),
         keyspaceId: keyspace,
         partition: token === undefined ? null : encodePartition(rule),
+        reverse,
       },
     })
   }
@@ -282,7 +312,7 @@ export class ScanCoordinator {
    * Cursors that divide the remainder of the scan into segments; empty if dividing would not help.
    */
   private segmentsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
-    const { keyspace, token, after } = this.page
+    const { token, after } = this.page
     const supportsSegments =
       this.context.cluster.view.clusterVersion.number >= SEGMENTS_SINCE_VERSION
     const pageTokens = position.token - (after?.token ?? 0)
@@ -291,7 +321,7 @@ export class ScanCoordinator {
     if (!supportsSegments || !isDivisible || !this.isFull) return []
     const segments: wire.ScanPart.$Properties[] = []
     const add = (begin: ScanPosition, end: number): void => {
-      const cursor = encodeCursor(keyspace, begin, this.at, end)
+      const cursor = encodeCursor(this.page, begin, this.at, end)
       segments.push({ cursor, token: begin.token })
     }
     let begin = position

@@ -293,7 +293,7 @@ export class ShardRead {
       return
     }
     this.enter('engine_read')
-    scanPage(planned.plan, environment.engine, read.limit, read.maxBytes).then(
+    scanPage(planned.plan, environment.engine).then(
       (page) =>
         this.isolated(() => {
           if (!this.host.canServe) this.redirect()

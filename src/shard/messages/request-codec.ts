@@ -21,7 +21,8 @@ const KINDS = ['get', 'scan', 'confirm', 'conflicts', 'changes', 'export'] as co
 const HAS_TOKEN = 1
 const HAS_AFTER = 2
 const KEYS_ONLY = 4
-const FLAGS_ALL = 7
+const REVERSE = 8
+const FLAGS_ALL = 15
 /** Flag in the kind byte: any replica may serve the read. */
 const ANY_REPLICA = 0x80
 
@@ -45,7 +46,8 @@ export function encodeRead(read: Read): Buffer {
         .u8(
           (token === undefined ? 0 : HAS_TOKEN) |
             (after === undefined ? 0 : HAS_AFTER) |
-            (read.keysOnly ? KEYS_ONLY : 0),
+            (read.keysOnly ? KEYS_ONLY : 0) |
+            (read.reverse === true ? REVERSE : 0),
         )
       if (token !== undefined) writer.u32be(token)
       if (after !== undefined) writer.u32be(after.token).latin1(after.key)
@@ -117,6 +119,7 @@ function readRead(reader: ByteReader): Read {
     limit: reader.varint(),
     maxBytes: reader.varint(),
     keysOnly: (flags & KEYS_ONLY) !== 0,
+    reverse: (flags & REVERSE) !== 0,
     anyReplica,
   }
 }

@@ -80,6 +80,8 @@ export type Read =
       readonly limit: number
       readonly maxBytes: number
       readonly keysOnly: boolean
+      /** Descending order; `after` is then an upper bound. Needs cluster version 7. */
+      readonly reverse?: boolean
       /** See `get`. */
       readonly anyReplica?: boolean
     }

@@ -6,10 +6,13 @@
  * A head at or below T is the result for its key. For a newer head, the version at T is looked up
  * in history: either in the frozen state, or with one short range read of the engine snapshot per
  * key.
+ *
+ * A page ends when it is full or has used up its work budget. The budget does not shrink with the
+ * row limit, so a small limit costs no extra pages behind rows that the scan does not return:
+ * tombstones, expired rows, keys outside the range, and keys created after T.
  */
-import { assert } from '../../base/assert.ts'
 import type { Key, Segment, Timestamp } from '../../base/ids.ts'
-import type { Row } from '../../storage/engine.ts'
+import { rangeAfter, reachedEnd, rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
@@ -27,7 +30,6 @@ import { readRowOf } from './read-rows.ts'
 import { pastVersionAt, type ReadElsewhere, type ReadLocked, type ReadTooOld } from './reads.ts'
 import type { Read, ReadReply, ReadRow } from '../messages/request.ts'
 import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
-import type { FetchRange } from './row-fetch.ts'
 import { decodeHead } from '../rows/rows.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
 
@@ -53,6 +55,18 @@ interface ScanHead extends Position {
 
 /** Estimated bytes of a row in a response, excluding key and value. */
 const ROW_BYTES = 64
+/** Engine rows that the first read of a page takes beyond the row limit. */
+const SLACK_ROWS = 32
+/** Engine bytes that a page may read beyond its byte limit, for the overhead of rows. */
+const SLACK_BYTES = 1 << 18
+/** Work budget of a page of one partition, in engine rows. */
+const PARTITION_ROWS = 10_000
+/** The same across partitions. It is lower because the gateway reads many shards for one page. */
+const RING_ROWS = 1000
+/** Work budget of a page, in history lookups. Each one opens an iterator. */
+const LOOKUPS = 1000
+/** Factor by which each further read for the same page is larger than the previous one. */
+const GROWTH = 4
 
 /** @param at the snapshot timestamp; exclusive locks prepared at or below it block the scan */
 export function planScan(state: ShardState, read: ScanRead, at: Timestamp): ScanPlanResult {
@@ -73,19 +87,33 @@ export function planScan(state: ShardState, read: ScanRead, at: Timestamp): Scan
     if (head === undefined) continue
     frozen.push({ token, key, head, past: timestampOf(head) > at ? entry.pastAt(at) : undefined })
   }
-  return { kind: 'plan', plan: new ScanPlan(state, read, at, gcPoint, frozen.sort(byPosition)) }
+  return { kind: 'plan', plan: new ScanPlan(state, read, at, gcPoint, frozen.sort(orderOf(read))) }
 }
 
+/**
+ * A computation that needs engine rows. It yields ranges, and the caller resumes it with the rows
+ * of each range, all from one engine snapshot.
+ */
+export type EngineReads<Result> = Generator<readonly ScanRange[], Result, readonly Row[][]>
+
+/** Builds one page. */
 export class ScanPlan {
-  /** The heads to read from the engine snapshot, page by page in order. */
-  readonly bounds: KeyBounds
   private readonly read: ScanRead
   private readonly at: Timestamp
   private readonly gcPoint: Timestamp
   private readonly segment: Segment
   private readonly incarnation: string
   private readonly range: TokenRange
+  /** In scan order. */
   private readonly frozen: readonly ScanHead[]
+  private frozenMerged = 0
+  private readonly rows: ReadRow[] = []
+  private bytes = 0
+  /** The last position that the page covers. */
+  private last: Position | undefined
+  private lookupsLeft: number
+  /** Minimum number of history lookups to issue together. */
+  private lookupsAtOnce = 1
 
   constructor(
     state: ShardState,
@@ -101,63 +129,82 @@ export class ScanPlan {
     this.incarnation = state.incarnation
     this.range = wantedOf(state.descriptor.range, read)
     this.frozen = frozen
-    this.bounds = boundsOf(this.segment, read, this.range)
+    this.lookupsLeft = Math.max(read.limit, LOOKUPS)
   }
 
   /**
-   * Whether `page` needs this row's value. A scan across partitions also passes keys outside
-   * [start, end), whose values can be skipped.
+   * The first read is sized for the row limit, and suffices if the keys are live. Further reads
+   * grow geometrically.
    */
-  needsValue(rowKey: Buffer): boolean {
-    return covers(this.read, this.range, decodeHeadKey(rowKey))
+  *page(): EngineReads<ScanPage> {
+    const { read } = this
+    const budget = read.token === undefined ? RING_ROWS : PARTITION_ROWS
+    let rowsLeft = Math.max(read.limit, budget) + SLACK_ROWS
+    let range = {
+      ...boundsOf(this.segment, read, this.range),
+      reverse: read.reverse,
+      limit: read.limit + SLACK_ROWS,
+      maxBytes: read.maxBytes + SLACK_BYTES,
+      // A scan across partitions also passes keys outside [start, end).
+      needsValue: (key: Buffer) => covers(read, this.range, decodeHeadKey(key)),
+    }
+    for (;;) {
+      const rows = (yield [range])[0]!
+      const lastRow = reachedEnd(range, rows) ? undefined : rows.at(-1)
+      const tookAll = yield* this.take(this.merge(rows, lastRow))
+      if (!tookAll) return this.endAt(this.last)
+      if (lastRow === undefined) return this.endAt(undefined)
+      this.last = positionOf(lastRow)
+      rowsLeft -= rows.length
+      const maxBytes = rows.reduce((left, row) => left - rowBytes(row), range.maxBytes)
+      if (this.isFull || rowsLeft <= 0 || maxBytes <= 0) return this.endAt(this.last)
+      const limit = Math.min(range.limit * GROWTH, rowsLeft)
+      range = { ...rangeAfter(range, lastRow), limit, maxBytes }
+    }
   }
 
-  /**
-   * Builds a page from engine rows. `exhausted` means that the rows reach the end of `bounds`;
-   * otherwise the page ends at the last row at the latest. If the result is `needs`, read those
-   * ranges from the same snapshot and call again with them as `history`.
-   */
-  page(
-    rows: readonly Row[],
-    exhausted: boolean,
-    history?: readonly (readonly Row[])[],
-  ): ScanPage | { readonly kind: 'needs'; readonly ranges: readonly FetchRange[] } {
-    assert(exhausted || rows.length > 0, 'only the last page may have no rows')
-    const heads = this.merge(rows, exhausted)
-    const found = history?.map(([row]) => newestAtOrBelow(row?.value, this.at, this.incarnation))
-    const wanted: FetchRange[] = []
-    const page: ReadRow[] = []
-    let lookupsUsed = 0
-    let bytes = 0
-    let last: Position | undefined
-    let full = false
-    for (const head of heads) {
-      if (page.length + (found === undefined ? wanted.length : 0) >= this.read.limit) full = true
-      if (bytes >= this.read.maxBytes) full = true
-      if (full) break
+  private get isFull(): boolean {
+    return this.rows.length >= this.read.limit || this.bytes >= this.read.maxBytes
+  }
+
+  private endAt(next: Position | undefined): ScanPage {
+    return { kind: 'page', rows: this.rows, readAt: this.at, next }
+  }
+
+  /** Adds the live versions of `heads` to the page. Returns false if the page ends before them. */
+  private *take(heads: readonly ScanHead[]): EngineReads<boolean> {
+    // Results of the lookups that were issued ahead, last one first.
+    let history: Row[][] = []
+    for (const [index, head] of heads.entries()) {
+      if (this.isFull) return false
       let version = this.versionOf(head)
       if (version === 'in-engine') {
-        if (found === undefined) {
-          wanted.push(this.lookup(head))
-          continue
+        if (history.length === 0) {
+          if (this.lookupsLeft === 0) return false
+          history = [...(yield this.nextLookups(heads, index))].reverse()
         }
-        // The first call stopped here, because it counted lookups that turned out to have no live
-        // version.
-        full = lookupsUsed >= found.length
-        if (full) break
-        version = pastVersionAt(found[lookupsUsed], this.at)
-        lookupsUsed += 1
+        const [row] = history.pop()!
+        version = pastVersionAt(newestAtOrBelow(row?.value, this.at, this.incarnation), this.at)
       }
-      last = { token: head.token, key: head.key }
+      this.last = { token: head.token, key: head.key }
       if (version?.value === undefined) continue
-      bytes += head.key.length + ROW_BYTES + (this.read.keysOnly ? 0 : valueBytes(version.value))
-      page.push(this.row(head, version))
+      const bytes = this.read.keysOnly ? 0 : valueBytes(version.value)
+      this.bytes += head.key.length + ROW_BYTES + bytes
+      this.rows.push(this.row(head, version))
     }
-    if (wanted.length > 0) return { kind: 'needs', ranges: wanted }
-    let next: Position | undefined
-    if (full) next = last ?? this.read.after
-    else if (!exhausted) next = positionOf(rows[rows.length - 1]!)
-    return { kind: 'page', rows: page, readAt: this.at, next }
+    return true
+  }
+
+  /** The lookups for the heads from index `from` on, as far as they are likely to be needed. */
+  private nextLookups(heads: readonly ScanHead[], from: number): ScanRange[] {
+    const wanted = Math.max(this.read.limit - this.rows.length, this.lookupsAtOnce)
+    const lookups = heads
+      .slice(from, from + wanted)
+      .filter(({ head, past }) => timestampOf(head) > this.at && past === undefined)
+      .slice(0, this.lookupsLeft)
+    this.lookupsLeft -= lookups.length
+    this.lookupsAtOnce = Math.min(this.lookupsAtOnce * GROWTH, LOOKUPS)
+    return lookups.map((head) => this.lookup(head))
   }
 
   private row(head: ScanHead, version: Version): ReadRow {
@@ -172,37 +219,37 @@ export class ScanPlan {
     return past === undefined ? 'in-engine' : pastVersionAt(past, this.at)
   }
 
-  private lookup({ token, key }: ScanHead): FetchRange {
+  private lookup({ token, key }: ScanHead): ScanRange {
     const bounds = historyAtOrBelow(this.segment, this.read.keyspace, token, key, this.at)
     return { ...bounds, limit: 1 }
   }
 
-  /** Overlays the frozen heads on the engine's heads. */
-  private merge(rows: readonly Row[], exhausted: boolean): ScanHead[] {
+  /**
+   * Overlays the frozen heads on the engine's heads, up to and including `lastRow`. Without one,
+   * the engine has no further rows, and all remaining frozen heads follow.
+   */
+  private merge(rows: readonly Row[], lastRow: Row | undefined): ScanHead[] {
+    const { frozen } = this
+    const order = orderOf(this.read)
     const heads: ScanHead[] = []
-    let next = 0
     for (const row of rows) {
       const position = positionOf(row)
-      while (next < this.frozen.length && byPosition(this.frozen[next]!, position) < 0) {
-        heads.push(this.frozen[next]!)
-        next += 1
+      let isReplaced = false
+      while (this.frozenMerged < frozen.length) {
+        const head = frozen[this.frozenMerged]!
+        const distance = order(head, position)
+        if (distance > 0) break
+        isReplaced = distance === 0
+        heads.push(head)
+        this.frozenMerged += 1
       }
-      const same = next < this.frozen.length && byPosition(this.frozen[next]!, position) === 0
-      if (same || !covers(this.read, this.range, position)) continue
+      if (isReplaced || !covers(this.read, this.range, position)) continue
       // Spreading `position` here would cost more than all other work per row.
       const { token, key } = position
       const head = decodeHead(row.value, this.incarnation)
       heads.push({ token, key, head, past: undefined })
     }
-    return exhausted ? heads.concat(this.frozen.slice(next)) : this.withLast(heads, rows, next)
-  }
-
-  /** A frozen head at the position of the page's last row still belongs to the page. */
-  private withLast(heads: ScanHead[], rows: readonly Row[], next: number): ScanHead[] {
-    const last = positionOf(rows[rows.length - 1]!)
-    const frozen = this.frozen[next]
-    if (frozen !== undefined && byPosition(frozen, last) === 0) heads.push(frozen)
-    return heads
+    return lastRow === undefined ? heads.concat(frozen.slice(this.frozenMerged)) : heads
   }
 }
 
@@ -217,11 +264,12 @@ function boundsOf(segment: Segment, read: ScanRead, range: TokenRange): KeyBound
       ? keyspaceBounds('heads', segment, keyspace, range)
       : partitionBounds(segment, keyspace, token, start, end)
   if (after === undefined) return bounds
-  const afterKey = Buffer.concat([
-    headKey(segment, keyspace, after.token, after.key),
-    Buffer.alloc(1),
-  ])
-  return { gte: Buffer.compare(afterKey, bounds.gte) > 0 ? afterKey : bounds.gte, lt: bounds.lt }
+  const afterKey = headKey(segment, keyspace, after.token, after.key)
+  if (read.reverse === true) {
+    return { gte: bounds.gte, lt: Buffer.compare(afterKey, bounds.lt) < 0 ? afterKey : bounds.lt }
+  }
+  const nextKey = Buffer.concat([afterKey, Buffer.alloc(1)])
+  return { gte: Buffer.compare(nextKey, bounds.gte) > 0 ? nextKey : bounds.gte, lt: bounds.lt }
 }
 
 function covers(read: ScanRead, range: TokenRange, position: Position): boolean {
@@ -229,7 +277,7 @@ function covers(read: ScanRead, range: TokenRange, position: Position): boolean 
   if (read.token === undefined ? token < range.start || token >= range.end : token !== read.token) {
     return false
   }
-  if (read.after !== undefined && byPosition(position, read.after) <= 0) return false
+  if (read.after !== undefined && orderOf(read)(position, read.after) <= 0) return false
   return insideRange(read, key)
 }
 
@@ -238,7 +286,16 @@ function positionOf(row: Row): Position {
   return { token, key }
 }
 
-function byPosition(a: Position, b: Position): number {
+/** Compares positions in the order in which the scan visits them. */
+function orderOf({ reverse }: ScanRead): (a: Position, b: Position) => number {
+  return reverse === true ? descending : ascending
+}
+
+function descending(a: Position, b: Position): number {
+  return ascending(b, a)
+}
+
+function ascending(a: Position, b: Position): number {
   if (a.token !== b.token) return a.token - b.token
   if (a.key === b.key) return 0
   return a.key < b.key ? -1 : 1

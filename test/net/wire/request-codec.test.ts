@@ -275,18 +275,19 @@ describe('reads on the wire', () => {
 
   it('restore the position and timestamp of the next page from the cursor', () => {
     const position = { token: 0xffffffff, key: 'k\xff\x00' as Key }
-    const cursor = encodeCursor(DEFAULT_KEYSPACE, position, timestamp(2 ** 50))
+    const forward = { keyspace: DEFAULT_KEYSPACE, reverse: false }
+    const cursor = encodeCursor(forward, position, timestamp(2 ** 50))
     const scan = decodeScan(TEST_CONTEXT, { start: bytes('a'), cursor, at: 1 })
     assert.deepEqual(scan.after, position)
     assert.equal(scan.at, 2 ** 50)
     assert.equal(scan.until, undefined)
-    const part = encodeCursor(DEFAULT_KEYSPACE, position, timestamp(2 ** 50), 2 ** 32)
+    const part = encodeCursor(forward, position, timestamp(2 ** 50), 2 ** 32)
     const { after, at, until } = decodeScan(TEST_CONTEXT, { cursor: part })
     assert.deepEqual({ after, at, until }, { after: position, at: 2 ** 50, until: 2 ** 32 })
   })
 
   it('reject an invalid cursor', () => {
-    for (const cursor of [bytes('\x01'), bytes('\x04aaaaaaa'), Buffer.alloc(5, 1)]) {
+    for (const cursor of [bytes('\x01'), bytes('\x05aaaaaaa'), Buffer.alloc(5, 1)]) {
       assertRejected('INVALID_ARGUMENT', /cursor/, () => decodeScan(TEST_CONTEXT, { cursor }))
     }
   })

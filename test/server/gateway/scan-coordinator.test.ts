@@ -36,6 +36,7 @@ class ScannedRing {
   mostAtOnce = 0
   bytesPerValue = 10
   clusterVersion = 2
+  nowMs = 0
   private readonly rows: readonly Place[]
   private cuts: number[]
   private version = 0
@@ -70,9 +71,12 @@ class ScannedRing {
   ): void {
     const context = {
       cluster: this.cluster,
-      options: { clock: { now: () => timestamp(77) } },
+      options: {
+        clock: { now: () => timestamp(77) },
+        monotonic: { monotonicMs: () => this.nowMs },
+      },
       router: { send: (request: RoutedRequest) => this.send(request) },
-      deadlineOf: () => 1_000,
+      deadlineOf: () => this.nowMs + 1_000,
       // The keyspace may be dropped while the scan is in progress.
       tokenOf: () => assert.fail('the cluster does not know the rule any more'),
       respondError: (_from: Requester, _id: number, error: unknown) => {
@@ -267,6 +271,25 @@ describe('a scan over many shards', () => {
     ring.begin(10, undefined, (result) => (response = result), 'p5360')
     for (const request of ring.asked.splice(0)) ring.respond(request)
     assert.deepEqual(namesOf(response!), ['p5360'])
+  })
+
+  it('ends a page at a shard boundary once half of its time has passed, and misses no row', () => {
+    const ring = new ScannedRing(['a', 'b', 'c'], 40)
+    const pages: string[][] = []
+    let cursor: Uint8Array | undefined
+    do {
+      let response: Response | undefined
+      ring.begin(10, cursor, (result) => (response = result))
+      while (response === undefined) {
+        ring.nowMs += 50
+        ring.respond(ring.asked.shift()!)
+      }
+      ring.asked.length = 0
+      pages.push(namesOf(response))
+      cursor = response.scan!.cursor ?? undefined
+    } while (cursor !== undefined)
+    assert.equal(pages.length, 4)
+    assert.deepEqual(pages.flat(), ring.names)
   })
 
   it('reads shards in parallel and widens the window while they return few rows', () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
+import sinon from 'sinon'
 import { keyOfText, timestamp, type Key } from '../../../src/base/ids.ts'
 import { tokenOf } from '../../../src/base/token.ts'
 import type { ScanRead } from '../../../src/shard/reads/scan.ts'
@@ -21,14 +22,20 @@ import {
 } from '../replica.ts'
 
 const inOrder = { keyspace: ORDERED }
+const ORDERED_TOKEN = tokenOf(ORDERED, keyOfText('any'), { kind: 'all' })
+const KEYS = 100
+const NAMES = Array.from({ length: KEYS }, (_, i) => `k${String(i).padStart(2, '0')}`)
+let lastId = 0
+
+type Operation = Parameters<typeof write>[1]
 
 /** All pages of a scan, as `key=value`. */
-function all(shard: TestShard, read: ScanRead, at: number, pageRows = Infinity): string[] {
+function all(shard: TestShard, read: ScanRead, at: number): string[] {
   const found: string[] = []
   let { after } = read
   for (let pages = 0; pages < 1000; pages++) {
-    const page = shard.replica.scan({ ...read, after }, at, pageRows)
-    assert(page.rows.length <= read.limit)
+    const page = shard.replica.scan({ ...read, after }, at)
+    assert(page.rows.length <= read.limit, 'the page exceeds its limit')
     found.push(...page.rows.map(({ key, value }) => `${key}=${plain(value) ?? ''}`))
     if (page.next === undefined) return found
     after = page.next
@@ -66,7 +73,7 @@ describe('scan', () => {
     assert.equal(rows.length, 20)
     rows.forEach((row, count) => {
       const until = tokenOf(KEYSPACE, keyOfText(row.split('=')[0]!), { kind: 'key' })
-      assert.deepEqual(all(shard, { ...read, until }, shard.now, 3), rows.slice(0, count))
+      assert.deepEqual(all(shard, { ...read, until, limit: 3 }, shard.now), rows.slice(0, count))
     })
   })
 
@@ -80,8 +87,7 @@ describe('scan', () => {
     shard.now += 1
     for (let i = 0; i < 6; i++) shard.one(write(operationId(20 + i), put(`k${i}`, 'new', inOrder)))
     shard.replica.flush()
-    const page = planned.plan.page(snapshot.read(planned.plan.bounds), true)
-    assert(page.kind === 'page')
+    const page = snapshot.run(planned.plan.page())
     assert.deepEqual(
       page.rows.map(({ value }) => plain(value)),
       Array(6).fill('old'),
@@ -101,6 +107,10 @@ describe('scan', () => {
     assert.equal(kind(scanOf({ keyspace: KEYSPACE }), writeTimestamp), 'plan')
     const token = shard.machine.internals.heads.get(ORDERED, keyOfText('c'))!.token
     assert.equal(kind(scanOf({ after: { token, key: keyOfText('c') } }), writeTimestamp), 'plan')
+    const below = (key: string): ScanRead =>
+      scanOf({ token, reverse: true, after: { token, key: keyOfText(key) } })
+    assert.equal(kind(below('d'), writeTimestamp), 'locked')
+    assert.equal(kind(below('c'), writeTimestamp), 'plan')
     shard.one(commit(operationId(1), writeTimestamp))
     assert.deepEqual(all(shard, scanOf(), writeTimestamp), ['c=x'])
   })
@@ -114,40 +124,136 @@ describe('scan', () => {
     assert.equal(shard.machine.planScan(scanOf(), timestamp(T0 - 1)).kind, 'too-old')
   })
 
-  it('matches point reads at any timestamp and with any page size', () => {
+  it('matches point reads at any timestamp, with any limit and in both directions', () => {
+    // A step writes a run of keys, so that some runs of tombstones exceed the first engine read.
     const step = fc.record({
-      key: fc.nat(7),
+      first: fc.nat(KEYS - 1),
+      count: fc.constantFrom(1, 2, 50, KEYS),
       deletes: fc.boolean(),
-      flushes: fc.nat(3),
+      flushes: fc.boolean(),
     })
     fc.assert(
       fc.property(
-        fc.array(step, { maxLength: 40 }),
-        fc.constantFrom(KEYSPACE, ORDERED),
-        fc.integer({ min: 1, max: 5 }),
-        fc.integer({ min: 1, max: 5 }),
-        fc.nat(40),
-        (steps, keyspace, limit, pageRows, time) => {
+        fc.array(step, { maxLength: 8 }),
+        fc.constantFrom('ring', 'forward', 'reverse'),
+        fc.integer({ min: 1, max: 40 }),
+        fc.nat(8),
+        (steps, order, limit, time) => {
+          const keyspace = order === 'ring' ? KEYSPACE : ORDERED
           const shard = new TestShard()
-          steps.forEach(({ key, deletes, flushes }, i) => {
-            const name = `k${key}`
-            const operation = deletes ? remove(name, keyspace) : put(name, `${i}`, { keyspace })
-            shard.one(write(operationId(i), operation))
-            if (flushes === 0) shard.replica.flush()
+          const times = [shard.now]
+          let id = 0
+          steps.forEach(({ first, count, deletes, flushes }, i) => {
+            for (const name of NAMES.slice(first, first + count)) {
+              const operation = deletes ? remove(name, keyspace) : put(name, `${i}`, { keyspace })
+              shard.one(write(operationId(id++), operation))
+            }
+            if (flushes) shard.replica.flush()
+            times.push(shard.now - 1)
           })
-          const at = T0 + time
+          const at = times[time % times.length]!
           const rules = { id: keyspace, partition: { kind: keyspace === ORDERED ? 'all' : 'key' } }
-          const expected: string[] = []
-          for (let key = 0; key < 8; key++) {
-            const row = shard.rowAt(`k${key}`, at, rules as never)
-            if (row.value !== undefined) expected.push(`k${key}=${plain(row.value) ?? ''}`)
-          }
-          const found = all(shard, scanOf({ keyspace, limit }), at, pageRows)
-          if (keyspace === KEYSPACE) found.sort()
-          assert.deepEqual(found, expected)
+          const expected = NAMES.slice(1, -1).flatMap((name) => {
+            const { value } = shard.rowAt(name, at, rules as never)
+            return value === undefined ? [] : [`${name}=${plain(value) ?? ''}`]
+          })
+          const read = scanOf({
+            ...{ keyspace, limit, start: NAMES[1] as Key, end: NAMES.at(-1) as Key },
+            ...(order === 'ring' ? {} : { token: ORDERED_TOKEN, reverse: order === 'reverse' }),
+          })
+          const found = all(shard, read, at)
+          if (order === 'ring') found.sort()
+          assert.deepEqual(found, order === 'reverse' ? expected.reverse() : expected)
         },
       ),
-      { numRuns: 300 },
+      { numRuns: 120 },
     )
+  })
+})
+
+describe('the work of a scan page', () => {
+  const PARTITION = { token: ORDERED_TOKEN }
+
+  /** Writes the keys `m00000`, `m00001`, ... and flushes them. */
+  function fill(shard: TestShard, count: number, operationOf: (key: string) => Operation): void {
+    for (let i = 0; i < count; i++) {
+      shard.one(write(operationId(++lastId), operationOf(`m${String(i).padStart(5, '0')}`)))
+    }
+    shard.replica.flush()
+  }
+
+  /** A shard with the live keys `a` and `z`. */
+  function shardWithEnds(): TestShard {
+    const shard = new TestShard()
+    for (const key of ['a', 'z']) shard.one(write(operationId(++lastId), put(key, 'v', inOrder)))
+    return shard
+  }
+
+  /** The first row of a scan, and the number of pages up to it. */
+  function firstRow(shard: TestShard, read: ScanRead, at: number): [string | undefined, number] {
+    for (let pages = 1, { after } = read; ; pages++) {
+      const { rows, next } = shard.replica.scan({ ...read, after }, at)
+      if (rows.length > 0 || next === undefined) return [rows[0]?.key, pages]
+      after = next
+    }
+  }
+
+  /** Asserts the page count from either end across the keys `m...`, with and without a limit. */
+  function assertPages(shard: TestShard, at: number, pages: number): void {
+    for (const limit of [1, 1000]) {
+      const forward = scanOf({ ...PARTITION, limit, start: 'b' as Key })
+      assert.deepEqual(firstRow(shard, forward, at), ['z', pages])
+      const reverse = scanOf({ ...PARTITION, limit, end: 'y' as Key, reverse: true })
+      assert.deepEqual(firstRow(shard, reverse, at), ['a', pages])
+    }
+  }
+
+  it('passes deleted keys regardless of the limit, and stops at its budget', () => {
+    const shard = shardWithEnds()
+    fill(shard, 10_100, (key) => put(key, 'v', inOrder))
+    fill(shard, 10_100, (key) => remove(key, ORDERED))
+    assertPages(shard, shard.now, 2)
+  })
+
+  it('passes expired keys regardless of the limit, and stops at its byte budget', () => {
+    const shard = shardWithEnds()
+    const expiry = timestamp(shard.now + 1_000_000)
+    fill(shard, 700, (key) => put(key, 'v'.repeat(2000), { ...inOrder, expiry }))
+    assertPages(shard, expiry, 2)
+  })
+
+  it('passes keys created after its timestamp regardless of the limit, and bounds its lookups', () => {
+    const shard = shardWithEnds()
+    const at = shard.now - 1
+    fill(shard, 1100, (key) => put(key, 'v', inOrder))
+    assertPages(shard, at, 2)
+  })
+
+  it('passes keys outside its range regardless of the limit, across partitions', () => {
+    const shard = shardWithEnds()
+    fill(shard, 1100, (key) => put(key, 'v', inOrder))
+    for (const limit of [1, 1000]) {
+      assert.deepEqual(firstRow(shard, scanOf({ limit, start: 'z' as Key }), shard.now), ['z', 2])
+    }
+  })
+
+  it('is one short read for a small limit over live keys, plus one lookup per newer head', () => {
+    const shard = new TestShard()
+    fill(shard, 200, (key) => put(key, 'old', inOrder))
+    const before = shard.now - 1
+    fill(shard, 200, (key) => put(key, 'new', inOrder))
+    const iterate = sinon.spy(shard.replica.engine, 'iterate')
+    const rowsRead = (at: number, reverse: boolean): number[] => {
+      iterate.resetHistory()
+      assert.equal(
+        shard.replica.scan(scanOf({ ...PARTITION, limit: 2, reverse }), at).rows.length,
+        2,
+      )
+      return iterate.returnValues.map((rows) => rows.length)
+    }
+    for (const reverse of [false, true]) {
+      assert.deepEqual(rowsRead(shard.now, reverse), [34])
+      assert.deepEqual(rowsRead(before, reverse), [34, 1, 1])
+    }
   })
 })

@@ -5,6 +5,7 @@ import { jsonOfKey } from '../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
+import { usageError } from '../common/exit.ts'
 import type { RunCommand } from '../common/session.ts'
 import { formatTimestamp } from '../syntax/times.ts'
 import { jsonOfValue, valueCell } from '../syntax/values.ts'
@@ -14,6 +15,7 @@ interface ScanFlags extends ReadFlags {
   readonly start?: string
   readonly end?: string
   readonly partitionOf?: string
+  readonly reverse?: boolean
   readonly limit?: string
   readonly keysOnly?: boolean
 }
@@ -28,6 +30,7 @@ export function addScanCommand(program: Command, run: RunCommand): void {
     .option('--start <key>', 'first key of the range (inclusive)')
     .option('--end <key>', 'end of the range (exclusive)')
     .option('--partition-of <key>', 'scan only the partition of this key, in key order')
+    .option('--reverse', 'descending key order; needs --partition-of')
     .option('--limit <rows>', 'maximum number of rows')
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
@@ -43,6 +46,7 @@ Examples:
   kvctl scan
   kvctl scan user: --limit 20
   kvctl scan user: --at -1h
+  kvctl scan --partition-of '{ada}' --reverse --limit 1
   kvctl scan -o json > backup.jsonl && kvctl load backup.jsonl
   kvctl scan --keys-only -o name | wc -l`,
     )
@@ -58,12 +62,16 @@ Examples:
 
 function scanOptions(prefix: string | undefined, flags: ScanFlags): ScanOptions {
   const { start, end, partitionOf, limit } = flags
+  if (flags.reverse === true && partitionOf === undefined) {
+    throw usageError('--reverse needs --partition-of: keys are ordered only within a partition')
+  }
   return {
     ...(prefix === undefined ? {} : { prefix: keyOfArgument(prefix) }),
     ...(start === undefined ? {} : { start: keyOfArgument(start) }),
     ...(end === undefined ? {} : { end: keyOfArgument(end) }),
     ...(partitionOf === undefined ? {} : { partitionOf: keyOfArgument(partitionOf) }),
     ...(limit === undefined ? {} : { limit: parseCount(limit, '--limit') }),
+    ...(flags.reverse === true ? { reverse: true } : {}),
     ...(flags.keysOnly === true ? { keysOnly: true } : {}),
   }
 }
