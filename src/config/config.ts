@@ -5,6 +5,7 @@
  * combination.
  */
 import { z } from 'zod'
+import { REPLICATION_FACTOR_MAX } from '../base/replication-factor.ts'
 import { defaultInitialShards } from './initial-shards.ts'
 import { defaultMemory, MEMORY_MIN_BYTES, partsOf } from './memory.ts'
 import { count, derivedCount, derivedSize, setting, size, time, wholeNumber } from './setting.ts'
@@ -165,7 +166,7 @@ const shape = {
   replicas: count(
     'The number of replicas per shard in a new cluster, at most the number of `members`. To change it after bootstrap, use `kvctl cluster replicas`.',
     3,
-    [1, 7],
+    [1, REPLICATION_FACTOR_MAX],
   ),
   initialShards: derivedCount(
     'The initial number of shards. Defaults to four per initial member. Fixed at bootstrap.',

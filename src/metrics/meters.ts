@@ -3,11 +3,11 @@
  * clock, so they cost an increment, and work in the simulator too. definitions.ts names them for
  * Prometheus. Durations are in milliseconds.
  */
+import { ELECTION_CAUSES } from '../base/election-cause.ts'
 import { WRITE_STAGES } from '../base/request-timing.ts'
 import { COUNT_SCALE, Histogram } from './histogram.ts'
 import { RequestMeters } from './request-meters.ts'
 
-const ELECTION_CAUSES = ['timeout', 'transfer', 'startup', 'new-shard'] as const
 const RESOLUTIONS = ['MERGED', 'WON', 'LOST'] as const
 const REJECTION_REASONS = [
   'EXISTS',

@@ -21,13 +21,14 @@
  * terms, gives the candidate the current term and commit index. The candidate's response
  * (`MsgCommitted`) gives the rejecting replica the candidate's commit index.
  */
+import type { ElectionCause } from '../base/election-cause.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import { hexId } from './describe.ts'
 import { allVoters, isVoter } from './membership.ts'
 import { message, NONE, type Message, type MessageType } from './messages.ts'
 import { stopWaitingForSuccessor } from './hibernation.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
-import type { ElectionCause, RaftState } from './state.ts'
+import type { RaftState } from './state.ts'
 
 export type CampaignKind = 'pre-vote' | 'election' | 'transfer'
 

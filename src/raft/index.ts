@@ -8,7 +8,8 @@ export { RawNode, STEP_ERROR_TEXTS } from './raw-node.ts'
 export type { Ready } from './ready.ts'
 export type { ReadState } from './read-index.ts'
 export type { ProgressView } from './progress.ts'
-export { ELECTION_CAUSES, type ElectionCause, type Role } from './state.ts'
+export type { ElectionCause } from '../base/election-cause.ts'
+export type { Role } from './state.ts'
 export {
   decodeConfChange,
   encodeConfChange,

@@ -4,6 +4,7 @@
  * work comes out of `ready`. The core is deterministic: it never blocks, reads a clock or does I/O,
  * and the same calls with the same seed produce the same work.
  */
+import type { ElectionCause } from '../base/election-cause.ts'
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import { encodeConfChange, type ConfChange } from './conf-change.ts'
@@ -47,7 +48,7 @@ import {
 } from './hibernation.ts'
 import { sendPending } from './replication.ts'
 import { becomeFollower } from './roles.ts'
-import { RaftState, type ElectionCause, type Role } from './state.ts'
+import { RaftState, type Role } from './state.ts'
 import { abortTransfer, forceTransfer } from './transfer.ts'
 
 /** Why `step` rejected a message. */

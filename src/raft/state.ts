@@ -10,6 +10,7 @@
  */
 import { LazyMap } from '../base/lazy-map.ts'
 import { assert } from '../base/assert.ts'
+import type { ElectionCause } from '../base/election-cause.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import type { RaftConfig } from './config.ts'
 import { RaftLog } from './log.ts'
@@ -26,14 +27,6 @@ import {
 import { Progress } from './progress.ts'
 import { quorumReached } from './quorum.ts'
 import { HeartbeatRounds, type ReadState } from './read-index.ts'
-
-/**
- * Why an election started: the leader fell silent or lost its quorum (`timeout`), the leader asked
- * for it (`transfer`), the replica has known no leader since it started (`startup`), or the group
- * was just created (`new-shard`).
- */
-export const ELECTION_CAUSES = ['timeout', 'transfer', 'startup', 'new-shard'] as const
-export type ElectionCause = (typeof ELECTION_CAUSES)[number]
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 

@@ -5,6 +5,7 @@
  */
 import { isIP, isIPv6 } from 'node:net'
 import { z } from 'zod'
+import { REPLICATION_FACTOR_MAX } from '../../base/replication-factor.ts'
 import { configSchema } from '../../config/config.ts'
 import { numeric, oneOf } from '../../config/value-schemas.ts'
 import { backupSchema } from './backup-schema.ts'
@@ -194,10 +195,10 @@ const clusterSchema = z.strictObject(
         'clusters with different names reject each other.',
     ),
     version: version.describe('The RingKV release to run. `ringkv-deploy upgrade` changes it.'),
-    replicas: whole(1, 7)
+    replicas: whole(1, REPLICATION_FACTOR_MAX)
       .default(3)
       .describe(
-        'The replication factor, 1 to 7. On a running cluster, change it with `kvctl` and then here.',
+        `The replication factor, 1 to ${REPLICATION_FACTOR_MAX}. On a running cluster, change it with \`kvctl\` and then here.`,
       ),
     shards: whole(1, 65_536)
       .optional()

@@ -1,5 +1,6 @@
 /** The Admin RPC that plans and starts a change of the replication factor. */
 import { RingKvError } from '../../base/errors.ts'
+import { REPLICATION_FACTOR_MAX } from '../../base/replication-factor.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { resizeTolerance } from '../../placement/balance/fault-tolerance.ts'
 import { gateProblem } from '../../placement/commands/feature-gates.ts'
@@ -16,8 +17,6 @@ import { estimateMoves, loadPlanningInput, type PlanningInput } from './prefligh
 import { proposeWithRetry } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
-/** The same bound as for the node setting `replicas`. */
-const REPLICAS_MAX = 7
 /** Maximum number of replicas that a plan lists, so that the response stays small. */
 const LISTED_MAX = 10_000
 
@@ -31,8 +30,8 @@ export async function setReplicas(
   node: Node,
   { replicas: to, lower, plan, by }: wire.SetReplicasRequest,
 ): Promise<wire.PlannedTask.$Properties> {
-  if (to < 1 || to > REPLICAS_MAX) {
-    const message = `the replication factor must be from 1 to ${REPLICAS_MAX}, not ${to}`
+  if (to < 1 || to > REPLICATION_FACTOR_MAX) {
+    const message = `the replication factor must be from 1 to ${REPLICATION_FACTOR_MAX}, not ${to}`
     throw new RingKvError('INVALID_ARGUMENT', message)
   }
   const gate = gateProblem('set-replicas', node.cluster.view.clusterVersion.number)

@@ -1,5 +1,6 @@
 /** `kvctl cluster replicas`: changes the replication factor of a running cluster. */
 import type { Command } from 'commander'
+import { REPLICATION_FACTOR_MAX } from '../../../base/replication-factor.ts'
 import type { RunCommand } from '../common/session.ts'
 import { parseCount } from '../syntax/units.ts'
 import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
@@ -11,7 +12,9 @@ interface ReplicasFlags extends PlannedFlags {
 export function addReplicasCommand(cluster: Command, run: RunCommand): void {
   cluster
     .command('replicas <count>')
-    .description('change the number of replicas of every shard, from 1 to 7')
+    .description(
+      `change the number of replicas of every shard, from 1 to ${REPLICATION_FACTOR_MAX}`,
+    )
     .option('--plan', 'show what would change without changing it')
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .option('--yes', 'confirm a lower number, which deletes replicas')
