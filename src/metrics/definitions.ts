@@ -36,7 +36,7 @@ const REQUESTS = [
       labels: ['kind'],
       read: ({ meters }) =>
         Object.values(meters.requests.kinds)
-          .filter(({ kind }) => kind !== 'watch' && kind !== 'unknown')
+          .filter(({ kind }) => !['watch', 'list_wait', 'unknown'].includes(kind))
           .map(({ kind, latency }) => [[kind], latency]),
     },
   ),

@@ -8,10 +8,12 @@ const ACCESS = {
   scan: 'read',
   conflicts: 'read',
   history: 'read',
+  list_read: 'read',
   put: 'write',
   delete: 'write',
   increment: 'write',
   list_edit: 'write',
+  list_pop: 'write',
   delete_range: 'write',
   batch_put: 'write',
   transact: 'write',
@@ -19,6 +21,7 @@ const ACCESS = {
   begin: 'neither',
   resolve: 'neither',
   watch: 'neither',
+  list_wait: 'neither',
   /** A request that could not be decoded, or is of a newer release. */
   unknown: 'neither',
 } as const
