@@ -53,6 +53,16 @@ describe('kvctl backup and restore', () => {
     }
   })
 
+  it('run says when it starts and when it stops', async () => {
+    const run = spawn(['backup', 'run', 'continuous', ...KEYSPACES])
+    await run.waitForOutput('saved ')
+    run.signal('SIGTERM')
+    assert.equal((await run.exit()).code, 0)
+    assert.match(run.stderr, /^started backup \S+: a segment every 10s, a snapshot every \w+$/m)
+    assert.match(run.stderr, /stopped the backup; run the same command to continue\n$/)
+    for (const { name } of await json('backup', 'status')) await json('backup', 'release', name)
+  })
+
   it('create, list, restore, expire and verify a repository', async () => {
     const client = await cluster.current.connect()
     const { written } = await json('backup', 'create', 'whole', ...KEYSPACES, '--verify')

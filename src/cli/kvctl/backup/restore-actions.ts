@@ -8,12 +8,12 @@ import { restore, type RestoredKeyspace } from '../../../backup/restore/restore.
 import { systemClock } from '../../../base/clock.ts'
 import { printable } from '../../../base/printable.ts'
 import { CliError, EXIT_CONFLICT } from '../common/exit.ts'
+import { counted } from '../output/counted.ts'
 import type { Layout, Output } from '../output/output.ts'
 import { formatTimestamp, parseTime } from '../syntax/times.ts'
 import { formatBytes } from '../syntax/units.ts'
 import { parseTransfer, type TransferFlags } from './flags.ts'
 import type { Job } from './job.ts'
-import { counted } from './layouts.ts'
 
 export interface RestoreFlags extends TransferFlags {
   readonly at?: string

@@ -15,11 +15,12 @@ import {
 import { systemClock } from '../../../base/clock.ts'
 import { printable, quoted } from '../../../base/printable.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
+import { counted } from '../output/counted.ts'
 import { parseTime } from '../syntax/times.ts'
 import { formatBytes } from '../syntax/units.ts'
 import { parsePeriod, parseTransfer, type RepositoryFlags, type TransferFlags } from './flags.ts'
 import { contenderOf, type Job } from './job.ts'
-import { counted, describeManifest, intervalData, manifestData, printIntervals } from './layouts.ts'
+import { describeManifest, intervalData, manifestData, printIntervals } from './layouts.ts'
 import { notifyReady } from './readiness.ts'
 
 /** A continuous backup counts as stale after this many missed segments, and no sooner than this. */
@@ -107,11 +108,17 @@ export async function runContinuously(
   }
   try {
     await Writer.with({ ...options, staleAfterMs }, (writer) => {
-      notifyReady(protectionName(writer.context.repository), job.runtime.notify)
+      const name = protectionName(writer.context.repository)
+      notifyReady(name, job.runtime.notify)
+      const [segment, snapshot] = [flags.segmentEvery, flags.snapshotEvery]
+      job.runtime.notify(
+        `started backup ${name}: a segment every ${segment}, a snapshot every ${snapshot}`,
+      )
       return new ContinuousBackup(writer, schedule, print).run(job.stop)
     })
   } catch (error) {
     if (!isBackupError(error, 'interrupted')) throw error
+    job.runtime.notify('stopped the backup; run the same command to continue')
   }
 }
 

@@ -2,7 +2,8 @@
 import { isoTime } from '../../../base/clock.ts'
 import type { BackupInfo } from '../../../client/api/backup-client.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { counted, finding, type Cluster, type Finding } from './finding.ts'
+import { counted } from '../output/counted.ts'
+import { finding, type Cluster, type Finding } from './finding.ts'
 
 /** A restore counts as abandoned after this time without a checkpoint, in microseconds. */
 const ABANDONED_MICROS = 3_600_000_000

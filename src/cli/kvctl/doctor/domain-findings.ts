@@ -2,8 +2,8 @@
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { DOMAINS } from '../layouts/node.ts'
 import type { Shard } from '../layouts/shard.ts'
+import { counted } from '../output/counted.ts'
 import {
-  counted,
   finding,
   findingForShards,
   lastFailure,
@@ -62,9 +62,13 @@ function sharedDomains({ nodes, shards }: Cluster): Finding[] {
   return DOMAINS.flatMap((domain) => {
     const places = new Map(nodes.map(({ id, labels }) => [id ?? 0, labels?.[domain]]))
     const values = new Set([...places.values()].filter((value) => value !== undefined))
+    if (values.size < 2) return []
     const isShared = (shard: Shard): boolean => {
-      const used = votersOf(shard).flatMap((node) => places.get(node) ?? [])
-      return new Set(used).size < Math.min(used.length, values.size)
+      const used = votersOf(shard)
+        .map((node) => places.get(node))
+        .filter((place) => place !== undefined)
+      const distinct = used.filter((place, at) => used.indexOf(place) === at)
+      return distinct.length < Math.min(used.length, values.size)
     }
     return findingForShards(shards.filter(isShared), (ids) =>
       finding('warning', `${domain}-shared`, {

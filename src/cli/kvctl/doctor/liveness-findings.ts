@@ -4,8 +4,8 @@
 import { quoted } from '../../../base/printable.ts'
 import { truncated } from '../../../base/text.ts'
 import { DOMAINS, type Node } from '../layouts/node.ts'
+import { counted } from '../output/counted.ts'
 import {
-  counted,
   enumerated,
   finding,
   lastFailure,
@@ -106,9 +106,10 @@ function domainsAt(nodes: readonly Node[], level: number): Node[][] {
 function affectedShards({ shards }: Cluster, failures: readonly Failure[]): Map<Failure, number> {
   const failureOf = new Map(failures.flatMap((each) => each.nodes.map(({ id }) => [id, each])))
   const counts = new Map<Failure, number>()
+  if (failures.length === 0) return counts
   for (const shard of shards) {
-    for (const failure of new Set(votersOf(shard).flatMap((node) => failureOf.get(node) ?? [])))
-      counts.set(failure, (counts.get(failure) ?? 0) + 1)
+    for (const failure of new Set(votersOf(shard).map((node) => failureOf.get(node))))
+      if (failure !== undefined) counts.set(failure, (counts.get(failure) ?? 0) + 1)
   }
   return counts
 }

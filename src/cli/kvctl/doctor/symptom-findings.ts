@@ -3,9 +3,9 @@
  */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { keyLabel } from '../diagnostics/observed.ts'
+import { counted } from '../output/counted.ts'
 import { formatBytes, formatSeconds } from '../syntax/units.ts'
 import {
-  counted,
   enumerated,
   finding,
   symptomsOf,
