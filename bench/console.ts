@@ -51,7 +51,7 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   Status: {
     ...{ clusterId: 'large', nodeId: 1, nodes: NODES, nodesUp: NODES, timeAgreed: true },
     ...{ shards: SHARDS, shardsWithLeader: SHARDS, replicasWanted: REPLICAS },
-    ...{ placementLeader: 1, placementNodes: [1, 2, 3] },
+    ...{ placementLeader: 1, placementNodes: [1, 2, 3], domains: {} },
   },
   ListNodes: { nodes },
   ListShards: { shards },

@@ -1,12 +1,16 @@
 /** What the console derives from the lists of nodes and shards. */
 import assert from 'node:assert/strict'
+import { nodeId } from '../../src/base/ids.ts'
 import { RING_TOKENS } from '../../src/console/api/cluster.ts'
 import { ChangeLog } from '../../src/console/server/cluster/changes.ts'
+import { readWork } from '../../src/console/server/cluster/overview.ts'
 import { ARCS_MAX, ringOf } from '../../src/console/server/cluster/ring.ts'
 import { healthOf, snapshotOf } from '../../src/console/server/cluster/snapshot.ts'
 import { toleranceOf } from '../../src/console/server/cluster/tolerance.ts'
 import { TrafficHistory } from '../../src/console/server/cluster/traffic.ts'
+import type { AdminReader } from '../../src/console/server/source.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
+import { OPERATOR_REASONS, operatorSteps } from '../../src/placement/state/operator.ts'
 
 interface Layout {
   /** One letter per node. */
@@ -59,6 +63,28 @@ describe('console: health', () => {
       [health(3, 0), health(1, 2), health(1, 1)],
       ['healthy', 'unknown', 'unavailable'],
     )
+  })
+})
+
+describe('console: moves', () => {
+  it("has words for each of an operator's steps and reasons, and shows unknown ones", async () => {
+    const shown = async (step: string, reason: string) => {
+      const listed = (items: object[]) => () => Promise.resolve(items)
+      const admin = {
+        listTasks: listed([]),
+        listEvents: listed([]),
+        listOperators: listed([{ step, reason }]),
+      }
+      return (await readWork(admin as unknown as AdminReader)).moves[0]!
+    }
+    const steps = [
+      ...operatorSteps({ kind: 'replace', add: nodeId(1), remove: 0 }),
+      ...operatorSteps({ kind: 'split', token: 1 }),
+    ]
+    for (const step of steps) assert.notEqual((await shown(step, '')).step, step)
+    for (const reason of OPERATOR_REASONS.filter((each) => each !== 'repair'))
+      assert.notEqual((await shown('', reason)).reason, reason)
+    assert.equal((await shown('constructor', '')).step, 'constructor')
   })
 })
 

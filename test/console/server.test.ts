@@ -13,8 +13,10 @@ describe('console server', () => {
   let port = 0
   let root = ''
   let calls = 0
+  let pageLoads = 0
   const site = {
     assets: new Map([['', { type: 'text/html', body: 'the page' }]]),
+    onPageLoad: () => void pageLoads++,
     handlers: {
       secret: () => Promise.resolve({ data: `secret ${++calls}` }),
       number: (query) => Promise.resolve({ data: integerParameter(query, 'n', 1, 9) }),
@@ -56,6 +58,15 @@ describe('console server', () => {
     const other = await serve(site, 0)
     await other.close()
     assert.notEqual(new URL(other.url).pathname, root)
+  })
+
+  it('reports a load of the page, but no other or rejected request', async () => {
+    const before = pageLoads
+    await send(`${root}api/secret`)
+    await assertRejected(403, /./, root, { host: 'example.com' })
+    assert.equal(pageLoads, before)
+    await send(root)
+    assert.equal(pageLoads, before + 1)
   })
 
   it('serves the page and the API under both loopback names', async () => {

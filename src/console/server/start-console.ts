@@ -16,5 +16,8 @@ export function startConsole(source: Source, assets: string, port: number): Prom
     ...clusterHandlers(source),
     ...dataHandlers(source),
   }
-  return serve({ assets: readAssets(assets), handlers }, port)
+  // The shard map of a large cluster then arrives while the browser is still loading the scripts.
+  const onPageLoad = (): void =>
+    void handlers.identity(new URLSearchParams()).catch(() => undefined)
+  return serve({ assets: readAssets(assets), handlers, onPageLoad }, port)
 }

@@ -4,7 +4,7 @@
  */
 import { shortened } from '../replies.ts'
 import type { ClusterEvent } from '../../api/cluster.ts'
-import type { Shard, Snapshot } from './snapshot.ts'
+import { replicasOf, type Shard, type Snapshot } from './snapshot.ts'
 
 const EVENTS_KEPT = 100
 /** More changes of one kind than this in one snapshot are reported as a single event. */
@@ -73,16 +73,26 @@ function differences(before: Shard | undefined, after: Shard): string[] {
   const texts: string[] = []
   if (after.leader !== before.leader && after.state !== 'unknown')
     texts.push(leaderChange(before.leader, after.leader))
-  for (const { node, isLearner } of after.replicas) {
-    const earlier = before.replicas.find((replica) => replica.node === node)
+  if (hasSameReplicas(before, after)) return texts
+  for (const { node, isLearner } of replicasOf(after)) {
+    const earlier = replicasOf(before).find((replica) => replica.node === node)
     if (isLearner && earlier === undefined) texts.push(`Copying a replica to node ${node}`)
     if (!isLearner && earlier?.isLearner !== false) texts.push(`Replica added on node ${node}`)
   }
-  for (const { node } of before.replicas) {
+  for (const { node } of replicasOf(before)) {
     if (after.replicas.some((replica) => replica.node === node)) continue
     texts.push(`Replica removed from node ${node}`)
   }
   return texts
+}
+
+function hasSameReplicas({ replicas: before }: Shard, { replicas: after }: Shard): boolean {
+  return (
+    before.length === after.length &&
+    before.every(
+      ({ node, learner }, at) => node === after[at]!.node && learner === after[at]!.learner,
+    )
+  )
 }
 
 function leaderChange(from: number, to: number): string {

@@ -1,6 +1,6 @@
 /** The routes that describe the cluster. Pages poll them, so they are served from caches. */
 import { systemClock } from '../../../base/clock.ts'
-import { RING_TOKENS } from '../../api/cluster.ts'
+import { RING_TOKENS, type Overview } from '../../api/cluster.ts'
 import type { Reply, Routes } from '../../api/routes.ts'
 import { Cached } from '../cached.ts'
 import type { Handler } from '../http/console-server.ts'
@@ -54,6 +54,14 @@ export function clusterHandlers(source: Source) {
   // A hung node delays the queries that reach every node, so they must not hold up the map.
   const currentLoads = async (): Promise<Loads> => (await loads.soon()) ?? new Map()
 
+  const overviews = new WeakMap<Snapshot, Overview>()
+  /** Visits every shard, so it is computed once for each snapshot and not for each poll. */
+  const overview = (taken: Snapshot): Overview => {
+    const known = overviews.get(taken) ?? overviewOf(taken, source.problems(taken.map.status))
+    overviews.set(taken, known)
+    return known
+  }
+
   const identity = async (): Promise<Reply<Routes['identity']>> => {
     const { data, ...rest } = await user.get()
     if (data === undefined) return rest
@@ -69,8 +77,7 @@ export function clusterHandlers(source: Source) {
   return {
     setup: () => Promise.resolve({ data: source.setup(leadersOf) }),
     identity,
-    overview: () =>
-      mapReply(snapshot.get(), (taken) => overviewOf(taken, source.problems(taken.map.status))),
+    overview: () => mapReply(snapshot.get(), overview),
     findings: () => findings.get(),
     work: async () => {
       const { data, ...rest } = await work.get()

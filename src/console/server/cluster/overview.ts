@@ -13,6 +13,24 @@ const TASKS_SHOWN = 20
 const MOVES_SHOWN = 8
 const TEXT_LENGTH_MAX = 500
 
+/** The steps and reasons of operators, in a user's words. */
+const STEPS = new Map([
+  ['add-learner', 'adding the replica'],
+  ['catch-up', 'copying data'],
+  ['swap', 'switching replicas'],
+  ['settle', 'finishing'],
+  ['release-locks', 'waiting for transactions'],
+  ['split', 'splitting'],
+])
+const REASONS = new Map([
+  ['repair', 'repair'],
+  ['vacate', 'node drain'],
+  ['domains', 'failure domains'],
+  ['asked', 'requested by an administrator'],
+  ['balance', 'balancing'],
+  ['size', 'shard size'],
+])
+
 export function overviewOf(snapshot: Snapshot, problems: readonly string[]): Overview {
   const { status } = snapshot.map
   const { nodes, nodesUp, shards, shardsWithLeader, underReplicated } = status
@@ -56,8 +74,13 @@ function noneIfOlder(error: unknown): never[] {
 }
 
 function moveOf({ id, shard, text, step, reason }: wire.RunningOperator.$Properties): Move {
-  const words = { step: shortened(step ?? ''), reason: shortened(reason ?? '') }
+  const words = { step: wordsFor(STEPS, step), reason: wordsFor(REASONS, reason) }
   return { id: id ?? 0, shard: shard ?? 0, text: sentenceOf(text), ...words }
+}
+
+/** A name from a newer release is shown as it is. */
+function wordsFor(words: ReadonlyMap<string, string>, name: string | null | undefined): string {
+  return words.get(name ?? '') ?? shortened(name ?? '')
 }
 
 function sentenceOf(text: string | null | undefined): string {

@@ -4,7 +4,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Arc, Ring, ShardDetail, ShardState } from '../../api/cluster.ts'
 import { keyRefOf } from '../keys/keys.ts'
 import { shortened } from '../replies.ts'
-import type { Shard, Snapshot } from './snapshot.ts'
+import { replicasOf, type Shard, type Snapshot } from './snapshot.ts'
 
 /** At this number, an arc is about three pixels wide. */
 export const ARCS_MAX = 720
@@ -21,7 +21,9 @@ const STATES: readonly ShardState[] = [
 export type Loads = ReadonlyMap<number, number>
 
 export function loadsOf({ shards, requests }: wire.ListShardLoadsResponse): Loads {
-  return new Map(shards.map((shard, at) => [shard, requests[at] ?? 0]))
+  const loads = new Map<number, number>()
+  shards.forEach((shard, at) => loads.set(shard, requests[at] ?? 0))
+  return loads
 }
 
 export function ringOf(
@@ -45,12 +47,12 @@ export function ringOf(
 
 function arcOf(run: readonly Shard[], loads: Loads): Arc {
   const loadOf = ({ id }: Shard): number => loads.get(id) ?? 0
-  const { id, leader, replicas, state } = run.reduce((worst, shard) =>
+  const shown = run.reduce((worst, shard) =>
     STATES.indexOf(shard.state) > STATES.indexOf(worst.state) ? shard : worst,
   )
   return {
     ...{ start: run[0]!.start, end: run.at(-1)!.end, count: run.length },
-    ...{ shard: id, leader, replicas, state },
+    ...{ shard: shown.id, leader: shown.leader, replicas: replicasOf(shown), state: shown.state },
     load: Math.max(...run.map(loadOf)),
     bytes: Math.max(...run.map(({ bytes }) => bytes)),
   }
@@ -69,7 +71,7 @@ export function shardDetailOf(
   loads: Loads,
   shown: wire.ShowShardResponse | undefined,
 ): ShardDetail {
-  const replicas = shard.replicas.map(({ node }) => {
+  const replicas = replicasOf(shard).map(({ node }) => {
     const state = shown?.replicas.find((replica) => replica.node === node)
     if (state === undefined) return { node, role: 'no response', applied: null, lag: null }
     const role = shortened(state.role ?? '')

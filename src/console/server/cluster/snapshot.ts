@@ -9,7 +9,8 @@ export interface Shard {
   readonly end: number
   /** 0 = none, or unknown. */
   readonly leader: number
-  readonly replicas: readonly Replica[]
+  /** As received: a copy would cost more than everything else that is done with them. */
+  readonly replicas: readonly wire.ReplicaInfo.$Properties[]
   readonly bytes: number
   readonly state: ShardState
 }
@@ -47,35 +48,45 @@ export function snapshotOf(map: ClusterMap): Snapshot {
     if (info.intent === 'removed') continue
     nodes.set(id, { info, id, isUp: info.liveness === 'up', leaders: 0, replicas: 0 })
   }
-  const shards = map.shards.map((info) => shardOf(info, nodes, map.status.replicasWanted))
-  for (const { leader, replicas } of shards) {
-    for (const { node: id } of replicas) {
-      const node = nodes.get(id)
-      if (node === undefined) continue
-      node.replicas++
-      if (id === leader) node.leaders++
-    }
-  }
+  const shards = map.shards.map((info) => countedShard(info, nodes, map.status.replicasWanted))
   return { map, nodes, shards: shards.sort((a, b) => a.start - b.start) }
 }
 
-function shardOf(
+/** Also adds the shard's replicas and leader to the counts of their nodes. */
+function countedShard(
   info: wire.ShardInfo.$Properties,
   nodes: ReadonlyMap<number, Node>,
   replicasWanted: number,
 ): Shard {
   const leader = info.leader ?? 0
-  const replicas = (info.replicas ?? []).map(({ node, learner }) => ({
-    node: node ?? 0,
-    isLearner: learner === true,
-  }))
-  const live = replicas.filter(({ node, isLearner }) => !isLearner && nodes.get(node)?.isUp).length
+  const replicas = info.replicas ?? []
+  let live = 0
+  let hasLearner = false
+  for (const { node: id, learner } of replicas) {
+    const node = nodes.get(id ?? 0)
+    if (learner === true) hasLearner = true
+    else if (node?.isUp === true) live++
+    if (node === undefined) continue
+    node.replicas++
+    if (id === leader) node.leaders++
+  }
   let state: ShardState = 'healthy'
   if (leader === 0) state = info.leaderUnknown === true ? 'unknown' : 'leaderless'
   else if (live < replicasWanted) state = 'under-replicated'
-  else if (replicas.some(({ isLearner }) => isLearner)) state = 'moving'
-  const [start, end, bytes] = [info.start ?? 0, info.end ?? 0, info.approximateBytes ?? 0]
-  return { id: info.shard ?? 0, start, end, leader, replicas, bytes, state }
+  else if (hasLearner) state = 'moving'
+  return {
+    id: info.shard ?? 0,
+    start: info.start ?? 0,
+    end: info.end ?? 0,
+    leader,
+    replicas,
+    bytes: info.approximateBytes ?? 0,
+    state,
+  }
+}
+
+export function replicasOf({ replicas }: Shard): Replica[] {
+  return replicas.map(({ node, learner }) => ({ node: node ?? 0, isLearner: learner === true }))
 }
 
 export function healthOf(status: wire.StatusResponse, problems: readonly string[]): Health {

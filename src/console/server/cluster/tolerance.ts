@@ -1,46 +1,60 @@
 /** Computes how many further failures the cluster survives in the worst case. */
 import type { Tolerance } from '../../api/cluster.ts'
-import type { Node, Snapshot } from './snapshot.ts'
+import type { Node, Shard, Snapshot } from './snapshot.ts'
 
 /** The failure-domain labels, outermost first. A name is unique only within the outer domains. */
 const LABELS = ['zone', 'rack', 'host']
 
-/** A Raft group: its voters that are up, and how many of them it can lose. */
-interface Group {
-  readonly live: readonly number[]
-  readonly spare: number
-}
-
 export function toleranceOf({ map, nodes, shards }: Snapshot): Tolerance {
-  const groupOf = (voters: readonly number[]): Group => {
-    const live = voters.filter((id) => nodes.get(id)?.isUp)
-    return { live, spare: live.length - (Math.floor(voters.length / 2) + 1) }
-  }
-  const groups = shards.map(({ replicas }) =>
-    groupOf(replicas.filter(({ isLearner }) => !isLearner).map(({ node }) => node)),
-  )
-  if (map.status.placementNodes.length > 0) groups.push(groupOf(map.status.placementNodes))
-  const minimum = (count: (group: Group) => number): number =>
-    groups.length === 0 ? 0 : groups.reduce((min, group) => Math.min(min, count(group)), Infinity)
   const members = [...nodes.values()]
   const labels = LABELS.filter((label) => members.every(({ info }) => info.labels?.[label]))
-  const domains = labels.map((label) => {
-    const domainOf = new Map(members.map((node) => [node.id, domainName(node, label)]))
-    return { label, count: minimum((group) => domainsToSpare(group, domainOf)) }
-  })
-  return { nodes: minimum(({ spare }) => spare), domains }
+  const numbered = labels.map((label) => domainNumbers(members, label))
+  let spareNodes = Infinity
+  const spareDomains = labels.map(() => Infinity)
+  const addGroup = (replicas: Shard['replicas']): void => {
+    const live: number[] = []
+    let voters = 0
+    for (const { node, learner } of replicas) {
+      if (learner === true) continue
+      voters++
+      if (nodes.get(node ?? 0)?.isUp === true) live.push(node ?? 0)
+    }
+    const spare = live.length - (Math.floor(voters / 2) + 1)
+    spareNodes = Math.min(spareNodes, spare)
+    numbered.forEach((domainOf, at) => {
+      spareDomains[at] = Math.min(spareDomains[at]!, domainsToSpare(live, spare, domainOf))
+    })
+  }
+  for (const { replicas } of shards) addGroup(replicas)
+  const { placementNodes } = map.status
+  if (placementNodes.length > 0) addGroup(placementNodes.map((node) => ({ node })))
+  const known = (count: number): number => (count === Infinity ? 0 : count)
+  const domains = labels.map((label, at) => ({ label, count: known(spareDomains[at]!) }))
+  return { nodes: known(spareNodes), domains }
 }
 
-function domainName({ info }: Node, label: string): string {
+/** For each node, the id of one node that stands for its domain. */
+function domainNumbers(members: readonly Node[], label: string): Map<number, number> {
   const path = LABELS.slice(0, LABELS.indexOf(label) + 1)
-  return JSON.stringify(path.map((each) => info.labels?.[each]))
+  const nameOf = ({ info }: Node): string => JSON.stringify(path.map((each) => info.labels?.[each]))
+  const numbers = new Map(members.map((node) => [nameOf(node), node.id]))
+  return new Map(members.map((node) => [node.id, numbers.get(nameOf(node))!]))
 }
 
-/** The domains with the most voters fail first. */
-function domainsToSpare({ live, spare }: Group, domainOf: ReadonlyMap<number, string>): number {
-  const names = live.map((id) => domainOf.get(id))
-  const sizes = names.map(() => 0)
-  for (const name of names) sizes[names.indexOf(name)]!++
+/**
+ * The domains with the most voters fail first.
+ * @param live the voters of a Raft group that are up
+ * @param spare how many of them the group can lose
+ */
+function domainsToSpare(
+  live: readonly number[],
+  spare: number,
+  domainOf: ReadonlyMap<number, number>,
+): number {
+  const domains = live.map((id) => domainOf.get(id))
+  if (domains.every((domain, at) => domains.indexOf(domain) === at)) return Math.max(0, spare)
+  const sizes = domains.map(() => 0)
+  for (const domain of domains) sizes[domains.indexOf(domain)]!++
   let lost = 0
   const fatal = sizes.sort((a, b) => b - a).findIndex((size) => (lost += size) > spare)
   return Math.max(0, fatal)

@@ -14,6 +14,8 @@ export interface Site {
   readonly assets: ReadonlyMap<string, Content>
   /** By name below `api/`. */
   readonly handlers: Readonly<Record<string, Handler>>
+  /** Called after the HTML page has been sent. */
+  readonly onPageLoad?: () => void
 }
 
 export interface ConsoleServer {
@@ -48,7 +50,7 @@ export async function serve(site: Site, wantedPort: number): Promise<ConsoleServ
 }
 
 async function respond(
-  { assets, handlers }: Site,
+  { assets, handlers, onPageLoad }: Site,
   url: string,
   token: string,
   response: ServerResponse,
@@ -68,6 +70,7 @@ async function respond(
     const body = await replyOf(handlers[name]!, new URLSearchParams(query))
     send(response, 200, { type: 'application/json', body })
   }
+  if (path === '') onPageLoad?.()
 }
 
 /** A failure of the cluster is a result that the page shows, not an HTTP error. */
