@@ -132,7 +132,7 @@ describe('diagnostics of a secure cluster', () => {
     assert.match(doctor.stdout, /error +node 3 at \S+ is not responding/)
     const { code, stdout } = await kvctl('debug', 'bundle', '--file', 'two.tgz')
     assert.equal(code, 0)
-    assert.match(stdout, /missing nodes\/3\/config.json and 2 more: node 3 did not respond/)
+    assert.match(stdout, /missing nodes\/3\/config.json and 2 more: node 3 was unreachable/)
     assert.ok(unpacked('two.tgz').has('nodes/2/log.jsonl'), 'the live nodes are included')
   })
 

@@ -73,18 +73,25 @@ function routeSpan(request: FinishedRequest, route: Route): Span {
 
 function attemptSpan(request: FinishedRequest, route: Route, position: number): Span {
   const attempt = route.attempts[position]!
-  const { node, marks, rejection } = attempt
+  const { node, marks } = attempt
   const endMs = attemptEndMs(request, route, position)
   const startMs = attempt.startMs - request.startMs
   const durationMs = endMs - attempt.startMs
   const times = timesOf(attempt, endMs)
-  const note = attempt.endMs === undefined ? 'no response' : (rejection ?? '')
+  const note = noteOf(attempt)
   if (marks !== undefined) return { ...replicaSpan(node, startMs, times!), note }
   const forward = { name: 'forward', node, startMs, durationMs }
   if (times === undefined)
     return { ...forward, note: note || 'the node does not report its stages' }
   const oneWayMs = Math.max(0, durationMs - times.totalMs) / 2
   return { ...forward, note, children: [replicaSpan(node, startMs + oneWayMs, times)] }
+}
+
+function noteOf({ endMs, marks, remote, rejection }: Attempt): string {
+  if (endMs === undefined) return 'no response'
+  // The transport reports this code on behalf of a node that it cannot reach.
+  const isOfTransport = rejection === 'NO_QUORUM' && marks === undefined && remote === undefined
+  return isOfTransport ? 'the node was unreachable' : (rejection ?? '')
 }
 
 /** A stage that was entered several times appears once, with the sum. */

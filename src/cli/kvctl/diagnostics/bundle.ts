@@ -22,9 +22,25 @@ export interface BundleOptions {
 }
 
 /** A file that the bundle lacks. */
-export interface Gap {
+interface Gap {
   readonly file: string
   readonly error: RingKvError
+}
+
+/** A gap as the manifest lists it. */
+export interface MissingFile {
+  readonly file: string
+  readonly message: string
+  /** Whether the file's node could not be reached, neither through the cluster nor directly. */
+  readonly unreachable: boolean
+  readonly code: string
+}
+
+/** `NO_QUORUM` has several meanings, and only the message tells them apart. */
+export function missingFileOf({ file, error: { code, message } }: Gap): MissingFile {
+  const node = /^(node \d+) did not respond \(unreachable\)/.exec(message)?.[1]
+  const unreachable = node !== undefined
+  return { file, message: unreachable ? `${node} was unreachable` : message, unreachable, code }
 }
 
 export class Bundle {

@@ -7,7 +7,7 @@ import { CliError, EXIT_FAILED, exitCodeOf, usageError } from '../common/exit.ts
 import type { CliSession, RunCommand } from '../common/session.ts'
 import type { Output } from '../output/output.ts'
 import { parseCount, parseDuration } from '../syntax/units.ts'
-import { Bundle, jsonText, type BundleOptions } from './bundle.ts'
+import { Bundle, jsonText, missingFileOf, type BundleOptions, type MissingFile } from './bundle.ts'
 
 const PROFILE_SECONDS_MAX = 20
 const REASONS_SHOWN = 10
@@ -22,7 +22,7 @@ interface Summary {
   readonly file: string
   /** The number of files in the archive. */
   readonly files: number
-  readonly missing: { readonly file: string; readonly code: string; readonly message: string }[]
+  readonly missing: readonly MissingFile[]
 }
 
 export function addDebugCommands(program: Command, run: RunCommand): void {
@@ -91,7 +91,7 @@ async function writeBundle(
     const collected = new Bundle(options, add)
     const failure = await collected.collect()
     const missing = collected.gaps
-      .map(({ file, error }) => ({ file, code: error.code, message: error.message }))
+      .map(missingFileOf)
       .sort((a, b) => a.file.localeCompare(b.file, 'en', { numeric: true }))
     await add('manifest.json', jsonText({ createdAt, kvctl: VERSION, endpoints, missing }))
     return { summary: { file, files: collected.files.length + 1, missing }, failure }
