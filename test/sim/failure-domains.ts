@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import type { Descriptor, ReplicaPlace, ReplicaRole } from '../../src/shard/descriptor.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { RigNode } from '../cluster/rig/rig-node.ts'
+import { OnlyReplicaMoves } from './only-replica-moves.ts'
 
 /** The labels that spread nodes 1, 2, … over `hosts` hosts in turn. */
 export function hostLabels(node: number, hosts: number): string {
@@ -18,43 +19,34 @@ export function hostOf({ config, address }: RigNode): string {
   return config.labels['host'] ?? address
 }
 
-const KNOWN_MOVES = new WeakMap<RigCluster, Set<string>>()
+const KNOWN_MOVES = new WeakMap<RigCluster, OnlyReplicaMoves>()
 
-/**
- * Whether these two voters are the source and the target of a move of a shard's only replica. Such
- * a move promotes the target before it removes the source, and the data was on one host anyway.
- * Moves are remembered, because every placement member may be down at a later check.
- */
-function isMoveOfOnlyReplica(cluster: RigCluster, shard: number, voters: ReplicaPlace[]): boolean {
-  if (voters.length !== 2) return false
-  const known = KNOWN_MOVES.get(cluster) ?? new Set<string>()
-  KNOWN_MOVES.set(cluster, known)
-  const nameOf = (id: number, nodes: number[]): string => `${id} ${nodes.sort().join()}`
+function observeMoves(cluster: RigCluster): OnlyReplicaMoves {
+  const moves = KNOWN_MOVES.get(cluster) ?? new OnlyReplicaMoves()
+  KNOWN_MOVES.set(cluster, moves)
   for (const { node } of cluster.running) {
-    for (const { shard: id, action } of node.store.placement?.machine.operators() ?? []) {
-      if (action.kind === 'replace') known.add(nameOf(id, [action.add, action.remove]))
-    }
+    const { placement } = node.store
+    for (const operator of placement?.machine.operators() ?? []) moves.observeOperator(operator)
+    for (const { descriptor } of node.store.replicas()) moves.observeMembership(descriptor)
+    if (placement?.descriptor) moves.observeMembership(placement.descriptor)
   }
-  return known.has(
-    nameOf(
-      shard,
-      voters.map(({ node }) => node),
-    ),
-  )
+  return moves
 }
 
 /** Checks both halves of a joint membership, on every running node. */
 export function assertDistinctHosts(cluster: RigCluster): void {
+  const moves = observeMoves(cluster)
   for (const { node } of cluster.running) {
     // A wiped node gets a new id, so only the registry still knows the host of the old one.
     const hostAt = ({ node: id }: ReplicaPlace) => node.cluster.view.node(id)?.labels['host']
-    const check = ({ shard, replicas }: Descriptor, isChosen: (place: ReplicaPlace) => boolean) => {
+    const check = (descriptor: Descriptor, isChosen: (place: ReplicaPlace) => boolean) => {
+      const { shard, replicas } = descriptor
       for (const half of ['incoming', 'outgoing'] satisfies ReplicaRole[]) {
         const voters = replicas.filter(({ role }) => role === 'voter' || role === half)
         for (const place of voters.filter(isChosen)) {
           const host = hostAt(place)
           const beside = voters.filter((other) => host !== undefined && hostAt(other) === host)
-          const isAllowed = beside.length <= 1 || isMoveOfOnlyReplica(cluster, shard, voters)
+          const isAllowed = beside.length <= 1 || moves.explains(descriptor)
           assert(isAllowed, `shard ${shard} has ${beside.length} voters on host ${host}`)
         }
       }
