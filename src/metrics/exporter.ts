@@ -2,6 +2,7 @@
  * Renders a node's metrics in the Prometheus text format. Node.js runtime metrics (garbage
  * collection, memory, CPU) come from prom-client's defaults.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { collectDefaultMetrics, Registry, type Metric } from 'prom-client'
 import type { Definition } from './definition.ts'
 import { DEFINITIONS } from './definitions.ts'
@@ -54,21 +55,32 @@ export class Metrics {
     this.measuring ??= this.measure().finally(() => (this.measuring = undefined))
     const measured = await this.measuring
     const measurement = keyspaceNames ? measured : withoutKeyspaceNames(measured)
-    const registry = new Registry()
-    for (const definition of Object.values(DEFINITIONS).flat()) {
-      const { name, help, type } = definition
-      const values = linesOf(definition, measurement)
-      // prom-client's own classes cannot take over counts that were made elsewhere.
-      const metric = { name, get: () => ({ name, help, type, values }) }
-      registry.registerMetric(metric as unknown as Metric)
-    }
+    // Counters are read in one turn, so that they agree. Formatting them takes longer.
+    const registries = Object.values(DEFINITIONS).map((group) => registryOf(group, measurement))
     this.lag.publish()
-    return `${await registry.metrics()}\n${await this.runtime.metrics()}`
+    const texts: string[] = []
+    for (const registry of [...registries, this.runtime]) {
+      await nextTurn()
+      texts.push(await registry.metrics())
+    }
+    return texts.join('\n')
   }
 
   close(): void {
     this.runtime.clear()
   }
+}
+
+function registryOf(definitions: readonly Definition[], measurement: Measurement): Registry {
+  const registry = new Registry()
+  for (const definition of definitions) {
+    const { name, help, type } = definition
+    const values = linesOf(definition, measurement)
+    // prom-client's own classes cannot take over counts that were made elsewhere.
+    const metric = { name, get: () => ({ name, help, type, values }) }
+    registry.registerMetric(metric as unknown as Metric)
+  }
+  return registry
 }
 
 function withoutKeyspaceNames(measurement: Measurement): Measurement {

@@ -43,6 +43,7 @@ import { Rebalancing } from './rebalancing.ts'
 import { setReplicas } from './replication-factor.ts'
 import { checkShard } from './shard-checks.ts'
 import { callerOf, guarded, hostOf } from './guard.ts'
+import { listShards } from './list-shards.ts'
 import { changeSettings, listSettings } from './settings.ts'
 import { listRevoked, revokeCertificates } from './revocation.ts'
 import { recoverShard } from './shard-recovery.ts'
@@ -108,7 +109,7 @@ export function adminService(
   const handlers: Handlers<typeof ADMIN_SERVICE> = {
     Status: reads(() => clusterStatus(node)),
     ListNodes: reads(async () => ({ nodes: await listNodes(node) })),
-    ListShards: reads(async () => ({ shards: await listShards(node) })),
+    ListShards: reads(() => listShards(node)),
     CheckShard: reads((request: wire.CheckShardRequest) => checkShard(node, request)),
     RecoverShard: changes((request: wire.RecoverShardRequest) => recoverShard(node, request)),
     ListUndecided: reads(() => listUndecided(node)),
@@ -362,33 +363,6 @@ async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]> {
       memoryBytes: report?.memoryBytes ?? 0,
       uptimeSeconds: report?.uptimeSeconds ?? 0,
       ...clockOf(node.peers.time, id),
-    }
-  })
-}
-
-async function listShards(node: Node): Promise<wire.ShardInfo.$Properties[]> {
-  const reports = await node.membership.placement.reports()
-  const sizes = new Map(reports.shards.map((size) => [size.shard, size.approximateBytes]))
-  const { shards } = node.cluster.view
-  return shards.overlapping({ start: 0, end: 2 ** 32 }).map((slot) => {
-    const descriptor = shards.descriptorAt(slot)
-    const { shard, range, epoch, replicas } = descriptor
-    const leadership = node.stats.leadership(descriptor)
-    return {
-      shard,
-      start: range.start,
-      end: range.end,
-      leader: leadership.kind === 'led' ? leadership.by : 0,
-      leaderUnknown: leadership.kind === 'unknown',
-      configEpoch: epoch.config,
-      rangeEpoch: epoch.range,
-      replicas: replicas.map((place) => ({
-        replica: place.replica,
-        node: place.node,
-        learner: place.role === 'learner',
-      })),
-      appliedIndex: node.store.replica(shard)?.appliedIndex ?? 0,
-      approximateBytes: sizes.get(shard) ?? 0,
     }
   })
 }

@@ -4,6 +4,7 @@
  * the keys that its caller may not read.
  */
 import { shardId } from '../../base/ids.ts'
+import { resultOfSliced, runSliced, type Sliced } from '../../base/sliced.ts'
 import { printedConfigJson } from '../../config/print.ts'
 import { type MetricsHistory } from '../../metrics/history.ts'
 import type { SlowRequests } from '../../metrics/slow-requests.ts'
@@ -42,7 +43,8 @@ export class Diagnostics {
   }
 
   everySecond(): void {
-    this.load.everySecond()
+    const { scheduler, fatal } = this.context.environment
+    runSliced(scheduler, this.load.everySecond(), () => undefined, fatal)
     this.symptoms.everySecond()
   }
 
@@ -52,22 +54,26 @@ export class Diagnostics {
     const { history, slow, hot, conflicts, shard, symptoms, profile } = request
     if (history) return { history: this.history(history) }
     if (slow) return { slow: { requests: this.slowRequests(slow.limit ?? 0) } }
-    if (hot) return { hot: this.hotSpots(hot.order ?? '', hot.limit ?? 0) }
+    if (hot) return { hot: await this.finish(this.hotSpots(hot.order ?? '', hot.limit ?? 0)) }
     if (conflicts) {
       const keys = conflictedKeys(cluster, this.sources.store.replicas(), conflicts.limit ?? 0)
-      return { conflicts: { keys } }
+      return { conflicts: { keys: await this.finish(keys) } }
     }
-    if (request.loads) return { loads: this.shardLoads() }
+    if (request.loads) return { loads: await this.finish(this.shardLoads()) }
     if (shard) return { shard: this.replica(shard.shard ?? 0) }
     if (symptoms) {
       const ofPeers = symptoms.ofPeers === true ? this.symptoms.ofPeers() : []
-      return { symptoms: { symptoms: [...this.symptoms.own(), ...ofPeers] } }
+      return { symptoms: { symptoms: [...(await this.finish(this.symptoms.own())), ...ofPeers] } }
     }
     if (request.log) return { log: { lines: [...(environment.recentLog?.() ?? [])] } }
     if (request.config) return { config: { settings: this.settings() } }
     if (profile && environment.profile)
       return { profile: { profile: await environment.profile(profile.seconds ?? 0) } }
     return {}
+  }
+
+  private finish<Result>(work: Sliced<Result>): Promise<Result> {
+    return resultOfSliced(this.context.environment.scheduler, work)
   }
 
   private history(request: wire.InspectHistory.$Properties): wire.HistoryPoints.$Properties {
@@ -88,9 +94,9 @@ export class Diagnostics {
       }))
   }
 
-  private hotSpots(order: string, limit: number): wire.ListHotKeysResponse.$Properties {
+  private *hotSpots(order: string, limit: number): Sliced<wire.ListHotKeysResponse.$Properties> {
     const { self: node, cluster } = this.context
-    const shards = this.load.shards()
+    const shards = yield* this.load.shards()
     return {
       keys: hottest(this.load.keys(), order, limit).map(({ keyspace, key, ...rates }) => {
         return { ...rates, node, key: observedKey(cluster, { keyspace, key }) }
@@ -100,8 +106,8 @@ export class Diagnostics {
     }
   }
 
-  private shardLoads(): wire.ListShardLoadsResponse.$Properties {
-    const loads = this.load.shards()
+  private *shardLoads(): Sliced<wire.ListShardLoadsResponse.$Properties> {
+    const loads = yield* this.load.shards()
     return { shards: loads.map(({ shard }) => shard), requests: loads.map((it) => it.requests) }
   }
 

@@ -1,5 +1,6 @@
 /** Describes a node's replicas for the diagnostics calls: progress, locks and recent conflicts. */
 import { operationKey, type NodeId } from '../../base/ids.ts'
+import { SHARDS_PER_SLICE, type Sliced } from '../../base/sliced.ts'
 import { tokenOf } from '../../base/token.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { rangeContains, replicaOn } from '../../shard/descriptor.ts'
@@ -34,15 +35,18 @@ export function replicaReport(
 }
 
 /** The keys with the latest conflicts in the shards that this node leads, newest first. */
-export function conflictedKeys(
+export function* conflictedKeys(
   cluster: ClusterState,
   replicas: Iterable<KvReplica>,
   limit: number,
-): wire.ConflictedKey.$Properties[] {
-  const latest = [...replicas].flatMap((replica) => {
+): Sliced<wire.ConflictedKey.$Properties[]> {
+  const latest: { readonly replica: KvReplica; readonly at: number }[] = []
+  let visited = 0
+  for (const replica of replicas) {
     const [last] = replica.serving ? replica.machine.internals.conflicts.latest(1) : []
-    return last === undefined ? [] : { replica, at: last.at }
-  })
+    if (last !== undefined) latest.push({ replica, at: last.at })
+    if (++visited % SHARDS_PER_SLICE === 0) yield
+  }
   return latest
     .sort((a, b) => b.at - a.at)
     .slice(0, limit)

@@ -1,4 +1,5 @@
 /** Collects what a node has observed that may indicate a problem, and when each condition began. */
+import type { Sliced } from '../../base/sliced.ts'
 import type { MetricsHistory } from '../../metrics/history.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { NodeContext } from '../context/node-context.ts'
@@ -41,10 +42,11 @@ export class Symptoms {
   }
 
   /** The symptoms of this node. */
-  own(): Symptom[] {
+  *own(): Sliced<Symptom[]> {
+    const ofLoad = yield* this.ofLoad()
     this.updateOnsets()
     const conditions = [...this.onsets].map(([kind, ms]) => ({ kind, since: this.timeOf(ms) }))
-    const all = [...conditions, ...this.ofDisk(), ...this.ofLoad(), ...this.ofWatches()]
+    const all = [...conditions, ...this.ofDisk(), ...ofLoad, ...this.ofWatches()]
     return all.map((symptom) => ({ ...symptom, node: this.context.self }))
   }
 
@@ -91,8 +93,8 @@ export class Symptoms {
     return symptoms
   }
 
-  private ofLoad(): Symptom[] {
-    const hot = this.sources.load.dominantKey
+  private *ofLoad(): Sliced<Symptom[]> {
+    const hot = yield* this.sources.load.dominantKey()
     if (hot === undefined) return []
     const { shard, requests, nodeRequests, sinceMs } = hot
     const [key, since] = [observedKey(this.context.cluster, hot), this.timeOf(sinceMs)]

@@ -1,5 +1,6 @@
 /** Computes the gauges of a node from the state of its subsystems. */
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import type { Sliced } from '../../base/sliced.ts'
 import { VERSION } from '../../base/version.ts'
 import type { NodeMeasures, NodeState } from '../../metrics/measures.ts'
 import { decodeWork } from '../../placement/scheduler/placement-work.ts'
@@ -10,7 +11,7 @@ import type { ClusterMembership } from '../membership/cluster-membership.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 import type { RequestPath } from './request-path.ts'
-import { countReplicas, countShards, type Sliced } from './shard-census.ts'
+import { countReplicas, countShards } from './shard-census.ts'
 
 /** Reasons for waiting that pass without an administrator. */
 const PROGRESSING: ReadonlySet<WaitingCode> = new Set([

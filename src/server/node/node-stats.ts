@@ -3,6 +3,7 @@
  * computed on demand, so they add no cost to the request path.
  */
 import type { ShardId } from '../../base/ids.ts'
+import { resultOfSliced, runSliced, type Sliced } from '../../base/sliced.ts'
 import { HISTORY_INTERVAL_MS, MetricsHistory } from '../../metrics/history.ts'
 import type { Measurement, NodeMeasures } from '../../metrics/measures.ts'
 import type { Meters } from '../../metrics/meters.ts'
@@ -16,7 +17,7 @@ import {
 } from '../routing/leadership.ts'
 import { measureNode, type MeasuredNode } from './node-measures.ts'
 import { OverloadLog } from './overload-log.ts'
-import { sumKeyspaces, type Sliced } from './shard-census.ts'
+import { sumKeyspaces } from './shard-census.ts'
 
 const INTERVAL_MICROS = HISTORY_INTERVAL_MS * 1000
 
@@ -60,11 +61,11 @@ export class NodeStats {
   /** The node's part of a scrape. With many shards it takes several turns of the event loop. */
   async measure(): Promise<Pick<Measurement, 'meters' | 'node' | 'keyspaces'>> {
     const { store, peers } = this.sources
-    const finish = <Result>(work: Sliced<Result>): Promise<Result> =>
-      new Promise((resolve, reject) => this.run(work, resolve, reject))
-    const node = await finish(this.measureNode())
+    const { scheduler } = this.context.environment
+    const node = await resultOfSliced(scheduler, this.measureNode())
     const { view } = this.context.cluster
-    const keyspaces = await finish(sumKeyspaces(view, store.replicas(), peers.time.wallMicros()))
+    const sums = sumKeyspaces(view, store.replicas(), peers.time.wallMicros())
+    const keyspaces = await resultOfSliced(scheduler, sums)
     return { meters: this.meters, node, keyspaces }
   }
 
@@ -76,7 +77,7 @@ export class NodeStats {
   /** Adds a sample to the history when cluster time has entered a new interval. */
   private sampleHistory(): void {
     const { time } = this.sources.peers
-    const { clock, log } = this.context.environment
+    const { clock, log, scheduler } = this.context.environment
     const at = Math.floor(time.wallMicros() / INTERVAL_MICROS) * INTERVAL_MICROS
     const previous = this.intervalStart
     if (!time.known || at === previous) return
@@ -93,7 +94,7 @@ export class NodeStats {
         meanEventLoopDelayMs,
       })
     }
-    this.run(this.measureNode(), record, (error) => {
+    runSliced(scheduler, this.measureNode(), record, (error) => {
       log('error', 'failed to sample the metrics', { error })
     })
   }
@@ -136,20 +137,5 @@ export class NodeStats {
   private measureNode(): Sliced<NodeMeasures> {
     const hasLeader = (shard: ShardId): boolean => liveLeaderOf(this.leaders, shard) !== undefined
     return measureNode(this.context, { ...this.sources, hasLeader })
-  }
-
-  /** Runs one slice now, and each further one in a turn of its own. */
-  private run<Result>(
-    work: Sliced<Result>,
-    done: (result: Result) => void,
-    failed: (error: unknown) => void,
-  ): void {
-    try {
-      const step = work.next()
-      if (step.done === true) done(step.value)
-      else this.context.environment.scheduler.endOfTurn(() => this.run(work, done, failed))
-    } catch (error) {
-      failed(error)
-    }
   }
 }

@@ -4,17 +4,12 @@
  * Shards that change meanwhile may be counted in their old or new state.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { SHARDS_PER_SLICE, type Sliced } from '../../base/sliced.ts'
 import type { KeyspaceMeasures, ShardMeasures } from '../../metrics/measures.ts'
 import type { ShardMap } from '../../placement/map/shard-map.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-
-/** Shards per slice: about a millisecond of work. */
-const SLICE = 500
-
-/** Work that yields whenever the event loop should get a turn. */
-export type Sliced<Result> = Generator<void, Result, void>
 
 export function* countReplicas(
   replicas: Iterable<KvReplica>,
@@ -27,7 +22,7 @@ export function* countReplicas(
     counts.outcomeBytes += machine.outcomeBytes
     counts.applyLagEntries = Math.max(counts.applyLagEntries, raft.commit - machine.appliedIndex)
     closedLagMicros = Math.max(closedLagMicros, lag)
-    if (++counts.replicas % SLICE === 0) yield
+    if (++counts.replicas % SHARDS_PER_SLICE === 0) yield
   }
   return { ...counts, closedLagSeconds: Math.round(closedLagMicros / 1000) / 1000 }
 }
@@ -44,9 +39,9 @@ export interface MapHealth {
 export function* countShards(shards: ShardMap, health: MapHealth): Sliced<MapCounts> {
   let shardsWithoutLeader = 0
   let shardsUnderReplicated = 0
-  for (let start = 0; start < shards.size; start += SLICE) {
+  for (let start = 0; start < shards.size; start += SHARDS_PER_SLICE) {
     if (start > 0) yield
-    for (const slot of shards.slots().subarray(start, start + SLICE)) {
+    for (const slot of shards.slots().subarray(start, start + SHARDS_PER_SLICE)) {
       if (!health.hasLeader(shards.shardAt(slot))) shardsWithoutLeader++
       if (isUnderReplicated(shards, slot, health)) shardsUnderReplicated++
     }
@@ -86,7 +81,7 @@ export function* sumKeyspaces(
       sum.historyBytes += historyBytes
     }
     work += 1 + usage.length
-    if (work < SLICE) continue
+    if (work < SHARDS_PER_SLICE) continue
     work = 0
     yield
   }
