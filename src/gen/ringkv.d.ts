@@ -10132,6 +10132,298 @@ export namespace ringkv {
         }
 
         /**
+         * Properties of a ListRangeRequest.
+         * @deprecated Use ringkv.v1.ListRangeRequest.$Properties instead.
+         */
+        interface IListRangeRequest extends ringkv.v1.ListRangeRequest.$Properties {
+        }
+
+        /** Represents a ListRangeRequest. */
+        class ListRangeRequest {
+
+            /**
+             * Constructs a new ListRangeRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListRangeRequest.$Properties);
+
+            /** ListRangeRequest keyspace. */
+            keyspace: string;
+
+            /** ListRangeRequest key. */
+            key: Uint8Array;
+
+            /** ListRangeRequest at. */
+            at: number;
+
+            /** ListRangeRequest consistency. */
+            consistency: ringkv.v1.Consistency;
+
+            /** ListRangeRequest maxStalenessMs. */
+            maxStalenessMs: number;
+
+            /** ListRangeRequest floor. */
+            floor: number;
+
+            /** ListRangeRequest start. */
+            start: number;
+
+            /** ListRangeRequest end. */
+            end?: (number|null);
+
+            /**
+             * Encodes the specified ListRangeRequest message. Does not implicitly {@link ringkv.v1.ListRangeRequest.verify|verify} messages.
+             * @param message ListRangeRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListRangeRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListRangeRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListRangeRequest & ringkv.v1.ListRangeRequest.$Shape} ListRangeRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListRangeRequest & ringkv.v1.ListRangeRequest.$Shape;
+        }
+
+        namespace ListRangeRequest {
+
+            /** Properties of a ListRangeRequest. */
+            interface $Properties {
+
+                /** ListRangeRequest keyspace */
+                keyspace?: (string|null);
+
+                /** ListRangeRequest key */
+                key?: (Uint8Array|null);
+
+                /** ListRangeRequest at */
+                at?: (number|null);
+
+                /** ListRangeRequest consistency */
+                consistency?: (ringkv.v1.Consistency|null);
+
+                /** ListRangeRequest maxStalenessMs */
+                maxStalenessMs?: (number|null);
+
+                /** ListRangeRequest floor */
+                floor?: (number|null);
+
+                /** ListRangeRequest start */
+                start?: (number|null);
+
+                /** ListRangeRequest end */
+                end?: (number|null);
+
+            }
+
+            /** Shape of a ListRangeRequest. */
+            type $Shape = ringkv.v1.ListRangeRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListRangeResponse.
+         * @deprecated Use ringkv.v1.ListRangeResponse.$Properties instead.
+         */
+        interface IListRangeResponse extends ringkv.v1.ListRangeResponse.$Properties {
+        }
+
+        /** Represents a ListRangeResponse. */
+        class ListRangeResponse {
+
+            /**
+             * Constructs a new ListRangeResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListRangeResponse.$Properties);
+
+            /** ListRangeResponse length. */
+            length: number;
+
+            /** ListRangeResponse elements. */
+            elements: ringkv.v1.Scalar.$Properties[];
+
+            /** ListRangeResponse timestamp. */
+            timestamp: number;
+
+            /** ListRangeResponse readAt. */
+            readAt: number;
+
+            /** ListRangeResponse keyspaceId. */
+            keyspaceId: number;
+
+            /**
+             * Encodes the specified ListRangeResponse message. Does not implicitly {@link ringkv.v1.ListRangeResponse.verify|verify} messages.
+             * @param message ListRangeResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListRangeResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListRangeResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListRangeResponse & ringkv.v1.ListRangeResponse.$Shape} ListRangeResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListRangeResponse & ringkv.v1.ListRangeResponse.$Shape;
+        }
+
+        namespace ListRangeResponse {
+
+            /** Properties of a ListRangeResponse. */
+            interface $Properties {
+
+                /** ListRangeResponse length */
+                length?: (number|null);
+
+                /** ListRangeResponse elements */
+                elements?: (ringkv.v1.Scalar.$Properties[]|null);
+
+                /** ListRangeResponse timestamp */
+                timestamp?: (number|null);
+
+                /** ListRangeResponse readAt */
+                readAt?: (number|null);
+
+                /** ListRangeResponse keyspaceId */
+                keyspaceId?: (number|null);
+
+            }
+
+            /** Shape of a ListRangeResponse. */
+            type $Shape = {
+              length?: number|null;
+              elements?: ringkv.v1.Scalar.$Shape[]|null;
+              timestamp?: number|null;
+              readAt?: number|null;
+              keyspaceId?: number|null;
+            };
+        }
+
+        /**
+         * Properties of a ListWaitRequest.
+         * @deprecated Use ringkv.v1.ListWaitRequest.$Properties instead.
+         */
+        interface IListWaitRequest extends ringkv.v1.ListWaitRequest.$Properties {
+        }
+
+        /** Represents a ListWaitRequest. */
+        class ListWaitRequest {
+
+            /**
+             * Constructs a new ListWaitRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListWaitRequest.$Properties);
+
+            /** ListWaitRequest keyspace. */
+            keyspace: string;
+
+            /** ListWaitRequest key. */
+            key: Uint8Array;
+
+            /** ListWaitRequest waitMs. */
+            waitMs: number;
+
+            /**
+             * Encodes the specified ListWaitRequest message. Does not implicitly {@link ringkv.v1.ListWaitRequest.verify|verify} messages.
+             * @param message ListWaitRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListWaitRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListWaitRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListWaitRequest & ringkv.v1.ListWaitRequest.$Shape} ListWaitRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListWaitRequest & ringkv.v1.ListWaitRequest.$Shape;
+        }
+
+        namespace ListWaitRequest {
+
+            /** Properties of a ListWaitRequest. */
+            interface $Properties {
+
+                /** ListWaitRequest keyspace */
+                keyspace?: (string|null);
+
+                /** ListWaitRequest key */
+                key?: (Uint8Array|null);
+
+                /** ListWaitRequest waitMs */
+                waitMs?: (number|null);
+
+            }
+
+            /** Shape of a ListWaitRequest. */
+            type $Shape = ringkv.v1.ListWaitRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListWaitResponse.
+         * @deprecated Use ringkv.v1.ListWaitResponse.$Properties instead.
+         */
+        interface IListWaitResponse extends ringkv.v1.ListWaitResponse.$Properties {
+        }
+
+        /** Represents a ListWaitResponse. */
+        class ListWaitResponse {
+
+            /**
+             * Constructs a new ListWaitResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListWaitResponse.$Properties);
+
+            /** ListWaitResponse ready. */
+            ready: boolean;
+
+            /**
+             * Encodes the specified ListWaitResponse message. Does not implicitly {@link ringkv.v1.ListWaitResponse.verify|verify} messages.
+             * @param message ListWaitResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListWaitResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListWaitResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListWaitResponse & ringkv.v1.ListWaitResponse.$Shape} ListWaitResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListWaitResponse & ringkv.v1.ListWaitResponse.$Shape;
+        }
+
+        namespace ListWaitResponse {
+
+            /** Properties of a ListWaitResponse. */
+            interface $Properties {
+
+                /** ListWaitResponse ready */
+                ready?: (boolean|null);
+
+            }
+
+            /** Shape of a ListWaitResponse. */
+            type $Shape = ringkv.v1.ListWaitResponse.$Properties;
+        }
+
+        /**
          * Properties of a BatchGetRequest.
          * @deprecated Use ringkv.v1.BatchGetRequest.$Properties instead.
          */
@@ -11294,6 +11586,9 @@ export namespace ringkv {
             /** ListRequest actor. */
             actor: string;
 
+            /** ListRequest omitValue. */
+            omitValue: boolean;
+
             /**
              * Encodes the specified ListRequest message. Does not implicitly {@link ringkv.v1.ListRequest.verify|verify} messages.
              * @param message ListRequest message or plain object to encode
@@ -11333,6 +11628,9 @@ export namespace ringkv {
                 /** ListRequest actor */
                 actor?: (string|null);
 
+                /** ListRequest omitValue */
+                omitValue?: (boolean|null);
+
             }
 
             /** Shape of a ListRequest. */
@@ -11342,7 +11640,90 @@ export namespace ringkv {
               key?: Uint8Array|null;
               elements?: ringkv.v1.Scalar.$Shape[]|null;
               actor?: string|null;
+              omitValue?: boolean|null;
             };
+        }
+
+        /**
+         * Properties of a ListPopRequest.
+         * @deprecated Use ringkv.v1.ListPopRequest.$Properties instead.
+         */
+        interface IListPopRequest extends ringkv.v1.ListPopRequest.$Properties {
+        }
+
+        /** Represents a ListPopRequest. */
+        class ListPopRequest {
+
+            /**
+             * Constructs a new ListPopRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ListPopRequest.$Properties);
+
+            /** ListPopRequest header. */
+            header?: (ringkv.v1.WriteHeader.$Properties|null);
+
+            /** ListPopRequest keyspace. */
+            keyspace: string;
+
+            /** ListPopRequest key. */
+            key: Uint8Array;
+
+            /** ListPopRequest back. */
+            back: boolean;
+
+            /** ListPopRequest count. */
+            count: number;
+
+            /** ListPopRequest actor. */
+            actor: string;
+
+            /**
+             * Encodes the specified ListPopRequest message. Does not implicitly {@link ringkv.v1.ListPopRequest.verify|verify} messages.
+             * @param message ListPopRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ListPopRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListPopRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ListPopRequest & ringkv.v1.ListPopRequest.$Shape} ListPopRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ListPopRequest & ringkv.v1.ListPopRequest.$Shape;
+        }
+
+        namespace ListPopRequest {
+
+            /** Properties of a ListPopRequest. */
+            interface $Properties {
+
+                /** ListPopRequest header */
+                header?: (ringkv.v1.WriteHeader.$Properties|null);
+
+                /** ListPopRequest keyspace */
+                keyspace?: (string|null);
+
+                /** ListPopRequest key */
+                key?: (Uint8Array|null);
+
+                /** ListPopRequest back */
+                back?: (boolean|null);
+
+                /** ListPopRequest count */
+                count?: (number|null);
+
+                /** ListPopRequest actor */
+                actor?: (string|null);
+
+            }
+
+            /** Shape of a ListPopRequest. */
+            type $Shape = ringkv.v1.ListPopRequest.$Properties;
         }
 
         /** WriteOutcome enum. */
@@ -11776,8 +12157,17 @@ export namespace ringkv {
             /** Operation get. */
             get?: (ringkv.v1.GetRequest.$Properties|null);
 
+            /** Operation listPop. */
+            listPop?: (ringkv.v1.ListPopRequest.$Properties|null);
+
+            /** Operation listLength. */
+            listLength?: (ringkv.v1.GetRequest.$Properties|null);
+
+            /** Operation listRange. */
+            listRange?: (ringkv.v1.ListRangeRequest.$Properties|null);
+
             /** Operation kind. */
-            kind?: ("put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"get");
+            kind?: ("put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"get"|"listPop"|"listLength"|"listRange");
 
             /**
              * Encodes the specified Operation message. Does not implicitly {@link ringkv.v1.Operation.verify|verify} messages.
@@ -11824,8 +12214,17 @@ export namespace ringkv {
                 /** Operation get */
                 get?: (ringkv.v1.GetRequest.$Properties|null);
 
+                /** Operation listPop */
+                listPop?: (ringkv.v1.ListPopRequest.$Properties|null);
+
+                /** Operation listLength */
+                listLength?: (ringkv.v1.GetRequest.$Properties|null);
+
+                /** Operation listRange */
+                listRange?: (ringkv.v1.ListRangeRequest.$Properties|null);
+
                 /** Operation kind */
-                kind?: ("put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"get");
+                kind?: ("put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"get"|"listPop"|"listLength"|"listRange");
 
             }
 
@@ -11838,8 +12237,11 @@ export namespace ringkv {
               listPrepend?: ringkv.v1.ListRequest.$Shape|null;
               listRemove?: ringkv.v1.ListRequest.$Shape|null;
               get?: ringkv.v1.GetRequest.$Shape|null;
+              listPop?: ringkv.v1.ListPopRequest.$Shape|null;
+              listLength?: ringkv.v1.GetRequest.$Shape|null;
+              listRange?: ringkv.v1.ListRangeRequest.$Shape|null;
             } & (
-              ({ kind?: undefined; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null }|{ kind?: "put"; put: ringkv.v1.PutRequest.$Shape; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null }|{ kind?: "delete"; put?: null; "delete": ringkv.v1.DeleteRequest.$Shape; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null }|{ kind?: "increment"; put?: null; "delete"?: null; increment: ringkv.v1.IncrementRequest.$Shape; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null }|{ kind?: "listAppend"; put?: null; "delete"?: null; increment?: null; listAppend: ringkv.v1.ListRequest.$Shape; listPrepend?: null; listRemove?: null; get?: null }|{ kind?: "listPrepend"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend: ringkv.v1.ListRequest.$Shape; listRemove?: null; get?: null }|{ kind?: "listRemove"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove: ringkv.v1.ListRequest.$Shape; get?: null }|{ kind?: "get"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get: ringkv.v1.GetRequest.$Shape })
+              ({ kind?: undefined; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "put"; put: ringkv.v1.PutRequest.$Shape; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "delete"; put?: null; "delete": ringkv.v1.DeleteRequest.$Shape; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "increment"; put?: null; "delete"?: null; increment: ringkv.v1.IncrementRequest.$Shape; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "listAppend"; put?: null; "delete"?: null; increment?: null; listAppend: ringkv.v1.ListRequest.$Shape; listPrepend?: null; listRemove?: null; get?: null; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "listPrepend"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend: ringkv.v1.ListRequest.$Shape; listRemove?: null; get?: null; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "listRemove"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove: ringkv.v1.ListRequest.$Shape; get?: null; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "get"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get: ringkv.v1.GetRequest.$Shape; listPop?: null; listLength?: null; listRange?: null }|{ kind?: "listPop"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null; listPop: ringkv.v1.ListPopRequest.$Shape; listLength?: null; listRange?: null }|{ kind?: "listLength"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null; listPop?: null; listLength: ringkv.v1.GetRequest.$Shape; listRange?: null }|{ kind?: "listRange"; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; get?: null; listPop?: null; listLength?: null; listRange: ringkv.v1.ListRangeRequest.$Shape })
             );
         }
 
@@ -11954,8 +12356,11 @@ export namespace ringkv {
             /** OperationResult row. */
             row?: (ringkv.v1.Row.$Properties|null);
 
+            /** OperationResult listRange. */
+            listRange?: (ringkv.v1.ListRangeResponse.$Properties|null);
+
             /** OperationResult kind. */
-            kind?: ("written"|"row");
+            kind?: ("written"|"row"|"listRange");
 
             /**
              * Encodes the specified OperationResult message. Does not implicitly {@link ringkv.v1.OperationResult.verify|verify} messages.
@@ -11987,8 +12392,11 @@ export namespace ringkv {
                 /** OperationResult row */
                 row?: (ringkv.v1.Row.$Properties|null);
 
+                /** OperationResult listRange */
+                listRange?: (ringkv.v1.ListRangeResponse.$Properties|null);
+
                 /** OperationResult kind */
-                kind?: ("written"|"row");
+                kind?: ("written"|"row"|"listRange");
 
             }
 
@@ -11996,8 +12404,9 @@ export namespace ringkv {
             type $Shape = {
               written?: ringkv.v1.WriteResponse.$Shape|null;
               row?: ringkv.v1.Row.$Shape|null;
+              listRange?: ringkv.v1.ListRangeResponse.$Shape|null;
             } & (
-              ({ kind?: undefined; written?: null; row?: null }|{ kind?: "written"; written: ringkv.v1.WriteResponse.$Shape; row?: null }|{ kind?: "row"; written?: null; row: ringkv.v1.Row.$Shape })
+              ({ kind?: undefined; written?: null; row?: null; listRange?: null }|{ kind?: "written"; written: ringkv.v1.WriteResponse.$Shape; row?: null; listRange?: null }|{ kind?: "row"; written?: null; row: ringkv.v1.Row.$Shape; listRange?: null }|{ kind?: "listRange"; written?: null; row?: null; listRange: ringkv.v1.ListRangeResponse.$Shape })
             );
         }
 
@@ -12533,6 +12942,9 @@ export namespace ringkv {
             /** ResolveRequest keys. */
             keys: ringkv.v1.ResolveKey.$Properties[];
 
+            /** ResolveRequest pop. */
+            pop?: (ringkv.v1.ListPopRequest.$Properties|null);
+
             /**
              * Encodes the specified ResolveRequest message. Does not implicitly {@link ringkv.v1.ResolveRequest.verify|verify} messages.
              * @param message ResolveRequest message or plain object to encode
@@ -12563,6 +12975,9 @@ export namespace ringkv {
                 /** ResolveRequest keys */
                 keys?: (ringkv.v1.ResolveKey.$Properties[]|null);
 
+                /** ResolveRequest pop */
+                pop?: (ringkv.v1.ListPopRequest.$Properties|null);
+
             }
 
             /** Shape of a ResolveRequest. */
@@ -12590,6 +13005,9 @@ export namespace ringkv {
 
             /** ResolveResponse timestamp. */
             timestamp: number;
+
+            /** ResolveResponse popped. */
+            popped?: (ringkv.v1.List.$Properties|null);
 
             /**
              * Encodes the specified ResolveResponse message. Does not implicitly {@link ringkv.v1.ResolveResponse.verify|verify} messages.
@@ -12621,10 +13039,17 @@ export namespace ringkv {
                 /** ResolveResponse timestamp */
                 timestamp?: (number|null);
 
+                /** ResolveResponse popped */
+                popped?: (ringkv.v1.List.$Properties|null);
+
             }
 
             /** Shape of a ResolveResponse. */
-            type $Shape = ringkv.v1.ResolveResponse.$Properties;
+            type $Shape = {
+              outcome?: ringkv.v1.ResolveResponse.Outcome|null;
+              timestamp?: number|null;
+              popped?: ringkv.v1.List.$Shape|null;
+            };
 
             /** Outcome enum. */
             enum Outcome {
@@ -13538,11 +13963,23 @@ export namespace ringkv {
             /** Request watch. */
             watch?: (ringkv.v1.WatchRequest.$Properties|null);
 
+            /** Request listPop. */
+            listPop?: (ringkv.v1.ListPopRequest.$Properties|null);
+
+            /** Request listLength. */
+            listLength?: (ringkv.v1.GetRequest.$Properties|null);
+
+            /** Request listRange. */
+            listRange?: (ringkv.v1.ListRangeRequest.$Properties|null);
+
+            /** Request listWait. */
+            listWait?: (ringkv.v1.ListWaitRequest.$Properties|null);
+
             /** Request trace. */
             trace: boolean;
 
             /** Request body. */
-            body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch");
+            body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch"|"listPop"|"listLength"|"listRange"|"listWait");
 
             /**
              * Encodes the specified Request message. Does not implicitly {@link ringkv.v1.Request.verify|verify} messages.
@@ -13628,11 +14065,23 @@ export namespace ringkv {
                 /** Request watch */
                 watch?: (ringkv.v1.WatchRequest.$Properties|null);
 
+                /** Request listPop */
+                listPop?: (ringkv.v1.ListPopRequest.$Properties|null);
+
+                /** Request listLength */
+                listLength?: (ringkv.v1.GetRequest.$Properties|null);
+
+                /** Request listRange */
+                listRange?: (ringkv.v1.ListRangeRequest.$Properties|null);
+
+                /** Request listWait */
+                listWait?: (ringkv.v1.ListWaitRequest.$Properties|null);
+
                 /** Request trace */
                 trace?: (boolean|null);
 
                 /** Request body */
-                body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch");
+                body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch"|"listPop"|"listLength"|"listRange"|"listWait");
 
             }
 
@@ -13658,9 +14107,13 @@ export namespace ringkv {
               history?: ringkv.v1.HistoryRequest.$Shape|null;
               deleteRange?: ringkv.v1.DeleteRangeRequest.$Shape|null;
               watch?: ringkv.v1.WatchRequest.$Shape|null;
+              listPop?: ringkv.v1.ListPopRequest.$Shape|null;
+              listLength?: ringkv.v1.GetRequest.$Shape|null;
+              listRange?: ringkv.v1.ListRangeRequest.$Shape|null;
+              listWait?: ringkv.v1.ListWaitRequest.$Shape|null;
               trace?: boolean|null;
             } & (
-              ({ body?: undefined; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "get"; get: ringkv.v1.GetRequest.$Shape; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "batchGet"; get?: null; batchGet: ringkv.v1.BatchGetRequest.$Shape; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "scan"; get?: null; batchGet?: null; scan: ringkv.v1.ScanRequest.$Shape; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "put"; get?: null; batchGet?: null; scan?: null; put: ringkv.v1.PutRequest.$Shape; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "delete"; get?: null; batchGet?: null; scan?: null; put?: null; "delete": ringkv.v1.DeleteRequest.$Shape; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "increment"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment: ringkv.v1.IncrementRequest.$Shape; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "listAppend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend: ringkv.v1.ListRequest.$Shape; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "listPrepend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend: ringkv.v1.ListRequest.$Shape; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "listRemove"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove: ringkv.v1.ListRequest.$Shape; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "batchPut"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut: ringkv.v1.BatchPutRequest.$Shape; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "transact"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact: ringkv.v1.TransactRequest.$Shape; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "begin"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginRequest.$Shape; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "commit"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit: ringkv.v1.CommitRequest.$Shape; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "resolve"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve: ringkv.v1.ResolveRequest.$Shape; conflicts?: null; history?: null; deleteRange?: null; watch?: null }|{ body?: "conflicts"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts: ringkv.v1.ConflictsRequest.$Shape; history?: null; deleteRange?: null; watch?: null }|{ body?: "history"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryRequest.$Shape; deleteRange?: null; watch?: null }|{ body?: "deleteRange"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange: ringkv.v1.DeleteRangeRequest.$Shape; watch?: null }|{ body?: "watch"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch: ringkv.v1.WatchRequest.$Shape })
+              ({ body?: undefined; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "get"; get: ringkv.v1.GetRequest.$Shape; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "batchGet"; get?: null; batchGet: ringkv.v1.BatchGetRequest.$Shape; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "scan"; get?: null; batchGet?: null; scan: ringkv.v1.ScanRequest.$Shape; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "put"; get?: null; batchGet?: null; scan?: null; put: ringkv.v1.PutRequest.$Shape; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "delete"; get?: null; batchGet?: null; scan?: null; put?: null; "delete": ringkv.v1.DeleteRequest.$Shape; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "increment"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment: ringkv.v1.IncrementRequest.$Shape; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listAppend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend: ringkv.v1.ListRequest.$Shape; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listPrepend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend: ringkv.v1.ListRequest.$Shape; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listRemove"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove: ringkv.v1.ListRequest.$Shape; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "batchPut"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut: ringkv.v1.BatchPutRequest.$Shape; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "transact"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact: ringkv.v1.TransactRequest.$Shape; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "begin"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginRequest.$Shape; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "commit"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit: ringkv.v1.CommitRequest.$Shape; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "resolve"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve: ringkv.v1.ResolveRequest.$Shape; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "conflicts"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts: ringkv.v1.ConflictsRequest.$Shape; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "history"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryRequest.$Shape; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "deleteRange"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange: ringkv.v1.DeleteRangeRequest.$Shape; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "watch"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch: ringkv.v1.WatchRequest.$Shape; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listPop"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop: ringkv.v1.ListPopRequest.$Shape; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listLength"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength: ringkv.v1.GetRequest.$Shape; listRange?: null; listWait?: null }|{ body?: "listRange"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange: ringkv.v1.ListRangeRequest.$Shape; listWait?: null }|{ body?: "listWait"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait: ringkv.v1.ListWaitRequest.$Shape })
             );
         }
 
@@ -13842,11 +14295,17 @@ export namespace ringkv {
             /** Response watch. */
             watch?: (ringkv.v1.WatchResponse.$Properties|null);
 
+            /** Response listRange. */
+            listRange?: (ringkv.v1.ListRangeResponse.$Properties|null);
+
+            /** Response listWait. */
+            listWait?: (ringkv.v1.ListWaitResponse.$Properties|null);
+
             /** Response trace. */
             trace?: (ringkv.v1.Span.$Properties|null);
 
             /** Response body. */
-            body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch");
+            body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch"|"listRange"|"listWait");
 
             /**
              * Encodes the specified Response message. Does not implicitly {@link ringkv.v1.Response.verify|verify} messages.
@@ -13914,11 +14373,17 @@ export namespace ringkv {
                 /** Response watch */
                 watch?: (ringkv.v1.WatchResponse.$Properties|null);
 
+                /** Response listRange */
+                listRange?: (ringkv.v1.ListRangeResponse.$Properties|null);
+
+                /** Response listWait */
+                listWait?: (ringkv.v1.ListWaitResponse.$Properties|null);
+
                 /** Response trace */
                 trace?: (ringkv.v1.Span.$Properties|null);
 
                 /** Response body */
-                body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch");
+                body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch"|"listRange"|"listWait");
 
             }
 
@@ -13938,9 +14403,11 @@ export namespace ringkv {
               history?: ringkv.v1.HistoryResponse.$Shape|null;
               rangeDeleted?: ringkv.v1.DeleteRangeResponse.$Shape|null;
               watch?: ringkv.v1.WatchResponse.$Shape|null;
+              listRange?: ringkv.v1.ListRangeResponse.$Shape|null;
+              listWait?: ringkv.v1.ListWaitResponse.$Shape|null;
               trace?: ringkv.v1.Span.$Shape|null;
             } & (
-              ({ body?: undefined; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "error"; error: ringkv.v1.Error.$Shape; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "get"; error?: null; get: ringkv.v1.GetResponse.$Shape; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "batchGet"; error?: null; get?: null; batchGet: ringkv.v1.BatchGetResponse.$Shape; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "scan"; error?: null; get?: null; batchGet?: null; scan: ringkv.v1.ScanResponse.$Shape; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "written"; error?: null; get?: null; batchGet?: null; scan?: null; written: ringkv.v1.WriteResponse.$Shape; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "batchPut"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut: ringkv.v1.BatchPutResponse.$Shape; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "transact"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact: ringkv.v1.TransactResponse.$Shape; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "begin"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginResponse.$Shape; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "resolve"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve: ringkv.v1.ResolveResponse.$Shape; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "conflicts"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts: ringkv.v1.ConflictsResponse.$Shape; history?: null; rangeDeleted?: null; watch?: null }|{ body?: "history"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryResponse.$Shape; rangeDeleted?: null; watch?: null }|{ body?: "rangeDeleted"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted: ringkv.v1.DeleteRangeResponse.$Shape; watch?: null }|{ body?: "watch"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch: ringkv.v1.WatchResponse.$Shape })
+              ({ body?: undefined; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "error"; error: ringkv.v1.Error.$Shape; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "get"; error?: null; get: ringkv.v1.GetResponse.$Shape; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "batchGet"; error?: null; get?: null; batchGet: ringkv.v1.BatchGetResponse.$Shape; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "scan"; error?: null; get?: null; batchGet?: null; scan: ringkv.v1.ScanResponse.$Shape; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "written"; error?: null; get?: null; batchGet?: null; scan?: null; written: ringkv.v1.WriteResponse.$Shape; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "batchPut"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut: ringkv.v1.BatchPutResponse.$Shape; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "transact"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact: ringkv.v1.TransactResponse.$Shape; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "begin"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginResponse.$Shape; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "resolve"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve: ringkv.v1.ResolveResponse.$Shape; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "conflicts"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts: ringkv.v1.ConflictsResponse.$Shape; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "history"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryResponse.$Shape; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "rangeDeleted"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted: ringkv.v1.DeleteRangeResponse.$Shape; watch?: null; listRange?: null; listWait?: null }|{ body?: "watch"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch: ringkv.v1.WatchResponse.$Shape; listRange?: null; listWait?: null }|{ body?: "listRange"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange: ringkv.v1.ListRangeResponse.$Shape; listWait?: null }|{ body?: "listWait"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait: ringkv.v1.ListWaitResponse.$Shape })
             );
         }
 

@@ -14151,6 +14151,413 @@ export const ringkv = $root.ringkv = (() => {
             return GetResponse;
         })();
 
+        v1.ListRangeRequest = (function() {
+
+            const ListRangeRequest = function (properties) {
+                this.keyspace = "";
+                this.key = $emptyBytes;
+                this.at = 0;
+                this.consistency = 0;
+                this.maxStalenessMs = 0;
+                this.floor = 0;
+                this.start = 0;
+                this.end = null;
+                this._end = $undefined;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            // Virtual OneOf for proto3 optional field
+            ListRangeRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.keyspace != null && message.keyspace !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.keyspace);
+                if (message.key != null && message.key.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.key);
+                if (message.at != null && message.at !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.at);
+                if (message.consistency != null && message.consistency !== 0)
+                    writer.uint32(/* id 4, wireType 0 =*/32).int32(message.consistency);
+                if (message.maxStalenessMs != null && message.maxStalenessMs !== 0)
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.maxStalenessMs);
+                if (message.floor != null && message.floor !== 0)
+                    writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.floor);
+                if (message.start != null && message.start !== 0)
+                    writer.uint32(/* id 7, wireType 0 =*/56).sint32(message.start);
+                if (message.end != null)
+                    writer.uint32(/* id 8, wireType 0 =*/64).sint32(message.end);
+                return writer;
+            };
+
+            ListRangeRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ListRangeRequest();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.keyspace = reader.stringVerify();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.key = reader.bytes();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.at = reader.uint64();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.consistency = reader.int32();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.maxStalenessMs = reader.uint32();
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            message.floor = reader.uint64();
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.start = reader.sint32();
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.end = reader.sint32();
+                            if (message._end !== "end") {
+                                if (message._end !== $undefined)
+                                    message[message._end] = null;
+                                message._end = "end";
+                            }
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ListRangeRequest;
+        })();
+
+        v1.ListRangeResponse = (function() {
+
+            const ListRangeResponse = function (properties) {
+                this.length = 0;
+                this.elements = $util.emptyArray;
+                this.timestamp = 0;
+                this.readAt = 0;
+                this.keyspaceId = 0;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListRangeResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.length != null && message.length !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.length);
+                if (message.elements != null && message.elements.length)
+                    for (let i = 0; i < message.elements.length; ++i)
+                        $root.ringkv.v1.Scalar.encode(message.elements[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.timestamp != null && message.timestamp !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.timestamp);
+                if (message.readAt != null && message.readAt !== 0)
+                    writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.readAt);
+                if (message.keyspaceId != null && message.keyspaceId !== 0)
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.keyspaceId);
+                return writer;
+            };
+
+            ListRangeResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ListRangeResponse();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.length = reader.uint32();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.elements && message.elements.length))
+                                message.elements = [];
+                            message.elements.push($root.ringkv.v1.Scalar.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.timestamp = reader.uint64();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.readAt = reader.uint64();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.keyspaceId = reader.uint32();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ListRangeResponse;
+        })();
+
+        v1.ListWaitRequest = (function() {
+
+            const ListWaitRequest = function (properties) {
+                this.keyspace = "";
+                this.key = $emptyBytes;
+                this.waitMs = 0;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListWaitRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.keyspace != null && message.keyspace !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.keyspace);
+                if (message.key != null && message.key.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.key);
+                if (message.waitMs != null && message.waitMs !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.waitMs);
+                return writer;
+            };
+
+            ListWaitRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ListWaitRequest();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.keyspace = reader.stringVerify();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.key = reader.bytes();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.waitMs = reader.uint32();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ListWaitRequest;
+        })();
+
+        v1.ListWaitResponse = (function() {
+
+            const ListWaitResponse = function (properties) {
+                this.ready = false;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListWaitResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.ready != null && message.ready !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.ready);
+                return writer;
+            };
+
+            ListWaitResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ListWaitResponse();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.ready = reader.bool();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ListWaitResponse;
+        })();
+
         v1.BatchGetRequest = (function() {
 
             const BatchGetRequest = function (properties) {
@@ -15742,6 +16149,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.key = $emptyBytes;
                 this.elements = $util.emptyArray;
                 this.actor = "";
+                this.omitValue = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -15766,6 +16174,8 @@ export const ringkv = $root.ringkv = (() => {
                         $root.ringkv.v1.Scalar.encode(message.elements[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.actor != null && message.actor !== "")
                     writer.uint32(/* id 5, wireType 2 =*/42).string(message.actor);
+                if (message.omitValue != null && message.omitValue !== false)
+                    writer.uint32(/* id 6, wireType 0 =*/48).bool(message.omitValue);
                 return writer;
             };
 
@@ -15827,6 +16237,12 @@ export const ringkv = $root.ringkv = (() => {
                             message.actor = reader.stringVerify();
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            message.omitValue = reader.bool();
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -15841,6 +16257,121 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return ListRequest;
+        })();
+
+        v1.ListPopRequest = (function() {
+
+            const ListPopRequest = function (properties) {
+                this.header = null;
+                this.keyspace = "";
+                this.key = $emptyBytes;
+                this.back = false;
+                this.count = 0;
+                this.actor = "";
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListPopRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.header != null)
+                    $root.ringkv.v1.WriteHeader.encode(message.header, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.keyspace != null && message.keyspace !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.keyspace);
+                if (message.key != null && message.key.length)
+                    writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.key);
+                if (message.back != null && message.back !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.back);
+                if (message.count != null && message.count !== 0)
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.count);
+                if (message.actor != null && message.actor !== "")
+                    writer.uint32(/* id 6, wireType 2 =*/50).string(message.actor);
+                return writer;
+            };
+
+            ListPopRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ListPopRequest();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.header = $root.ringkv.v1.WriteHeader.decode(reader, reader.size(), $undefined, _depth + 1, message.header);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.keyspace = reader.stringVerify();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.key = reader.bytes();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.back = reader.bool();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.count = reader.uint32();
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.actor = reader.stringVerify();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ListPopRequest;
         })();
 
         v1.WriteOutcome = (function() {
@@ -16345,6 +16876,9 @@ export const ringkv = $root.ringkv = (() => {
                 this.listPrepend = null;
                 this.listRemove = null;
                 this.get = null;
+                this.listPop = null;
+                this.listLength = null;
+                this.listRange = null;
                 this.kind = $undefined;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
@@ -16375,6 +16909,12 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.ListRequest.encode(message.listRemove, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.get != null)
                     $root.ringkv.v1.GetRequest.encode(message.get, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.listPop != null)
+                    $root.ringkv.v1.ListPopRequest.encode(message.listPop, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.listLength != null)
+                    $root.ringkv.v1.GetRequest.encode(message.listLength, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
+                if (message.listRange != null)
+                    $root.ringkv.v1.ListRangeRequest.encode(message.listRange, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -16478,6 +17018,39 @@ export const ringkv = $root.ringkv = (() => {
                                 if (message.kind !== $undefined)
                                     message[message.kind] = null;
                                 message.kind = "get";
+                            }
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.listPop = $root.ringkv.v1.ListPopRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.listPop);
+                            if (message.kind !== "listPop") {
+                                if (message.kind !== $undefined)
+                                    message[message.kind] = null;
+                                message.kind = "listPop";
+                            }
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.listLength = $root.ringkv.v1.GetRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.listLength);
+                            if (message.kind !== "listLength") {
+                                if (message.kind !== $undefined)
+                                    message[message.kind] = null;
+                                message.kind = "listLength";
+                            }
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.listRange = $root.ringkv.v1.ListRangeRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.listRange);
+                            if (message.kind !== "listRange") {
+                                if (message.kind !== $undefined)
+                                    message[message.kind] = null;
+                                message.kind = "listRange";
                             }
                             continue;
                         }
@@ -16626,6 +17199,7 @@ export const ringkv = $root.ringkv = (() => {
             const OperationResult = function (properties) {
                 this.written = null;
                 this.row = null;
+                this.listRange = null;
                 this.kind = $undefined;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
@@ -16644,6 +17218,8 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.WriteResponse.encode(message.written, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
                 if (message.row != null)
                     $root.ringkv.v1.Row.encode(message.row, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.listRange != null)
+                    $root.ringkv.v1.ListRangeResponse.encode(message.listRange, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -16692,6 +17268,17 @@ export const ringkv = $root.ringkv = (() => {
                                 if (message.kind !== $undefined)
                                     message[message.kind] = null;
                                 message.kind = "row";
+                            }
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.listRange = $root.ringkv.v1.ListRangeResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.listRange);
+                            if (message.kind !== "listRange") {
+                                if (message.kind !== $undefined)
+                                    message[message.kind] = null;
+                                message.kind = "listRange";
                             }
                             continue;
                         }
@@ -17419,6 +18006,7 @@ export const ringkv = $root.ringkv = (() => {
             const ResolveRequest = function (properties) {
                 this.id = null;
                 this.keys = $util.emptyArray;
+                this.pop = null;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -17437,6 +18025,8 @@ export const ringkv = $root.ringkv = (() => {
                 if (message.keys != null && message.keys.length)
                     for (let i = 0; i < message.keys.length; ++i)
                         $root.ringkv.v1.ResolveKey.encode(message.keys[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.pop != null)
+                    $root.ringkv.v1.ListPopRequest.encode(message.pop, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -17480,6 +18070,12 @@ export const ringkv = $root.ringkv = (() => {
                             message.keys.push($root.ringkv.v1.ResolveKey.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.pop = $root.ringkv.v1.ListPopRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.pop);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -17501,6 +18097,7 @@ export const ringkv = $root.ringkv = (() => {
             const ResolveResponse = function (properties) {
                 this.outcome = 0;
                 this.timestamp = 0;
+                this.popped = null;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -17518,6 +18115,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 1, wireType 0 =*/8).int32(message.outcome);
                 if (message.timestamp != null && message.timestamp !== 0)
                     writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.timestamp);
+                if (message.popped != null)
+                    $root.ringkv.v1.List.encode(message.popped, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -17557,6 +18156,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.timestamp = reader.uint64();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.popped = $root.ringkv.v1.List.decode(reader, reader.size(), $undefined, _depth + 1, message.popped);
                             continue;
                         }
                     }
@@ -18731,6 +19336,10 @@ export const ringkv = $root.ringkv = (() => {
                 this.history = null;
                 this.deleteRange = null;
                 this.watch = null;
+                this.listPop = null;
+                this.listLength = null;
+                this.listRange = null;
+                this.listWait = null;
                 this.trace = false;
                 this.body = $undefined;
                 if (properties)
@@ -18780,6 +19389,12 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.CommitRequest.encode(message.commit, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
                 if (message.resolve != null)
                     $root.ringkv.v1.ResolveRequest.encode(message.resolve, writer.uint32(/* id 16, wireType 2 =*/130).fork(), _depth + 1).ldelim();
+                if (message.listPop != null)
+                    $root.ringkv.v1.ListPopRequest.encode(message.listPop, writer.uint32(/* id 17, wireType 2 =*/138).fork(), _depth + 1).ldelim();
+                if (message.listLength != null)
+                    $root.ringkv.v1.GetRequest.encode(message.listLength, writer.uint32(/* id 18, wireType 2 =*/146).fork(), _depth + 1).ldelim();
+                if (message.listRange != null)
+                    $root.ringkv.v1.ListRangeRequest.encode(message.listRange, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
                 if (message.conflicts != null)
                     $root.ringkv.v1.ConflictsRequest.encode(message.conflicts, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
                 if (message.history != null)
@@ -18788,6 +19403,8 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.DeleteRangeRequest.encode(message.deleteRange, writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.watch != null)
                     $root.ringkv.v1.WatchRequest.encode(message.watch, writer.uint32(/* id 23, wireType 2 =*/186).fork(), _depth + 1).ldelim();
+                if (message.listWait != null)
+                    $root.ringkv.v1.ListWaitRequest.encode(message.listWait, writer.uint32(/* id 29, wireType 2 =*/234).fork(), _depth + 1).ldelim();
                 if (message.trace != null && message.trace !== false)
                     writer.uint32(/* id 30, wireType 0 =*/240).bool(message.trace);
                 return writer;
@@ -19029,6 +19646,50 @@ export const ringkv = $root.ringkv = (() => {
                             }
                             continue;
                         }
+                    case 17: {
+                            if (wireType !== 2)
+                                break;
+                            message.listPop = $root.ringkv.v1.ListPopRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.listPop);
+                            if (message.body !== "listPop") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "listPop";
+                            }
+                            continue;
+                        }
+                    case 18: {
+                            if (wireType !== 2)
+                                break;
+                            message.listLength = $root.ringkv.v1.GetRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.listLength);
+                            if (message.body !== "listLength") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "listLength";
+                            }
+                            continue;
+                        }
+                    case 19: {
+                            if (wireType !== 2)
+                                break;
+                            message.listRange = $root.ringkv.v1.ListRangeRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.listRange);
+                            if (message.body !== "listRange") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "listRange";
+                            }
+                            continue;
+                        }
+                    case 29: {
+                            if (wireType !== 2)
+                                break;
+                            message.listWait = $root.ringkv.v1.ListWaitRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.listWait);
+                            if (message.body !== "listWait") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "listWait";
+                            }
+                            continue;
+                        }
                     case 30: {
                             if (wireType !== 0)
                                 break;
@@ -19229,6 +19890,8 @@ export const ringkv = $root.ringkv = (() => {
                 this.history = null;
                 this.rangeDeleted = null;
                 this.watch = null;
+                this.listRange = null;
+                this.listWait = null;
                 this.trace = null;
                 this.body = $undefined;
                 if (properties)
@@ -19264,6 +19927,8 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.BeginResponse.encode(message.begin, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
                 if (message.resolve != null)
                     $root.ringkv.v1.ResolveResponse.encode(message.resolve, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+                if (message.listRange != null)
+                    $root.ringkv.v1.ListRangeResponse.encode(message.listRange, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
                 if (message.conflicts != null)
                     $root.ringkv.v1.ConflictsResponse.encode(message.conflicts, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
                 if (message.history != null)
@@ -19272,6 +19937,8 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.DeleteRangeResponse.encode(message.rangeDeleted, writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.watch != null)
                     $root.ringkv.v1.WatchResponse.encode(message.watch, writer.uint32(/* id 23, wireType 2 =*/186).fork(), _depth + 1).ldelim();
+                if (message.listWait != null)
+                    $root.ringkv.v1.ListWaitResponse.encode(message.listWait, writer.uint32(/* id 29, wireType 2 =*/234).fork(), _depth + 1).ldelim();
                 if (message.trace != null)
                     $root.ringkv.v1.Span.encode(message.trace, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 return writer;
@@ -19449,6 +20116,28 @@ export const ringkv = $root.ringkv = (() => {
                                 if (message.body !== $undefined)
                                     message[message.body] = null;
                                 message.body = "watch";
+                            }
+                            continue;
+                        }
+                    case 19: {
+                            if (wireType !== 2)
+                                break;
+                            message.listRange = $root.ringkv.v1.ListRangeResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.listRange);
+                            if (message.body !== "listRange") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "listRange";
+                            }
+                            continue;
+                        }
+                    case 29: {
+                            if (wireType !== 2)
+                                break;
+                            message.listWait = $root.ringkv.v1.ListWaitResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.listWait);
+                            if (message.body !== "listWait") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "listWait";
                             }
                             continue;
                         }

@@ -23,7 +23,13 @@ export const MESSAGES = {
  ],
  "IncrementRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "by", "by", "sint64" ], [ 5, "actor", "actor", "string" ]
  ],
- "ListRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "elements", "elements", "message Scalar" ], [ 5, "actor", "actor", "string" ]
+ "ListRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "elements", "elements", "message Scalar" ], [ 5, "actor", "actor", "string" ], [ 6, "omit_value", "omitValue", "bool" ]
+ ],
+ "ListPopRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "back", "back", "bool" ], [ 5, "count", "count", "uint32" ], [ 6, "actor", "actor", "string" ]
+ ],
+ "ListRangeRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "at", "at", "uint64" ], [ 4, "consistency", "consistency", "enum Consistency" ], [ 5, "max_staleness_ms", "maxStalenessMs", "uint32" ], [ 6, "floor", "floor", "uint64" ], [ 7, "start", "start", "sint32" ], [ 8, "end", "end", "sint32" ]
+ ],
+ "ListWaitRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "wait_ms", "waitMs", "uint32" ]
  ],
  "DeleteRangeRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "partition_of", "partitionOf", "bytes" ], [ 4, "prefix", "prefix", "bytes" ], [ 5, "start", "start", "bytes" ], [ 6, "end", "end", "bytes" ], [ 7, "actor", "actor", "string" ]
  ],
@@ -33,7 +39,7 @@ export const MESSAGES = {
  ],
  "Compare": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "relation", "relation", "enum Compare.Relation" ], [ 4, "exists", "exists", "bool" ], [ 5, "value", "value", "message Value" ], [ 6, "timestamp", "timestamp", "uint64" ]
  ],
- "Operation": [ [ 1, "put", "put", "message PutRequest" ], [ 2, "delete", "delete", "message DeleteRequest" ], [ 3, "increment", "increment", "message IncrementRequest" ], [ 4, "list_append", "listAppend", "message ListRequest" ], [ 5, "list_prepend", "listPrepend", "message ListRequest" ], [ 6, "list_remove", "listRemove", "message ListRequest" ], [ 7, "get", "get", "message GetRequest" ]
+ "Operation": [ [ 1, "put", "put", "message PutRequest" ], [ 2, "delete", "delete", "message DeleteRequest" ], [ 3, "increment", "increment", "message IncrementRequest" ], [ 4, "list_append", "listAppend", "message ListRequest" ], [ 5, "list_prepend", "listPrepend", "message ListRequest" ], [ 6, "list_remove", "listRemove", "message ListRequest" ], [ 7, "get", "get", "message GetRequest" ], [ 8, "list_pop", "listPop", "message ListPopRequest" ], [ 9, "list_length", "listLength", "message GetRequest" ], [ 10, "list_range", "listRange", "message ListRangeRequest" ]
  ],
  "BeginRequest": [ [ 1, "floor", "floor", "uint64" ], [ 2, "behind_commits", "behindCommits", "bool" ]
  ],
@@ -43,7 +49,7 @@ export const MESSAGES = {
  ],
  "ReadRange": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "partition_of", "partitionOf", "bytes" ], [ 3, "start", "start", "bytes" ], [ 4, "end", "end", "bytes" ], [ 5, "rows", "rows", "message ReadKey" ], [ 6, "read_at", "readAt", "uint64" ], [ 7, "keyspace_id", "keyspaceId", "uint32" ]
  ],
- "ResolveRequest": [ [ 1, "id", "id", "message OperationId" ], [ 2, "keys", "keys", "message ResolveKey" ]
+ "ResolveRequest": [ [ 1, "id", "id", "message OperationId" ], [ 2, "keys", "keys", "message ResolveKey" ], [ 3, "pop", "pop", "message ListPopRequest" ]
  ],
  "ResolveKey": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ]
  ],
@@ -201,7 +207,7 @@ export const MESSAGES = {
  ],
  "ShowProfileRequest": [ [ 1, "node", "node", "uint32" ], [ 2, "seconds", "seconds", "uint32" ]
  ],
- "Request": [ [ 1, "id", "id", "uint64" ], [ 2, "timeout_ms", "timeoutMs", "uint32" ], [ 3, "get", "get", "message GetRequest" ], [ 4, "batch_get", "batchGet", "message BatchGetRequest" ], [ 5, "scan", "scan", "message ScanRequest" ], [ 6, "put", "put", "message PutRequest" ], [ 7, "delete", "delete", "message DeleteRequest" ], [ 8, "increment", "increment", "message IncrementRequest" ], [ 9, "list_append", "listAppend", "message ListRequest" ], [ 10, "list_prepend", "listPrepend", "message ListRequest" ], [ 11, "list_remove", "listRemove", "message ListRequest" ], [ 12, "batch_put", "batchPut", "message BatchPutRequest" ], [ 13, "transact", "transact", "message TransactRequest" ], [ 14, "begin", "begin", "message BeginRequest" ], [ 15, "commit", "commit", "message CommitRequest" ], [ 16, "resolve", "resolve", "message ResolveRequest" ], [ 20, "conflicts", "conflicts", "message ConflictsRequest" ], [ 21, "history", "history", "message HistoryRequest" ], [ 22, "delete_range", "deleteRange", "message DeleteRangeRequest" ], [ 23, "watch", "watch", "message WatchRequest" ], [ 30, "trace", "trace", "bool" ]
+ "Request": [ [ 1, "id", "id", "uint64" ], [ 2, "timeout_ms", "timeoutMs", "uint32" ], [ 3, "get", "get", "message GetRequest" ], [ 4, "batch_get", "batchGet", "message BatchGetRequest" ], [ 5, "scan", "scan", "message ScanRequest" ], [ 6, "put", "put", "message PutRequest" ], [ 7, "delete", "delete", "message DeleteRequest" ], [ 8, "increment", "increment", "message IncrementRequest" ], [ 9, "list_append", "listAppend", "message ListRequest" ], [ 10, "list_prepend", "listPrepend", "message ListRequest" ], [ 11, "list_remove", "listRemove", "message ListRequest" ], [ 12, "batch_put", "batchPut", "message BatchPutRequest" ], [ 13, "transact", "transact", "message TransactRequest" ], [ 14, "begin", "begin", "message BeginRequest" ], [ 15, "commit", "commit", "message CommitRequest" ], [ 16, "resolve", "resolve", "message ResolveRequest" ], [ 20, "conflicts", "conflicts", "message ConflictsRequest" ], [ 21, "history", "history", "message HistoryRequest" ], [ 22, "delete_range", "deleteRange", "message DeleteRangeRequest" ], [ 23, "watch", "watch", "message WatchRequest" ], [ 17, "list_pop", "listPop", "message ListPopRequest" ], [ 18, "list_length", "listLength", "message GetRequest" ], [ 19, "list_range", "listRange", "message ListRangeRequest" ], [ 29, "list_wait", "listWait", "message ListWaitRequest" ], [ 30, "trace", "trace", "bool" ]
  ]
 }
 
@@ -228,6 +234,10 @@ export const REQUESTS = {
  "/ringkv.v1.Kv/ListAppend": "ListRequest",
  "/ringkv.v1.Kv/ListPrepend": "ListRequest",
  "/ringkv.v1.Kv/ListRemove": "ListRequest",
+ "/ringkv.v1.Kv/ListPop": "ListPopRequest",
+ "/ringkv.v1.Kv/ListLength": "GetRequest",
+ "/ringkv.v1.Kv/ListRange": "ListRangeRequest",
+ "/ringkv.v1.Kv/ListWait": "ListWaitRequest",
  "/ringkv.v1.Kv/DeleteRange": "DeleteRangeRequest",
  "/ringkv.v1.Kv/BatchPut": "BatchPutRequest",
  "/ringkv.v1.Kv/Transact": "TransactRequest",

@@ -25,6 +25,14 @@ import {
 import type { UnresolvedOperation } from '../wire/errors.ts'
 import { readHistory, type HistoryOptions, type KeyHistory } from './history.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
+import {
+  LENGTH_ONLY,
+  type ListEditOptions,
+  type ListPopOptions,
+  type ListRangeOptions,
+  type ListWaitOptions,
+} from './list-options.ts'
+import { LIST_OPTIONS, popElements, readListPart, waitForElement } from './lists.ts'
 import { deleteRequest, incrementRequest, listRequest, putRequest } from './operations.ts'
 import {
   anyReplicaOf,
@@ -53,7 +61,10 @@ export interface IncrementResult extends WriteResult {
 
 /** The result of `listAppend`, `listPrepend` and `listRemove`. */
 export interface ListResult extends WriteResult {
-  /** The new list. `undefined` if the request was retried and the value is no longer stored. */
+  /**
+   * The new list. `undefined` with `omitValue`, or if the request was retried and the value is no
+   * longer stored.
+   */
   readonly value: readonly Scalar[] | undefined
 }
 
@@ -137,6 +148,36 @@ export class Client implements AsyncDisposable {
   async getList(key: KeyInput, options: ReadOptions = {}): Promise<readonly Scalar[] | undefined> {
     const entry = await this.get(key, options)
     return entry && expectList(keyText(toKey(key)), entry.value)
+  }
+
+  /**
+   * Returns the length of a list, without fetching its elements. A missing key counts as an empty
+   * list.
+   * @throws `TYPE_MISMATCH` if the value is not a list.
+   */
+  async listLength(key: KeyInput, options: ReadOptions = {}): Promise<number> {
+    OPTIONS.read.warn(options)
+    return (await readListPart(this.core, key, LENGTH_ONLY, options)).length
+  }
+
+  /**
+   * Returns the elements of a list from `start` up to `end`, like `Array.prototype.slice`, without
+   * fetching the others. A missing key counts as an empty list.
+   * @throws `TYPE_MISMATCH` if the value is not a list.
+   */
+  async listRange(key: KeyInput, options: ListRangeOptions = {}): Promise<readonly Scalar[]> {
+    LIST_OPTIONS.range.warn(options)
+    return (await readListPart(this.core, key, options, options)).elements
+  }
+
+  /**
+   * Waits until a list has an element, and returns true; returns false after `waitMs`. It takes
+   * nothing, so use it before a transaction that pops. Waiting clients are woken in order, one for
+   * each element, but another client may still take that element first.
+   * @throws `TYPE_MISMATCH` if the value is not a list.
+   */
+  listWait(key: KeyInput, options: ListWaitOptions = {}): Promise<boolean> {
+    return waitForElement(this.core, key, options)
   }
 
   /**
@@ -270,7 +311,7 @@ export class Client implements AsyncDisposable {
   listAppend(
     key: KeyInput,
     elements: readonly ScalarInput[],
-    options: KeyspaceOptions = {},
+    options: ListEditOptions = {},
   ): Promise<ListResult> {
     return this.editList('listAppend', key, elements, options)
   }
@@ -283,7 +324,7 @@ export class Client implements AsyncDisposable {
   listPrepend(
     key: KeyInput,
     elements: readonly ScalarInput[],
-    options: KeyspaceOptions = {},
+    options: ListEditOptions = {},
   ): Promise<ListResult> {
     return this.editList('listPrepend', key, elements, options)
   }
@@ -295,9 +336,29 @@ export class Client implements AsyncDisposable {
   listRemove(
     key: KeyInput,
     elements: readonly ScalarInput[],
-    options: KeyspaceOptions = {},
+    options: ListEditOptions = {},
   ): Promise<ListResult> {
     return this.editList('listRemove', key, elements, options)
+  }
+
+  /**
+   * Atomically removes and returns the first or last element of a list, exactly once. Returns
+   * `undefined`, and writes nothing, if the list is empty or the key has no value. With `waitMs` it
+   * first waits that long for an element. A call that is aborted while it waits takes nothing.
+   * @throws `TYPE_MISMATCH` if the value is not a list.
+   * @throws `OUTCOME_UNKNOWN` if the response was lost. `resolve` then returns the `elements`.
+   * @throws `OUTCOME_EXPIRED` if a retry came after the keyspace's retention had passed.
+   */
+  async listPop(key: KeyInput, options: ListPopOptions = {}): Promise<Scalar | undefined> {
+    return (await popElements(this.core, key, 1, options))[0]
+  }
+
+  /**
+   * Like `listPop`, but takes up to `count` elements at once, and returns them in the order of their
+   * removal. It waits only for the first.
+   */
+  listPopMany(key: KeyInput, count: number, options: ListPopOptions = {}): Promise<Scalar[]> {
+    return popElements(this.core, key, count, options)
   }
 
   /**
@@ -395,12 +456,12 @@ export class Client implements AsyncDisposable {
     edit: 'listAppend' | 'listPrepend' | 'listRemove',
     key: KeyInput,
     elements: readonly ScalarInput[],
-    options: KeyspaceOptions,
+    options: ListEditOptions,
   ): Promise<ListResult> {
     return guard(() => {
-      OPTIONS.edit.warn(options)
+      LIST_OPTIONS.edit.warn(options)
       const target = this.target(key, options)
-      const list = listRequest(target.keyspace, target.key, elements)
+      const list = listRequest(target.keyspace, target.key, elements, options)
       return this.write(target, options, list, { [edit]: list }) as Promise<ListResult>
     })
   }

@@ -9,6 +9,14 @@ import { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import type { OperationKey } from '../wire/errors.ts'
 import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS } from './known-keys.ts'
+import {
+  popOf,
+  popRequest,
+  rangeRequest,
+  type ListEditOptions,
+  type ListPositions,
+  type PopEnd,
+} from './list-options.ts'
 import { keyspaceName, toKey, type KeyInput } from '../wire/keys.ts'
 import {
   checkUnsigned,
@@ -37,8 +45,9 @@ interface Target {
 type WithoutCall<Options> = Omit<Options, 'timeoutMs' | 'signal' | 'keyspace'>
 
 /**
- * A write of one key: `put`, `delete`, `increment`, or a list edit (`append`, `prepend`, `remove`).
- * Each behaves like the corresponding client method.
+ * A write of one key: `put`, `delete`, `increment`, a list edit (`append`, `prepend`, `remove`) or
+ * `pop`. Each behaves like the corresponding client method. The `value` in the result of a `pop` is
+ * the list of the elements that it took.
  */
 export type WriteOperation =
   | (Target & { readonly op: 'put'; readonly value: ValueInput } & WithoutCall<PutOptions>)
@@ -50,10 +59,15 @@ export type WriteOperation =
        */
       readonly op: 'append' | 'prepend' | 'remove'
       readonly elements: readonly ScalarInput[]
-    })
+    } & WithoutCall<ListEditOptions>)
+  | (Target & { readonly op: 'pop'; readonly count?: number } & PopEnd)
 
-/** One operation of a one-shot transaction: a write, or a `get`. */
-export type Operation = WriteOperation | (Target & { readonly op: 'get' })
+/** One operation of a one-shot transaction: a write, a `get`, or a list's `length` or `range`. */
+export type Operation =
+  | WriteOperation
+  | (Target & { readonly op: 'get' })
+  | (Target & { readonly op: 'length' })
+  | (Target & { readonly op: 'range' } & ListPositions)
 
 /** The comparison operator of a `Compare`. */
 export type Relation = '=' | '!=' | '<' | '>'
@@ -84,6 +98,7 @@ const OPERATION = { op: 1, ...TARGET }
 const LIST_EDIT = new KnownKeys<Extract<Operation, { elements: unknown }>>('a list edit', {
   ...OPERATION,
   elements: 1,
+  omitValue: 1,
 })
 const OPERATION_KEYS: Readonly<Record<Operation['op'], Pick<KnownKeys<Operation>, 'require'>>> = {
   put: new KnownKeys<Extract<Operation, { op: 'put' }>>('a put', {
@@ -101,6 +116,17 @@ const OPERATION_KEYS: Readonly<Record<Operation['op'], Pick<KnownKeys<Operation>
   }),
   get: new KnownKeys<Extract<Operation, { op: 'get' }>>('a get', OPERATION),
   ...{ append: LIST_EDIT, prepend: LIST_EDIT, remove: LIST_EDIT },
+  pop: new KnownKeys<Extract<Operation, { op: 'pop' }>>('a pop', {
+    ...OPERATION,
+    from: 1,
+    count: 1,
+  }),
+  length: new KnownKeys<Extract<Operation, { op: 'length' }>>('a length', OPERATION),
+  range: new KnownKeys<Extract<Operation, { op: 'range' }>>('a range', {
+    ...OPERATION,
+    start: 1,
+    end: 1,
+  }),
 }
 const COMPARE_KEYS = new KnownKeys<Compare>('a compare', {
   ...TARGET,
@@ -192,8 +218,10 @@ export function listRequest(
   keyspace: string,
   key: Key,
   elements: readonly ScalarInput[],
+  { omitValue }: WithoutCall<ListEditOptions>,
 ): wire.ListRequest.$Properties {
-  return { keyspace, key: keyBytes(key), elements: encodeElements(elements, key) }
+  const request = { keyspace, key: keyBytes(key), elements: encodeElements(elements, key) }
+  return omitValue === true ? { ...request, omitValue } : request
 }
 
 export function encodeOperation(
@@ -218,11 +246,17 @@ export function encodeOperation(
     case 'increment':
       return { increment: incrementRequest(keyspace, key, operation.by) }
     case 'append':
-      return { listAppend: listRequest(keyspace, key, operation.elements) }
+      return { listAppend: listRequest(keyspace, key, operation.elements, operation) }
     case 'prepend':
-      return { listPrepend: listRequest(keyspace, key, operation.elements) }
+      return { listPrepend: listRequest(keyspace, key, operation.elements, operation) }
     case 'remove':
-      return { listRemove: listRequest(keyspace, key, operation.elements) }
+      return { listRemove: listRequest(keyspace, key, operation.elements, operation) }
+    case 'pop':
+      return { listPop: popRequest(keyspace, key, popOf(operation, operation.count)) }
+    case 'length':
+      return { listLength: { keyspace, key: keyBytes(key) } }
+    case 'range':
+      return { listRange: rangeRequest(keyspace, key, operation) }
     case 'get':
       return { get: { keyspace, key: keyBytes(key) } }
   }
@@ -276,7 +310,10 @@ export function operationKeys(operations: readonly WireOperation[]): OperationKe
       operation.listAppend ??
       operation.listPrepend ??
       operation.listRemove ??
-      operation.get
+      operation.get ??
+      operation.listPop ??
+      operation.listLength ??
+      operation.listRange
     return { keyspace: body?.keyspace ?? '', key: body?.key ?? NONE }
   })
 }

@@ -4,9 +4,11 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { Edit } from '../../versions/edit.ts'
+import { asList, notAList, popList, type Pop } from '../../versions/list-access.ts'
 import { editValue } from '../../versions/operations.ts'
 import type { Value as TypedValue } from '../../versions/value.ts'
 import { toInt, typedScalar, typedValue, untypedValue, type Value } from '../wire/values.ts'
+import { popOf } from './list-options.ts'
 import type { WriteOperation } from './operations.ts'
 
 /**
@@ -23,6 +25,7 @@ export function isBlind(operation: WriteOperation): boolean {
     case 'append':
     case 'prepend':
     case 'remove':
+    case 'pop':
       return false
   }
 }
@@ -40,12 +43,20 @@ export function valueAfter(
   for (const operation of operations) {
     if (operation.op === 'put') value = typedValue(operation.value)
     else if (operation.op === 'delete') value = undefined
+    else if (operation.op === 'pop')
+      value = popped(keyName, value, popOf(operation, operation.count))
     else value = edited(keyName, value, editOf(operation))
   }
   return untypedValue(value)
 }
 
-function editOf(operation: Exclude<WriteOperation, { op: 'put' | 'delete' }>): Edit {
+function popped(keyName: string, value: TypedValue | undefined, pop: Pop): TypedValue | undefined {
+  const list = asList(value)
+  if (list !== undefined) return popList(list, pop).rest ?? value
+  throw new RingKvError('TYPE_MISMATCH', `key "${keyName}": ${notAList('pop', value!)}`)
+}
+
+function editOf(operation: Exclude<WriteOperation, { op: 'put' | 'delete' | 'pop' }>): Edit {
   return operation.op === 'increment'
     ? { op: operation.op, by: toInt(operation.by) }
     : { op: operation.op, elements: operation.elements.map(typedScalar) }

@@ -7,12 +7,22 @@ import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './client-core.ts'
+import { popOf } from './list-options.ts'
+import { decodeElements } from './lists.ts'
+import type { Scalar } from '../wire/values.ts'
 import { formatOperationId, type UnresolvedOperation } from '../wire/errors.ts'
 
 /** The result of `resolve`. */
 export type Resolution =
-  /** The operation took effect at `timestamp`, in microseconds. */
-  | { readonly outcome: 'committed'; readonly timestamp: number }
+  /**
+   * The operation took effect at `timestamp`, in microseconds. For a pop, `elements` has what it
+   * took, which is nothing if the list was empty.
+   */
+  | {
+      readonly outcome: 'committed'
+      readonly timestamp: number
+      readonly elements?: readonly Scalar[]
+    }
   /** The operation did not take effect and never will. */
   | { readonly outcome: 'aborted' }
 
@@ -33,6 +43,7 @@ export async function resolveOperation(
   core.checkCluster('the operation', operation.clusterId)
   const { id } = operation
   const first = operation.keys[0]
+  const pop = operation.pop && { ...first, ...popOf(operation.pop, operation.pop.count) }
   const request = {
     resolve: {
       id: {
@@ -41,9 +52,10 @@ export async function resolveOperation(
         expiry: id.expiry as number,
       },
       keys: operation.keys.map(({ keyspace, key }) => ({ keyspace, key })),
+      ...(pop && { pop }),
     },
   }
-  const { outcome, timestamp } = await core.invoke(
+  const { outcome, timestamp, elements } = await core.invoke(
     {
       kind: 'read',
       request,
@@ -55,9 +67,14 @@ export async function resolveOperation(
     (response) => ({
       outcome: response.resolve?.outcome,
       timestamp: response.resolve?.timestamp ?? 0,
+      elements: response.resolve?.popped && decodeElements(response.resolve.popped),
     }),
   )
-  if (outcome === OUTCOME_COMMITTED) return { outcome: 'committed', timestamp }
+  if (outcome === OUTCOME_COMMITTED) {
+    if (pop === undefined) return { outcome: 'committed', timestamp }
+    if (elements) return { outcome: 'committed', timestamp, elements }
+    throw new RingKvError('UNIMPLEMENTED', 'this node cannot report what a pop took: upgrade it')
+  }
   if (outcome === OUTCOME_ABORTED) return { outcome: 'aborted' }
   throw new RingKvError(
     'OUTCOME_EXPIRED',

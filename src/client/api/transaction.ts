@@ -5,12 +5,10 @@
  * state before that, so an abandoned transaction needs no cleanup.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { keyBytes, keyOfBytes, keyString, keyText, type Key } from '../../base/ids.ts'
-import { partitionOf, type PartitionRule } from '../../base/token.ts'
+import { keyBytes, keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './client-core.ts'
 import {
-  decodeKeyedRow,
   decodeRow,
   expectInt,
   expectList,
@@ -18,28 +16,28 @@ import {
   type Entry,
   type KeyedEntry,
 } from '../wire/entries.ts'
-import { boundsOf, shownKeyspace, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
+import { shownKeyspace, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
+import type { ListPositions, PopEnd } from './list-options.ts'
+import { decodeListPart, type ListPart } from './lists.ts'
+import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type WriteOperation } from './operations.ts'
 import { invalid, type CallOptions, type OverwriteOptions, type PutOptions } from './options.ts'
 import { isBlind, valueAfter } from './overlay.ts'
-import { decodePartitionRule } from '../dispatch/routes.ts'
+import { scanInTransaction } from './transaction-scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
 
-/** Maximum number of rows that one scan inside a transaction may return. */
-const SCAN_ROWS_MAX = 1000
 const READ_KEYS = new KnownKeys<KeyspaceOption>('a read in a transaction', { keyspace: 1 })
 const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
   ...RANGE_KEYS,
   keyspace: 1,
   partitionOf: 1,
+  limit: 1,
+  reverse: 1,
 })
 const STEP_KEYS = new KnownKeys<KeyspaceOption>('a step of a transaction', { keyspace: 1 })
 const NO_BYTES = new Uint8Array(0)
-const NO_RULE =
-  'the node did not report the partition rule of the keyspace, so a scan cannot include ' +
-  "the transaction's own writes: upgrade the server"
 
 /** Selects a keyspace. In an `OfflineSession`, the default is the session's keyspace. */
 interface KeyspaceOption {
@@ -54,6 +52,13 @@ interface KeyspaceOption {
 export interface TransactionScan extends KeyspaceOption, KeyRange {
   /** Any key of the partition to scan. The key need not exist. */
   readonly partitionOf: KeyInput
+  /**
+   * Stop after this many rows, from 1 to 1,000. The commit then validates the range only as far as
+   * the last row. Default: no limit.
+   */
+  readonly limit?: number
+  /** Return the rows in descending key order. Needs cluster version 7. Default: false. */
+  readonly reverse?: boolean
 }
 
 interface PointRead {
@@ -151,6 +156,36 @@ export class Transaction {
     return entry && expectList(keyText(toKey(key)), entry.value)
   }
 
+  /** See `RingKvClient.listLength`. The commit verifies that the list has not changed. */
+  listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
+    return lengthIn(this.listHost(), key, withoutCallOptions(options))
+  }
+
+  /** See `RingKvClient.listRange`. The commit verifies that the list has not changed. */
+  listRange(
+    key: KeyInput,
+    options: KeyspaceOption & ListPositions = {},
+  ): Promise<readonly Scalar[]> {
+    return rangeIn(this.listHost(), key, withoutCallOptions(options))
+  }
+
+  /**
+   * Returns the first or last element of a list, and buffers its removal; see
+   * `RingKvClient.listPop`. It does not wait. The commit verifies that the list has not changed.
+   */
+  async listPop(key: KeyInput, options: KeyspaceOption & PopEnd = {}): Promise<Scalar | undefined> {
+    return (await this.listPopMany(key, 1, options))[0]
+  }
+
+  /** Like `listPop`, but takes up to `count` elements. */
+  listPopMany(
+    key: KeyInput,
+    count: number,
+    options: KeyspaceOption & PopEnd = {},
+  ): Promise<Scalar[]> {
+    return popIn(this.listHost(), key, count, withoutCallOptions(options))
+  }
+
   /** Like `get` for several keys; returns one result per key in the given order. */
   getMany(keys: readonly KeyInput[], options: KeyspaceOption = {}): Promise<(Entry | undefined)[]> {
     return Promise.all(keys.map((key) => this.get(key, options)))
@@ -159,16 +194,21 @@ export class Transaction {
   /**
    * Returns rows of one partition in key order, including the transaction's own writes. The commit
    * verifies that no row in the range was added, changed or removed, so there are no phantoms.
-   * @throws `TXN_TOO_LARGE` if the range has more than 1,000 rows.
+   * @throws `TXN_TOO_LARGE` if the scan has to read more than 1,000 rows.
    */
   async scan(options: TransactionScan): Promise<KeyedEntry[]> {
     this.assertOpen()
     SCAN_KEYS.require(withoutCallOptions(options))
     const keyspace = this.core.keyspaceOf(options)
     const partitionKey = toKey(options.partitionOf, 'partitionOf')
-    const { start, end } = boundsOf(options)
-    const { rows, rule } = await this.scanRange(keyspace, partitionKey, start, end)
-    return this.overlayRows(rows, rule, keyspace, partitionKey, start, end)
+    const { rows, range } = await scanInTransaction(partitionKey, options, {
+      readPage: (request) => this.readPage(keyspace, partitionKey, request),
+      writtenKeys: () =>
+        [...this.buffered.values()].flatMap((own) => (own.keyspace === keyspace ? [own.key] : [])),
+      get: (key) => this.get(keyBytes(key), { keyspace }),
+    })
+    this.readRanges.push({ ...range, keyspace })
+    return rows
   }
 
   // ---- writes: buffered until commit ------------------------------------------------------------
@@ -197,17 +237,17 @@ export class Transaction {
 
   /** Buffers an append of elements to the key's list. */
   listAppend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
-    this.write({ ...options, op: 'append', key, elements })
+    this.write({ ...options, op: 'append', key, elements, omitValue: true })
   }
 
   /** Buffers an insertion of elements, in the given order, at the front of the key's list. */
   listPrepend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
-    this.write({ ...options, op: 'prepend', key, elements })
+    this.write({ ...options, op: 'prepend', key, elements, omitValue: true })
   }
 
   /** Buffers the removal of every element that equals one of `elements` from the key's list. */
   listRemove(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
-    this.write({ ...options, op: 'remove', key, elements })
+    this.write({ ...options, op: 'remove', key, elements, omitValue: true })
   }
 
   // ---- for the runner ---------------------------------------------------------------------------
@@ -286,6 +326,38 @@ export class Transaction {
     }
   }
 
+  private listHost(): ListHost {
+    return {
+      keyspaceOf: (options) => {
+        this.assertOpen()
+        return this.core.keyspaceOf(options)
+      },
+      writesOf: (keyspace, key) =>
+        this.buffered.get(pointId(keyspace, key))?.operations.length ?? 0,
+      readRange: (keyspace, key, range) => this.fetchListRange(keyspace, key, range),
+      getList: (key, options) => this.getList(key, options),
+      write: (operation) => this.write(operation),
+    }
+  }
+
+  private async fetchListRange(
+    keyspace: string,
+    key: Key,
+    range: wire.ListRangeRequest.$Properties,
+  ): Promise<ListPart> {
+    const at = await this.begin()
+    return this.read({ listRange: { ...range, at } }, keyspace, key, ({ listRange }) => {
+      const timestamp = listRange?.timestamp ?? 0
+      const keyspaceId = this.sameKeyspace(keyspace, listRange?.keyspaceId)
+      const bytes = keyBytes(key)
+      const isKnown = this.readKeys.some(
+        (read) => read.keyspace === keyspace && Buffer.compare(read.key!, bytes) === 0,
+      )
+      if (!isKnown) this.readKeys.push({ keyspace, key: bytes, timestamp, readAt: at, keyspaceId })
+      return decodeListPart(listRange!)
+    })
+  }
+
   private async fetchPoint(keyspace: string, key: Key): Promise<PointRead> {
     const at = await this.begin()
     const bytes = keyBytes(key)
@@ -298,41 +370,16 @@ export class Transaction {
     })
   }
 
-  private async scanRange(
+  private async readPage(
     keyspace: string,
     partitionKey: Key,
-    start: Key,
-    end: Key,
-  ): Promise<{ readonly rows: KeyedEntry[]; readonly rule: PartitionRule | undefined }> {
+    request: wire.ScanRequest.$Properties,
+  ): Promise<wire.ScanResponse.$Properties> {
     const at = await this.begin()
-    const bounds = {
-      keyspace,
-      partitionOf: keyBytes(partitionKey),
-      start: keyBytes(start),
-      end: keyBytes(end),
-    }
-    const found: KeyedEntry[] = []
-    let cursor: Uint8Array = NO_BYTES
-    let rule: PartitionRule | undefined
-    let keyspaceId = 0
-    do {
-      const request = { scan: { ...bounds, at, cursor, limit: SCAN_ROWS_MAX } }
-      cursor = await this.read(request, keyspace, partitionKey, ({ scan }) => {
-        keyspaceId = this.sameKeyspace(keyspace, scan?.keyspaceId)
-        if (scan?.partition) rule = decodePartitionRule(scan.partition)
-        for (const row of scan?.rows ?? []) found.push(decodeKeyedRow(row))
-        return new Uint8Array(scan?.cursor ?? NO_BYTES)
-      })
-      if (found.length > SCAN_ROWS_MAX || (found.length === SCAN_ROWS_MAX && cursor.length > 0)) {
-        throw new RingKvError(
-          'TXN_TOO_LARGE',
-          `a scan inside a transaction may see at most ${SCAN_ROWS_MAX} rows; narrow its range`,
-        )
-      }
-    } while (cursor.length > 0)
-    const rows = found.map(({ keyBytes: key, timestamp }) => ({ key, timestamp }))
-    this.readRanges.push({ ...bounds, rows, readAt: at, keyspaceId })
-    return { rows: found, rule }
+    return this.read({ scan: { ...request, keyspace, at } }, keyspace, partitionKey, ({ scan }) => {
+      this.sameKeyspace(keyspace, scan?.keyspaceId)
+      return scan ?? {}
+    })
   }
 
   /**
@@ -349,32 +396,6 @@ export class Transaction {
       throw new RingKvError('RETRY', message)
     }
     return found
-  }
-
-  /**
-   * Overlays the transaction's writes on the rows. Partition membership uses the rule returned with
-   * the rows, because the client's cached rule may be stale.
-   */
-  private async overlayRows(
-    rows: readonly KeyedEntry[],
-    rule: PartitionRule | undefined,
-    keyspace: string,
-    partitionKey: Key,
-    start: Key,
-    end: Key,
-  ): Promise<KeyedEntry[]> {
-    const byKey = new Map(rows.map((row) => [keyOfBytes(row.keyBytes), row]))
-    for (const own of this.buffered.values()) {
-      const { key } = own
-      const inside = key >= start && (end === '' || key < end)
-      if (own.keyspace !== keyspace || !inside) continue
-      if (rule === undefined) throw new RingKvError('UNIMPLEMENTED', NO_RULE)
-      if (partitionOf(key, rule) !== partitionOf(partitionKey, rule)) continue
-      const entry = await this.get(keyBytes(key), { keyspace })
-      if (entry === undefined) byKey.delete(key)
-      else byKey.set(key, { ...entry, key: keyString(key), keyBytes: keyBytes(key) })
-    }
-    return [...byKey].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, row]) => row)
   }
 }
 

@@ -94,7 +94,7 @@ export class Call implements Attempt {
   lastError: RingKvError | undefined = undefined
   /** Backoff timer for the next attempt. */
   retryTimer: Timer | undefined = undefined
-  /** A watch's long poll, which waits at the node without adding load. */
+  /** The long poll of a watch or a list wait, which waits at the node without adding load. */
   readonly isLongPoll: boolean
   /** Whether the first send is subject to the node's request window. */
   readonly mayBeQueued: boolean
@@ -125,7 +125,7 @@ export class Call implements Attempt {
     this.done = init.done
     this.keys = init.keys
     this.uncertain = init.sentBefore
-    this.isLongPoll = init.request.watch !== undefined
+    this.isLongPoll = init.request.watch !== undefined || init.request.listWait !== undefined
     this.mayBeQueued =
       !init.sentBefore && init.completes !== true && init.kind !== 'once' && !this.isLongPoll
   }

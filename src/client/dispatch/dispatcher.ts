@@ -480,7 +480,8 @@ function timestampOf(response: WireResponse): number {
   if (written) return written.timestamp ?? 0
   if (get) return get.readAt ?? 0
   if (transact) return transact.timestamp ?? 0
-  return response.batchGet?.readAt ?? response.scan?.readAt ?? response.resolve?.timestamp ?? 0
+  const read = response.batchGet ?? response.scan ?? response.listRange
+  return read?.readAt ?? response.resolve?.timestamp ?? 0
 }
 
 function deadlineError(call: Call, connectionFailures: readonly string[]): RingKvError {

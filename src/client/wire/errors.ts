@@ -43,6 +43,8 @@ export interface UnresolvedOperation {
    * Id of the cluster that the operation was sent to, if known. Only that cluster can resolve it.
    */
   readonly clusterId?: string
+  /** Set if the operation was a pop, so that `resolve` returns the elements that it took. */
+  readonly pop?: { readonly from: 'front' | 'back'; readonly count: number }
 }
 
 /** `details` of errors that suggest a retry delay, such as `OVERLOADED`. */

@@ -68,6 +68,10 @@ export function kvService(
     ListAppend: unary('listAppend', 'written'),
     ListPrepend: unary('listPrepend', 'written'),
     ListRemove: unary('listRemove', 'written'),
+    ListPop: unary('listPop', 'written'),
+    ListLength: unary('listLength', 'listRange'),
+    ListRange: unary('listRange', 'listRange'),
+    ListWait: unary('listWait', 'listWait'),
     DeleteRange: unary('deleteRange', 'rangeDeleted'),
     BatchPut: unary('batchPut', 'batchPut'),
     Transact: unary('transact', 'transact'),
@@ -380,6 +384,8 @@ const RESPONSE_TYPES: Readonly<Record<ResponseBody, unknown>> = {
   history: wire.HistoryResponse,
   rangeDeleted: wire.DeleteRangeResponse,
   watch: wire.WatchResponse,
+  listRange: wire.ListRangeResponse,
+  listWait: wire.ListWaitResponse,
 }
 
 /** The caller has stopped waiting, so a new write must not be executed. */

@@ -16,6 +16,14 @@ import type { Compare, TransactOperation, WriteOperation } from '../../shard/mes
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { RangeCheck, ReadCheck, WriteResult } from '../../txn/types.ts'
 import { isOrdered, valueBytes } from '../../versions/value-codec.ts'
+import {
+  decodeBounds,
+  decodePop,
+  encodeListRange,
+  LENGTH_ONLY,
+  requireQueues,
+  type VersionedContext,
+} from './list-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeRow } from './read-codec.ts'
 import { wire } from './protobuf.ts'
@@ -63,7 +71,7 @@ type Relation = '=' | '!=' | '<' | '>'
 
 /** @throws RingKvError TXN_TOO_LARGE, and whatever a single operation's decoding throws */
 export function decodeTransact(
-  context: RequestContext,
+  context: VersionedContext,
   request: wire.TransactRequest.$Properties,
 ): OneShot {
   const compares = request.compare ?? []
@@ -89,7 +97,7 @@ export function decodeTransact(
  * operations do
  */
 export function decodeCommit(
-  context: RequestContext,
+  context: VersionedContext,
   request: wire.CommitRequest.$Properties,
 ): CommitSet {
   const reads = request.reads ?? []
@@ -148,18 +156,20 @@ export function decodeResolveKeys(
 }
 
 function decodeOperation(
-  context: RequestContext,
+  context: VersionedContext,
   operation: wire.Operation.$Properties,
 ): TransactOperation {
-  const { get } = operation
+  // A length or range is read as a get, whose result `encodeTransactOutcome` cuts down.
+  const get = operation.get ?? operation.listLength ?? operation.listRange
   if (get === null || get === undefined) return decodeWrite(context, operation)
+  if (get !== operation.get) requireQueues(context, 'a length or range read')
   if ((get.at ?? 0) !== 0) throw invalid('a get inside a transaction cannot specify a read time')
   const keyspace = keyspaceOf(context, get.keyspace).id
   return { op: 'get', keyspace, key: keyOf(context, get.key) }
 }
 
 function decodeWrite(
-  context: RequestContext,
+  context: VersionedContext,
   operation: wire.Operation.$Properties,
 ): WriteOperation {
   if (operation.put) return decodePut(context, operation.put)
@@ -168,8 +178,9 @@ function decodeWrite(
   if (operation.listAppend) return decodeListEdit(context, 'append', operation.listAppend)
   if (operation.listPrepend) return decodeListEdit(context, 'prepend', operation.listPrepend)
   if (operation.listRemove) return decodeListEdit(context, 'remove', operation.listRemove)
+  if (operation.listPop) return decodePop(context, operation.listPop)
   throw invalid(
-    operation.get
+    (operation.get ?? operation.listLength ?? operation.listRange)
       ? 'a commit accepts only writes; reads belong in its read set'
       : 'an operation is missing, or of a kind that this server does not know',
   )
@@ -302,18 +313,32 @@ export interface TransactOutcome {
   readonly resultsTooLarge?: boolean
 }
 
+/** @param request the one-shot transaction that was executed, if it was one */
 export function encodeTransactOutcome(
   outcome: TransactOutcome,
   generatedId?: OperationId,
+  request?: wire.TransactRequest.$Properties | null,
 ): wire.TransactResponse.$Properties {
+  const branch = outcome.succeeded ? request?.then : request?.otherwise
   return {
     succeeded: outcome.succeeded,
-    results: outcome.results.map((result) =>
-      'outcome' in result ? { written: encodeWriteResult(result) } : { row: encodeRow(result) },
+    results: outcome.results.map((result, i) =>
+      'outcome' in result
+        ? { written: encodeWriteResult(result) }
+        : encodeRead(result, branch?.[i]),
     ),
     timestamp: outcome.timestamp,
     resultsForgotten: outcome.resultsForgotten ?? false,
     resultsTooLarge: outcome.resultsTooLarge ?? false,
     id: generatedId === undefined ? null : encodeOperationId(generatedId),
   }
+}
+
+function encodeRead(
+  row: ReadRow,
+  { listLength, listRange }: wire.Operation.$Properties = {},
+): wire.OperationResult.$Properties {
+  const bounds = listLength ? LENGTH_ONLY : listRange && decodeBounds(listRange)
+  const range = bounds && encodeListRange(row, bounds)
+  return range ? { listRange: range } : { row: encodeRow(row) }
 }

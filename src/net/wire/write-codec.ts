@@ -9,6 +9,7 @@ import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { WriteResult } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Policy, WriteOutcome } from '../../versions/version.ts'
+import { supportsQueues, type VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { wire } from './protobuf.ts'
 import { bytesOf, checkValueSize, invalid, keyOf, keyspaceOf } from './request-context.ts'
@@ -79,7 +80,7 @@ export function decodeIncrement(
 
 /** @throws RingKvError */
 export function decodeListEdit(
-  context: RequestContext,
+  context: VersionedContext,
   op: 'append' | 'prepend' | 'remove',
   request: wire.ListRequest.$Properties,
 ): WriteOperation {
@@ -87,7 +88,8 @@ export function decodeListEdit(
   const key = keyOf(context, request.key)
   const elements = decodeScalars(request.elements)
   checkValueSize(context, key, valueBytes({ type: 'list', value: elements }))
-  return { op, keyspace, key, elements }
+  const edit = { op, keyspace, key, elements }
+  return request.omitValue === true && supportsQueues(context) ? { ...edit, omitValue: true } : edit
 }
 
 /**

@@ -34,6 +34,10 @@ export const REQUEST_PERMISSIONS: {
   listAppend: checkEdit,
   listPrepend: checkEdit,
   listRemove: checkEdit,
+  listPop: checkEdit,
+  listLength: checkRead,
+  listRange: checkRead,
+  listWait: checkRead,
   // The response reveals the number of keys.
   deleteRange: (authorizer, range) => {
     authorizer.range('write', range)
@@ -58,8 +62,9 @@ export const REQUEST_PERMISSIONS: {
     for (const operation of writes ?? []) checkOperation(authorizer, operation)
   },
   // The operation being resolved may have read some of its keys and written others.
-  resolve: (authorizer, { keys }) => {
+  resolve: (authorizer, { keys, pop }) => {
     for (const { keyspace, key } of keys ?? []) authorizer.readOrWrite(keyspace, key)
+    if (pop) checkRead(authorizer, pop)
   },
 }
 
@@ -85,6 +90,9 @@ function checkOperation(authorizer: Authorizer, operation: wire.Operation.$Prope
   if (put) checkOverwrite(authorizer, put)
   if (operation.delete) checkOverwrite(authorizer, operation.delete)
   if (get) checkRead(authorizer, get)
+  if (operation.listLength) checkRead(authorizer, operation.listLength)
+  if (operation.listRange) checkRead(authorizer, operation.listRange)
+  if (operation.listPop) checkEdit(authorizer, operation.listPop)
   for (const each of [increment, listAppend, listPrepend, listRemove])
     if (each) checkEdit(authorizer, each)
 }

@@ -8,6 +8,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { bindToScope, runInScope } from '../../base/request-scope.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
+import { decodeBounds, decodePop, LENGTH_ONLY } from '../../net/wire/list-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
 import { KeyspaceNotInMap } from '../../net/wire/request-context.ts'
@@ -26,7 +27,9 @@ import type { WriteOperation } from '../../shard/messages/command.ts'
 import { GatewayContext, type GatewayOptions } from './context.ts'
 import { GatewayConflicts } from './conflicts.ts'
 import { readHistory } from './history.ts'
-import { MeteredRequest, type RequestObserver } from './metered-request.ts'
+import { readListRange } from './list-reads.ts'
+import { ListWaits } from './list-waits.ts'
+import { MeteredRequest, REQUEST_KINDS, type RequestObserver } from './metered-request.ts'
 import { GatewayReads } from './reads.ts'
 import { GatewayTransactions } from './transactions.ts'
 import type { StalledWatch } from './stalled-watches.ts'
@@ -63,6 +66,7 @@ export class Gateway implements SessionHandler {
   requestCount = 0
   private readonly context: GatewayContext
   private readonly watches: GatewayWatches
+  private readonly listWaits: ListWaits
   private readonly handlers: RequestHandlers
   private readonly routes: RouteFeed
   private readonly observer: RequestObserver
@@ -77,13 +81,15 @@ export class Gateway implements SessionHandler {
     this.observer = observer
     this.context = new GatewayContext(options)
     this.watches = new GatewayWatches(this.context)
-    this.handlers = handlersOf(this.context, this.watches)
+    this.listWaits = new ListWaits(this.context)
+    this.handlers = handlersOf(this.context, this.watches, this.listWaits)
     this.routes = routes
   }
 
-  /** Ends all watches at shutdown. */
+  /** Ends all watches and list waits at shutdown. */
   close(): void {
     this.watches.close()
+    this.listWaits.drain()
   }
 
   /**
@@ -93,6 +99,7 @@ export class Gateway implements SessionHandler {
     this.isDraining = true
     for (const session of this.sessions) session.notifyLeaving()
     this.watches.drain()
+    this.listWaits.drain()
   }
 
   /** While this node is partitioned from the majority, clients prefer other nodes. */
@@ -110,6 +117,7 @@ export class Gateway implements SessionHandler {
 
   /** Call once per second. Ends sessions and watches whose certificate or token has expired. */
   tick(): void {
+    this.listWaits.tick()
     const { access } = this.context.options
     if (access.isSecure) this.disconnectUnless((identity) => access.isStillValid(identity))
   }
@@ -118,6 +126,7 @@ export class Gateway implements SessionHandler {
     for (const session of [...this.sessions])
       if (!isValid(session.identity)) session.forceReauthentication()
     this.watches.disconnectUnless(({ identity }) => isValid(identity))
+    this.listWaits.disconnectUnless(({ identity }) => isValid(identity))
   }
 
   /** Rejects every request from now on. */
@@ -162,8 +171,8 @@ export class Gateway implements SessionHandler {
 
   request(from: Requester, request: wire.Request): void {
     // A watch is identified by its sender across requests, so the sender must not be wrapped. It
-    // writes nothing.
-    if (request.body === 'watch') {
+    // writes nothing. The duration of a list wait is not a latency either.
+    if (request.body === 'watch' || request.body === 'listWait') {
       this.handleRequest(from, request)
       return
     }
@@ -191,8 +200,11 @@ export class Gateway implements SessionHandler {
 
   private reject(from: Requester, request: wire.Request, error: unknown): void {
     // Every other kind of request counts its own result.
-    if (request.body === 'watch')
-      this.observer.meters.requests.countError('watch', asRingKvError(error).code)
+    if (request.body === 'watch' || request.body === 'listWait')
+      this.observer.meters.requests.countError(
+        REQUEST_KINDS[request.body],
+        asRingKvError(error).code,
+      )
     this.context.respondError(from, request.id, error)
   }
 
@@ -274,7 +286,11 @@ export class Gateway implements SessionHandler {
 }
 
 /** The dispatch table from request kind to handler. */
-function handlersOf(context: GatewayContext, watches: GatewayWatches): RequestHandlers {
+function handlersOf(
+  context: GatewayContext,
+  watches: GatewayWatches,
+  listWaits: ListWaits,
+): RequestHandlers {
   const { cluster } = context
   const reads = new GatewayReads(context)
   const writes = new GatewayWrites(context)
@@ -293,6 +309,11 @@ function handlersOf(context: GatewayContext, watches: GatewayWatches): RequestHa
     listAppend: write((body) => decodeListEdit(cluster, 'append', body)),
     listPrepend: write((body) => decodeListEdit(cluster, 'prepend', body)),
     listRemove: write((body) => decodeListEdit(cluster, 'remove', body)),
+    listPop: write((body) => decodePop(cluster, body)),
+    listLength: (from, request, body) => readListRange(context, from, request, body, LENGTH_ONLY),
+    listRange: (from, request, body) =>
+      readListRange(context, from, request, body, decodeBounds(body)),
+    listWait: listWaits.wait.bind(listWaits),
     deleteRange: writes.deleteRange.bind(writes),
     batchPut: writes.batchPut.bind(writes),
     transact: transactions.transact.bind(transactions),

@@ -10,15 +10,21 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp } from '../../base/ids.ts'
-import type { TransactOperation, WriteOperation } from '../../shard/messages/command.ts'
+import type {
+  PopOperation,
+  TransactOperation,
+  WriteOperation,
+} from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { Participant, ParticipantResponse, WriteResult } from '../../txn/types.ts'
+import { asList, popList } from '../../versions/list-access.ts'
 import { editValue } from '../../versions/operations.ts'
 import type { Value } from '../../versions/value.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import type { GatewayContext } from './context.ts'
 import { keysByKeyspace, qualifiedKey, groupByShard, type KeyRef } from './shard-fragments.ts'
 import { readKeys } from './read-keys.ts'
+import { valueSeenAt } from './recall-pop.ts'
 import { expectReply } from './replies.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
 
@@ -169,13 +175,14 @@ function mergeOutcomes(
   })
 }
 
-/** The keys to read before the commit: those of gets, and the inputs of computed values. */
+/** The keys to read before the commit: those of gets and pops, and the inputs of computed values. */
 function keysToReadBefore(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
   const isWrittenLater = laterWrites(operations)
   let write = 0
   return operations.filter((operation, i) => {
     if (operation.op === 'get') return true
-    return returnsValue(operation, outcomes[write++]!) && isWrittenLater[i]!
+    const isComputed = returnsValue(operation, outcomes[write++]!) && isWrittenLater[i]!
+    return isComputed || operation.op === 'pop'
   })
 }
 
@@ -223,7 +230,16 @@ function rebuildWriteResults(
     if (operation.op === 'get') continue
     const outcome = outcomes[written.length]!
     const name = qualifiedKey(operation.keyspace, operation.key)
-    const value = valueAfter(operation, intermediate.get(name) ?? valueIn(before.get(name)))
+    const found = intermediate.get(name) ?? valueIn(before.get(name), at)
+    if (operation.op === 'pop') {
+      const list = found === 'lost' ? undefined : asList(found === 'absent' ? undefined : found)
+      if (list === undefined) return undefined
+      const { taken, rest } = popList(list, operation)
+      intermediate.set(name, rest ?? found)
+      written.push({ outcome, timestamp: at, value: taken })
+      continue
+    }
+    const value = valueAfter(operation, found)
     intermediate.set(name, value)
     const row = after.get(name)
     if (!returnsValue(operation, outcome)) {
@@ -234,18 +250,21 @@ function rebuildWriteResults(
       written.push({ outcome, timestamp: mayPredateCommit ? row!.timestamp : at, value: undefined })
       continue
     }
-    const returned = isWrittenLater[i]! ? value : row?.timestamp === at ? valueIn(row) : 'lost'
+    const returned = isWrittenLater[i]! ? value : row?.timestamp === at ? valueIn(row, at) : 'lost'
     if (returned === 'lost' || returned === 'absent') return undefined
     written.push({ outcome, timestamp: at, value: returned })
   }
   return written
 }
 
-function valueIn(row: ReadRow | undefined): IntermediateValue {
-  return row === undefined ? 'lost' : (row.value ?? 'absent')
+function valueIn(row: ReadRow | undefined, at: Timestamp): IntermediateValue {
+  return row === undefined ? 'lost' : (valueSeenAt(row, at) ?? 'absent')
 }
 
-function valueAfter(operation: WriteOperation, intermediate: IntermediateValue): IntermediateValue {
+function valueAfter(
+  operation: Exclude<WriteOperation, PopOperation>,
+  intermediate: IntermediateValue,
+): IntermediateValue {
   switch (operation.op) {
     case 'put':
       return isBlind(operation) && !operation.ifAbsent ? operation.value : 'lost'
@@ -280,8 +299,11 @@ function mayBeDuplicate(operation: WriteOperation): boolean {
   return (operation.op === 'put' || operation.op === 'delete') && operation.ownDots.length > 0
 }
 
-function returnsValue({ op }: WriteOperation, outcome: WriteOutcome): boolean {
-  return (op !== 'put' && op !== 'delete') || outcome === 'MERGED'
+/** Whether the write's result has the key's new value. */
+function returnsValue(operation: WriteOperation, outcome: WriteOutcome): boolean {
+  const { op } = operation
+  if (op === 'put' || op === 'delete') return outcome === 'MERGED'
+  return op !== 'pop' && !('omitValue' in operation)
 }
 
 /**

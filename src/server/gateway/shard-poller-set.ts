@@ -34,15 +34,18 @@ export class PollerPool {
   readonly context: GatewayContext
   /** Pollers with buffered events and their sizes in bytes, oldest first. */
   private readonly buffering = new Map<ShardPoller, number>()
+  private readonly namePrefix: string
   private bufferedBytes = 0
   private lastWatcherNumber = 0
 
-  constructor(context: GatewayContext) {
+  /** @param namePrefix distinguishes the watchers of several pools of one gateway */
+  constructor(context: GatewayContext, namePrefix = '') {
     this.context = context
+    this.namePrefix = namePrefix
   }
 
   newName(): string {
-    return `${this.context.options.clientId}/${++this.lastWatcherNumber}`
+    return `${this.context.options.clientId}/${this.namePrefix}${++this.lastWatcherNumber}`
   }
 
   /**

@@ -93,5 +93,7 @@ function firstKeyOf(request: wire.Request): KeyRef | null | undefined {
 
 function keyOfOperation(operation: wire.Operation.$Properties = {}): KeyRef | null | undefined {
   const { put, get, increment, listAppend, listPrepend, listRemove } = operation
-  return put ?? operation.delete ?? increment ?? listAppend ?? listPrepend ?? listRemove ?? get
+  const { listPop, listLength, listRange } = operation
+  const list = listAppend ?? listPrepend ?? listRemove ?? listPop ?? listLength ?? listRange
+  return put ?? operation.delete ?? increment ?? list ?? get
 }

@@ -8,7 +8,7 @@ export class TransactionCaller {
   readonly deadlineMs: number
   private readonly context: GatewayContext
   private readonly from: Requester
-  private readonly requestId: number
+  private readonly request: wire.Request
   private readonly writeIdentity: WriteIdentity | undefined
 
   /**
@@ -23,17 +23,18 @@ export class TransactionCaller {
   ) {
     this.context = context
     this.from = from
-    this.requestId = request.id
+    this.request = request
     this.writeIdentity = writeIdentity
     this.deadlineMs = context.deadlineOf(request)
   }
 
   succeed(outcome: TransactOutcome): void {
-    const transact = encodeTransactOutcome(outcome, this.writeIdentity?.minted)
-    this.from.respond(this.requestId, { transact })
+    const { request, writeIdentity } = this
+    const transact = encodeTransactOutcome(outcome, writeIdentity?.minted, request.transact)
+    this.from.respond(request.id, { transact })
   }
 
   fail(error: unknown): void {
-    this.context.respondError(this.from, this.requestId, error, this.writeIdentity?.id)
+    this.context.respondError(this.from, this.request.id, error, this.writeIdentity?.id)
   }
 }

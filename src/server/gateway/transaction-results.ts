@@ -9,6 +9,8 @@ import type { TransactOperation, WriteOperation } from '../../shard/messages/com
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { Outcome } from '../../txn/recovery.ts'
 import type { RejectedWrite, WriteResult } from '../../txn/types.ts'
+import { asList, popList } from '../../versions/list-access.ts'
+import { editValue } from '../../versions/operations.ts'
 import type { Value } from '../../versions/value.ts'
 import { qualifiedKey, type ShardFragment } from './shard-fragments.ts'
 import { errorOfRejection } from './replies.ts'
@@ -60,10 +62,9 @@ export function resultsOf(
     const result = written[writes++]!
     if (ownWrites !== undefined) {
       const name = qualifiedKey(operation.keyspace, operation.key)
-      ownWrites.set(
-        name,
-        rowAfter(operation, result.value, ownWrites.get(name) ?? rows.get(name), at),
-      )
+      const before = ownWrites.get(name) ?? rows.get(name)
+      // Only the keys of gets have been read.
+      if (before !== undefined) ownWrites.set(name, rowAfter(operation, result.value, before, at))
     }
     return { outcome: result.outcome, timestamp: at, value: result.value }
   })
@@ -76,20 +77,38 @@ export function isWrite(operation: TransactOperation): operation is WriteOperati
 /**
  * The row that a write leaves behind.
  * @param computed the value produced by an increment, a list edit or a merge
- * @param before the row that the write was applied to, if it was read
+ * @param before the row that the write was applied to
  */
 function rowAfter(
   operation: WriteOperation,
   computed: Value | undefined,
-  before: ReadRow | undefined,
+  before: ReadRow,
   at: Timestamp,
 ): ReadRow {
   const { key, op } = operation
-  const value = computed ?? (op === 'put' ? operation.value : undefined)
+  const value = valueAfter(operation, computed, before.value)
+  if (op === 'pop' && value === undefined) return before
   // Increments and list edits preserve the existing expiry.
-  const previousExpiry = before?.value === undefined ? timestamp(0) : before.expiry
+  const previousExpiry = before.value === undefined ? timestamp(0) : before.expiry
   const expiry = op === 'put' ? operation.expiry : op === 'delete' ? timestamp(0) : previousExpiry
   return { key, timestamp: at, value, expiry, author: '', context: NO_CONTEXT }
+}
+
+/** Undefined after a delete, or after a pop that found no element. */
+function valueAfter(
+  operation: WriteOperation,
+  computed: Value | undefined,
+  before: Value | undefined,
+): Value | undefined {
+  if (operation.op === 'put') return computed ?? operation.value
+  if (operation.op === 'delete') return computed
+  if (operation.op === 'pop') {
+    const list = asList(before)
+    return list && popList(list, operation).rest
+  }
+  if (computed !== undefined) return computed
+  const edited = editValue(before, operation, Infinity)
+  return edited.kind === 'edited' ? edited.value : undefined
 }
 
 /**

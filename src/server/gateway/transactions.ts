@@ -3,7 +3,9 @@
  * execute the plan. Each strategy has its own class: `OnePhaseCommit`, `TransactionReadPhase`,
  * `TwoPhaseCommit` and `ReadOnlyValidation`. Their shared state is in `TransactionCall`.
  */
+import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
+import { decodePop } from '../../net/wire/list-codec.ts'
 import { decodeOperationId } from '../../net/wire/operation-id-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { invalid } from '../../net/wire/request-context.ts'
@@ -12,10 +14,12 @@ import {
   decodeResolveKeys,
   decodeTransact,
 } from '../../net/wire/transaction-codec.ts'
+import { encodeValue } from '../../net/wire/value-codec.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import { ReadOnlyValidation } from './read-only-validation.ts'
 import type { GatewayContext } from './context.ts'
 import { OnePhaseCommit } from './one-phase-commit.ts'
+import { recallPop } from './recall-pop.ts'
 import { participantsOf, tokensOf } from './shard-fragments.ts'
 import { TransactionReadPhase } from './transaction-read-phase.ts'
 import { TwoPhaseCommit } from './two-phase-commit.ts'
@@ -126,7 +130,12 @@ export class GatewayTransactions implements TransactionExecutor {
     const keys = decodeResolveKeys(context.cluster, body)
     const participants = participantsOf(context.shards, tokensOf(context, keys))
     const { transactions } = context.options
-    transactions.recover(id, participants, 'keys', context.deadlineOf(request), (outcome) => {
+    const pop = body.pop && decodePop(context.cluster, body.pop)
+    const token = pop && context.tokenOf(pop.keyspace, pop.key)
+    if (pop && !keys.some(({ keyspace, key }) => keyspace === pop.keyspace && key === pop.key))
+      throw invalid('the keys of a resolve must include the key of its pop')
+    const deadlineMs = context.deadlineOf(request)
+    transactions.recover(id, participants, 'keys', deadlineMs, (outcome) => {
       if (outcome.kind === 'unknown') {
         context.respondError(from, request.id, unknownOutcome(), id)
         return
@@ -137,8 +146,16 @@ export class GatewayTransactions implements TransactionExecutor {
         aborted: codes.OUTCOME_ABORTED,
         expired: codes.OUTCOME_EXPIRED,
       }[outcome.kind]
-      const at = outcome.kind === 'committed' ? outcome.at : 0
-      from.respond(request.id, { resolve: { outcome: code, timestamp: at } })
+      const at = outcome.kind === 'committed' ? outcome.at : timestamp(0)
+      const resolve = { outcome: code, timestamp: at }
+      if (!pop || outcome.kind !== 'committed') {
+        from.respond(request.id, { resolve })
+        return
+      }
+      recallPop(context, { pop, token: token!, at, deadlineMs }, (taken) => {
+        if (taken instanceof RingKvError) context.respondError(from, request.id, taken, id)
+        else from.respond(request.id, { resolve: { ...resolve, popped: encodeValue(taken).list! } })
+      })
     })
   }
 }

@@ -13,6 +13,7 @@ import type { Command, WriteOperation } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { Rejection, WriteResult } from '../../txn/types.ts'
 import { RangeDeletion } from './range-deletion.ts'
+import { recallPop } from './recall-pop.ts'
 import type { GatewayContext, WriteIdentity } from './context.ts'
 import { errorOfRejection, expectReply } from './replies.ts'
 import { explainConflicts } from './explain-conflicts.ts'
@@ -216,8 +217,15 @@ class WriteRequest implements RoutedRequest {
     const at = reply.at
     const withoutValue: WriteResult = { outcome, timestamp: at, value: undefined }
     const isPutOrDelete = this.write.op === 'put' || this.write.op === 'delete'
-    if (isPutOrDelete && outcome !== 'MERGED') {
+    if (isPutOrDelete ? outcome !== 'MERGED' : 'omitValue' in this.write) {
       this.finish(withoutValue)
+      return
+    }
+    if (this.write.op === 'pop') {
+      const { write: pop, token, deadlineMs } = this
+      recallPop(this.context, { pop, token, at, deadlineMs }, (value) =>
+        this.finish(value instanceof RingKvError ? value : { ...withoutValue, value }),
+      )
       return
     }
     const { keyspace, key } = this.write

@@ -64,8 +64,15 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
       state.writeHead(entry, version)
       const outcomes = outcome === 'APPLIED' ? APPLIED_ONCE : [outcome]
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
-      const value = evaluated.returnsValue ? version.value : undefined
+      const value = evaluated.returned
       return { kind: 'written', result: { outcome, timestamp: writeTimestamp, value } }
+    }
+    case 'unchanged': {
+      // Without a record, a delayed duplicate could take an element that arrives later.
+      const at = writeTimestamp
+      record(context, command, { kind: 'applied', at, succeeded: true, outcomes: APPLIED_ONCE })
+      const value = evaluated.returned
+      return { kind: 'written', result: { outcome: 'APPLIED', timestamp: at, value } }
     }
     case 'duplicate': {
       const at = evaluated.version.timestamp

@@ -13,11 +13,13 @@ import { decodeContext, encodeContext } from '../../versions/context.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
+import { asList, notAList, popList } from '../../versions/list-access.ts'
+import type { Value } from '../../versions/value.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import { sideOf } from '../../versions/explain.ts'
 import type { Context, Version, WriteOutcome } from '../../versions/version.ts'
 import type { WriteInput } from '../../versions/write-input.ts'
-import type { WriteOperation } from '../messages/command.ts'
+import type { PopOperation, WriteOperation } from '../messages/command.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
@@ -27,13 +29,15 @@ export type Evaluated =
       readonly version: Version
       readonly outcome: WriteOutcome
       readonly storeDot: boolean
-      /** Whether the reply includes the new value. True for increments, list edits and merges. */
-      readonly returnsValue: boolean
+      /** For the reply: the result of an increment, list edit or merge, or what a pop took. */
+      readonly returned: Value | undefined
       /** Earliest expiry of the live versions that the result was derived from; 0 = none. */
       readonly builtOnExpiry: Timestamp
     }
   /** The write was already applied and has no effect. */
   | { readonly kind: 'duplicate'; readonly version: Version }
+  /** A pop found no element. It writes no version, and returns an empty list. */
+  | { readonly kind: 'unchanged'; readonly returned: Value }
   | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
   | { readonly kind: 'rejected'; readonly rejection: Rejection }
 
@@ -78,10 +82,32 @@ export function evaluateOperation(
         version: editedVersion(current, edited.value, writeTimestamp, state.incarnation, author),
         outcome: 'APPLIED',
         storeDot: true,
-        returnsValue: true,
+        returned: 'omitValue' in write ? undefined : edited.value,
         builtOnExpiry: liveExpiry(current),
       }
     }
+    case 'pop':
+      return evaluatePop(context, write, author, tentative ?? context.head(entry))
+  }
+}
+
+function evaluatePop(
+  { writeTimestamp, state }: EntryContext,
+  pop: PopOperation,
+  author: string,
+  current: Version | undefined,
+): Evaluated {
+  const list = asList(current?.value)
+  if (list === undefined) return rejected(pop, 'TYPE_MISMATCH', notAList('pop', current!.value!))
+  const { taken, rest } = popList(list, pop)
+  if (rest === undefined) return { kind: 'unchanged', returned: taken }
+  return {
+    kind: 'write',
+    version: editedVersion(current, rest, writeTimestamp, state.incarnation, author),
+    outcome: 'APPLIED',
+    storeDot: true,
+    returned: taken,
+    builtOnExpiry: liveExpiry(current),
   }
 }
 
@@ -108,7 +134,7 @@ function evaluateCompared(
       version,
       outcome: 'APPLIED',
       storeDot: true,
-      returnsValue: false,
+      returned: undefined,
       builtOnExpiry: NEVER,
     }
   }
@@ -152,8 +178,8 @@ function evaluateCompared(
       // A write without a conflict does not depend on the previous value, but a resolved write
       // does.
       if (outcome !== 'APPLIED') builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
-      const returnsValue = outcome === 'MERGED'
-      return { kind: 'write', version, outcome, storeDot, returnsValue, builtOnExpiry }
+      const returned = outcome === 'MERGED' ? version.value : undefined
+      return { kind: 'write', version, outcome, storeDot, returned, builtOnExpiry }
     }
     case 'duplicate':
       return evaluation

@@ -75,8 +75,8 @@ export class TransactionWork {
   readonly results: (WriteResult | ReadRow)[] = []
   writeResults: WriteResult[] = []
   /**
-   * Keys whose write was already applied. They are not written again, but must not change before
-   * the commit.
+   * Keys whose write was already applied, or whose pop found no element. They are not written, but
+   * must not change before the commit.
    */
   readonly duplicates: ReadCheck[] = []
   leastExpiry: Timestamp = timestamp(0)
@@ -202,8 +202,15 @@ export class TransactionWork {
         const { version, outcome, storeDot } = evaluated
         this.tentative.set(entry, { entry, version, storeDot })
         this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)
-        const value = evaluated.returnsValue ? version.value : undefined
-        this.push({ outcome, timestamp: context.writeTimestamp, value })
+        this.push({ outcome, timestamp: context.writeTimestamp, value: evaluated.returned })
+        return undefined
+      }
+      case 'unchanged': {
+        const { keyspace, key } = operation
+        const readAt = context.writeTimestamp
+        const seen = context.head(entry)?.timestamp ?? timestamp(0)
+        this.duplicates.push({ keyspace, key, timestamp: seen, readAt })
+        this.push({ outcome: 'APPLIED', timestamp: readAt, value: evaluated.returned })
         return undefined
       }
       case 'duplicate': {
@@ -287,6 +294,7 @@ function operationBytes(operation: TransactOperation): number {
     case 'remove':
       return operation.elements.reduce((sum, each) => sum + valueBytes(each), operation.key.length)
     case 'increment':
+    case 'pop':
     case 'get':
       return operation.key.length
   }

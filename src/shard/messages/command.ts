@@ -11,6 +11,7 @@ import type { AbortCode } from '../../txn/abort-codes.ts'
 import type { Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.ts'
 import type { Epoch, TokenRange } from '../descriptor.ts'
 import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
+import type { Pop } from '../../versions/list-access.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import type { Policy } from '../../versions/version.ts'
 
@@ -54,7 +55,17 @@ export type WriteOperation =
       readonly keyspace: KeyspaceId
       readonly key: Key
       readonly elements: readonly Scalar[]
+      /** The result omits the new list. Needs evaluation version 3. */
+      readonly omitValue?: true
     }
+  | PopOperation
+
+/** Removes elements from one end of a list, and returns them. Needs evaluation version 3. */
+export interface PopOperation extends Pop {
+  readonly op: 'pop'
+  readonly keyspace: KeyspaceId
+  readonly key: Key
+}
 
 /** A condition of a one-shot transaction on the newest version of a key. */
 export type Compare =

@@ -25,7 +25,12 @@ export function writeIdentity(writer: ByteWriter, command: RecordedCommand): voi
 }
 
 /** An operation's index is its byte in the log, so only append to this list. */
-const OPERATIONS = ['put', 'delete', 'increment', 'append', 'prepend', 'remove', 'get'] as const
+const OPERATIONS = [
+  ...(['put', 'delete', 'increment', 'append', 'prepend', 'remove', 'get', 'pop'] as const),
+  // A prefix: the list edit that follows omits its value.
+  'omit-value',
+] as const
+const OMIT_VALUE = OPERATIONS.indexOf('omit-value')
 
 /**
  * Flags for the optional fields of a put or delete. The policy number occupies the bits above them.
@@ -40,6 +45,7 @@ const NO_CONTEXT = Buffer.alloc(0)
 const NO_DOTS: readonly number[] = []
 
 export function writeOperation(writer: ByteWriter, operation: TransactOperation): void {
+  if ('omitValue' in operation) writer.u8(OMIT_VALUE)
   writer.u8(OPERATIONS.indexOf(operation.op)).varint(operation.keyspace).latin1(operation.key)
   switch (operation.op) {
     case 'put':
@@ -56,6 +62,9 @@ export function writeOperation(writer: ByteWriter, operation: TransactOperation)
     case 'prepend':
     case 'remove':
       writeList(writer, operation.elements, writeValue)
+      return
+    case 'pop':
+      writer.bool(operation.back).varint(operation.count)
       return
     case 'get':
       return
@@ -87,6 +96,7 @@ function writeComparedParts(
 /** @throws MalformedBytes if the bytes are not an operation */
 export function readTransactOperation(reader: ByteReader): TransactOperation {
   const op = readMember(reader, OPERATIONS, 'operation')
+  if (op === 'omit-value') return readEditWithoutValue(reader)
   const keyspace = readKeyspace(reader)
   const key = readKey(reader)
   switch (op) {
@@ -114,11 +124,21 @@ export function readTransactOperation(reader: ByteReader): TransactOperation {
     case 'prepend':
     case 'remove':
       return { op, keyspace, key, elements: readList(reader, readScalar) }
+    case 'pop':
+      return { op, keyspace, key, back: reader.bool(), count: reader.varint() }
     case 'get':
       return { op, keyspace, key }
     default:
       return unreachable(op)
   }
+}
+
+function readEditWithoutValue(reader: ByteReader): WriteOperation {
+  const op = readMember(reader, OPERATIONS, 'operation')
+  if (op !== 'append' && op !== 'prepend' && op !== 'remove')
+    throw new MalformedBytes(`only a list edit can omit its value, not ${op}`)
+  const target = { keyspace: readKeyspace(reader), key: readKey(reader) }
+  return { op, ...target, elements: readList(reader, readScalar), omitValue: true }
 }
 
 /** @throws MalformedBytes if the bytes are not a write */

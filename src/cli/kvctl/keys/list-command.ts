@@ -12,6 +12,7 @@ import {
   plainValue,
   type ValueFlags,
 } from '../syntax/values.ts'
+import { addQueueCommands } from './queue-commands.ts'
 import { addValueFlags } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
 
@@ -60,6 +61,7 @@ export function addListCommands(program: Command, run: RunCommand): void {
         }),
       )
   }
+  addQueueCommands(list, run)
   list
     .command('show <key>')
     .description('print the elements of a list (exit code 3 if not found)')

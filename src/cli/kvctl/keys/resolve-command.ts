@@ -1,10 +1,19 @@
 /** `kvctl resolve`: determines the outcome of a write that failed with OUTCOME_UNKNOWN. */
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { quotedWord } from '../../../base/hints.ts'
 import { timestamp, type OperationId } from '../../../base/ids.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
 import { bytesOfName } from '../syntax/key-names.ts'
+import type { UnresolvedOperation } from '../../../client/index.ts'
+import { parseCount } from '../syntax/units.ts'
+import { displayValue, jsonOfValue } from '../syntax/values.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
+
+interface ResolveFlags {
+  readonly user?: string
+  readonly pop?: 'front' | 'back'
+  readonly count?: string
+}
 
 export function addResolveCommand(program: Command, run: RunCommand): void {
   program
@@ -14,6 +23,13 @@ export function addResolveCommand(program: Command, run: RunCommand): void {
       '--user <name>',
       'user who made the write; the command fails if you are a different user',
     )
+    .addOption(
+      new Option('--pop <end>', 'the write was a pop from this end; print what it took').choices([
+        'front',
+        'back',
+      ]),
+    )
+    .option('--count <n>', 'the count of that pop (default: 1)')
     .addHelpText(
       'after',
       `
@@ -24,19 +40,24 @@ an applied write is reported as aborted.
 Example:
   kvctl resolve 0f5c…/17/1763856000000000 'user:1'`,
     )
-    .action((operation: string, keys: string[], flags: { readonly user?: string }, self: Command) =>
+    .action((operation: string, keys: string[], flags: ResolveFlags, self: Command) =>
       run(self, async (session) => {
         const id = parseOperationId(operation)
+        const pop = popOfFlags(flags)
         if (flags.user !== undefined) await checkUser(session, flags.user)
         const kv = await session.kv()
         const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
         const resolution = await kv.resolve({
           id,
           keys: keys.map((name) => ({ keyspace: keyspace ?? '', key: bytesOfName(name) })),
+          ...(pop && { pop }),
         })
-        if (session.output.structured) session.output.data(resolution)
+        const taken = resolution.outcome === 'committed' ? resolution.elements : undefined
+        if (session.output.structured)
+          session.output.data({ ...resolution, ...(taken && { elements: jsonOfValue(taken) }) })
         else if (resolution.outcome === 'committed') {
           session.output.line(`committed at ${resolution.timestamp}: the write was applied`)
+          if (taken) session.output.line(`it took ${displayValue(taken)}`)
         } else {
           session.output.line('aborted: the write was not applied and never will be')
           session.output.line(session.output.paint('dim', scopeOf(keys, keyspace)))
@@ -44,6 +65,12 @@ Example:
         if (resolution.outcome === 'aborted') throw new CliError(EXIT_CONFLICT, '')
       }),
     )
+}
+
+function popOfFlags({ pop, count }: ResolveFlags): UnresolvedOperation['pop'] {
+  if (pop !== undefined) return { from: pop, count: parseCount(count ?? '1', '--count') }
+  if (count !== undefined) throw usageError('--count needs --pop')
+  return undefined
 }
 
 /** Operation ids are scoped by user, so any other user would get "aborted". */
