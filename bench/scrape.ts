@@ -1,9 +1,14 @@
 /**
  * Measures for how long a scrape of `/metrics` blocks the event loop. One real node in this process
- * leads all shards, and each shard holds keys. It prints the CPU time of the longest turn of the
- * event loop during a scrape, and during an equally long time without one. CPU time does not depend
- * on other load on the machine. It includes the HTTP client, and before Node.js 24 also the other
- * threads of this process.
+ * leads all shards, and each shard holds keys. Exits with 1 above the target.
+ *
+ * Times are CPU time of the main thread (before Node.js 24, of all threads), which depends little on
+ * other load, and which the kernel may count in steps of 4 ms.
+ *
+ * The node's timers fire during a scrape too, so their time is taken out of each turn
+ * and reported by subsystem. The rest counts for the scrape, including the HTTP client and garbage
+ * collection. Between scrapes, the rest is the later slices of metrics and diagnostics, and the
+ * continuations of other background work, such as the status report to placement.
  *
  *   node scripts/run-compiled.mjs bench/scrape.ts [--shards 10000] [--base-port 29600]
  */
@@ -14,17 +19,30 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { systemScheduler } from '../src/base/clock.ts'
 import { connect } from '../src/client/api/connect.ts'
 import { resolveConfig, settingsOfFlags } from '../src/config/load.ts'
+import { Diagnostics } from '../src/server/diagnostics/diagnostics.ts'
+import { Maintenance } from '../src/server/maintenance/maintenance.ts'
+import { NodeStats } from '../src/server/node/node-stats.ts'
 import { standardErrorOutput } from '../src/server/process/log-output.ts'
 import { startNode } from '../src/server/process/node-process.ts'
 import { ProcessLog } from '../src/server/process/process-log.ts'
 
 const SCRAPES = 30
+const TARGET_MS = 20
+/** The pause between scrapes, in milliseconds. The runs then span two samples of the history. */
+const BETWEEN_MS = 700
 const KEYS_PER_SHARD = 2
 const PUTS_AT_ONCE = 500
 /** Time for the engine writes to finish and for the shards to hibernate, in milliseconds. */
-const SETTLE_MS = 20_000
+const SETTLE_MS = 10_000
+const ANY_TIMER = 'any timer'
+const SUBSYSTEMS: Record<string, { prototype: { everySecond: () => void } }> = {
+  metrics: NodeStats,
+  diagnostics: Diagnostics,
+  maintenance: Maintenance,
+}
 
 const { values } = parseArgs({
   options: {
@@ -44,17 +62,53 @@ function cpuMs(): number {
   return (user + system) / 1000
 }
 
-/** The CPU time of the longest turn of the event loop until `work` has finished. */
-async function longestTurnMs(work: Promise<unknown>): Promise<number> {
-  const state = { isDone: false }
-  void work.finally(() => (state.isDone = true))
-  let longest = 0
-  while (!state.isDone) {
+/** The longest call of each kind of periodic work, in milliseconds. */
+const longestCalls = new Map<string, number>()
+let timersMs = 0
+
+function timed<Args extends unknown[]>(name: string, run: (...args: Args) => void) {
+  return function (this: unknown, ...args: Args): void {
     const before = cpuMs()
-    await nextTurn()
-    longest = Math.max(longest, cpuMs() - before)
+    run.apply(this, args)
+    const ms = cpuMs() - before
+    if (name === ANY_TIMER) timersMs += ms
+    longestCalls.set(name, Math.max(longestCalls.get(name) ?? 0, ms))
   }
-  return longest
+}
+
+function timePeriodicWork(): void {
+  for (const method of ['after', 'every'] as const) {
+    const schedule = systemScheduler[method].bind(systemScheduler)
+    systemScheduler[method] = (ms, run) => schedule(ms, timed(ANY_TIMER, run))
+  }
+  for (const [name, { prototype }] of Object.entries(SUBSYSTEMS))
+    prototype.everySecond = timed(name, Reflect.get(prototype, 'everySecond'))
+}
+
+interface Span {
+  readonly startMs: number
+  readonly endMs: number
+}
+
+/** `ms` is its CPU time without timers. */
+interface Turn extends Span {
+  readonly ms: number
+}
+
+/** The turns of the event loop until `work` has finished, without those that did next to nothing. */
+async function turnsOf(work: () => Promise<unknown>): Promise<Turn[]> {
+  const state = { isDone: false }
+  const turns: Turn[] = []
+  let [before, startMs] = [cpuMs() - timersMs, performance.now()]
+  void work().finally(() => (state.isDone = true))
+  while (!state.isDone) {
+    await nextTurn()
+    const [after, endMs] = [cpuMs() - timersMs, performance.now()]
+    if (after - before > 1) turns.push({ startMs, endMs, ms: after - before })
+    before = after
+    startMs = endMs
+  }
+  return turns
 }
 
 function scrape(): Promise<string> {
@@ -73,9 +127,16 @@ async function fill(): Promise<void> {
   await kv.close()
 }
 
-function summary(times: number[]): string {
-  const sorted = times.sort((a, b) => a - b).map((ms) => ms.toFixed(1))
-  return `median ${sorted[sorted.length >> 1]!} ms, maximum ${sorted.at(-1)!} ms`
+function longest(turns: readonly Turn[]): number {
+  return Math.max(0, ...turns.map(({ ms }) => ms))
+}
+
+function summary(runs: readonly Turn[][], collections: readonly Span[]): string {
+  const median = runs.map(longest).sort((a, b) => a - b)[runs.length >> 1]!
+  const isClear = (turn: Span): boolean =>
+    !collections.some(({ startMs, endMs }) => startMs < turn.endMs && endMs > turn.startMs)
+  const [maximum, clear] = [longest(runs.flat()), longest(runs.flat().filter(isClear))]
+  return `median ${median.toFixed(1)} ms, maximum ${maximum.toFixed(1)} ms (${clear.toFixed(1)} ms in turns without a V8 garbage collection)`
 }
 
 const config = resolveConfig(
@@ -88,22 +149,38 @@ const fatal = (error: unknown): never => {
   throw error
 }
 const log = new ProcessLog(config, standardErrorOutput())
+timePeriodicWork()
 const node = await startNode(config, log, fatal, new AbortController().signal)
 while (!(await scrape()).includes(`\nringkv_shard_leaders ${shards}\n`)) await pause(1000)
 await fill()
 await pause(SETTLE_MS)
 
-const during: number[] = []
-const without: number[] = []
+longestCalls.clear()
+const collections: Span[] = []
+new PerformanceObserver((list) => {
+  for (const { startTime, duration } of list.getEntries())
+    collections.push({ startMs: startTime, endMs: startTime + duration })
+}).observe({ entryTypes: ['gc'] })
+const during: Turn[][] = []
+const between: Turn[][] = []
 for (let i = 0; i < SCRAPES; i++) {
-  const startMs = performance.now()
-  during.push(await longestTurnMs(scrape()))
-  without.push(await longestTurnMs(pause(performance.now() - startMs)))
-  await pause(300)
+  during.push(await turnsOf(scrape))
+  between.push(await turnsOf(() => pause(BETWEEN_MS)))
 }
 const series = (await scrape()).match(/^\w/gm)!.length
+const worstMs = Math.max(
+  longest(during.flat()),
+  longestCalls.get('metrics')!,
+  longestCalls.get('diagnostics')!,
+)
 console.log(`${shards} shards, ${series} series; the longest turn in each of ${SCRAPES} runs:`)
-console.log(`during a scrape: ${summary(during)}`)
-console.log(`without one: ${summary(without)}`)
+console.log(`  of a scrape: ${summary(during, collections)}`)
+console.log(`  between scrapes: ${summary(between, collections)}`)
+console.log('the longest call of periodic work:')
+for (const [name, ms] of longestCalls) console.log(`  ${name}: ${ms.toFixed(1)} ms`)
+const isReached = worstMs <= TARGET_MS
+console.log(
+  `scrape, metrics and diagnostics: ${worstMs.toFixed(1)} ms, at most ${TARGET_MS}: ${isReached ? 'reached' : 'MISSED'}`,
+)
 await node.stop()
-process.exit()
+process.exit(isReached ? 0 : 1)
