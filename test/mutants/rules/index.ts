@@ -22,6 +22,7 @@ import { PLACEMENT } from './placement.ts'
 import { READS_GROUP } from './reads.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
 import { ROLLING_GROUP } from './rolling.ts'
+import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
 import { STORAGE } from './storage.ts'
 import { VERSIONS } from './versions.ts'
@@ -44,6 +45,7 @@ export const GROUPS: readonly MutantGroup[] = [
   GARBAGE_GROUP,
   LARGE_VALUES_GROUP,
   KEYSPACES,
+  SCANS,
   BACKUP_NODES,
   WATCHES_GROUP,
   CHANGE_FEED,
