@@ -25,7 +25,7 @@ import {
 import type { ShardMachine } from './machine.ts'
 import { encodeMeta, type MetaRow } from './state/meta-row.ts'
 import { encodeOutcomes } from './state/outcome-rows.ts'
-import { decodeHead, encodePrepareRecord } from './rows/rows.ts'
+import { decodeHead, encodePrepareRecord, versionOfHead } from './rows/rows.ts'
 import { decodeHistoryRow, encodeHistoryRow } from './rows/history-rows.ts'
 import { isCollected } from './state/shard-state.ts'
 import { segment, timestamp } from '../base/ids.ts'
@@ -101,7 +101,9 @@ export class VersionsDigest {
     const { gcPoints, descriptor } = this.meta
     const gcPoint = gcPoints.get(decodeHeadKey(row.key).keyspace)
     const version = decodeHead(row.value, descriptor.incarnation)
-    if (gcPoint === undefined || !isCollected(version, gcPoint)) this.addRow(row)
+    if (gcPoint === undefined || !isCollected(version, gcPoint)) {
+      this.addRow({ key: row.key, value: versionOfHead(row.value) })
+    }
   }
 
   private addHistory({ key: rowKey, value: row }: Row): void {
@@ -109,7 +111,7 @@ export class VersionsDigest {
     const { incarnation } = descriptor
     const { keyspace, token, key } = decodeHistoryKey(rowKey)
     const gcPoint = gcPoints.get(keyspace) ?? NEVER
-    for (const one of decodeHistoryRow(row, incarnation).reverse()) {
+    for (const one of decodeHistoryRow(row, incarnation, gcPoint).reverse()) {
       if (one.supersededAt <= gcPoint) continue
       this.addRow({
         key: historyKey(own, keyspace, token, key, one.version.timestamp),

@@ -51,6 +51,7 @@ import { EntryContext, type ReleasedLocks } from './evaluation/entry-context.ts'
 import type { Garbage } from './state/garbage.ts'
 import type { HeadEntry } from './state/head-entry.ts'
 import type { HeadCacheBudget } from './state/head-cache-budget.ts'
+import { DELTAS_SINCE } from './rows/delta-rows.ts'
 import { newestAtOrBelow } from './rows/history-rows.ts'
 import { decodeHeadKey, shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
 import { commandBlocker } from './entries/command-locks.ts'
@@ -395,7 +396,7 @@ export class ShardMachine {
     values: readonly (Buffer | undefined)[],
     ranges: readonly (readonly Row[])[],
   ): void {
-    const { heads, incarnation } = this.state
+    const { heads, incarnation, gcPoints } = this.state
     assert(
       values.length === fetch.keys.length,
       'a fetch was filled with the wrong number of values',
@@ -411,7 +412,11 @@ export class ShardMachine {
     })
     const { versions, checks } = fetch
     fetch.fill(
-      versions.map(({ at }, i) => newestAtOrBelow(ranges[i]![0]?.value, at, incarnation)),
+      versions.map(({ keyspace, at }, i) => {
+        // A merge base may be collected, and the keyspace may have been dropped during the read.
+        const ignoredUpTo = Math.max(at, gcPoints.get(keyspace) ?? Infinity)
+        return newestAtOrBelow(ranges[i]![0]?.value, at, incarnation, ignoredUpTo)
+      }),
       ranges.slice(versions.length, versions.length + checks.length).map((rows) =>
         rows.map(({ key, value }) => ({
           key: decodeHeadKey(key).key,
@@ -446,6 +451,7 @@ export class ShardMachine {
     this.checkBatch(batch)
     const context = new EntryContext(state, batch, index, this.fetch)
     context.needsReplies = needsReplies
+    state.storesDeltas = batch.evaluationVersion >= DELTAS_SINCE
     const replies: CommandReply[] = []
     for (let i = 0; i < batch.commands.length; i++) {
       const writeTimestamp = timestamp(batch.writeTimestamp + i)

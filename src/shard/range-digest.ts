@@ -11,6 +11,7 @@
  * - It excludes versions that were superseded, deleted or expired at or below `collectedUpTo`. A
  *   replica whose GC point is beyond that returns no digest.
  * - It treats a version as a head or as history according to its state at `settledAt`.
+ * - It covers a list delta as stored, because all replicas store the same deltas.
  *
  * The hashes of the versions are summed, so neither their order nor their grouping into rows
  * affects the result.
@@ -21,6 +22,7 @@ import { timestamp, type Key, type KeyspaceId, type ShardId, type Timestamp } fr
 import type { Row } from '../storage/engine.ts'
 import type { Version } from '../versions/version.ts'
 import type { ShardMachine } from './machine.ts'
+import { decodeDelta, isDelta, type Delta } from './rows/delta-rows.ts'
 import { decodeHistoryRow } from './rows/history-rows.ts'
 import {
   decodeHeadKey,
@@ -32,7 +34,7 @@ import {
   SEGMENT_OFFSET,
   type KeyBounds,
 } from './rows/keys.ts'
-import { decodeHead, encodeHead } from './rows/rows.ts'
+import { decodeHead, encodeHead, versionOfHead } from './rows/rows.ts'
 import type { MetaRow } from './state/meta-row.ts'
 import { isCollected } from './state/shard-state.ts'
 
@@ -160,11 +162,23 @@ export class RangeDigest {
     }
   }
 
+  /** Whether `addHistory` needs the full form of a stored history row. */
+  needsValue(row: Row): boolean {
+    return this.storedDelta(row) === undefined
+  }
+
   addHistory(rows: readonly Row[]): void {
     const { settledAt, collectedUpTo } = this.request
     const { incarnation } = this.meta.descriptor
     for (const row of rows) {
       const place = decodeHistoryKey(row.key)
+      const delta = this.storedDelta(row)
+      if (delta !== undefined) {
+        const { supersededAt } = delta
+        const isCovered = supersededAt > collectedUpTo && supersededAt <= settledAt
+        if (isCovered) this.count(place, row.value, supersededAt)
+        continue
+      }
       const versions = tryDecode(() => decodeHistoryRow(row.value, incarnation))
       if (versions === undefined) this.addDamaged(place, row)
       for (const { version, supersededAt } of versions ?? []) {
@@ -172,6 +186,14 @@ export class RangeDigest {
         else if (supersededAt > collectedUpTo) this.add(place, version, supersededAt)
       }
     }
+  }
+
+  /** The row's delta, unless its version was the head at `settledAt`, which is hashed in full. */
+  private storedDelta({ key, value }: Row): Delta | undefined {
+    const delta = isDelta(value) ? tryDecode(() => decodeDelta(value)) : undefined
+    const { settledAt } = this.request
+    if (delta === undefined || delta.supersededAt <= settledAt) return delta
+    return decodeHistoryKey(key).timestamp > settledAt ? delta : undefined
   }
 
   /**
@@ -185,7 +207,8 @@ export class RangeDigest {
   }
 
   private add(place: KeyPlace, version: Version, supersededAt: number): void {
-    this.count(place, encodeHead(version, this.meta.descriptor.incarnation), supersededAt)
+    const head = encodeHead(version, this.meta.descriptor.incarnation)
+    this.count(place, versionOfHead(head), supersededAt)
   }
 
   /**

@@ -45,9 +45,9 @@ export interface ScanRange {
   readonly maxBytes?: number | undefined
   /**
    * A hint: whether the caller needs the value of this row. If not, the row is still returned, but
-   * possibly with a different value that is cheaper to read.
+   * possibly with a different value that is cheaper to read, such as `stored`.
    */
-  readonly needsValue?: ((key: Buffer) => boolean) | undefined
+  readonly needsValue?: ((key: Buffer, stored: Buffer) => boolean) | undefined
 }
 
 /** The reads that the engine and its snapshots offer. */

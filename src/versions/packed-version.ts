@@ -49,8 +49,10 @@ function isLarge({ value }: Version): boolean {
 }
 
 /** A copy of the version that is safe to keep decoded in memory; see `withOwnBytes`. */
-export function ownVersion({ timestamp: at, clock, dot, author, expiry, value }: Version): Version {
-  return { timestamp: at, clock, dot, author, expiry, value: value && withOwnBytes(value) }
+export function ownVersion(version: Version): Version {
+  const { timestamp: at, clock, dot, author, expiry, value, chainBytes } = version
+  const own = { timestamp: at, clock, dot, author, expiry, value: value && withOwnBytes(value) }
+  return chainBytes === undefined ? own : { ...own, chainBytes }
 }
 
 export function unpackVersion(packed: PackedVersion, incarnation: string): Version {

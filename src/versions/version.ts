@@ -47,6 +47,11 @@ export interface Version {
   readonly expiry: Timestamp
   /** `undefined` = tombstone. */
   readonly value: Value | undefined
+  /**
+   * Only on a head whose predecessor is stored as a list delta: the cost of the chain of deltas
+   * that ends here (shard/rows/delta-rows.ts). It is not part of the version's encoding.
+   */
+  readonly chainBytes?: number
 }
 
 /**

@@ -14,6 +14,8 @@ const FILLER_KEYS = 200
 /** Above the size from which a value gets a row of its own. */
 const LARGE_BYTES = 100_000
 const KEYS_WITH_HISTORY = ['doc', 'counter', 'list', 'deleted', 'large', 'expiring']
+/** Their keys, and their numbers of elements. */
+const LONG_LISTS = { 'long-list': 5, 'large-list': 70 }
 
 /** @param restart stops one node cleanly and starts it again, so that it has a checkpoint */
 export async function writeContents(
@@ -74,6 +76,21 @@ export async function writeContents(
   }
 }
 
+/** From format 7 on: lists whose older versions are deltas, below a small and a large head. */
+export async function writeListDeltas(kv: Sdk.RingKvClient): Promise<void> {
+  const job = (n: number): string => `job ${n}`.padEnd(1000, '.')
+  for (const [key, length] of Object.entries(LONG_LISTS)) {
+    await kv.put(
+      key,
+      Array.from({ length }, (_, n) => job(n)),
+    )
+    for (let n = 0; n < 4; n++) {
+      await kv.listAppend(key, [job(length + n)])
+      assert.equal(await kv.listPop(key), job(n))
+    }
+  }
+}
+
 /** From format 6 on: a repository's protected timestamp, imported rows and a renamed keyspace. */
 export async function writeRestoredKeyspace(kvctl: Kvctl, repository: string): Promise<void> {
   await kvctl('backup', 'create', repository)
@@ -95,7 +112,12 @@ export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<
     const found: Sdk.KeyedEntry[] = (rows[keyspace] = [])
     for await (const row of kv.scan({ keyspace })) found.push(row)
   }
-  const history = await Promise.all(KEYS_WITH_HISTORY.map((key) => kv.history(key)))
+  const longLists = Object.keys(LONG_LISTS).filter((key) =>
+    rows.default!.some((row) => row.key === key),
+  )
+  const history = await Promise.all(
+    [...KEYS_WITH_HISTORY, ...longLists].map((key) => kv.history(key)),
+  )
   const conflicts = await Promise.all(['counter', 'doc'].map((key) => kv.conflicts(key)))
   const contents = {
     rows,

@@ -11,7 +11,13 @@ import { promisify } from 'node:util'
 import type * as Sdk from '../../src/client/index.ts'
 import { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
-import { readContents, writeContents, writeRestoredKeyspace, type Kvctl } from './contents.ts'
+import {
+  readContents,
+  writeContents,
+  writeListDeltas,
+  writeRestoredKeyspace,
+  type Kvctl,
+} from './contents.ts'
 import { ENDINGS, fixtureFile, nodeFlags, NODES, type Ending, type Manifest } from './fixture.ts'
 
 const OLDER_BUILD = fileURLToPath(new URL('../../scripts/older-build.mjs', import.meta.url))
@@ -62,6 +68,7 @@ async function makeEnding(ending: Ending): Promise<void> {
     await healthy()
   })
   await eventually('a value has expired', async () => (await kv.get('expired')) === undefined)
+  if (Number(format) >= 7) await writeListDeltas(kv)
   if (Number(format) >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   const contents = await readContents(kv, kvctl)
   await kv.close()

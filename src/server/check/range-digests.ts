@@ -139,7 +139,8 @@ export class RangeDigests {
       const next = isLast ? end : placeAfter(heads[heads.length - 1]!)
       digest.addHeads(heads)
       bytes += await this.throttle(heads)
-      const history = { ...historyBetween(meta, keyspace, start, next), ...PAGE }
+      const needsValue = (key: Buffer, value: Buffer): boolean => digest.needsValue({ key, value })
+      const history = { ...historyBetween(meta, keyspace, start, next), ...PAGE, needsValue }
       for await (const rows of scanPages(reader, history)) {
         digest.addHistory(rows)
         bytes += await this.throttle(rows)

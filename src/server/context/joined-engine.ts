@@ -7,8 +7,13 @@
  * A large row is immutable, but it may be deleted between the two reads. Both reads are then
  * repeated in an engine snapshot. If the row is missing there too, the engine is corrupt: the
  * reader gets the bare pointer, fails to decode it, and handles it like any other corrupt row.
+ *
+ * List deltas (shard/rows/delta-rows.ts) are resolved in the same way. The base of a collected
+ * version may be gone even in a snapshot; its reader gets the bare delta and ignores it.
  */
-import { joined, targetOf, type Target } from '../../shard/rows/large-rows.ts'
+import { isDelta, rebuiltBytes } from '../../shard/rows/delta-rows.ts'
+import { isHistoryKey } from '../../shard/rows/keys.ts'
+import { joined, targetOf } from '../../shard/rows/large-rows.ts'
 import {
   rowBytes,
   type Engine,
@@ -16,6 +21,7 @@ import {
   type Row,
   type ScanRange,
 } from '../../storage/engine.ts'
+import { rebuildRows, type ChainSource } from './delta-reader.ts'
 
 /** Repeats a read in an engine snapshot. */
 type RetryInSnapshot = <Result>(read: (reader: EngineReader) => Promise<Result>) => Promise<Result>
@@ -49,9 +55,9 @@ function joinedReader(
 ): EngineReader {
   async function multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     const values = await reader.multiGet(keys)
-    if (!values.some((value, i) => value && targetOf(keys[i]!, value))) return values
-    const targets = values.map((value, i) => value && targetOf(keys[i]!, value))
-    const isComplete = await join(reader, targets, values)
+    if (!values.some((value, i) => value && isIndirect(keys[i]!, value))) return values
+    const rows = values.map((value, i) => value && { key: keys[i]!, value })
+    const isComplete = await resolve(reader, rows, values)
     return isComplete || retryInSnapshot === undefined
       ? values
       : retryInSnapshot((frozen) => frozen.multiGet(keys))
@@ -59,34 +65,70 @@ function joinedReader(
 
   async function iterate(range: ScanRange): Promise<Row[]> {
     const stored = await reader.iterate(range)
-    if (!stored.some((row) => neededTarget(row, range))) return stored
-    const rows = pageOf(stored, range)
-    const targets = rows.map((row) => neededTarget(row, range))
-    const values = rows.map(({ value }) => value)
-    const isComplete = await join(reader, targets, values)
-    if (!isComplete && retryInSnapshot !== undefined)
-      return retryInSnapshot((frozen) => frozen.iterate(range))
-    const joinedRows = rows.map(({ key }, i) => ({ key, value: values[i]! }))
-    return pageOf(joinedRows, range)
+    if (!stored.some((row) => isNeeded(row, range))) return stored
+    const page: Row[] = []
+    // A row that stays unresolved is smaller than expected, and more rows must fill the page.
+    for (let room = range.maxBytes ?? Infinity; room > 0 && page.length < stored.length;) {
+      const rows = firstRows(stored.slice(page.length), room, range)
+      const values = rows.map(({ value }) => value)
+      const needed = rows.map((row) => (isNeeded(row, range) ? row : undefined))
+      const isComplete = await resolve(reader, needed, values)
+      if (!isComplete && retryInSnapshot !== undefined)
+        return retryInSnapshot((frozen) => frozen.iterate(range))
+      for (let i = 0; i < rows.length && room > 0; i++) {
+        page.push({ key: rows[i]!.key, value: values[i]! })
+        room -= rowBytes(page.at(-1)!)
+      }
+    }
+    return page
   }
 
   return { multiGet, iterate, get: async (key) => (await multiGet([key]))[0] }
 }
 
-function neededTarget({ key, value }: Row, { needsValue }: ScanRange): Target | undefined {
-  const target = targetOf(key, value)
-  return target !== undefined && (needsValue?.(key) ?? true) ? target : undefined
+function isDeltaRow(key: Buffer, value: Buffer): boolean {
+  return isHistoryKey(key) && isDelta(value)
+}
+
+/** Whether the row is a pointer or a delta. */
+function isIndirect(key: Buffer, value: Buffer): boolean {
+  return targetOf(key, value) !== undefined || isDeltaRow(key, value)
+}
+
+function isNeeded({ key, value }: Row, { needsValue }: ScanRange): boolean {
+  return isIndirect(key, value) && (needsValue?.(key, value) ?? true)
 }
 
 /**
- * Replaces the pointers in `values` with the joined values. Returns whether every target exists.
+ * For each pointer or delta among `rows`, puts the full row at the same index of `values`. Returns
+ * whether that succeeded for all.
  */
-async function join(
+async function resolve(
   reader: EngineReader,
-  targets: readonly (Target | undefined)[],
+  rows: readonly (Row | undefined)[],
   values: (Buffer | undefined)[],
 ): Promise<boolean> {
-  const wanted = targets.flatMap((target, index) => (target ? [{ index, key: target.key }] : []))
+  const isJoined = await join(reader, rows, values)
+  const deltas = rows.flatMap((row, index) =>
+    row && isDeltaRow(row.key, row.value) ? [{ ...row, index }] : [],
+  )
+  if (deltas.length === 0) return isJoined
+  const rebuilt = await rebuildRows(chainSource(reader), deltas)
+  deltas.forEach(({ index, value }, i) => (values[index] = rebuilt[i] ?? value))
+  return isJoined && !rebuilt.includes(undefined)
+}
+
+/** Like `resolve`, for pointers only. */
+async function join(
+  reader: EngineReader,
+  rows: readonly (Row | undefined)[],
+  values: (Buffer | undefined)[],
+): Promise<boolean> {
+  const wanted = rows.flatMap((row, index) => {
+    const target = row && targetOf(row.key, row.value)
+    return target ? [{ index, key: target.key }] : []
+  })
+  if (wanted.length === 0) return true
   const found = await reader.multiGet(wanted.map(({ key }) => key))
   wanted.forEach(({ index }, i) => {
     const large = found[i]
@@ -95,16 +137,30 @@ async function join(
   return !found.includes(undefined)
 }
 
+function chainSource(reader: EngineReader): ChainSource {
+  return {
+    iterate: (range) => reader.iterate(range),
+    async joinedValue(key, stored) {
+      const value = stored ?? (await reader.get(key))
+      const values = [value]
+      return (await join(reader, [value && { key, value }], values)) ? values[0] : undefined
+    },
+  }
+}
+
 /**
- * The rows up to and including the one that reaches `maxBytes`. A pointer that will be resolved
- * counts with the size of its target.
+ * The rows up to and including the one that reaches `maxBytes`. A row that will be resolved counts
+ * with the size of its value.
  */
-function pageOf(rows: Row[], range: ScanRange): Row[] {
-  const { maxBytes = Infinity } = range
+function firstRows(rows: Row[], maxBytes: number, range: ScanRange): Row[] {
   let bytes = 0
   const last = rows.findIndex((row) => {
-    bytes += neededTarget(row, range)?.bytes ?? rowBytes(row)
+    bytes += isNeeded(row, range) ? resolvedBytes(row) : rowBytes(row)
     return bytes >= maxBytes
   })
   return last < 0 ? rows : rows.slice(0, last + 1)
+}
+
+function resolvedBytes({ key, value }: Row): number {
+  return targetOf(key, value)?.bytes ?? rebuiltBytes(value)
 }

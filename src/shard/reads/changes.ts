@@ -242,7 +242,7 @@ export class ChangesPlan {
     const since = this.sinceOf(token, key)
     const versions = new Map<number, Version>()
     for (const { value } of [...around, ...above]) {
-      for (const { version } of decodeHistoryRow(value, this.incarnation)) {
+      for (const { version } of decodeHistoryRow(value, this.incarnation, since)) {
         if (version.timestamp > since) versions.set(version.timestamp, version)
       }
     }

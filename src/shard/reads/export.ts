@@ -12,6 +12,7 @@ import type { TokenRange } from '../descriptor.ts'
 import type { ExportRead } from '../messages/request.ts'
 import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
 import { decodeHeadKey, headKey, historyAtOrBelow, keyspaceBounds } from '../rows/keys.ts'
+import { versionOfHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { pastVersionAt } from './reads.ts'
 
@@ -21,7 +22,7 @@ interface Place {
 }
 
 export interface ExportHead extends Place {
-  /** The engine's row, or a dirty head. */
+  /** The encoded version in the engine's row, or a dirty head. */
   readonly head: Buffer | PackedVersion
   /** Whether the head is newer than the snapshot. */
   readonly isNewer: boolean
@@ -66,8 +67,9 @@ export class SnapshotPlan {
   merge(rows: readonly Row[], exhausted: boolean): { heads: ExportHead[]; isComplete: boolean } {
     const stored = rows.map(({ key: rowKey, value }): ExportHead => {
       const { token, key } = decodeHeadKey(rowKey)
-      const isNewer = outlineOf(value).timestamp > this.read.at
-      return { token, key, head: value, isNewer, past: undefined }
+      const head = versionOfHead(value)
+      const isNewer = outlineOf(head).timestamp > this.read.at
+      return { token, key, head, isNewer, past: undefined }
     })
     const last = exhausted ? undefined : stored.at(-1)!
     const dirty = this.dirty.filter((head) => last === undefined || byPlace(head, last) <= 0)

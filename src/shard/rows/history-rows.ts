@@ -9,17 +9,25 @@
  * between replicas. So does the time at which a row is deleted, which requires all of its versions
  * to be collected. Evaluation must therefore never depend on which other versions share a row.
  */
-import { ByteReader, ByteWriter } from '../../base/bytes.ts'
+import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
 import { readVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
+import { decodeDelta, isDelta } from './delta-rows.ts'
 import { readTimestamp } from './field-codecs.ts'
 
 /** A superseded version and when it was superseded. */
 export interface HistoryVersion {
   readonly version: Version
   readonly supersededAt: Timestamp
+}
+
+interface Superseded {
+  readonly version: PackedVersion
+  readonly supersededAt: Timestamp
+  /** The version's own row, if it is stored as a list delta (delta-rows.ts). */
+  readonly delta?: string | undefined
 }
 
 /**
@@ -35,25 +43,41 @@ const rowWriter = new ByteWriter(4096)
  * next row starts.
  */
 export function encodeHistoryRow(
-  versions: readonly { readonly version: PackedVersion; readonly supersededAt: Timestamp }[],
+  versions: readonly Superseded[],
   from: number,
   incarnation: string,
 ): { readonly value: Buffer; readonly next: number } {
   const writer = rowWriter.reset()
+  const { delta } = versions[from]!
+  if (delta !== undefined) return { value: writer.rawLatin1(delta).finish(), next: from + 1 }
   let next = from
   do {
     const { version, supersededAt } = versions[next]!
     writePacked(writer.varint(supersededAt), version, incarnation)
     next += 1
-  } while (next < versions.length && writer.size < HISTORY_ROW_BYTES)
+  } while (
+    next < versions.length &&
+    writer.size < HISTORY_ROW_BYTES &&
+    versions[next]!.delta === undefined
+  )
   return { value: writer.finish(), next }
 }
 
 /**
  * The versions of a row, oldest first.
+ * @param ignoredUpTo the caller ignores versions that were superseded at or below this timestamp.
+ *   A delta among them is omitted if it could not be rebuilt, since its base may have been deleted.
  * @throws MalformedBytes if the bytes are not a history row
  */
-export function decodeHistoryRow(bytes: Buffer, incarnation: string): HistoryVersion[] {
+export function decodeHistoryRow(
+  bytes: Buffer,
+  incarnation: string,
+  ignoredUpTo = 0,
+): HistoryVersion[] {
+  if (isDelta(bytes)) {
+    if (decodeDelta(bytes).supersededAt <= ignoredUpTo) return []
+    throw new MalformedBytes('a list delta has no base')
+  }
   const reader = new ByteReader(bytes)
   const versions: HistoryVersion[] = []
   do {
@@ -66,12 +90,23 @@ export function decodeHistoryRow(bytes: Buffer, incarnation: string): HistoryVer
 /**
  * The newest version at or below `at` in a row that starts at or below it; undefined if there is no
  * row.
+ * @param ignoredUpTo see `decodeHistoryRow`
  */
 export function newestAtOrBelow(
   row: Buffer | undefined,
   at: Timestamp,
   incarnation: string,
+  ignoredUpTo: number = at,
 ): HistoryVersion | undefined {
   if (row === undefined) return undefined
-  return decodeHistoryRow(row, incarnation).findLast(({ version }) => version.timestamp <= at)
+  return decodeHistoryRow(row, incarnation, ignoredUpTo).findLast(
+    ({ version }) => version.timestamp <= at,
+  )
+}
+
+/** A row from the start of its oldest version on. */
+export function firstVersionOf(row: Buffer): Buffer {
+  const reader = new ByteReader(row)
+  reader.varint()
+  return row.subarray(reader.offset)
 }

@@ -10,6 +10,7 @@
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { isHeadKey, isHistoryKey, largeKeyFor } from './keys.ts'
+import { versionOfHead } from './rows.ts'
 
 /**
  * Defines which of a replica's heads are stored as pointers. The rule never changes, so a version
@@ -87,5 +88,5 @@ function firstVersionOffset(key: Buffer, value: Buffer): number | undefined {
 /** The value of a row with its pointer replaced by the large row's value. */
 export function joined(value: Buffer, large: Buffer): Buffer {
   if (value.length === POINTER_BYTES) return large
-  return Buffer.concat([value.subarray(0, -POINTER_BYTES), large])
+  return Buffer.concat([value.subarray(0, -POINTER_BYTES), versionOfHead(large)])
 }

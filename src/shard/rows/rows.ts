@@ -34,17 +34,37 @@ import { readDetectedConflict, writeDetectedConflict } from './conflict-codec.ts
 
 const rowWriter = new ByteWriter(4096)
 
+/** Precedes a head's `chainBytes`. No encoded version starts with this byte. */
+const CHAIN_MARK = 0x12
+
 export function encodeHead(version: PackedVersion, incarnation: string): Buffer {
   const writer = rowWriter.reset()
+  if (typeof version !== 'string' && version.chainBytes !== undefined) {
+    writer.u8(CHAIN_MARK).varint(version.chainBytes)
+  }
   writePacked(writer, version, incarnation)
   return writer.finish()
 }
 
 export function decodeHead(bytes: Buffer, incarnation: string): Version {
   const reader = new ByteReader(bytes)
+  const chainBytes = bytes[0] === CHAIN_MARK ? readChainBytes(reader) : undefined
   const version = readVersion(reader, incarnation)
   reader.expectEnd()
-  return version
+  return chainBytes === undefined ? version : { ...version, chainBytes }
+}
+
+/** The encoded version in a head row or large row. */
+export function versionOfHead(bytes: Buffer): Buffer {
+  if (bytes[0] !== CHAIN_MARK) return bytes
+  const reader = new ByteReader(bytes)
+  readChainBytes(reader)
+  return bytes.subarray(reader.offset)
+}
+
+function readChainBytes(reader: ByteReader): number {
+  reader.skip(1)
+  return reader.varint()
 }
 
 export function encodePrepareRecord(record: PrepareRecord, incarnation: string): Buffer {

@@ -16,7 +16,9 @@ import { LazyMap } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import { packsAsSimple } from '../../versions/packed-version.ts'
+import { CHUNK_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
+import type { PlannedDelta } from '../rows/delta-rows.ts'
 import { HISTORY_ROW_BYTES } from '../rows/history-rows.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import {
@@ -38,6 +40,11 @@ const ENTRY_BYTES = 232
  * were read once.
  */
 const CHANCES_MAX = 2
+
+/** Estimated overhead, in bytes, of a superseded version of a long list. */
+const LIST_VERSION_BYTES = 600
+/** Bytes of a long list per byte of its array of chunks. */
+const CHUNK_INDEX_RATIO = CHUNK_BYTES / 16
 
 const NONE: readonly DirtyHistory[] = []
 
@@ -141,6 +148,25 @@ export class HeadCache {
     if (supersedes && pages.hasCapacity && entry.isSimple && packsAsSimple(version, incarnation)) {
       entry.bufferHead(version, (this.versionBuffer ??= new VersionBuffer(pages, incarnation)))
     } else entry.setHead(version, supersedes)
+    this.markPending(entry, headBytes)
+  }
+
+  /** Like `write`, for a previous head that is stored as a list delta. */
+  writeOverDelta(entry: HeadEntry, version: Version, delta: PlannedDelta): void {
+    const { row, chainBytes, unsharedBytes } = delta
+    const { headBytes, valueBytes, sequence } = entry
+    const bytes =
+      LIST_VERSION_BYTES + Math.ceil(valueBytes / CHUNK_INDEX_RATIO) + row.length + unsharedBytes
+    this.changes += 1
+    entry.changed = this.changes
+    entry.setHeadOverDelta({ ...version, chainBytes }, row, bytes)
+    entry.hasPendingHistory = true
+    this.grow(entry, bytes)
+    this.pendingHistoryRows += 1
+    // The new head replaces a pending one, which will not be written.
+    if (sequence === PENDING) this.pendingBytes -= valueBytes
+    // A version that retains more than the chunks at its ends must not wait long for its batch.
+    this.pendingBytes += Math.max(row.length, unsharedBytes - 2 * CHUNK_BYTES)
     this.markPending(entry, headBytes)
   }
 

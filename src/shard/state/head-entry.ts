@@ -41,6 +41,8 @@ export interface DirtyHistory {
   readonly packed: PackedVersion
   /** The version that superseded it. */
   readonly successor: PackedVersion
+  /** Its history row, if it is stored as a list delta. */
+  readonly delta: string | undefined
   /** Estimated size in memory. */
   readonly bytes: number
   /** Number of the write batch that contains it. */
@@ -142,6 +144,17 @@ export class HeadEntry implements HeadPlace, BufferedKey {
     this.headBytes = packedBytes(packed, this.valueBytes)
   }
 
+  /**
+   * Makes `version` the head, and moves the previous one to history as a delta.
+   * @param bytes the memory that only the previous head and the delta retain
+   */
+  setHeadOverDelta(version: Version, delta: string, bytes: number): void {
+    const previous = this.head!
+    this.setHead(version, false)
+    this.past ??= []
+    this.past.push({ packed: previous, successor: this.head!, delta, bytes, sequence: PENDING })
+  }
+
   /** Makes an encoded version the head, and discards the previous one. */
   loadHead(packed: string, valueBytes: number): void {
     this.head = packed
@@ -186,7 +199,7 @@ export class HeadEntry implements HeadPlace, BufferedKey {
 
   private supersede(successor: PackedVersion, headBytes: number): void {
     const bytes = HISTORY_BYTES + headBytes
-    const past = { packed: this.head!, successor, bytes, sequence: PENDING }
+    const past = { packed: this.head!, successor, delta: undefined, bytes, sequence: PENDING }
     if (this.past === undefined) this.past = [past]
     else this.past.push(past)
   }

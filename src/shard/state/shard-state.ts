@@ -12,11 +12,13 @@ import {
 } from '../../base/ids.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import { PreparedTransactions } from '../../txn/participant.ts'
+import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { plainClock } from '../../versions/version-codec.ts'
 import type { Predecessor, Version } from '../../versions/version.ts'
 import { ClosedTimestamps } from './closed-timestamps.ts'
 import { ConflictLog } from './conflict-log.ts'
 import type { Descriptor, TokenRange } from '../descriptor.ts'
+import { planDelta } from '../rows/delta-rows.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { Garbage } from './garbage.ts'
@@ -69,6 +71,8 @@ export class ShardState {
    * Bytes of keys and values freed by MVCC GC and dropped keyspaces since this object was created.
    */
   collectedBytes = 0
+  /** Whether the entry that is being applied may store list versions as deltas. */
+  storesDeltas = false
   /** Called for every new head; undefined while the shard has no watcher. */
   watcher: ((entry: HeadEntry, version: Version) => void) | undefined
 
@@ -177,13 +181,18 @@ export class ShardState {
     const nonSimple = entry.isSimple ? undefined : entry.version
     const keep = entry.hasHead && !(nonSimple && isCollected(nonSimple, gcPoint))
     const keyBytes = entry.key.length
+    // Not `nonSimple`: whether an imported long list is simple depends on what a replica has cached.
+    const mayBeDelta = entry.valueBytes > SHORT_LIST_BYTES && keep && this.storesDeltas
+    const delta = mayBeDelta ? planDelta(entry.version!, version, this.incarnation) : undefined
     if (keep) {
       const bytes = keyBytes + entry.valueBytes
       if (entry.valueBytes > 0) usage.valueRemoved(bytes, nonSimple?.expiry ?? NEVER)
-      usage.superseded(version.timestamp, bytes, gcPoint)
+      const stored = delta === undefined ? bytes : keyBytes + delta.row.length
+      usage.superseded(version.timestamp, stored, gcPoint)
     }
     if (entry.sequence !== PENDING) entry.replaced = pointerBy(this.large, entry)
-    this.heads.write(entry, version, keep)
+    if (delta === undefined) this.heads.write(entry, version, keep)
+    else this.heads.writeOverDelta(entry, version, delta)
     if (version.value !== undefined) {
       usage.valueWritten(keyBytes + entry.valueBytes, version.expiry, gcPoint)
     }

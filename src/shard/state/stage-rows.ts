@@ -74,7 +74,7 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): Packed
 
 /**
  * Moves the pointer that the head row held to history. If its version was collected rather than
- * superseded, deletes the large row instead. Returns the superseded versions that remain to be
+ * superseded, or becomes a delta, deletes the large row instead. Returns the superseded versions that remain to be
  * written.
  */
 function movePointer(
@@ -88,7 +88,11 @@ function movePointer(
   assert(replaced.at < entry.timestamp!, 'two versions of a key would share a large row')
   const rowKey = historyKey(segment, keyspace, token, key, replaced.at)
   const [oldest, ...others] = superseded
-  if (oldest === undefined || timestampOf(oldest.packed) !== replaced.at) {
+  if (
+    oldest === undefined ||
+    timestampOf(oldest.packed) !== replaced.at ||
+    oldest.delta !== undefined
+  ) {
     batch.delete(largeKeyFor(rowKey, replaced.at))
     return superseded
   }
@@ -116,8 +120,8 @@ function putHistory(
   superseded: readonly DirtyHistory[],
 ): void {
   const { keyspace, token, key } = entry
-  const versions = superseded.map(({ packed, successor }) => {
-    return { version: packed, supersededAt: timestampOf(successor) }
+  const versions = superseded.map(({ packed, successor, delta }) => {
+    return { version: packed, supersededAt: timestampOf(successor), delta }
   })
   let first = 0
   while (first < versions.length) {

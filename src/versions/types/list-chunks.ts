@@ -87,9 +87,17 @@ export class Chunks {
     return bytes
   }
 
-  /** The encoded elements, as a Latin-1 string. */
-  text(): string {
-    return this.items.map(({ text }) => text).join('')
+  /** The bytes [start, end) of the encoded elements, as a Latin-1 string. */
+  text(start: number, end: number): string {
+    let joined = ''
+    let first = 0
+    for (const { text } of this.items) {
+      if (first < end && first + text.length > start) {
+        joined += text.slice(Math.max(start - first, 0), end - first)
+      }
+      first += text.length
+    }
+    return joined
   }
 
   /** A long list keeps the chunks and decodes them on each access to `value`. */

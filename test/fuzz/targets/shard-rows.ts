@@ -2,6 +2,7 @@
 import { timestamp } from '../../../src/base/ids.ts'
 import type { KeyBounds } from '../../../src/shard/rows/keys.ts'
 import type { Row } from '../../../src/storage/engine.ts'
+import type { Scalar } from '../../../src/versions/value.ts'
 import {
   abort,
   commit,
@@ -33,6 +34,10 @@ function workedShard(): TestShard {
     shard.run(write(next(), put(`${key}:short`, 'life', { expiry: timestamp(T0 * 2) })))
     shard.run(write(next(), remove(`n:${key}`)))
     shard.replica.flush()
+  }
+  const elements = Array<Scalar>(30).fill({ type: 'string', value: 'x'.repeat(100) })
+  for (const value of [elements, elements.slice(1)]) {
+    shard.run(write(next(), put('long', { type: 'list', value })))
   }
   const [first, second] = [next(), next()]
   shard.run(prepare(first, [put('p', 'one')]))

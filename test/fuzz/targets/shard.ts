@@ -19,6 +19,7 @@ import {
 } from '../../../src/shard/messages/reply-codec.ts'
 import { decodeRead, encodeRead } from '../../../src/shard/messages/request-codec.ts'
 import { decodeConflict } from '../../../src/shard/rows/conflict-codec.ts'
+import { decodeDelta, isDelta, Rebuild } from '../../../src/shard/rows/delta-rows.ts'
 import { decodeHistoryRow } from '../../../src/shard/rows/history-rows.ts'
 import {
   decodeConflictKey,
@@ -105,7 +106,21 @@ export const SHARD_TARGETS: readonly Target[] = [
   rows('garbage', 'key', decodeGarbageKey, decodeGarbageKey),
   rows('meta', 'value', decodeMeta, decodeMeta),
   rows('heads', 'value', decodeHead, (bytes) => decodeHead(bytes, INCARNATION)),
-  rows('history', 'value', decodeHistoryRow, (bytes) => decodeHistoryRow(bytes, INCARNATION)),
+  rows('history', 'value', decodeHistoryRow, (bytes) =>
+    decodeHistoryRow(bytes, INCARNATION, Infinity),
+  ),
+  {
+    name: 'a list delta',
+    covers: [decodeDelta],
+    form: 'bytes',
+    sample: () => sampleRows(tableBounds('history')).find(({ value }) => isDelta(value))!.value,
+    decode: (bytes) => {
+      const delta = decodeDelta(bytes)
+      // The delta also serves as its own base.
+      if (delta.bytes < 1 << 20)
+        new Rebuild(delta).addDelta({ ...delta, pieces: [...delta.pieces, Buffer.alloc(200)] })
+    },
+  },
   rows('prepared', 'value', decodePrepareRecord, (bytes) =>
     decodePrepareRecord(bytes, INCARNATION),
   ),

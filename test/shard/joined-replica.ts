@@ -1,0 +1,156 @@
+/** A test replica that reads as the server does: from a real engine, through the joined engine. */
+import assert from 'node:assert/strict'
+import { segment, timestamp, type Key } from '../../src/base/ids.ts'
+import { joinedEngine } from '../../src/server/context/joined-engine.ts'
+import { readChangePage } from '../../src/server/replica/changes-page.ts'
+import { ExportSearches } from '../../src/server/replica/export-searches.ts'
+import { stateDigest, versionRanges, VersionsDigest } from '../../src/shard/digest.ts'
+import { ShardMachine } from '../../src/shard/machine.ts'
+import type { Batch } from '../../src/shard/messages/command.ts'
+import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
+import {
+  digestObstacle,
+  headsBetween,
+  historyBetween,
+  RangeDigest,
+  type DigestRequest,
+} from '../../src/shard/range-digest.ts'
+import type { Change, ChangesPosition } from '../../src/shard/reads/changes.ts'
+import type { RowFetch } from '../../src/shard/reads/row-fetch.ts'
+import { metaKey, tableBounds, type TABLE } from '../../src/shard/rows/keys.ts'
+import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
+import { decodeMeta, type MetaRow } from '../../src/shard/state/meta-row.ts'
+import { scanPages, type Engine, type Row } from '../../src/storage/engine.ts'
+import { MemoryStore } from '../../src/storage/memory/memory-engine.ts'
+import { WriteBatch } from '../../src/storage/write-batch.ts'
+import { CONF_STATE, descriptorOf, KEYSPACE, RULES, SHARD } from './replica.ts'
+
+const SEGMENT = segment(3)
+const NO_KEY = '' as Key
+
+export class JoinedReplica {
+  readonly stored: Engine = new MemoryStore().open()
+  readonly engine = joinedEngine(this.stored)
+  machine: ShardMachine
+  private readonly cacheBytes: number
+  private sequence = 0
+
+  /** @param largeBytes the size from which a value gets a row of its own */
+  constructor(cacheBytes: number, largeBytes: number) {
+    this.cacheBytes = cacheBytes
+    const position = { appliedIndex: 0, appliedTerm: 0 }
+    const shard = { segment: SEGMENT, descriptor: descriptorOf(), confState: CONF_STATE }
+    this.machine = ShardMachine.empty({ ...shard, ...position }, new HeadCacheBudget(cacheBytes))
+    this.machine.storeLargeFrom(largeBytes)
+    this.machine.garbage.listAllChanges()
+  }
+
+  async apply(batch: Batch): Promise<readonly CommandReply[]> {
+    for (;;) {
+      const result = this.machine.apply(this.machine.appliedIndex + 1, 1, batch)
+      if (result.kind === 'applied') return result.replies
+      await this.fill(result.fetch)
+    }
+  }
+
+  /** Returns the bytes written. */
+  async flush(): Promise<number> {
+    const batch = new WriteBatch()
+    this.machine.stage(++this.sequence, batch)
+    await this.engine.write(batch)
+    this.machine.cleanUpTo(this.sequence)
+    return batch.byteSize
+  }
+
+  async restart(): Promise<void> {
+    await this.flush()
+    const bounds = ShardMachine.loadBounds(SHARD, SEGMENT)
+    const tables = await Promise.all(bounds.map((range) => this.engine.iterate(range)))
+    const meta = (await this.engine.get(metaKey(SHARD)))!
+    this.machine = ShardMachine.load(meta, tables, new HeadCacheBudget(this.cacheBytes))
+  }
+
+  /** Sweeps up to `limit` garbage lists. */
+  async sweep(limit: number): Promise<void> {
+    await this.flush()
+    const { garbage } = this.machine
+    const sweep = garbage.begin()
+    if (sweep === undefined) return
+    const lists = await this.engine.iterate({ ...sweep.bounds, limit })
+    if (lists.every((list) => garbage.take(sweep, list)) && lists.length < limit) {
+      garbage.takenAll(sweep)
+    }
+    garbage.fill(sweep, await this.engine.multiGet(garbage.requestHeads(sweep)))
+    garbage.finish(sweep)
+    await this.flush()
+  }
+
+  async rowAt(key: Key, at: number): Promise<ReadRow> {
+    const read = { kind: 'get', keyspace: KEYSPACE, keys: [key], at: timestamp(at) } as const
+    let result = this.machine.getAt(read, RULES)
+    while (result.kind === 'needs') {
+      const { fetch } = result
+      await this.fill(fetch)
+      result = this.machine.getAt(read, RULES, fetch)
+    }
+    assert(result.kind === 'rows', `read of ${key} at ${at}: ${result.kind}`)
+    return result.rows[0]!
+  }
+
+  async changes(since: number, maxBytes: number): Promise<Change[]> {
+    const { machine, engine } = this
+    const filter = { keyspace: KEYSPACE, range: descriptorOf().range, start: NO_KEY, end: NO_KEY }
+    const searches = new ExportSearches()
+    const changes: Change[] = []
+    let from: ChangesPosition | undefined
+    do {
+      const query = { filter, since: timestamp(since), from, maxBytes }
+      const page = await readChangePage(machine, engine, searches, query)
+      assert(page.kind === 'page', 'the history is too old')
+      changes.push(...page.changes)
+      from = page.next
+    } while (from !== undefined)
+    return changes
+  }
+
+  /** The digests of the replicated state and of all retained versions. */
+  async digests(): Promise<[state: string, versions: string]> {
+    await this.flush()
+    const meta = await this.meta()
+    const digest = new VersionsDigest(meta)
+    for (const range of versionRanges(meta)) {
+      for await (const rows of scanPages(this.engine, { ...range, maxBytes: 20_000 })) {
+        digest.add(rows)
+      }
+    }
+    return [stateDigest(this.machine), digest.value()]
+  }
+
+  /** The replica check's digest; undefined if the engine cannot provide that state. */
+  async rangeDigest(request: DigestRequest): Promise<string | undefined> {
+    const meta = await this.meta()
+    if (digestObstacle(meta, request) !== undefined) return undefined
+    const { keyspace, start, end } = request
+    const digest = new RangeDigest(request, meta)
+    const needsValue = (key: Buffer, value: Buffer): boolean => digest.needsValue({ key, value })
+    const history = { ...historyBetween(meta, keyspace, start, end), needsValue }
+    digest.addHeads(await this.engine.iterate(headsBetween(meta, keyspace, start, end)))
+    digest.addHistory(await this.engine.iterate(history))
+    return `${digest.value} of ${digest.versions}`
+  }
+
+  /** The rows of these tables, as stored. */
+  async rowsOf(...tables: (keyof typeof TABLE)[]): Promise<Row[]> {
+    const rows = await Promise.all(tables.map((table) => this.stored.iterate(tableBounds(table))))
+    return rows.flat()
+  }
+
+  private async meta(): Promise<MetaRow> {
+    return decodeMeta((await this.engine.get(metaKey(SHARD)))!)
+  }
+
+  private async fill(fetch: RowFetch): Promise<void> {
+    const ranges = await Promise.all(fetch.ranges.map((range) => this.engine.iterate(range)))
+    this.machine.fill(fetch, await this.engine.multiGet(fetch.keys), ranges)
+  }
+}
