@@ -44,11 +44,27 @@ export type {
   NewKeyspace,
 } from './api/admin-api.ts'
 export type { PartitionRule } from '../base/token.ts'
-export type { Transaction, TransactionScan } from './api/transaction.ts'
-export type { OneShot, OneShotResult, OperationResult } from './api/transact.ts'
+export type { Transaction, TransactionRead, TransactionScan } from './api/transaction.ts'
+export type { TransactOptions } from './api/transact.ts'
+export type {
+  OneShot,
+  OneShotOptions,
+  OneShotResult,
+  OperationResult,
+} from './api/transact-once.ts'
+export type { LockedKey } from './api/wanted-keys.ts'
 export type { Compare, Operation, Relation, WriteOperation } from './api/operations.ts'
 export type { Entry, KeyedEntry, WriteResult } from './wire/entries.ts'
 export type { DeleteRangeOptions, DeleteRangeResult } from './api/delete-range.ts'
+export type {
+  ListEditOptions,
+  ListPopOptions,
+  ListPositions,
+  ListRangeOptions,
+  ListWaitOptions,
+  PopEnd,
+} from './api/list-options.ts'
+export type { ListPart } from './api/lists.ts'
 export type { BatchEntry } from './api/batch.ts'
 export type { ScanOptions } from './api/scan.ts'
 export type {

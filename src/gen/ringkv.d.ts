@@ -12279,6 +12279,9 @@ export namespace ringkv {
             /** TransactRequest age. */
             age: number;
 
+            /** TransactRequest reserve. */
+            reserve: boolean;
+
             /**
              * Encodes the specified TransactRequest message. Does not implicitly {@link ringkv.v1.TransactRequest.verify|verify} messages.
              * @param message TransactRequest message or plain object to encode
@@ -12321,6 +12324,9 @@ export namespace ringkv {
                 /** TransactRequest age */
                 age?: (number|null);
 
+                /** TransactRequest reserve */
+                reserve?: (boolean|null);
+
             }
 
             /** Shape of a TransactRequest. */
@@ -12331,6 +12337,7 @@ export namespace ringkv {
               otherwise?: ringkv.v1.Operation.$Shape[]|null;
               actor?: string|null;
               age?: number|null;
+              reserve?: boolean|null;
             };
         }
 
@@ -12860,6 +12867,425 @@ export namespace ringkv {
               age?: number|null;
               actor?: string|null;
             };
+        }
+
+        /**
+         * Properties of a ReserveKey.
+         * @deprecated Use ringkv.v1.ReserveKey.$Properties instead.
+         */
+        interface IReserveKey extends ringkv.v1.ReserveKey.$Properties {
+        }
+
+        /** Represents a ReserveKey. */
+        class ReserveKey {
+
+            /**
+             * Constructs a new ReserveKey.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReserveKey.$Properties);
+
+            /** ReserveKey keyspace. */
+            keyspace: string;
+
+            /** ReserveKey key. */
+            key: Uint8Array;
+
+            /** ReserveKey mode. */
+            mode: ringkv.v1.ReserveKey.Mode;
+
+            /** ReserveKey optional. */
+            optional: boolean;
+
+            /**
+             * Encodes the specified ReserveKey message. Does not implicitly {@link ringkv.v1.ReserveKey.verify|verify} messages.
+             * @param message ReserveKey message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReserveKey.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReserveKey message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReserveKey & ringkv.v1.ReserveKey.$Shape} ReserveKey
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReserveKey & ringkv.v1.ReserveKey.$Shape;
+        }
+
+        namespace ReserveKey {
+
+            /** Properties of a ReserveKey. */
+            interface $Properties {
+
+                /** ReserveKey keyspace */
+                keyspace?: (string|null);
+
+                /** ReserveKey key */
+                key?: (Uint8Array|null);
+
+                /** ReserveKey mode */
+                mode?: (ringkv.v1.ReserveKey.Mode|null);
+
+                /** ReserveKey optional */
+                optional?: (boolean|null);
+
+            }
+
+            /** Shape of a ReserveKey. */
+            type $Shape = ringkv.v1.ReserveKey.$Properties;
+
+            /** Mode enum. */
+            enum Mode {
+
+                /** MODE_UPDATE value */
+                MODE_UPDATE = 0,
+
+                /** MODE_READ value */
+                MODE_READ = 1,
+
+                /** MODE_WRITE value */
+                MODE_WRITE = 2
+            }
+        }
+
+        /**
+         * Properties of a ReserveRequest.
+         * @deprecated Use ringkv.v1.ReserveRequest.$Properties instead.
+         */
+        interface IReserveRequest extends ringkv.v1.ReserveRequest.$Properties {
+        }
+
+        /** Represents a ReserveRequest. */
+        class ReserveRequest {
+
+            /**
+             * Constructs a new ReserveRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReserveRequest.$Properties);
+
+            /** ReserveRequest id. */
+            id?: (ringkv.v1.OperationId.$Properties|null);
+
+            /** ReserveRequest keys. */
+            keys: ringkv.v1.ReserveKey.$Properties[];
+
+            /** ReserveRequest age. */
+            age: number;
+
+            /** ReserveRequest holdsOthers. */
+            holdsOthers: boolean;
+
+            /** ReserveRequest floor. */
+            floor: number;
+
+            /**
+             * Encodes the specified ReserveRequest message. Does not implicitly {@link ringkv.v1.ReserveRequest.verify|verify} messages.
+             * @param message ReserveRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReserveRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReserveRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReserveRequest & ringkv.v1.ReserveRequest.$Shape} ReserveRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReserveRequest & ringkv.v1.ReserveRequest.$Shape;
+        }
+
+        namespace ReserveRequest {
+
+            /** Properties of a ReserveRequest. */
+            interface $Properties {
+
+                /** ReserveRequest id */
+                id?: (ringkv.v1.OperationId.$Properties|null);
+
+                /** ReserveRequest keys */
+                keys?: (ringkv.v1.ReserveKey.$Properties[]|null);
+
+                /** ReserveRequest age */
+                age?: (number|null);
+
+                /** ReserveRequest holdsOthers */
+                holdsOthers?: (boolean|null);
+
+                /** ReserveRequest floor */
+                floor?: (number|null);
+
+            }
+
+            /** Shape of a ReserveRequest. */
+            type $Shape = ringkv.v1.ReserveRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ReservedKey.
+         * @deprecated Use ringkv.v1.ReservedKey.$Properties instead.
+         */
+        interface IReservedKey extends ringkv.v1.ReservedKey.$Properties {
+        }
+
+        /** Represents a ReservedKey. */
+        class ReservedKey {
+
+            /**
+             * Constructs a new ReservedKey.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReservedKey.$Properties);
+
+            /** ReservedKey reserved. */
+            reserved: boolean;
+
+            /** ReservedKey row. */
+            row?: (ringkv.v1.Row.$Properties|null);
+
+            /** ReservedKey keyspaceId. */
+            keyspaceId: number;
+
+            /**
+             * Encodes the specified ReservedKey message. Does not implicitly {@link ringkv.v1.ReservedKey.verify|verify} messages.
+             * @param message ReservedKey message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReservedKey.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReservedKey message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReservedKey & ringkv.v1.ReservedKey.$Shape} ReservedKey
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReservedKey & ringkv.v1.ReservedKey.$Shape;
+        }
+
+        namespace ReservedKey {
+
+            /** Properties of a ReservedKey. */
+            interface $Properties {
+
+                /** ReservedKey reserved */
+                reserved?: (boolean|null);
+
+                /** ReservedKey row */
+                row?: (ringkv.v1.Row.$Properties|null);
+
+                /** ReservedKey keyspaceId */
+                keyspaceId?: (number|null);
+
+            }
+
+            /** Shape of a ReservedKey. */
+            type $Shape = {
+              reserved?: boolean|null;
+              row?: ringkv.v1.Row.$Shape|null;
+              keyspaceId?: number|null;
+            };
+        }
+
+        /**
+         * Properties of a ReserveResponse.
+         * @deprecated Use ringkv.v1.ReserveResponse.$Properties instead.
+         */
+        interface IReserveResponse extends ringkv.v1.ReserveResponse.$Properties {
+        }
+
+        /** Represents a ReserveResponse. */
+        class ReserveResponse {
+
+            /**
+             * Constructs a new ReserveResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReserveResponse.$Properties);
+
+            /** ReserveResponse granted. */
+            granted: boolean;
+
+            /** ReserveResponse keys. */
+            keys: ringkv.v1.ReservedKey.$Properties[];
+
+            /** ReserveResponse readAt. */
+            readAt: number;
+
+            /** ReserveResponse age. */
+            age: number;
+
+            /** ReserveResponse leaseMs. */
+            leaseMs: number;
+
+            /**
+             * Encodes the specified ReserveResponse message. Does not implicitly {@link ringkv.v1.ReserveResponse.verify|verify} messages.
+             * @param message ReserveResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReserveResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReserveResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReserveResponse & ringkv.v1.ReserveResponse.$Shape} ReserveResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReserveResponse & ringkv.v1.ReserveResponse.$Shape;
+        }
+
+        namespace ReserveResponse {
+
+            /** Properties of a ReserveResponse. */
+            interface $Properties {
+
+                /** ReserveResponse granted */
+                granted?: (boolean|null);
+
+                /** ReserveResponse keys */
+                keys?: (ringkv.v1.ReservedKey.$Properties[]|null);
+
+                /** ReserveResponse readAt */
+                readAt?: (number|null);
+
+                /** ReserveResponse age */
+                age?: (number|null);
+
+                /** ReserveResponse leaseMs */
+                leaseMs?: (number|null);
+
+            }
+
+            /** Shape of a ReserveResponse. */
+            type $Shape = {
+              granted?: boolean|null;
+              keys?: ringkv.v1.ReservedKey.$Shape[]|null;
+              readAt?: number|null;
+              age?: number|null;
+              leaseMs?: number|null;
+            };
+        }
+
+        /**
+         * Properties of a ReservationRequest.
+         * @deprecated Use ringkv.v1.ReservationRequest.$Properties instead.
+         */
+        interface IReservationRequest extends ringkv.v1.ReservationRequest.$Properties {
+        }
+
+        /** Represents a ReservationRequest. */
+        class ReservationRequest {
+
+            /**
+             * Constructs a new ReservationRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReservationRequest.$Properties);
+
+            /** ReservationRequest id. */
+            id?: (ringkv.v1.OperationId.$Properties|null);
+
+            /** ReservationRequest keys. */
+            keys: ringkv.v1.ReserveKey.$Properties[];
+
+            /**
+             * Encodes the specified ReservationRequest message. Does not implicitly {@link ringkv.v1.ReservationRequest.verify|verify} messages.
+             * @param message ReservationRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReservationRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReservationRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReservationRequest & ringkv.v1.ReservationRequest.$Shape} ReservationRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReservationRequest & ringkv.v1.ReservationRequest.$Shape;
+        }
+
+        namespace ReservationRequest {
+
+            /** Properties of a ReservationRequest. */
+            interface $Properties {
+
+                /** ReservationRequest id */
+                id?: (ringkv.v1.OperationId.$Properties|null);
+
+                /** ReservationRequest keys */
+                keys?: (ringkv.v1.ReserveKey.$Properties[]|null);
+
+            }
+
+            /** Shape of a ReservationRequest. */
+            type $Shape = ringkv.v1.ReservationRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ReservationResponse.
+         * @deprecated Use ringkv.v1.ReservationResponse.$Properties instead.
+         */
+        interface IReservationResponse extends ringkv.v1.ReservationResponse.$Properties {
+        }
+
+        /** Represents a ReservationResponse. */
+        class ReservationResponse {
+
+            /**
+             * Constructs a new ReservationResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ReservationResponse.$Properties);
+
+            /** ReservationResponse held. */
+            held: boolean;
+
+            /**
+             * Encodes the specified ReservationResponse message. Does not implicitly {@link ringkv.v1.ReservationResponse.verify|verify} messages.
+             * @param message ReservationResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ReservationResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReservationResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ReservationResponse & ringkv.v1.ReservationResponse.$Shape} ReservationResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ReservationResponse & ringkv.v1.ReservationResponse.$Shape;
+        }
+
+        namespace ReservationResponse {
+
+            /** Properties of a ReservationResponse. */
+            interface $Properties {
+
+                /** ReservationResponse held */
+                held?: (boolean|null);
+
+            }
+
+            /** Shape of a ReservationResponse. */
+            type $Shape = ringkv.v1.ReservationResponse.$Properties;
         }
 
         /**
@@ -13975,11 +14401,20 @@ export namespace ringkv {
             /** Request listWait. */
             listWait?: (ringkv.v1.ListWaitRequest.$Properties|null);
 
+            /** Request reserve. */
+            reserve?: (ringkv.v1.ReserveRequest.$Properties|null);
+
+            /** Request renew. */
+            renew?: (ringkv.v1.ReservationRequest.$Properties|null);
+
+            /** Request release. */
+            release?: (ringkv.v1.ReservationRequest.$Properties|null);
+
             /** Request trace. */
             trace: boolean;
 
             /** Request body. */
-            body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch"|"listPop"|"listLength"|"listRange"|"listWait");
+            body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch"|"listPop"|"listLength"|"listRange"|"listWait"|"reserve"|"renew"|"release");
 
             /**
              * Encodes the specified Request message. Does not implicitly {@link ringkv.v1.Request.verify|verify} messages.
@@ -14077,11 +14512,20 @@ export namespace ringkv {
                 /** Request listWait */
                 listWait?: (ringkv.v1.ListWaitRequest.$Properties|null);
 
+                /** Request reserve */
+                reserve?: (ringkv.v1.ReserveRequest.$Properties|null);
+
+                /** Request renew */
+                renew?: (ringkv.v1.ReservationRequest.$Properties|null);
+
+                /** Request release */
+                release?: (ringkv.v1.ReservationRequest.$Properties|null);
+
                 /** Request trace */
                 trace?: (boolean|null);
 
                 /** Request body */
-                body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch"|"listPop"|"listLength"|"listRange"|"listWait");
+                body?: ("get"|"batchGet"|"scan"|"put"|"delete"|"increment"|"listAppend"|"listPrepend"|"listRemove"|"batchPut"|"transact"|"begin"|"commit"|"resolve"|"conflicts"|"history"|"deleteRange"|"watch"|"listPop"|"listLength"|"listRange"|"listWait"|"reserve"|"renew"|"release");
 
             }
 
@@ -14111,9 +14555,12 @@ export namespace ringkv {
               listLength?: ringkv.v1.GetRequest.$Shape|null;
               listRange?: ringkv.v1.ListRangeRequest.$Shape|null;
               listWait?: ringkv.v1.ListWaitRequest.$Shape|null;
+              reserve?: ringkv.v1.ReserveRequest.$Shape|null;
+              renew?: ringkv.v1.ReservationRequest.$Shape|null;
+              release?: ringkv.v1.ReservationRequest.$Shape|null;
               trace?: boolean|null;
             } & (
-              ({ body?: undefined; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "get"; get: ringkv.v1.GetRequest.$Shape; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "batchGet"; get?: null; batchGet: ringkv.v1.BatchGetRequest.$Shape; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "scan"; get?: null; batchGet?: null; scan: ringkv.v1.ScanRequest.$Shape; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "put"; get?: null; batchGet?: null; scan?: null; put: ringkv.v1.PutRequest.$Shape; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "delete"; get?: null; batchGet?: null; scan?: null; put?: null; "delete": ringkv.v1.DeleteRequest.$Shape; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "increment"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment: ringkv.v1.IncrementRequest.$Shape; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listAppend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend: ringkv.v1.ListRequest.$Shape; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listPrepend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend: ringkv.v1.ListRequest.$Shape; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listRemove"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove: ringkv.v1.ListRequest.$Shape; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "batchPut"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut: ringkv.v1.BatchPutRequest.$Shape; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "transact"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact: ringkv.v1.TransactRequest.$Shape; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "begin"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginRequest.$Shape; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "commit"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit: ringkv.v1.CommitRequest.$Shape; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "resolve"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve: ringkv.v1.ResolveRequest.$Shape; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "conflicts"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts: ringkv.v1.ConflictsRequest.$Shape; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "history"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryRequest.$Shape; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "deleteRange"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange: ringkv.v1.DeleteRangeRequest.$Shape; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "watch"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch: ringkv.v1.WatchRequest.$Shape; listPop?: null; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listPop"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop: ringkv.v1.ListPopRequest.$Shape; listLength?: null; listRange?: null; listWait?: null }|{ body?: "listLength"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength: ringkv.v1.GetRequest.$Shape; listRange?: null; listWait?: null }|{ body?: "listRange"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange: ringkv.v1.ListRangeRequest.$Shape; listWait?: null }|{ body?: "listWait"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait: ringkv.v1.ListWaitRequest.$Shape })
+              ({ body?: undefined; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "get"; get: ringkv.v1.GetRequest.$Shape; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "batchGet"; get?: null; batchGet: ringkv.v1.BatchGetRequest.$Shape; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "scan"; get?: null; batchGet?: null; scan: ringkv.v1.ScanRequest.$Shape; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "put"; get?: null; batchGet?: null; scan?: null; put: ringkv.v1.PutRequest.$Shape; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "delete"; get?: null; batchGet?: null; scan?: null; put?: null; "delete": ringkv.v1.DeleteRequest.$Shape; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "increment"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment: ringkv.v1.IncrementRequest.$Shape; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "listAppend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend: ringkv.v1.ListRequest.$Shape; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "listPrepend"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend: ringkv.v1.ListRequest.$Shape; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "listRemove"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove: ringkv.v1.ListRequest.$Shape; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "batchPut"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut: ringkv.v1.BatchPutRequest.$Shape; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "transact"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact: ringkv.v1.TransactRequest.$Shape; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "begin"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginRequest.$Shape; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "commit"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit: ringkv.v1.CommitRequest.$Shape; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "resolve"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve: ringkv.v1.ResolveRequest.$Shape; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "conflicts"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts: ringkv.v1.ConflictsRequest.$Shape; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "history"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryRequest.$Shape; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "deleteRange"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange: ringkv.v1.DeleteRangeRequest.$Shape; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "watch"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch: ringkv.v1.WatchRequest.$Shape; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "listPop"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop: ringkv.v1.ListPopRequest.$Shape; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "listLength"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength: ringkv.v1.GetRequest.$Shape; listRange?: null; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "listRange"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange: ringkv.v1.ListRangeRequest.$Shape; listWait?: null; reserve?: null; renew?: null; release?: null }|{ body?: "listWait"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait: ringkv.v1.ListWaitRequest.$Shape; reserve?: null; renew?: null; release?: null }|{ body?: "reserve"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve: ringkv.v1.ReserveRequest.$Shape; renew?: null; release?: null }|{ body?: "renew"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew: ringkv.v1.ReservationRequest.$Shape; release?: null }|{ body?: "release"; get?: null; batchGet?: null; scan?: null; put?: null; "delete"?: null; increment?: null; listAppend?: null; listPrepend?: null; listRemove?: null; batchPut?: null; transact?: null; begin?: null; commit?: null; resolve?: null; conflicts?: null; history?: null; deleteRange?: null; watch?: null; listPop?: null; listLength?: null; listRange?: null; listWait?: null; reserve?: null; renew?: null; release: ringkv.v1.ReservationRequest.$Shape })
             );
         }
 
@@ -14301,11 +14748,17 @@ export namespace ringkv {
             /** Response listWait. */
             listWait?: (ringkv.v1.ListWaitResponse.$Properties|null);
 
+            /** Response reserve. */
+            reserve?: (ringkv.v1.ReserveResponse.$Properties|null);
+
+            /** Response reservation. */
+            reservation?: (ringkv.v1.ReservationResponse.$Properties|null);
+
             /** Response trace. */
             trace?: (ringkv.v1.Span.$Properties|null);
 
             /** Response body. */
-            body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch"|"listRange"|"listWait");
+            body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch"|"listRange"|"listWait"|"reserve"|"reservation");
 
             /**
              * Encodes the specified Response message. Does not implicitly {@link ringkv.v1.Response.verify|verify} messages.
@@ -14379,11 +14832,17 @@ export namespace ringkv {
                 /** Response listWait */
                 listWait?: (ringkv.v1.ListWaitResponse.$Properties|null);
 
+                /** Response reserve */
+                reserve?: (ringkv.v1.ReserveResponse.$Properties|null);
+
+                /** Response reservation */
+                reservation?: (ringkv.v1.ReservationResponse.$Properties|null);
+
                 /** Response trace */
                 trace?: (ringkv.v1.Span.$Properties|null);
 
                 /** Response body */
-                body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch"|"listRange"|"listWait");
+                body?: ("error"|"get"|"batchGet"|"scan"|"written"|"batchPut"|"transact"|"begin"|"resolve"|"conflicts"|"history"|"rangeDeleted"|"watch"|"listRange"|"listWait"|"reserve"|"reservation");
 
             }
 
@@ -14405,9 +14864,11 @@ export namespace ringkv {
               watch?: ringkv.v1.WatchResponse.$Shape|null;
               listRange?: ringkv.v1.ListRangeResponse.$Shape|null;
               listWait?: ringkv.v1.ListWaitResponse.$Shape|null;
+              reserve?: ringkv.v1.ReserveResponse.$Shape|null;
+              reservation?: ringkv.v1.ReservationResponse.$Shape|null;
               trace?: ringkv.v1.Span.$Shape|null;
             } & (
-              ({ body?: undefined; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "error"; error: ringkv.v1.Error.$Shape; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "get"; error?: null; get: ringkv.v1.GetResponse.$Shape; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "batchGet"; error?: null; get?: null; batchGet: ringkv.v1.BatchGetResponse.$Shape; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "scan"; error?: null; get?: null; batchGet?: null; scan: ringkv.v1.ScanResponse.$Shape; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "written"; error?: null; get?: null; batchGet?: null; scan?: null; written: ringkv.v1.WriteResponse.$Shape; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "batchPut"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut: ringkv.v1.BatchPutResponse.$Shape; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "transact"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact: ringkv.v1.TransactResponse.$Shape; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "begin"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginResponse.$Shape; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "resolve"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve: ringkv.v1.ResolveResponse.$Shape; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "conflicts"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts: ringkv.v1.ConflictsResponse.$Shape; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "history"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryResponse.$Shape; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null }|{ body?: "rangeDeleted"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted: ringkv.v1.DeleteRangeResponse.$Shape; watch?: null; listRange?: null; listWait?: null }|{ body?: "watch"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch: ringkv.v1.WatchResponse.$Shape; listRange?: null; listWait?: null }|{ body?: "listRange"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange: ringkv.v1.ListRangeResponse.$Shape; listWait?: null }|{ body?: "listWait"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait: ringkv.v1.ListWaitResponse.$Shape })
+              ({ body?: undefined; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "error"; error: ringkv.v1.Error.$Shape; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "get"; error?: null; get: ringkv.v1.GetResponse.$Shape; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "batchGet"; error?: null; get?: null; batchGet: ringkv.v1.BatchGetResponse.$Shape; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "scan"; error?: null; get?: null; batchGet?: null; scan: ringkv.v1.ScanResponse.$Shape; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "written"; error?: null; get?: null; batchGet?: null; scan?: null; written: ringkv.v1.WriteResponse.$Shape; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "batchPut"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut: ringkv.v1.BatchPutResponse.$Shape; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "transact"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact: ringkv.v1.TransactResponse.$Shape; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "begin"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin: ringkv.v1.BeginResponse.$Shape; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "resolve"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve: ringkv.v1.ResolveResponse.$Shape; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "conflicts"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts: ringkv.v1.ConflictsResponse.$Shape; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "history"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history: ringkv.v1.HistoryResponse.$Shape; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "rangeDeleted"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted: ringkv.v1.DeleteRangeResponse.$Shape; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "watch"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch: ringkv.v1.WatchResponse.$Shape; listRange?: null; listWait?: null; reserve?: null; reservation?: null }|{ body?: "listRange"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange: ringkv.v1.ListRangeResponse.$Shape; listWait?: null; reserve?: null; reservation?: null }|{ body?: "listWait"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait: ringkv.v1.ListWaitResponse.$Shape; reserve?: null; reservation?: null }|{ body?: "reserve"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve: ringkv.v1.ReserveResponse.$Shape; reservation?: null }|{ body?: "reservation"; error?: null; get?: null; batchGet?: null; scan?: null; written?: null; batchPut?: null; transact?: null; begin?: null; resolve?: null; conflicts?: null; history?: null; rangeDeleted?: null; watch?: null; listRange?: null; listWait?: null; reserve?: null; reservation: ringkv.v1.ReservationResponse.$Shape })
             );
         }
 
@@ -17927,6 +18388,9 @@ export namespace ringkv {
             /** ForwardRequest trace. */
             trace: boolean;
 
+            /** ForwardRequest age. */
+            age: number;
+
             /**
              * Encodes the specified ForwardRequest message. Does not implicitly {@link ringkv.v1.ForwardRequest.verify|verify} messages.
              * @param message ForwardRequest message or plain object to encode
@@ -17977,6 +18441,9 @@ export namespace ringkv {
 
                 /** ForwardRequest trace */
                 trace?: (boolean|null);
+
+                /** ForwardRequest age */
+                age?: (number|null);
 
             }
 

@@ -17079,6 +17079,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.otherwise = $util.emptyArray;
                 this.actor = "";
                 this.age = 0;
+                this.reserve = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -17107,6 +17108,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 5, wireType 2 =*/42).string(message.actor);
                 if (message.age != null && message.age !== 0)
                     writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.age);
+                if (message.reserve != null && message.reserve !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.reserve);
                 return writer;
             };
 
@@ -17176,6 +17179,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.age = reader.uint64();
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.reserve = reader.bool();
                             continue;
                         }
                     }
@@ -17920,6 +17929,569 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return CommitRequest;
+        })();
+
+        v1.ReserveKey = (function() {
+
+            const ReserveKey = function (properties) {
+                this.keyspace = "";
+                this.key = $emptyBytes;
+                this.mode = 0;
+                this.optional = false;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReserveKey.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.keyspace != null && message.keyspace !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.keyspace);
+                if (message.key != null && message.key.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.key);
+                if (message.mode != null && message.mode !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).int32(message.mode);
+                if (message.optional != null && message.optional !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.optional);
+                return writer;
+            };
+
+            ReserveKey.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ReserveKey();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.keyspace = reader.stringVerify();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.key = reader.bytes();
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.mode = reader.int32();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.optional = reader.bool();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ReserveKey.Mode = (function() {
+                const valuesById = $Object.create(null), values = $Object.create(valuesById);
+                values[valuesById[0] = "MODE_UPDATE"] = 0;
+                values[valuesById[1] = "MODE_READ"] = 1;
+                values[valuesById[2] = "MODE_WRITE"] = 2;
+                return values;
+            })();
+
+            return ReserveKey;
+        })();
+
+        v1.ReserveRequest = (function() {
+
+            const ReserveRequest = function (properties) {
+                this.id = null;
+                this.keys = $util.emptyArray;
+                this.age = 0;
+                this.holdsOthers = false;
+                this.floor = 0;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReserveRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.id != null)
+                    $root.ringkv.v1.OperationId.encode(message.id, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.keys != null && message.keys.length)
+                    for (let i = 0; i < message.keys.length; ++i)
+                        $root.ringkv.v1.ReserveKey.encode(message.keys[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.age != null && message.age !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.age);
+                if (message.holdsOthers != null && message.holdsOthers !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.holdsOthers);
+                if (message.floor != null && message.floor !== 0)
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.floor);
+                return writer;
+            };
+
+            ReserveRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ReserveRequest();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.id = $root.ringkv.v1.OperationId.decode(reader, reader.size(), $undefined, _depth + 1, message.id);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.keys && message.keys.length))
+                                message.keys = [];
+                            message.keys.push($root.ringkv.v1.ReserveKey.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.age = reader.uint64();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.holdsOthers = reader.bool();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.floor = reader.uint64();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReserveRequest;
+        })();
+
+        v1.ReservedKey = (function() {
+
+            const ReservedKey = function (properties) {
+                this.reserved = false;
+                this.row = null;
+                this.keyspaceId = 0;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReservedKey.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.reserved != null && message.reserved !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.reserved);
+                if (message.row != null)
+                    $root.ringkv.v1.Row.encode(message.row, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.keyspaceId != null && message.keyspaceId !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.keyspaceId);
+                return writer;
+            };
+
+            ReservedKey.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ReservedKey();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.reserved = reader.bool();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.row = $root.ringkv.v1.Row.decode(reader, reader.size(), $undefined, _depth + 1, message.row);
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.keyspaceId = reader.uint32();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReservedKey;
+        })();
+
+        v1.ReserveResponse = (function() {
+
+            const ReserveResponse = function (properties) {
+                this.granted = false;
+                this.keys = $util.emptyArray;
+                this.readAt = 0;
+                this.age = 0;
+                this.leaseMs = 0;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReserveResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.granted != null && message.granted !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.granted);
+                if (message.keys != null && message.keys.length)
+                    for (let i = 0; i < message.keys.length; ++i)
+                        $root.ringkv.v1.ReservedKey.encode(message.keys[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.readAt != null && message.readAt !== 0)
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.readAt);
+                if (message.age != null && message.age !== 0)
+                    writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.age);
+                if (message.leaseMs != null && message.leaseMs !== 0)
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.leaseMs);
+                return writer;
+            };
+
+            ReserveResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ReserveResponse();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.granted = reader.bool();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.keys && message.keys.length))
+                                message.keys = [];
+                            message.keys.push($root.ringkv.v1.ReservedKey.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.readAt = reader.uint64();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.age = reader.uint64();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.leaseMs = reader.uint32();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReserveResponse;
+        })();
+
+        v1.ReservationRequest = (function() {
+
+            const ReservationRequest = function (properties) {
+                this.id = null;
+                this.keys = $util.emptyArray;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReservationRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.id != null)
+                    $root.ringkv.v1.OperationId.encode(message.id, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.keys != null && message.keys.length)
+                    for (let i = 0; i < message.keys.length; ++i)
+                        $root.ringkv.v1.ReserveKey.encode(message.keys[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                return writer;
+            };
+
+            ReservationRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ReservationRequest();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.id = $root.ringkv.v1.OperationId.decode(reader, reader.size(), $undefined, _depth + 1, message.id);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.keys && message.keys.length))
+                                message.keys = [];
+                            message.keys.push($root.ringkv.v1.ReserveKey.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReservationRequest;
+        })();
+
+        v1.ReservationResponse = (function() {
+
+            const ReservationResponse = function (properties) {
+                this.held = false;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReservationResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.held != null && message.held !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.held);
+                return writer;
+            };
+
+            ReservationResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ReservationResponse();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.held = reader.bool();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReservationResponse;
         })();
 
         v1.ResolveKey = (function() {
@@ -19340,6 +19912,9 @@ export const ringkv = $root.ringkv = (() => {
                 this.listLength = null;
                 this.listRange = null;
                 this.listWait = null;
+                this.reserve = null;
+                this.renew = null;
+                this.release = null;
                 this.trace = false;
                 this.body = $undefined;
                 if (properties)
@@ -19403,6 +19978,12 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.DeleteRangeRequest.encode(message.deleteRange, writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.watch != null)
                     $root.ringkv.v1.WatchRequest.encode(message.watch, writer.uint32(/* id 23, wireType 2 =*/186).fork(), _depth + 1).ldelim();
+                if (message.reserve != null)
+                    $root.ringkv.v1.ReserveRequest.encode(message.reserve, writer.uint32(/* id 24, wireType 2 =*/194).fork(), _depth + 1).ldelim();
+                if (message.renew != null)
+                    $root.ringkv.v1.ReservationRequest.encode(message.renew, writer.uint32(/* id 25, wireType 2 =*/202).fork(), _depth + 1).ldelim();
+                if (message.release != null)
+                    $root.ringkv.v1.ReservationRequest.encode(message.release, writer.uint32(/* id 26, wireType 2 =*/210).fork(), _depth + 1).ldelim();
                 if (message.listWait != null)
                     $root.ringkv.v1.ListWaitRequest.encode(message.listWait, writer.uint32(/* id 29, wireType 2 =*/234).fork(), _depth + 1).ldelim();
                 if (message.trace != null && message.trace !== false)
@@ -19690,6 +20271,39 @@ export const ringkv = $root.ringkv = (() => {
                             }
                             continue;
                         }
+                    case 24: {
+                            if (wireType !== 2)
+                                break;
+                            message.reserve = $root.ringkv.v1.ReserveRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.reserve);
+                            if (message.body !== "reserve") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "reserve";
+                            }
+                            continue;
+                        }
+                    case 25: {
+                            if (wireType !== 2)
+                                break;
+                            message.renew = $root.ringkv.v1.ReservationRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.renew);
+                            if (message.body !== "renew") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "renew";
+                            }
+                            continue;
+                        }
+                    case 26: {
+                            if (wireType !== 2)
+                                break;
+                            message.release = $root.ringkv.v1.ReservationRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.release);
+                            if (message.body !== "release") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "release";
+                            }
+                            continue;
+                        }
                     case 30: {
                             if (wireType !== 0)
                                 break;
@@ -19892,6 +20506,8 @@ export const ringkv = $root.ringkv = (() => {
                 this.watch = null;
                 this.listRange = null;
                 this.listWait = null;
+                this.reserve = null;
+                this.reservation = null;
                 this.trace = null;
                 this.body = $undefined;
                 if (properties)
@@ -19937,6 +20553,10 @@ export const ringkv = $root.ringkv = (() => {
                     $root.ringkv.v1.DeleteRangeResponse.encode(message.rangeDeleted, writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.watch != null)
                     $root.ringkv.v1.WatchResponse.encode(message.watch, writer.uint32(/* id 23, wireType 2 =*/186).fork(), _depth + 1).ldelim();
+                if (message.reserve != null)
+                    $root.ringkv.v1.ReserveResponse.encode(message.reserve, writer.uint32(/* id 24, wireType 2 =*/194).fork(), _depth + 1).ldelim();
+                if (message.reservation != null)
+                    $root.ringkv.v1.ReservationResponse.encode(message.reservation, writer.uint32(/* id 25, wireType 2 =*/202).fork(), _depth + 1).ldelim();
                 if (message.listWait != null)
                     $root.ringkv.v1.ListWaitResponse.encode(message.listWait, writer.uint32(/* id 29, wireType 2 =*/234).fork(), _depth + 1).ldelim();
                 if (message.trace != null)
@@ -20138,6 +20758,28 @@ export const ringkv = $root.ringkv = (() => {
                                 if (message.body !== $undefined)
                                     message[message.body] = null;
                                 message.body = "listWait";
+                            }
+                            continue;
+                        }
+                    case 24: {
+                            if (wireType !== 2)
+                                break;
+                            message.reserve = $root.ringkv.v1.ReserveResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.reserve);
+                            if (message.body !== "reserve") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "reserve";
+                            }
+                            continue;
+                        }
+                    case 25: {
+                            if (wireType !== 2)
+                                break;
+                            message.reservation = $root.ringkv.v1.ReservationResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.reservation);
+                            if (message.body !== "reservation") {
+                                if (message.body !== $undefined)
+                                    message[message.body] = null;
+                                message.body = "reservation";
                             }
                             continue;
                         }
@@ -25154,6 +25796,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.log = false;
                 this.relay = false;
                 this.trace = false;
+                this.age = 0;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -25185,6 +25828,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 8, wireType 0 =*/64).bool(message.relay);
                 if (message.trace != null && message.trace !== false)
                     writer.uint32(/* id 9, wireType 0 =*/72).bool(message.trace);
+                if (message.age != null && message.age !== 0)
+                    writer.uint32(/* id 10, wireType 0 =*/80).uint64(message.age);
                 return writer;
             };
 
@@ -25266,6 +25911,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.trace = reader.bool();
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            message.age = reader.uint64();
                             continue;
                         }
                     }

@@ -35,7 +35,7 @@ export const MESSAGES = {
  ],
  "BatchPutRequest": [ [ 1, "puts", "puts", "message PutRequest" ]
  ],
- "TransactRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "compare", "compare", "message Compare" ], [ 3, "then", "then", "message Operation" ], [ 4, "otherwise", "otherwise", "message Operation" ], [ 5, "actor", "actor", "string" ], [ 6, "age", "age", "uint64" ]
+ "TransactRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "compare", "compare", "message Compare" ], [ 3, "then", "then", "message Operation" ], [ 4, "otherwise", "otherwise", "message Operation" ], [ 5, "actor", "actor", "string" ], [ 6, "age", "age", "uint64" ], [ 7, "reserve", "reserve", "bool" ]
  ],
  "Compare": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "relation", "relation", "enum Compare.Relation" ], [ 4, "exists", "exists", "bool" ], [ 5, "value", "value", "message Value" ], [ 6, "timestamp", "timestamp", "uint64" ]
  ],
@@ -48,6 +48,12 @@ export const MESSAGES = {
  "ReadKey": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "timestamp", "timestamp", "uint64" ], [ 4, "read_at", "readAt", "uint64" ], [ 5, "keyspace_id", "keyspaceId", "uint32" ]
  ],
  "ReadRange": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "partition_of", "partitionOf", "bytes" ], [ 3, "start", "start", "bytes" ], [ 4, "end", "end", "bytes" ], [ 5, "rows", "rows", "message ReadKey" ], [ 6, "read_at", "readAt", "uint64" ], [ 7, "keyspace_id", "keyspaceId", "uint32" ]
+ ],
+ "ReserveRequest": [ [ 1, "id", "id", "message OperationId" ], [ 2, "keys", "keys", "message ReserveKey" ], [ 3, "age", "age", "uint64" ], [ 4, "holds_others", "holdsOthers", "bool" ], [ 5, "floor", "floor", "uint64" ]
+ ],
+ "ReserveKey": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "mode", "mode", "enum ReserveKey.Mode" ], [ 4, "optional", "optional", "bool" ]
+ ],
+ "ReservationRequest": [ [ 1, "id", "id", "message OperationId" ], [ 2, "keys", "keys", "message ReserveKey" ]
  ],
  "ResolveRequest": [ [ 1, "id", "id", "message OperationId" ], [ 2, "keys", "keys", "message ResolveKey" ], [ 3, "pop", "pop", "message ListPopRequest" ]
  ],
@@ -207,7 +213,7 @@ export const MESSAGES = {
  ],
  "ShowProfileRequest": [ [ 1, "node", "node", "uint32" ], [ 2, "seconds", "seconds", "uint32" ]
  ],
- "Request": [ [ 1, "id", "id", "uint64" ], [ 2, "timeout_ms", "timeoutMs", "uint32" ], [ 3, "get", "get", "message GetRequest" ], [ 4, "batch_get", "batchGet", "message BatchGetRequest" ], [ 5, "scan", "scan", "message ScanRequest" ], [ 6, "put", "put", "message PutRequest" ], [ 7, "delete", "delete", "message DeleteRequest" ], [ 8, "increment", "increment", "message IncrementRequest" ], [ 9, "list_append", "listAppend", "message ListRequest" ], [ 10, "list_prepend", "listPrepend", "message ListRequest" ], [ 11, "list_remove", "listRemove", "message ListRequest" ], [ 12, "batch_put", "batchPut", "message BatchPutRequest" ], [ 13, "transact", "transact", "message TransactRequest" ], [ 14, "begin", "begin", "message BeginRequest" ], [ 15, "commit", "commit", "message CommitRequest" ], [ 16, "resolve", "resolve", "message ResolveRequest" ], [ 20, "conflicts", "conflicts", "message ConflictsRequest" ], [ 21, "history", "history", "message HistoryRequest" ], [ 22, "delete_range", "deleteRange", "message DeleteRangeRequest" ], [ 23, "watch", "watch", "message WatchRequest" ], [ 17, "list_pop", "listPop", "message ListPopRequest" ], [ 18, "list_length", "listLength", "message GetRequest" ], [ 19, "list_range", "listRange", "message ListRangeRequest" ], [ 29, "list_wait", "listWait", "message ListWaitRequest" ], [ 30, "trace", "trace", "bool" ]
+ "Request": [ [ 1, "id", "id", "uint64" ], [ 2, "timeout_ms", "timeoutMs", "uint32" ], [ 3, "get", "get", "message GetRequest" ], [ 4, "batch_get", "batchGet", "message BatchGetRequest" ], [ 5, "scan", "scan", "message ScanRequest" ], [ 6, "put", "put", "message PutRequest" ], [ 7, "delete", "delete", "message DeleteRequest" ], [ 8, "increment", "increment", "message IncrementRequest" ], [ 9, "list_append", "listAppend", "message ListRequest" ], [ 10, "list_prepend", "listPrepend", "message ListRequest" ], [ 11, "list_remove", "listRemove", "message ListRequest" ], [ 12, "batch_put", "batchPut", "message BatchPutRequest" ], [ 13, "transact", "transact", "message TransactRequest" ], [ 14, "begin", "begin", "message BeginRequest" ], [ 15, "commit", "commit", "message CommitRequest" ], [ 16, "resolve", "resolve", "message ResolveRequest" ], [ 20, "conflicts", "conflicts", "message ConflictsRequest" ], [ 21, "history", "history", "message HistoryRequest" ], [ 22, "delete_range", "deleteRange", "message DeleteRangeRequest" ], [ 23, "watch", "watch", "message WatchRequest" ], [ 17, "list_pop", "listPop", "message ListPopRequest" ], [ 18, "list_length", "listLength", "message GetRequest" ], [ 19, "list_range", "listRange", "message ListRangeRequest" ], [ 29, "list_wait", "listWait", "message ListWaitRequest" ], [ 24, "reserve", "reserve", "message ReserveRequest" ], [ 25, "renew", "renew", "message ReservationRequest" ], [ 26, "release", "release", "message ReservationRequest" ], [ 30, "trace", "trace", "bool" ]
  ]
 }
 
@@ -217,6 +223,8 @@ export const ENUMS = {
  "ConflictPolicy": { "CONFLICT_POLICY_UNSPECIFIED": 0, "CONFLICT_POLICY_AUTO": 1, "CONFLICT_POLICY_LWW": 2, "CONFLICT_POLICY_ABORT": 3, "CONFLICT_POLICY_TEXT": 4
  },
  "Compare.Relation": { "RELATION_UNSPECIFIED": 0, "RELATION_EQUAL": 1, "RELATION_NOT_EQUAL": 2, "RELATION_LESS": 3, "RELATION_GREATER": 4
+ },
+ "ReserveKey.Mode": { "MODE_UPDATE": 0, "MODE_READ": 1, "MODE_WRITE": 2
  },
  "PartitionRule.Kind": { "KIND_KEY": 0, "KIND_FIRST": 1, "KIND_ALL": 2
  }
@@ -243,6 +251,9 @@ export const REQUESTS = {
  "/ringkv.v1.Kv/Transact": "TransactRequest",
  "/ringkv.v1.Kv/Begin": "BeginRequest",
  "/ringkv.v1.Kv/Commit": "CommitRequest",
+ "/ringkv.v1.Kv/Reserve": "ReserveRequest",
+ "/ringkv.v1.Kv/RenewReservation": "ReservationRequest",
+ "/ringkv.v1.Kv/ReleaseReservation": "ReservationRequest",
  "/ringkv.v1.Kv/Resolve": "ResolveRequest",
  "/ringkv.v1.Kv/Conflicts": "ConflictsRequest",
  "/ringkv.v1.Kv/History": "HistoryRequest",

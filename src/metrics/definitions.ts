@@ -100,8 +100,13 @@ const TRANSACTIONS = [
   ),
   counter(
     'ringkv_lock_waits_total',
-    'Reads and writes that had to wait for a lock on this node.',
+    'Requests that had to wait for a lock or a reservation on this node.',
     ({ meters }) => meters.lockWaits,
+  ),
+  counter(
+    'ringkv_reservations_expired_total',
+    'Reservations on this node that were not renewed or reached reservationMaxMs.',
+    ({ meters }) => meters.expiredReservations,
   ),
   gauge(
     'ringkv_txn_prepared',

@@ -52,6 +52,7 @@ export class Meters {
   readonly snapshotBytes = counters(DIRECTIONS)
   readonly transactions = counters(SHARD_COUNTS)
   lockWaits = 0
+  expiredReservations = 0
   readonly resolvedConflicts = counters(RESOLUTIONS)
   readonly rejectedConflicts = counters(REJECTION_REASONS)
   /** Point reads that were served from memory, and those that needed the engine. */

@@ -20,6 +20,7 @@ const ACCESS = {
   commit: 'write',
   begin: 'neither',
   resolve: 'neither',
+  reserve: 'neither',
   watch: 'neither',
   list_wait: 'neither',
   /** A request that could not be decoded, or is of a newer release. */

@@ -8,7 +8,10 @@ const { OUTCOME_ABORTED, OUTCOME_COMMITTED, OUTCOME_EXPIRED } = wire.ResolveResp
 const APPLIED = wire.WriteOutcome.WRITE_OUTCOME_APPLIED
 const COMMITTED = { transact: { succeeded: true, timestamp: 99 } }
 
-/** Serves gets from a table of ints (timestamp 10) and records commits. */
+/**
+ * Serves gets from a table of ints (timestamp 10) and records commits, as a node that does not know
+ * reservations.
+ */
 function serving(
   cluster: FakeCluster,
   table: Record<string, bigint>,
@@ -16,8 +19,9 @@ function serving(
 ): Arrival[] {
   const commits: Arrival[] = []
   cluster.behaviour = (arrival) => {
-    const { get, commit } = arrival.request
-    if (get) {
+    const { get, commit, reserve } = arrival.request
+    if (reserve) arrival.reject('UNIMPLEMENTED', 'a request without a body, or with a new one')
+    else if (get) {
       const key = Buffer.from(get.key!).toString()
       const int = table[key]
       const row =

@@ -44,6 +44,8 @@ const NO_KEY = '' as Key
 export class ClientCore {
   readonly dispatcher: Dispatcher
   readonly defaults: ClientDefaults
+  /** Until this monotonic time, transactions do not ask for reservations. */
+  noReservationsUntilMs = -Infinity
 
   constructor(dispatcher: Dispatcher, defaults: ClientDefaults) {
     this.dispatcher = dispatcher

@@ -48,7 +48,13 @@ import { OPTIONS } from './option-keys.ts'
 import { resolveOperation, type Resolution } from './resolve.ts'
 import { scan, type ScanOptions } from './scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
-import { transact, transactOnce, type OneShot, type OneShotResult } from './transact.ts'
+import { transact, type TransactOptions } from './transact.ts'
+import {
+  transactOnce,
+  type OneShot,
+  type OneShotOptions,
+  type OneShotResult,
+} from './transact-once.ts'
 import type { Transaction } from './transaction.ts'
 import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
 import { watch, type WatchEvent, type WatchOptions } from './watch.ts'
@@ -382,9 +388,9 @@ export class Client implements AsyncDisposable {
   /**
    * Runs `body` as a strictly serializable transaction across any number of shards, and returns its
    * result. Concurrency control is optimistic: the writes commit atomically, and only if nothing
-   * that `body` read has changed. Otherwise `body` runs again until the deadline, so it must have
-   * no side effects outside the transaction. If `body` throws, nothing is written and the error is
-   * rethrown.
+   * that `body` read has changed. Otherwise `body` runs again, with its keys reserved, until the
+   * deadline, so it must have no side effects outside the transaction. If `body` throws, nothing is
+   * written and the error is rethrown.
    * @throws `RETRY` if no attempt committed before the deadline. Nothing was written.
    * @throws `OUTCOME_UNKNOWN` if the outcome of the commit could not be determined before the
    *   deadline.
@@ -392,9 +398,9 @@ export class Client implements AsyncDisposable {
    */
   transact<Result>(
     body: (transaction: Transaction) => Promise<Result> | Result,
-    options: CallOptions = {},
+    options: TransactOptions = {},
   ): Promise<Result> {
-    OPTIONS.call.warn(options)
+    OPTIONS.transact.warn(options)
     return transact(this.core, body, options)
   }
 
@@ -404,8 +410,8 @@ export class Client implements AsyncDisposable {
    * concurrent transaction is retried until the deadline.
    * @throws `RETRY`, `OUTCOME_UNKNOWN` and `TXN_TOO_LARGE` as for `transact`.
    */
-  transactOnce(oneShot: OneShot, options: CallOptions = {}): Promise<OneShotResult> {
-    OPTIONS.call.warn(options)
+  transactOnce(oneShot: OneShot, options: OneShotOptions = {}): Promise<OneShotResult> {
+    OPTIONS.transactOnce.warn(options)
     return transactOnce(this.core, oneShot, options)
   }
 

@@ -12,6 +12,8 @@ import type {
   ReadOptions,
 } from './options.ts'
 import type { ScanOptions } from './scan.ts'
+import type { OneShotOptions } from './transact-once.ts'
+import type { TransactOptions } from './transact.ts'
 import type { WatchOptions } from './watch.ts'
 
 const CALL = { timeoutMs: 1, signal: 1 }
@@ -31,6 +33,8 @@ export const OPTIONS = {
     timeoutMs: 1,
   }),
   call: new KnownKeys<CallOptions>('the options of this call', CALL),
+  transact: new KnownKeys<TransactOptions>('the options of transact', { ...CALL, lock: 1 }),
+  transactOnce: new KnownKeys<OneShotOptions>('the options of transactOnce', { ...CALL, lock: 1 }),
   edit: new KnownKeys<KeyspaceOptions>('the options of this write', KEYSPACE),
   read: new KnownKeys<ReadOptions>('the options of a read', READ),
   put: new KnownKeys<PutOptions>('the options of put', { ...KEYSPACE, ...PUT_KEYS }),

@@ -1,6 +1,7 @@
 /** Options of the client and its calls, with their defaults, validation and wire encoding. */
 import { inspect, types } from 'node:util'
 import { RingKvError } from '../../base/errors.ts'
+import { describeValue } from '../../base/describe-value.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { actorProblem } from '../../versions/actor.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
@@ -233,4 +234,10 @@ export function invalid(message: string): RingKvError {
 export function checkUnsigned(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
   throw invalid(`${what} must be an integer from 0 to ${Number.MAX_SAFE_INTEGER}, not ${value}`)
+}
+
+/** @throws RingKvError INVALID_ARGUMENT unless the option is a boolean or absent */
+export function flagOf(name: string, value: unknown): boolean {
+  if (value === undefined || typeof value === 'boolean') return value === true
+  throw invalid(`${name} must be true or false, not ${describeValue(value)}`)
 }

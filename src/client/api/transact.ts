@@ -1,63 +1,89 @@
 /**
- * The retry loop for transactions. An attempt that lost to a concurrent transaction is retried
- * under a new id. An in-doubt attempt is resolved first, and retried only if it is certain that it
- * did not and will not commit. A transaction therefore commits exactly once or not at all, or the
- * caller receives `OUTCOME_UNKNOWN`.
+ * The retry loop of an interactive transaction. The first attempt is optimistic, unless the program
+ * names keys to lock. Each later one first reserves the keys that the lost attempts used.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { isOutcomeUnknown, type OperationKey } from '../wire/errors.ts'
 import type { ClientCore } from './client-core.ts'
-import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../wire/entries.ts'
-import {
-  isOutcomeUnknown,
-  outcomeUnknown,
-  type OperationKey,
-  type UnresolvedOperation,
-} from '../wire/errors.ts'
-import { KnownKeys } from './known-keys.ts'
-import {
-  encodeCompare,
-  encodeOperation,
-  operationKeys,
-  type Compare,
-  type Operation,
-} from './operations.ts'
+import { operationKeys } from './operations.ts'
 import type { CallOptions } from './options.ts'
-import type { WireResponse } from '../dispatch/session.ts'
-import { pauseAfterLossMs } from './transaction-backoff.ts'
-import { resolveOperation, type Resolution } from './resolve.ts'
+import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
+import { TransactionReads } from './transaction-reads.ts'
+import { abortedInDoubt, pauseBeforeRetry, resolveDoubt, starvedOr } from './transaction-retries.ts'
 import { Transaction } from './transaction.ts'
+import { lockedKeys, merged, type KeyUse, type LockedKey } from './wanted-keys.ts'
 
-const RESOLVE_PAUSE_MS = 100
+/** Options of `transact`. */
+export interface TransactOptions extends CallOptions {
+  /**
+   * Keys to reserve before `body` runs, at most 1,024. Transactions that lock the same key take
+   * turns, oldest first. Needs the `write` permission on the keys. Default: none.
+   */
+  readonly lock?: readonly LockedKey[]
+}
 
-// ---- interactive --------------------------------------------------------------------------------
+type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
+
+const NO_USES: readonly KeyUse[] = []
 
 /** Runs `body` until an attempt commits; see `RingKvClient.transact`. */
 export async function transact<Result>(
   core: ClientCore,
-  body: (transaction: Transaction) => Promise<Result> | Result,
-  options: CallOptions,
+  body: Body<Result>,
+  options: TransactOptions,
 ): Promise<Result> {
+  const { lock, signal } = options
   const deadlineMs = core.deadline(options)
-  // Wait-die: older transactions win. The age is kept across attempts to prevent starvation.
-  const age = core.dispatcher.clusterClock.now()
+  // Older transactions go first. The age is kept across attempts to prevent starvation.
+  const context = { core, age: core.dispatcher.clusterClock.now(), deadlineMs, signal }
+  let wanted = lock === undefined ? NO_USES : lockedKeys(core, lock)
   let lost: RingKvError | undefined
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
-    const transaction = new Transaction(core, deadlineMs, options.signal)
-    const bodyResult = await runBody(transaction, body)
-    transaction.end()
+    const reads = new TransactionReads(context)
+    const transaction = new Transaction(core, reads)
+    let bodyResult: BodyResult<Result>
     try {
-      lost = await finishAttempt(core, transaction, bodyResult, age, deadlineMs, options.signal)
+      const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
+      bodyResult = refusal ?? (await runBody(transaction, body))
+      transaction.end()
+      lost = await finishAttempt(context, transaction, reads.reservation, bodyResult)
     } catch (error) {
       throw starvedOr(error, lost, attempt)
+    } finally {
+      reads.end()
     }
     if (lost === undefined) {
       if (bodyResult.error !== undefined) throw bodyResult.error.thrown
       return bodyResult.result as Result
     }
-    await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, options.signal)
+    wanted = merged([...wanted, ...transaction.uses()])
+    // The queue of a reservation does what a backoff would.
+    if (attempt > 1 || wanted.length === 0 || !canReserve(core)) {
+      await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal)
+    }
+  }
+}
+
+/**
+ * Returns the error that ends the attempt before its body, if any. Keys that the program did not
+ * name must not add a way to fail, so the attempt goes on without them if they are rejected.
+ */
+async function reserveFirst(
+  reads: TransactionReads,
+  wanted: readonly KeyUse[],
+): Promise<BodyResult<never> | undefined> {
+  try {
+    await reads.reserveFirst(wanted)
+    return undefined
+  } catch (thrown) {
+    const explicit = wanted.filter(({ isExplicit }) => isExplicit)
+    const isRejected = thrown instanceof RingKvError && thrown.retry === 'no'
+    if (!isRejected || explicit.length === wanted.length)
+      return { result: undefined, error: { thrown } }
+    return explicit.length === 0 ? undefined : reserveFirst(reads, explicit)
   }
 }
 
@@ -68,7 +94,7 @@ interface BodyResult<Result> {
 
 async function runBody<Result>(
   transaction: Transaction,
-  body: (transaction: Transaction) => Promise<Result> | Result,
+  body: Body<Result>,
 ): Promise<BodyResult<Result>> {
   try {
     return { result: await body(transaction), error: undefined }
@@ -79,12 +105,10 @@ async function runBody<Result>(
 
 /** Finishes one attempt. Returns the reason to retry, or `undefined` if `bodyResult` is final. */
 async function finishAttempt(
-  core: ClientCore,
+  context: TransactionContext,
   transaction: Transaction,
+  reservation: Reservation | undefined,
   bodyResult: BodyResult<unknown>,
-  age: number,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
 ): Promise<RingKvError | undefined> {
   const thrown = bodyResult.error?.thrown
   if (thrown instanceof RingKvError && thrown.retry !== 'no') {
@@ -95,9 +119,9 @@ async function finishAttempt(
   const request = transaction.commitRequest(bodyResult.error === undefined)
   const { reads, ranges, writes } = request
   if (reads?.length === 0 && ranges?.length === 0 && writes?.length === 0) return undefined
-  request.age = age
+  request.age = context.age
   try {
-    await commit(core, request, deadlineMs, signal)
+    await commit(context, request, reservation)
     return undefined
   } catch (error) {
     if (error instanceof RingKvError && error.retry === 'new-id') return error
@@ -107,15 +131,14 @@ async function finishAttempt(
 }
 
 async function commit(
-  core: ClientCore,
+  { core, deadlineMs, signal }: TransactionContext,
   request: wire.CommitRequest.$Properties,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
+  reservation: Reservation | undefined,
 ): Promise<void> {
   const keys = commitKeys(request)
   const first = keys[0]!
   // The remaining keys were read, so nodes have already done work for this attempt.
-  const completes = keys.length > (request.writes?.length ?? 0)
+  const completes = reservation !== undefined || keys.length > (request.writes?.length ?? 0)
   if (request.writes?.length === 0) {
     // A read-only commit is idempotent, so it is retried like a read.
     const key = keyOfBytes(first.key)
@@ -123,7 +146,7 @@ async function commit(
     await core.invoke({ ...confirm, kind: 'read' }, deadlineMs, signal, () => undefined)
     return
   }
-  const header = core.newHeader(deadlineMs)
+  const header = reservation?.headerForCommit() ?? core.newHeader(deadlineMs)
   try {
     await core.invoke(
       {
@@ -137,7 +160,7 @@ async function commit(
       },
       deadlineMs,
       signal,
-      () => undefined,
+      () => reservation?.committed(keys),
     )
   } catch (error) {
     if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
@@ -155,216 +178,4 @@ function commitKeys(request: wire.CommitRequest.$Properties): OperationKey[] {
     keys.push({ keyspace: keyspace!, key: partitionOf! })
   }
   return keys
-}
-
-// ---- one-shot -----------------------------------------------------------------------------------
-
-/**
- * A one-shot transaction: evaluates the compares, then executes one of two branches, atomically
- * across any number of shards.
- */
-export interface OneShot {
-  /** The conditions that select the branch. Default: none, so `then` is executed. */
-  readonly compare?: readonly Compare[]
-  /** The operations to execute if every compare is true. */
-  readonly then: readonly Operation[]
-  /** The operations to execute otherwise. Default: none. */
-  readonly else?: readonly Operation[]
-}
-
-const ONE_SHOT_KEYS = new KnownKeys<OneShot>('a transaction', { compare: 1, then: 1, else: 1 })
-
-/**
- * The result of one operation of a one-shot transaction: `written` for a write, `read` for a `get`.
- */
-export type OperationResult =
-  | ({ readonly kind: 'written' } & WriteResult)
-  | { readonly kind: 'read'; readonly entry: Entry | undefined }
-
-/** The result of `transactOnce`. */
-export interface OneShotResult {
-  /** Whether every compare was true, so that `then` was executed. */
-  readonly succeeded: boolean
-  /**
-   * One result per operation of the executed branch. `undefined` if the first response was lost and
-   * the results are no longer stored, or if they exceed the response size limit; read the keys in
-   * that case.
-   */
-  readonly results: readonly OperationResult[] | undefined
-  /** The commit timestamp, in microseconds since 1970. */
-  readonly timestamp: number
-}
-
-/** See `RingKvClient.transactOnce`. */
-export async function transactOnce(
-  core: ClientCore,
-  oneShot: OneShot,
-  options: CallOptions,
-): Promise<OneShotResult> {
-  const deadlineMs = core.deadline(options)
-  ONE_SHOT_KEYS.require(oneShot)
-  const { keyspace } = core.defaults
-  const { clusterClock } = core.dispatcher
-  const encode = (operation: Operation): wire.Operation.$Properties =>
-    encodeOperation(operation, keyspace, clusterClock)
-  const request: wire.TransactRequest.$Properties = {
-    compare: (oneShot.compare ?? []).map((compare) => encodeCompare(compare, keyspace)),
-    then: oneShot.then.map(encode),
-    otherwise: (oneShot.else ?? []).map(encode),
-    age: clusterClock.now(),
-  }
-  let lost: RingKvError | undefined
-  for (let attempt = 1; ; attempt++) {
-    const sinceMs = core.dispatcher.nowMs()
-    try {
-      return await attemptOnce(core, request, deadlineMs, options.signal)
-    } catch (error) {
-      if (!(error instanceof RingKvError) || error.retry !== 'new-id') {
-        throw starvedOr(error, lost, attempt)
-      }
-      lost = error
-    }
-    await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, options.signal)
-  }
-}
-
-async function attemptOnce(
-  core: ClientCore,
-  request: wire.TransactRequest.$Properties,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
-): Promise<OneShotResult> {
-  const header = core.newHeader(deadlineMs)
-  const keys = transactKeys(request)
-  const first = keys[0]
-  const invocation = {
-    request: { transact: { ...request, header } },
-    header,
-    keys,
-    ...(first === undefined ? {} : { keyspace: first.keyspace, key: keyOfBytes(first.key) }),
-  }
-  const decode = ({ transact: response }: WireResponse): OneShotResult =>
-    decodeOneShot(response ?? {}, request)
-  try {
-    return await core.invoke({ ...invocation, kind: 'transaction' }, deadlineMs, signal, decode)
-  } catch (error) {
-    if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
-    const resolution = await resolveDoubt(core, error, deadlineMs, signal)
-    if (resolution.outcome === 'aborted') {
-      core.dispatcher.ids.acknowledge(header.id)
-      throw abortedInDoubt()
-    }
-    // The transaction committed, so the shards have recorded its branch and its results. Resending
-    // the same id retrieves them.
-    const again = { ...invocation, kind: 'write', sentBefore: true } as const
-    try {
-      return await core.invoke(again, deadlineMs, signal, decode)
-    } catch (failed) {
-      if (request.compare?.length !== 0) throw failed
-      // Without compares there is only one possible branch, so the outcome is known.
-      core.dispatcher.ids.acknowledge(header.id)
-      return { succeeded: true, results: undefined, timestamp: resolution.timestamp }
-    }
-  }
-}
-
-function transactKeys(request: wire.TransactRequest.$Properties): OperationKey[] {
-  const compares = (request.compare ?? []).map(({ keyspace, key }) => ({
-    keyspace: keyspace!,
-    key: key!,
-  }))
-  const { then, otherwise } = request
-  return [...compares, ...operationKeys(then ?? []), ...operationKeys(otherwise ?? [])]
-}
-
-function decodeOneShot(
-  response: wire.TransactResponse.$Properties,
-  { then, otherwise }: wire.TransactRequest.$Properties,
-): OneShotResult {
-  const succeeded = response.succeeded ?? false
-  const results = response.results ?? []
-  // The response to a retry may have the branch and the timestamp, but not the results.
-  const complete = results.length === (succeeded ? then : otherwise)?.length
-  return {
-    succeeded,
-    results: complete ? results.map(decodeOperationResult) : undefined,
-    timestamp: response.timestamp ?? 0,
-  }
-}
-
-function decodeOperationResult(result: wire.OperationResult.$Properties): OperationResult {
-  return result.written !== null && result.written !== undefined
-    ? { kind: 'written', ...decodeWritten(result.written) }
-    : { kind: 'read', entry: decodeRow(result.row) }
-}
-
-// ---- shared -------------------------------------------------------------------------------------
-
-/** Polls until the outcome is known. At the deadline, throws `doubt`, the original error. */
-async function resolveDoubt(
-  core: ClientCore,
-  doubt: RingKvError<UnresolvedOperation>,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
-): Promise<Resolution> {
-  const operation = doubt.details!
-  // The transaction may have committed, so an abort or a close must not surface as a plain failure.
-  const interrupted = (): RingKvError => {
-    if (signal?.aborted !== true) return doubt
-    return Object.assign(outcomeUnknown(operation, 'the call was aborted'), {
-      cause: signal.reason as unknown,
-    })
-  }
-  for (;;) {
-    if (core.dispatcher.nowMs() >= deadlineMs) throw doubt
-    try {
-      return await resolveOperation(core, operation, deadlineMs, signal)
-    } catch (error) {
-      if (!(error instanceof RingKvError)) throw interrupted()
-      if (error.code === 'OUTCOME_EXPIRED' || error.retry === 'no') throw doubt
-    }
-    await core.pause(RESOLVE_PAUSE_MS, signal).catch(() => Promise.reject(interrupted()))
-  }
-}
-
-function abortedInDoubt(): RingKvError {
-  return new RingKvError(
-    'RETRY',
-    'the response was lost, and the transaction was found not to have committed',
-  )
-}
-
-async function pauseBeforeRetry(
-  core: ClientCore,
-  attempt: number,
-  sinceMs: number,
-  cause: RingKvError,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const { dispatcher } = core
-  const delayMs = pauseAfterLossMs(attempt, dispatcher.nowMs() - sinceMs, dispatcher.random)
-  if (core.dispatcher.nowMs() + delayMs >= deadlineMs) throw starved(cause, attempt, '')
-  await core.pause(delayMs, signal)
-}
-
-/**
- * The error to throw for an attempt that ended without its own outcome. If earlier attempts lost to
- * other transactions, the deadline cut this one short: the transaction starved, and can be retried.
- */
-function starvedOr(error: unknown, lost: RingKvError | undefined, attempts: number): unknown {
-  if (lost === undefined || !(error instanceof RingKvError) || error.retry !== 'same-id') {
-    return error
-  }
-  const reported = starved(lost, attempts, `; last error: ${error.message}`)
-  reported.cause = error
-  return reported
-}
-
-function starved(lost: RingKvError, attempts: number, last: string): RingKvError {
-  const count = attempts === 1 ? '1 attempt' : `${attempts} attempts`
-  return new RingKvError(
-    'RETRY',
-    `${lost.message} (${count} before the deadline, none took effect${last}). It is safe to retry`,
-  )
 }

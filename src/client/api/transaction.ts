@@ -1,34 +1,42 @@
 /**
  * An interactive transaction with client-side optimistic concurrency control. Reads are served from
- * one snapshot, with the transaction's own writes overlaid. Writes are buffered until the commit,
- * which sends the read set (for validation) and the writes in one request. The server keeps no
- * state before that, so an abandoned transaction needs no cleanup.
+ * one snapshot (transaction-reads.ts), with the transaction's own writes overlaid. Writes are
+ * buffered until the commit, which sends the read set (for validation) and the writes in one
+ * request. Before that the server keeps only reservations, which expire, so an abandoned
+ * transaction needs no cleanup.
  */
-import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './client-core.ts'
 import {
-  decodeRow,
   expectInt,
   expectList,
   expectString,
   type Entry,
   type KeyedEntry,
 } from '../wire/entries.ts'
-import { shownKeyspace, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
+import { toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
 import type { ListPositions, PopEnd } from './list-options.ts'
-import { decodeListPart, type ListPart } from './lists.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type WriteOperation } from './operations.ts'
-import { invalid, type CallOptions, type OverwriteOptions, type PutOptions } from './options.ts'
+import {
+  flagOf,
+  invalid,
+  type CallOptions,
+  type OverwriteOptions,
+  type PutOptions,
+} from './options.ts'
 import { isBlind, valueAfter } from './overlay.ts'
 import { scanInTransaction } from './transaction-scan.ts'
-import type { WireRequest, WireResponse } from '../dispatch/session.ts'
+import type { TransactionReads } from './transaction-reads.ts'
+import { pointId, type KeyUse } from './wanted-keys.ts'
 import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
 
-const READ_KEYS = new KnownKeys<KeyspaceOption>('a read in a transaction', { keyspace: 1 })
+const READ_KEYS = new KnownKeys<TransactionRead>('a read in a transaction', {
+  keyspace: 1,
+  forUpdate: 1,
+})
 const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
   ...RANGE_KEYS,
   keyspace: 1,
@@ -43,6 +51,15 @@ const NO_BYTES = new Uint8Array(0)
 interface KeyspaceOption {
   /** The keyspace to use. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string
+}
+
+/** Options of a point read in a transaction. */
+export interface TransactionRead extends KeyspaceOption {
+  /**
+   * Wait for a reservation of the key, and read its newest version. Other writers then wait for this
+   * transaction. Needs the `write` permission on the key. Default: false.
+   */
+  readonly forUpdate?: boolean
 }
 
 /**
@@ -61,12 +78,6 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
   readonly reverse?: boolean
 }
 
-interface PointRead {
-  /** Version timestamp; 0 = the key has no version. */
-  readonly timestamp: number
-  readonly entry: Entry | undefined
-}
-
 interface BufferedWrites {
   readonly keyspace: string
   readonly key: Key
@@ -81,28 +92,15 @@ interface BufferedWrites {
  */
 export class Transaction {
   private readonly core: ClientCore
-  private readonly deadlineMs: number
-  private readonly signal: AbortSignal | undefined
-  private begun: Promise<number> | undefined
-  /** A read has succeeded, so this attempt has passed admission control. */
-  private hasRead = false
+  private readonly reads: TransactionReads
   private ended = false
-  private readonly points = new Map<
-    string,
-    { keyspace: string; key: Key; read: Promise<PointRead> }
-  >()
-  private readonly readKeys: wire.ReadKey.$Properties[] = []
-  private readonly readRanges: wire.ReadRange.$Properties[] = []
   private readonly buffered = new Map<string, BufferedWrites>()
   private readonly operations: WriteOperation[] = []
-  /** The id of each keyspace name that was read so far. */
-  private readonly keyspaceIds = new Map<string, number>()
 
   /** @internal Created by `RingKvClient.transact`. */
-  constructor(core: ClientCore, deadlineMs: number, signal: AbortSignal | undefined) {
+  constructor(core: ClientCore, reads: TransactionReads) {
     this.core = core
-    this.deadlineMs = deadlineMs
-    this.signal = signal
+    this.reads = reads
   }
 
   // ---- reads ------------------------------------------------------------------------------------
@@ -112,17 +110,20 @@ export class Transaction {
    * the key has no value. An entry written by this transaction has timestamp 0 and an empty
    * context.
    */
-  async get(keyInput: KeyInput, options: KeyspaceOption = {}): Promise<Entry | undefined> {
+  async get(keyInput: KeyInput, options: TransactionRead = {}): Promise<Entry | undefined> {
     this.assertOpen()
     READ_KEYS.require(withoutCallOptions(options))
     const key = toKey(keyInput)
     const keyspace = this.core.keyspaceOf(options)
-    const own = this.buffered.get(pointId(keyspace, key))
+    const name = { keyspace, key }
+    if (flagOf('forUpdate', options.forUpdate)) await this.reads.lock(name)
+    const id = pointId(name)
+    const own = this.buffered.get(id)
     const from = own === undefined ? -1 : own.operations.findLastIndex(isBlind)
     if (own !== undefined && from >= 0) return overlay(key, undefined, own.operations.slice(from))
-    const { entry } = await this.readPoint(keyspace, key)
+    const entry = await this.reads.point(name)
     // Look up again: the program may have written the key while the read was in flight.
-    const now = this.buffered.get(pointId(keyspace, key))
+    const now = this.buffered.get(id)
     return now === undefined ? entry : overlay(key, entry, now.operations)
   }
 
@@ -130,7 +131,7 @@ export class Transaction {
    * Like `get`, but returns only the value, which must be an integer.
    * @throws `TYPE_MISMATCH` if the value has another type.
    */
-  async getInt(key: KeyInput, options: KeyspaceOption = {}): Promise<bigint | undefined> {
+  async getInt(key: KeyInput, options: TransactionRead = {}): Promise<bigint | undefined> {
     const entry = await this.get(key, options)
     return entry && expectInt(keyText(toKey(key)), entry.value)
   }
@@ -139,7 +140,7 @@ export class Transaction {
    * Like `get`, but returns only the value, which must be a string.
    * @throws `TYPE_MISMATCH` if the value has another type.
    */
-  async getString(key: KeyInput, options: KeyspaceOption = {}): Promise<string | undefined> {
+  async getString(key: KeyInput, options: TransactionRead = {}): Promise<string | undefined> {
     const entry = await this.get(key, options)
     return entry && expectString(keyText(toKey(key)), entry.value)
   }
@@ -150,7 +151,7 @@ export class Transaction {
    */
   async getList(
     key: KeyInput,
-    options: KeyspaceOption = {},
+    options: TransactionRead = {},
   ): Promise<readonly Scalar[] | undefined> {
     const entry = await this.get(key, options)
     return entry && expectList(keyText(toKey(key)), entry.value)
@@ -187,7 +188,10 @@ export class Transaction {
   }
 
   /** Like `get` for several keys; returns one result per key in the given order. */
-  getMany(keys: readonly KeyInput[], options: KeyspaceOption = {}): Promise<(Entry | undefined)[]> {
+  getMany(
+    keys: readonly KeyInput[],
+    options: TransactionRead = {},
+  ): Promise<(Entry | undefined)[]> {
     return Promise.all(keys.map((key) => this.get(key, options)))
   }
 
@@ -200,14 +204,17 @@ export class Transaction {
     this.assertOpen()
     SCAN_KEYS.require(withoutCallOptions(options))
     const keyspace = this.core.keyspaceOf(options)
-    const partitionKey = toKey(options.partitionOf, 'partitionOf')
-    const { rows, range } = await scanInTransaction(partitionKey, options, {
-      readPage: (request) => this.readPage(keyspace, partitionKey, request),
-      writtenKeys: () =>
-        [...this.buffered.values()].flatMap((own) => (own.keyspace === keyspace ? [own.key] : [])),
-      get: (key) => this.get(keyBytes(key), { keyspace }),
-    })
-    this.readRanges.push({ ...range, keyspace })
+    const key = toKey(options.partitionOf, 'partitionOf')
+    const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
+      scanInTransaction(key, options, {
+        readPage,
+        writtenKeys: () =>
+          [...this.buffered.values()].flatMap((own) =>
+            own.keyspace === keyspace ? [own.key] : [],
+          ),
+        get: (written) => this.get(keyBytes(written), { keyspace }),
+      }),
+    )
     return rows
   }
 
@@ -263,7 +270,15 @@ export class Transaction {
     const writes = withWrites
       ? this.operations.map((op) => encodeOperation(op, defaults.keyspace, dispatcher.clusterClock))
       : []
-    return { reads: [...this.readKeys], ranges: [...this.readRanges], writes }
+    return { reads: [...this.reads.keys], ranges: [...this.reads.ranges], writes }
+  }
+
+  /** @internal The keys that this attempt has used, for the next one to reserve. */
+  uses(): KeyUse[] {
+    const written = [...this.buffered.values()].map(({ keyspace, key }) => {
+      return { keyspace, key, reads: false, writes: true, isExplicit: false }
+    })
+    return [...written, ...this.reads.uses()]
   }
 
   // ---- details ----------------------------------------------------------------------------------
@@ -277,7 +292,7 @@ export class Transaction {
     const key = toKey(operation.key)
     const keyspace = this.core.keyspaceOf(operation)
     this.operations.push(operation)
-    const id = pointId(keyspace, key)
+    const id = pointId({ keyspace, key })
     const own = this.buffered.get(id)
     if (own === undefined) this.buffered.set(id, { keyspace, key, operations: [operation] })
     else own.operations.push(operation)
@@ -287,45 +302,6 @@ export class Transaction {
     if (this.ended) throw invalid('this transaction has ended; use it only inside its closure')
   }
 
-  private begin(): Promise<number> {
-    this.begun ??= this.core.invoke(
-      { kind: 'read', request: { begin: { floor: this.core.dispatcher.newestTimestamp } } },
-      this.deadlineMs,
-      this.signal,
-      (response) => response.begin?.timestamp ?? 0,
-    )
-    return this.begun
-  }
-
-  private readPoint(keyspace: string, key: Key): Promise<PointRead> {
-    const id = pointId(keyspace, key)
-    const known = this.points.get(id)
-    if (known !== undefined) return known.read
-    const read = this.fetchPoint(keyspace, key)
-    this.points.set(id, { keyspace, key, read })
-    return read
-  }
-
-  /** Reads at the transaction's snapshot timestamp. */
-  private async read<Result>(
-    request: WireRequest,
-    keyspace: string,
-    key: Key,
-    decode: (response: WireResponse) => Result,
-  ): Promise<Result> {
-    const invocation = { kind: 'read', request, keyspace, key, completes: this.hasRead } as const
-    try {
-      const result = await this.core.invoke(invocation, this.deadlineMs, this.signal, decode)
-      this.hasRead = true
-      return result
-    } catch (error) {
-      if (!(error instanceof RingKvError) || error.code !== 'SNAPSHOT_TOO_OLD') throw error
-      // The key is readable at a later timestamp, so restart the transaction.
-      const message = `the transaction ran longer than the history retention: ${error.message}`
-      throw new RingKvError('RETRY', message)
-    }
-  }
-
   private listHost(): ListHost {
     return {
       keyspaceOf: (options) => {
@@ -333,74 +309,12 @@ export class Transaction {
         return this.core.keyspaceOf(options)
       },
       writesOf: (keyspace, key) =>
-        this.buffered.get(pointId(keyspace, key))?.operations.length ?? 0,
-      readRange: (keyspace, key, range) => this.fetchListRange(keyspace, key, range),
+        this.buffered.get(pointId({ keyspace, key }))?.operations.length ?? 0,
+      readRange: (keyspace, key, range) => this.reads.listRange({ keyspace, key }, range),
       getList: (key, options) => this.getList(key, options),
       write: (operation) => this.write(operation),
     }
   }
-
-  private async fetchListRange(
-    keyspace: string,
-    key: Key,
-    range: wire.ListRangeRequest.$Properties,
-  ): Promise<ListPart> {
-    const at = await this.begin()
-    return this.read({ listRange: { ...range, at } }, keyspace, key, ({ listRange }) => {
-      const timestamp = listRange?.timestamp ?? 0
-      const keyspaceId = this.sameKeyspace(keyspace, listRange?.keyspaceId)
-      const bytes = keyBytes(key)
-      const isKnown = this.readKeys.some(
-        (read) => read.keyspace === keyspace && Buffer.compare(read.key!, bytes) === 0,
-      )
-      if (!isKnown) this.readKeys.push({ keyspace, key: bytes, timestamp, readAt: at, keyspaceId })
-      return decodeListPart(listRange!)
-    })
-  }
-
-  private async fetchPoint(keyspace: string, key: Key): Promise<PointRead> {
-    const at = await this.begin()
-    const bytes = keyBytes(key)
-    const request = { get: { keyspace, key: bytes, at } }
-    return this.read(request, keyspace, key, ({ get }) => {
-      const timestamp = get?.row?.timestamp ?? 0
-      const keyspaceId = this.sameKeyspace(keyspace, get?.keyspaceId)
-      this.readKeys.push({ keyspace, key: bytes, timestamp, readAt: at, keyspaceId })
-      return { timestamp, entry: decodeRow(get?.row) }
-    })
-  }
-
-  private async readPage(
-    keyspace: string,
-    partitionKey: Key,
-    request: wire.ScanRequest.$Properties,
-  ): Promise<wire.ScanResponse.$Properties> {
-    const at = await this.begin()
-    return this.read({ scan: { ...request, keyspace, at } }, keyspace, partitionKey, ({ scan }) => {
-      this.sameKeyspace(keyspace, scan?.keyspaceId)
-      return scan ?? {}
-    })
-  }
-
-  /**
-   * Verifies that all reads by one name hit the same keyspace, which could be dropped and recreated
-   * in between.
-   */
-  private sameKeyspace(keyspace: string, id: number | null | undefined): number {
-    const found = id ?? 0
-    const known = this.keyspaceIds.get(keyspace)
-    if (known === undefined) this.keyspaceIds.set(keyspace, found)
-    else if (known !== found) {
-      const name = shownKeyspace(keyspace)
-      const message = `the keyspace "${name}" was dropped and recreated during the transaction`
-      throw new RingKvError('RETRY', message)
-    }
-    return found
-  }
-}
-
-function pointId(keyspace: string, key: Key): string {
-  return `${keyspace}\0${key}`
 }
 
 function overlay(

@@ -23,7 +23,7 @@ import { keyspaceName, shownKeyspace, toKey, type KeyInput } from '../wire/keys.
 import { KnownKeys } from '../api/known-keys.ts'
 import { expiryAfter, type Operation } from '../api/operations.ts'
 import { encodePolicy, invalid, type CallOptions } from '../api/options.ts'
-import type { OneShotResult } from '../api/transact.ts'
+import type { OneShotResult } from '../api/transact-once.ts'
 import {
   checkElements,
   checkTexts,

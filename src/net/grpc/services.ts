@@ -120,6 +120,17 @@ export const KV_SERVICE = {
   Commit: checked(`${KV}/Commit`, wire.CommitRequest, wire.TransactResponse),
   Conflicts: checked(`${KV}/Conflicts`, wire.ConflictsRequest, wire.ConflictsResponse),
   History: checked(`${KV}/History`, wire.HistoryRequest, wire.HistoryResponse),
+  Reserve: checked(`${KV}/Reserve`, wire.ReserveRequest, wire.ReserveResponse),
+  RenewReservation: checked(
+    `${KV}/RenewReservation`,
+    wire.ReservationRequest,
+    wire.ReservationResponse,
+  ),
+  ReleaseReservation: checked(
+    `${KV}/ReleaseReservation`,
+    wire.ReservationRequest,
+    wire.ReservationResponse,
+  ),
   Resolve: checked(`${KV}/Resolve`, wire.ResolveRequest, wire.ResolveResponse),
 }
 

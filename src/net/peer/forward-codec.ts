@@ -23,6 +23,7 @@ export function encodeForwardRequest(
     log: request.log,
     relay: request.relay,
     trace: request.trace ?? false,
+    age: request.age ?? null,
   }
 }
 
@@ -37,6 +38,7 @@ export function decodeForwardRequest(request: wire.ForwardRequest.$Properties): 
     log: request.log ?? false,
     relay: request.relay ?? false,
     trace: request.trace ?? false,
+    age: request.age || undefined,
   }
 }
 

@@ -145,6 +145,8 @@ export interface ForwardRequest {
   readonly relay: boolean
   /** The client has asked for a trace, so the response must have the times. */
   readonly trace?: boolean
+  /** The start of a one-phase commit's first attempt, if that was long ago. */
+  readonly age?: number | undefined
 }
 
 export type ForwardResponse = ForwardOutcome & {

@@ -78,6 +78,9 @@ export function kvService(
     Begin: unary('begin', 'begin'),
     Commit: unary('commit', 'transact'),
     Resolve: unary('resolve', 'resolve'),
+    Reserve: unary('reserve', 'reserve'),
+    RenewReservation: unary('renew', 'reservation'),
+    ReleaseReservation: unary('release', 'reservation'),
     Conflicts: unary('conflicts', 'conflicts'),
     History: unary('history', 'history'),
   }
@@ -380,6 +383,8 @@ const RESPONSE_TYPES: Readonly<Record<ResponseBody, unknown>> = {
   transact: wire.TransactResponse,
   begin: wire.BeginResponse,
   resolve: wire.ResolveResponse,
+  reserve: wire.ReserveResponse,
+  reservation: wire.ReservationResponse,
   conflicts: wire.ConflictsResponse,
   history: wire.HistoryResponse,
   rangeDeleted: wire.DeleteRangeResponse,

@@ -2,7 +2,6 @@
 import { replicaId, shardId, TOKEN_END } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { InitialMember, PlacementCommand } from './command.ts'
-import { DOMAIN_RULE_SINCE } from './feature-gates.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../state/keyspaces.ts'
 import { newKeyspace } from './apply-keyspaces.ts'
@@ -11,7 +10,12 @@ import type { NodeRecord } from '../state/nodes.ts'
 import { mayHoldReplicas, profileOf } from '../state/nodes.ts'
 import { initialPlacement } from '../balance/initial-placement.ts'
 import type { Settings } from '../state/settings.ts'
-import { DEFAULT_SETTINGS, lifetimeProblem, settingsProblem } from '../state/settings.ts'
+import {
+  DEFAULT_SETTINGS,
+  lifetimeProblem,
+  settingsProblem,
+  versionOfSetting,
+} from '../state/settings.ts'
 import type { ClusterRecord, Outcome, PlacementState } from '../state/placement-state.ts'
 import { DONE, reject } from '../state/placement-state.ts'
 
@@ -83,12 +87,9 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
 
 export function setSettings(state: PlacementState, command: Command<'set-settings'>): Outcome {
   // An older leader logs the command unchecked, and older members reject it.
-  if (
-    'allowSharedDomains' in command.changes &&
-    state.view.clusterVersion.number < DOMAIN_RULE_SINCE
-  ) {
-    return reject('INVALID_ARGUMENT', 'there is no setting allowSharedDomains')
-  }
+  const { number } = state.view.clusterVersion
+  const unknown = Object.keys(command.changes).find((name) => versionOfSetting(name) > number)
+  if (unknown !== undefined) return reject('INVALID_ARGUMENT', `there is no setting ${unknown}`)
   const problem = settingsProblem(command.changes)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   const settings: Settings = { ...state.view.settings, ...command.changes }

@@ -53,6 +53,9 @@ export const FINGERPRINTS_SINCE = 4
  */
 export const DOMAIN_RULE_SINCE = 5
 
+/** The cluster version from which leaders know reservations. */
+export const RESERVATIONS_SINCE = 7
+
 export type CommandKind = keyof typeof SINCE
 
 /** Whether software that supports cluster versions up to `newest` knows the command. */

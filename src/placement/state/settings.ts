@@ -4,6 +4,8 @@
  * configuration. A change is validated and applied as a whole.
  */
 import { describeValue } from '../../base/describe-value.ts'
+import { DOMAIN_RULE_SINCE, RESERVATIONS_SINCE } from '../commands/feature-gates.ts'
+
 export interface Settings {
   /** Maximum key size, in bytes. */
   readonly keyBytes: number
@@ -34,6 +36,11 @@ export interface Settings {
    * its share of the shard's replicas; 0 = repair waits instead. Requires cluster version 5.
    */
   readonly allowSharedDomains: number
+  /**
+   * How long a transaction can keep a key reserved by renewing its lease, in milliseconds; 0 =
+   * reservations are disabled. Requires cluster version 7.
+   */
+  readonly reservationMaxMs: number
 }
 
 export const DEFAULT_SETTINGS: Settings = Object.freeze({
@@ -48,6 +55,7 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   clockShiftMs: 0,
   balance: 1,
   allowSharedDomains: 0,
+  reservationMaxMs: 5000,
 })
 
 /** The supported minimum and maximum of each setting. */
@@ -64,6 +72,7 @@ const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest:
   clockShiftMs: [0, 3_155_760_000_000],
   balance: [0, 1],
   allowSharedDomains: [0, 1],
+  reservationMaxMs: [0, 60_000],
 }
 
 /**
@@ -97,13 +106,25 @@ export function lifetimeProblem(
   )
 }
 
+/** The cluster version that introduced each setting that the first release lacks. */
+const SINCE: ReadonlyMap<string, number> = new Map<keyof Settings, number>([
+  ['allowSharedDomains', DOMAIN_RULE_SINCE],
+  ['reservationMaxMs', RESERVATIONS_SINCE],
+])
+
+/** The cluster version from which a setting can be changed. */
+export function versionOfSetting(name: string): number {
+  return SINCE.get(name) ?? 1
+}
+
 /**
- * The settings as a snapshot stores them. One that release 0.4.0 lacks is omitted while it has its
- * default, so that the members of a mixed placement group write the same bytes.
+ * The settings as a snapshot stores them. One that an earlier release lacks is omitted while it has
+ * its default, so that the members of a mixed placement group write the same bytes.
  */
 export function storedSettings(settings: Settings): Partial<Settings> {
-  const { allowSharedDomains, ...older } = settings
-  return allowSharedDomains === DEFAULT_SETTINGS.allowSharedDomains ? older : settings
+  const isStored = ([name, value]: [string, unknown]): boolean =>
+    !SINCE.has(name) || value !== DEFAULT_SETTINGS[name as keyof Settings]
+  return Object.fromEntries(Object.entries(settings).filter(isStored))
 }
 
 /** Every setting with its minimum and maximum. */

@@ -61,15 +61,28 @@ export const REQUEST_PERMISSIONS: {
     }
     for (const operation of writes ?? []) checkOperation(authorizer, operation)
   },
-  // The operation being resolved may have read some of its keys and written others.
-  resolve: (authorizer, { keys, pop }) => {
-    for (const { keyspace, key } of keys ?? []) authorizer.readOrWrite(keyspace, key)
-    if (pop) checkRead(authorizer, pop)
+  resolve: (authorizer, body) => {
+    checkOwnKeys(authorizer, body)
+    if (body.pop) checkRead(authorizer, body.pop)
   },
+  // The handler leaves out the optional keys that may not be written, and rows that may not be read.
+  reserve: (authorizer, { keys }) => {
+    for (const { keyspace, key, optional } of keys ?? []) {
+      if (optional === true) authorizer.readOrWrite(keyspace, key)
+      else authorizer.key('write', keyspace, key)
+    }
+  },
+  renew: checkOwnKeys,
+  release: checkOwnKeys,
 }
 
 function checkRead(authorizer: Authorizer, { keyspace, key }: Edit): void {
   authorizer.key('read', keyspace, key)
+}
+
+/** The caller's own operation may have read some of its keys and written others. */
+function checkOwnKeys(authorizer: Authorizer, { keys }: wire.ResolveRequest.$Properties): void {
+  for (const { keyspace, key } of keys ?? []) authorizer.readOrWrite(keyspace, key)
 }
 
 function checkEdit(authorizer: Authorizer, { keyspace, key }: Edit): void {

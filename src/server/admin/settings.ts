@@ -4,12 +4,13 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { DOMAIN_RULE_SINCE, versionProblem } from '../../placement/commands/feature-gates.ts'
+import { versionProblem } from '../../placement/commands/feature-gates.ts'
 import {
   DEFAULT_SETTINGS,
   lifetimeProblem,
   settingBounds,
   settingsProblem,
+  versionOfSetting,
 } from '../../placement/state/settings.ts'
 import type { Node } from '../node/node.ts'
 
@@ -38,10 +39,9 @@ export async function changeSettings(
   const problem =
     problemOf(values) ?? lifetimeProblem({ ...before, ...values }, node.cluster.view.keyspaces())
   if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
-  if ('allowSharedDomains' in values) {
-    const gate = versionProblem(DOMAIN_RULE_SINCE, node.cluster.view.clusterVersion.number)
-    if (gate !== undefined) throw new RingKvError('UNIMPLEMENTED', gate)
-  }
+  const needed = Math.max(...Object.keys(values).map(versionOfSetting))
+  const gate = versionProblem(needed, node.cluster.view.clusterVersion.number)
+  if (gate !== undefined) throw new RingKvError('UNIMPLEMENTED', gate)
   const changes = settingBounds().flatMap(([name]) => {
     const [from, to] = [before[name], values[name] ?? before[name]]
     return from === to ? [] : [{ name, from, to }]

@@ -45,6 +45,8 @@ export interface CommandCall {
   readonly rangeEpoch: number
   /** Monotonic time after which no caller waits for the outcome, in milliseconds. */
   readonly deadlineMs: number
+  /** The start of a one-phase commit's first attempt, if that was long ago. It is not logged. */
+  readonly age?: number | undefined
   /** The leader appends each stage that the call enters. */
   readonly marks?: StageMark[] | undefined
   /** Called exactly once. */

@@ -147,6 +147,7 @@ export class ClusterState implements RequestContext {
       evaluationVersion: features.evaluation,
       largeBytes: features.largeBytes,
       listsChanges: features.listsChanges,
+      reservationMaxMs: this.view.settings.reservationMaxMs,
       keyspaces,
       wasDropped: (id) => this.view.isDropped(id),
     }

@@ -19,6 +19,8 @@ export interface ShardSettings {
   readonly largeBytes?: number | undefined
   /** Whether every node can read garbage lists that name created keys. */
   readonly listsChanges?: boolean | undefined
+  /** How long a transaction can keep a key reserved, in milliseconds. */
+  readonly reservationMaxMs: number
   /** Rules of every keyspace, by id. */
   readonly keyspaces: ReadonlyMap<KeyspaceId, KeyspaceRules>
   /**

@@ -30,6 +30,8 @@ import { readHistory } from './history.ts'
 import { readListRange } from './list-reads.ts'
 import { ListWaits } from './list-waits.ts'
 import { MeteredRequest, REQUEST_KINDS, type RequestObserver } from './metered-request.ts'
+import { OneShotReservations } from './one-shot-reservations.ts'
+import { GatewayReservations } from './reservations.ts'
 import { GatewayReads } from './reads.ts'
 import { GatewayTransactions } from './transactions.ts'
 import type { StalledWatch } from './stalled-watches.ts'
@@ -61,12 +63,22 @@ type RequestHandlers = {
   readonly [Body in RequestBody]: Handler<NonNullable<wire.Request[Body]>>
 }
 
+/** The handlers that keep state between requests. */
+interface StatefulHandlers {
+  readonly watches: GatewayWatches
+  readonly listWaits: ListWaits
+  readonly reservations: GatewayReservations
+  readonly oneShots: OneShotReservations
+}
+
 export class Gateway implements SessionHandler {
   /** Number of client requests since the node started. */
   requestCount = 0
   private readonly context: GatewayContext
   private readonly watches: GatewayWatches
   private readonly listWaits: ListWaits
+  private readonly reservations: GatewayReservations
+  private readonly oneShots: OneShotReservations
   private readonly handlers: RequestHandlers
   private readonly routes: RouteFeed
   private readonly observer: RequestObserver
@@ -82,7 +94,10 @@ export class Gateway implements SessionHandler {
     this.context = new GatewayContext(options)
     this.watches = new GatewayWatches(this.context)
     this.listWaits = new ListWaits(this.context)
-    this.handlers = handlersOf(this.context, this.watches, this.listWaits)
+    this.reservations = new GatewayReservations(this.context)
+    this.oneShots = new OneShotReservations(this.context)
+    const { watches, listWaits, reservations, oneShots } = this
+    this.handlers = handlersOf(this.context, { watches, listWaits, reservations, oneShots })
     this.routes = routes
   }
 
@@ -118,6 +133,8 @@ export class Gateway implements SessionHandler {
   /** Call once per second. Ends sessions and watches whose certificate or token has expired. */
   tick(): void {
     this.listWaits.tick()
+    this.reservations.forgetExpired()
+    this.oneShots.forgetExpired()
     const { access } = this.context.options
     if (access.isSecure) this.disconnectUnless((identity) => access.isStillValid(identity))
   }
@@ -167,6 +184,7 @@ export class Gateway implements SessionHandler {
     this.sessions.delete(session)
     this.routes.remove(session)
     this.watches.forget(session)
+    this.reservations.sessionClosed(session.client)
   }
 
   request(from: Requester, request: wire.Request): void {
@@ -288,13 +306,12 @@ export class Gateway implements SessionHandler {
 /** The dispatch table from request kind to handler. */
 function handlersOf(
   context: GatewayContext,
-  watches: GatewayWatches,
-  listWaits: ListWaits,
+  { watches, listWaits, reservations, oneShots }: StatefulHandlers,
 ): RequestHandlers {
   const { cluster } = context
   const reads = new GatewayReads(context)
   const writes = new GatewayWrites(context)
-  const transactions = new GatewayTransactions(context)
+  const transactions = new GatewayTransactions(context, oneShots)
   const conflicts = new GatewayConflicts(context)
   const write = <Body extends WriteBody>(decode: (body: Body) => WriteOperation): Handler<Body> => {
     return (from, request, body) => writes.write(from, request, body, decode(body))
@@ -320,6 +337,9 @@ function handlersOf(
     begin: transactions.begin.bind(transactions),
     commit: transactions.commit.bind(transactions),
     resolve: transactions.resolve.bind(transactions),
+    reserve: reservations.reserve.bind(reservations),
+    renew: reservations.renew.bind(reservations),
+    release: reservations.release.bind(reservations),
     conflicts: conflicts.read.bind(conflicts),
     history: (from, request, body) => readHistory(context, from, request, body),
     watch: watches.poll.bind(watches),

@@ -5,6 +5,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { Token } from '../../base/ids.ts'
+import { STARVATION_MICROS } from '../../base/reservation-limits.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
@@ -20,6 +21,7 @@ export class OnePhaseCommit implements RoutedRequest {
   readonly command: Extract<Command, { kind: 'transact' }>
   readonly deadlineMs: number
   readonly resent: boolean
+  readonly age: number | undefined
   private readonly executor: TransactionExecutor
   private readonly call: TransactionCall
   /** The ring positions of the transaction's keys. */
@@ -34,6 +36,9 @@ export class OnePhaseCommit implements RoutedRequest {
     this.command = { kind: 'transact', id, lowWater, author, ...plan.transaction }
     this.deadlineMs = call.caller.deadlineMs
     this.resent = resent
+    const { age } = call.request
+    const isStarving = age > 0 && age + STARVATION_MICROS < call.context.options.clock.peek()
+    this.age = isStarving ? age : undefined
   }
 
   start(): void {
@@ -53,13 +58,22 @@ export class OnePhaseCommit implements RoutedRequest {
       return
     }
     const reply = expectReply(result, 'transacted', 'recorded', 'participant', 'rejected')
-    if (reply instanceof RingKvError) this.call.caller.fail(reply)
+    if (reply instanceof RingKvError) this.onFailure(reply)
     else if (reply.kind === 'rejected') this.call.respondRejected(errorOfRejection(reply.rejection))
     else if (reply.kind === 'transacted') {
       const { succeeded, results, timestamp } = reply
       const resultsTooLarge = areResultsOmitted(reply, this.command)
       this.call.respondCommitted({ succeeded, results, timestamp, resultsTooLarge })
     } else this.onDuplicate(reply)
+  }
+
+  /**
+   * A leader rejects a commit of a reserved key without a log entry. The id is fenced before the
+   * client starts over, or a delayed copy of the request could still commit.
+   */
+  private onFailure(error: RingKvError): void {
+    if (error.code === 'RETRY') this.call.recoverOutcome({ fallbackError: error })
+    else this.call.caller.fail(error)
   }
 
   /**

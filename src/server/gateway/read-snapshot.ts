@@ -47,7 +47,7 @@ export function readSnapshot(
 }
 
 /** When the row was written, or when it expired. */
-function lastChangeOf(row: ReadRow): number {
+export function lastChangeOf(row: ReadRow): number {
   return row.value === undefined ? Math.max(row.timestamp, row.expiry) : row.timestamp
 }
 

@@ -71,7 +71,7 @@ export function subjectOf(
 }
 
 function firstKeyOf(request: wire.Request): KeyRef | null | undefined {
-  const { body, batchGet, batchPut, transact, commit, resolve } = request
+  const { body, batchGet, batchPut, transact, commit } = request
   switch (body) {
     case 'batchGet':
       return { keyspace: batchGet?.keyspace ?? '', key: batchGet?.keys?.[0] ?? null }
@@ -82,7 +82,10 @@ function firstKeyOf(request: wire.Request): KeyRef | null | undefined {
     case 'commit':
       return keyOfOperation(commit?.writes?.[0]) ?? commit?.reads?.[0]
     case 'resolve':
-      return resolve?.keys?.[0]
+    case 'reserve':
+    case 'renew':
+    case 'release':
+      return request[body]?.keys?.[0]
     case 'begin':
     case undefined:
       return undefined

@@ -6,6 +6,8 @@ import type { GatewayContext, WriteIdentity } from './context.ts'
 
 export class TransactionCaller {
   readonly deadlineMs: number
+  /** Called before the response is sent, with the error if there is one. */
+  onResponse: ((error: unknown) => void) | undefined = undefined
   private readonly context: GatewayContext
   private readonly from: Requester
   private readonly request: wire.Request
@@ -29,12 +31,14 @@ export class TransactionCaller {
   }
 
   succeed(outcome: TransactOutcome): void {
+    this.onResponse?.(undefined)
     const { request, writeIdentity } = this
     const transact = encodeTransactOutcome(outcome, writeIdentity?.minted, request.transact)
     this.from.respond(request.id, { transact })
   }
 
   fail(error: unknown): void {
+    this.onResponse?.(error)
     this.context.respondError(this.from, this.request.id, error, this.writeIdentity?.id)
   }
 }

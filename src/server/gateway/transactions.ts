@@ -19,6 +19,7 @@ import type { Requester } from '../../net/session/request-handler.ts'
 import { ReadOnlyValidation } from './read-only-validation.ts'
 import type { GatewayContext } from './context.ts'
 import { OnePhaseCommit } from './one-phase-commit.ts'
+import type { OneShotReservations } from './one-shot-reservations.ts'
 import { recallPop } from './recall-pop.ts'
 import { participantsOf, tokensOf } from './shard-fragments.ts'
 import { TransactionReadPhase } from './transaction-read-phase.ts'
@@ -30,9 +31,11 @@ import { planValidation, planTransaction, type TransactionPlan } from './transac
 
 export class GatewayTransactions implements TransactionExecutor {
   private readonly context: GatewayContext
+  private readonly reservations: OneShotReservations
 
-  constructor(context: GatewayContext) {
+  constructor(context: GatewayContext, reservations: OneShotReservations) {
     this.context = context
+    this.reservations = reservations
   }
 
   start(call: TransactionCall): void {
@@ -97,7 +100,8 @@ export class GatewayTransactions implements TransactionExecutor {
     const caller = new TransactionCaller(context, from, request, writeIdentity)
     const transaction = { reads: [], ranges: [], compares, then, otherwise }
     const tokens = tokensOf(context, refs)
-    this.start(new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age }))
+    const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
+    this.reservations.start(from, call, body.reserve === true, () => this.start(call))
   }
 
   commit(from: Requester, request: wire.Request, body: wire.CommitRequest.$Properties): void {

@@ -107,6 +107,7 @@ export class LoadMeter {
 }
 
 function firstKeysOf(read: Read): KeyRef[] {
+  if (read.kind === 'reserve') return read.keys.slice(0, KEYS_PER_SAMPLE_MAX)
   if (read.kind !== 'get') return []
   return read.keys.slice(0, KEYS_PER_SAMPLE_MAX).map((key) => ({ keyspace: read.keyspace, key }))
 }

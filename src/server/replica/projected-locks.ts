@@ -12,7 +12,7 @@
  * projected to be free may turn out to be locked (the release never reached the log, or there is a
  * second holder), and the command then waits after all.
  */
-import { timestamp } from '../../base/ids.ts'
+import { timestamp, type OperationId } from '../../base/ids.ts'
 import { OperationMap } from '../../base/operation-map.ts'
 import { tokenOf } from '../../base/token.ts'
 import type { Command } from '../../shard/messages/command.ts'
@@ -55,6 +55,11 @@ export class ProjectedLocks {
     if (held !== undefined && !isOwn(held, command) && !releasing.has(held.holder.id)) return held
     const projected = machine.lockedBy(command, keyspaces, acquiring)
     return projected === undefined || isOwn(projected, command) ? undefined : projected
+  }
+
+  /** Whether the transaction's commit or abort is open or in flight. */
+  isReleasing(id: OperationId): boolean {
+    return this.releasing.has(id)
   }
 
   /**

@@ -108,9 +108,13 @@ export class Proposals {
 
   /** Whether a prepare, which may acquire locks, is open or in flight. */
   get hasPendingPrepares(): boolean {
-    const isPrepare = ({ command }: CommandCall): boolean => command.kind === 'prepare'
-    for (const { calls } of this.proposed.values()) if (calls.some(isPrepare)) return true
-    return this.open.some(isPrepare)
+    return this.hasPending(({ command }) => command.kind === 'prepare')
+  }
+
+  /** Whether any open or in-flight call passes the test. */
+  hasPending(test: (call: CommandCall) => boolean): boolean {
+    for (const { calls } of this.proposed.values()) if (calls.some(test)) return true
+    return this.open.some(test)
   }
 
   /** Rejects the open batch. In-flight entries are not affected. */
@@ -180,9 +184,7 @@ export class Proposals {
     const { id } = original
     const isCopy = ({ command }: CommandCall): boolean =>
       isRecorded(command) && command.id.sequence === id.sequence && command.id.client === id.client
-    if (this.replica.machine.isRecorded(id) || this.open.some(isCopy)) return true
-    for (const { calls } of this.proposed.values()) if (calls.some(isCopy)) return true
-    return false
+    return this.replica.machine.isRecorded(id) || this.hasPending(isCopy)
   }
 
   /**

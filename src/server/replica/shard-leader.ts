@@ -1,13 +1,13 @@
 /**
- * The leader-only state of a replica: proposals, lock waiters, reads, watches, splits and
- * membership changes. The replica creates this object when it is elected and discards it when it
+ * The leader-only state of a replica: proposals, lock waiters, reservations, reads, watches,
+ * splits and membership changes. The replica creates this object when it is elected and discards it when it
  * steps down, so nothing here outlives the term.
  *
  * The leader starts serving once an entry of its own term is applied, because everything
  * acknowledged by earlier leaders is then applied too.
  */
 import { assert } from '../../base/assert.ts'
-import { timestamp } from '../../base/ids.ts'
+import { operationKey, timestamp } from '../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import type { ReadState } from '../../raft/index.ts'
 import type { ReleasedLocks } from '../../shard/evaluation/entry-context.ts'
@@ -23,6 +23,7 @@ import { LeaderReads } from './leader-reads.ts'
 import { SplitProposal } from './split-proposal.ts'
 import { TransactionSweeper } from './transaction-sweeper.ts'
 import { LockWaiters } from './lock-waiters.ts'
+import { ShardReservations } from './shard-reservations.ts'
 import { ShardWatches } from './shard-watches.ts'
 
 export class ShardLeader {
@@ -35,6 +36,8 @@ export class ShardLeader {
   private readonly split: SplitProposal
   private readonly members: MemberChanges
   private readonly sweeper: TransactionSweeper
+  /** Exists only while there are reservations, so that other shards pay nothing for them. */
+  private reservations: ShardReservations | undefined
   private hasEnded = false
   /**
    * The last batch was not proposed because the node was resuming from a suspend. Each tick
@@ -105,7 +108,8 @@ export class ShardLeader {
       return
     }
     this.recordRequest()
-    this.reads.submit(call)
+    if ('id' in read) this.openReservations().serve(call, read)
+    else this.reads.submit(call)
   }
 
   /** Executes one step of a membership change. */
@@ -158,6 +162,7 @@ export class ShardLeader {
     const rejection = rangeChanged(this.replica)
     this.proposals.rejectOpen(rejection)
     this.lockWaiters.rejectAll(rejection)
+    this.reservations?.rejectAll(rejection)
     this.split.rejectAll(rejection)
     // Followers learn from the next entry that the split is committed.
     this.proposals.raiseReadBound(this.replica.environment.clock.peek())
@@ -172,6 +177,7 @@ export class ShardLeader {
     if (!this.proposals.isEmpty && this.proposals.mayPropose) this.wake()
     if (!this.split.isIdle) this.split.tryPropose()
     this.reads.applied(locksReleased)
+    this.reservations?.applied()
     this.watches.applied()
   }
 
@@ -180,6 +186,8 @@ export class ShardLeader {
     if (!this.serving) return
     if (this.isHeldBack) this.wake()
     if (!this.lockWaiters.isEmpty) this.lockWaiters.tick(nowMs)
+    if (this.reservations?.isEmpty === true) this.reservations = undefined
+    this.reservations?.tick()
     if (!this.split.isIdle) this.split.tryPropose()
     // Commands also accumulate during a leadership transfer, which may have failed.
     this.proposals.expedite()
@@ -197,6 +205,7 @@ export class ShardLeader {
       machine.locks.isEmpty &&
       this.proposals.isIdle &&
       this.lockWaiters.isEmpty &&
+      this.reservations === undefined &&
       this.reads.isIdle &&
       this.split.isIdle &&
       this.members.isIdle &&
@@ -210,6 +219,7 @@ export class ShardLeader {
     this.hasEnded = true
     this.proposals.end(rejection)
     this.lockWaiters.rejectAll(rejection)
+    this.reservations?.rejectAll(rejection)
     this.reads.rejectAll(rejection)
     this.watches.end(rejection)
     this.split.rejectAll(rejection)
@@ -226,6 +236,9 @@ export class ShardLeader {
       this.split.defer(call)
       return
     }
+    const { reservations } = this
+    if (reservations !== undefined && !this.isDuplicate(call) && reservations.intercept(call))
+      return
     const block = this.proposals.locks.blockerOf(call.command)
     if (block !== undefined && !this.isDuplicate(call)) {
       const { holder, keyspace, key } = block
@@ -236,6 +249,7 @@ export class ShardLeader {
     // Commands can be proposed right behind a commit or abort, without waiting for it to be
     // applied.
     if (isCommitOrAbort(call.command)) this.lockWaiters.released(call.command.id)
+    reservations?.proposed(call.command)
     // Otherwise the batch waits behind an in-flight entry, and `applied` checks again.
     if (this.proposals.mayPropose) this.wake()
   }
@@ -280,12 +294,23 @@ export class ShardLeader {
       }
       if (call.command.kind === 'prepare' && !acquiredLocks(reply)) {
         this.lockWaiters.released(call.command.id)
+        this.reservations?.release(operationKey(call.command.id))
       }
       call.onOutcome({ kind: 'reply', reply })
     }
   }
 
-  private waitsForLock(call: CommandCall, locked: KeyRef): void {
+  private openReservations(): ShardReservations {
+    const { replica, proposals, reads } = this
+    return (this.reservations ??= new ShardReservations(
+      replica,
+      { proposals, reads },
+      (call) => this.retry(call),
+      (call, reserved) => this.waitsForLock(call, reserved),
+    ))
+  }
+
+  private waitsForLock(call: CommandCall | ReadCall, locked: KeyRef): void {
     // A command that moves on to wait for the next holder is still in the same wait.
     if (call.marks?.at(-1)?.stage === 'lock_wait') return
     this.replica.load.lockWait(locked)

@@ -220,8 +220,9 @@ export class ShardRead {
     }
     this.isStable = true
     // Any entry proposed so far may have a timestamp at or below the read's; later entries are
-    // above it.
-    this.stepWhenApplied(raft.lastIndex)
+    // above it. A point read below all of them is affected only by a commit, whose locks block it.
+    const isBelowAll = this.call.read.kind === 'get' && this.at < this.host.firstUnappliedTimestamp
+    this.stepWhenApplied(isBelowAll ? 0 : raft.lastIndex)
   }
 
   /**

@@ -110,6 +110,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   readonly mustLog: boolean
   readonly rangeEpoch: number
   readonly bytes: Uint8Array
+  readonly age: number | undefined
   readonly marks: StageMark[] = []
   hasResponded = false
   private readonly startMs: number
@@ -126,7 +127,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   constructor(
     options: ForwardHandlerOptions,
     pending: Deadlines<ForwardedCall>,
-    { shard, command, read, log, rangeEpoch, timeoutMs, trace }: ForwardRequest,
+    { shard, command, read, log, rangeEpoch, timeoutMs, trace, age }: ForwardRequest,
     startMs: number,
     respond: (response: ForwardResponse) => void,
   ) {
@@ -137,6 +138,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
     this.isTraced = trace ?? false
     this.deadlineMs = startMs + timeoutMs - responseMarginMs(timeoutMs)
     this.mustLog = log
+    this.age = age
     this.rangeEpoch = rangeEpoch
     this.respond = respond
     this.isCommand = command !== undefined

@@ -90,8 +90,6 @@ export interface Routing {
 export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   readonly deadlineMs: number
   rangeEpoch = 0
-  /** The stages of the latest attempt on the local replica. */
-  marks: StageMark[] | undefined = undefined
   private readonly routing: Routing
   private readonly request: RoutedRequest
   /** The client request that this retry loop belongs to, if any. */
@@ -146,8 +144,17 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     return (this.encoded ??= encodeCommand(this.command))
   }
 
+  /** The stages of the latest attempt, if that is on the local replica. */
+  get marks(): StageMark[] | undefined {
+    return this.attempt?.marks
+  }
+
   get mustLog(): boolean {
     return this.maybeLogged || this.request.resent
+  }
+
+  get age(): number | undefined {
+    return this.request.age
   }
 
   private get isCommand(): boolean {
@@ -175,8 +182,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       (this.hasLocalLeader(shard) || this.canReadLocally(shard)) &&
       !this.triedNodes.includes(self)
     ) {
-      this.marks = []
-      this.beginAttempt(self, this.marks)
+      this.beginAttempt(self, [])
       if (this.isCommand) local.submit(shard, this)
       else local.read(shard, this)
       if (!this.finished) this.register()
@@ -268,6 +274,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         read: read === undefined ? undefined : encodeRead(read),
         log: this.mustLog,
         relay: relayedTo !== undefined,
+        age: this.request.age,
         trace: this.scope?.timing?.isTraced ?? false,
       },
       (response) =>

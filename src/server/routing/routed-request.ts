@@ -19,6 +19,8 @@ export interface RoutedRequest {
    * so the router reports rejections and range changes to it immediately instead of retrying.
    */
   readonly isCommitStep: boolean
+  /** See `CommandCall.age`. */
+  readonly age?: number | undefined
   /**
    * Whether one shard still owns all requested keys. Must not throw. A request without this method
    * concerns a single token.

@@ -58,7 +58,15 @@ const RESPONSES = [
 ] as const satisfies readonly ParticipantResponse['kind'][]
 
 const NO_VOTE_CODES = ['ALREADY_ANSWERED', 'OUTCOME_EXPIRED'] as const
-const READ_REPLIES = ['rows', 'page', 'confirmed', 'conflicts', 'changes', 'export'] as const
+const READ_REPLIES = [
+  'rows',
+  'page',
+  'confirmed',
+  'conflicts',
+  'changes',
+  'export',
+  'reserved',
+] as const
 
 const writer = new ByteWriter(16384)
 
@@ -161,6 +169,7 @@ export function encodeReadReply(reply: ReadReply): Buffer {
     return writer.finish()
   }
   writeList(writer, reply.rows, writeRow)
+  if (reply.kind === 'reserved') writer.bool(reply.isHeld)
   if (reply.kind === 'changes') writer.varint(reply.sent).varint(reply.end)
   if (reply.kind === 'page') {
     const { next } = reply
@@ -197,6 +206,7 @@ function readReadReply(
   }
   const rows = readList(reader, readRow)
   if (kind === 'rows') return { kind, rows, readAt }
+  if (kind === 'reserved') return { kind, rows, readAt, isHeld: reader.bool() }
   if (kind === 'changes') return { kind, rows, readAt, sent: reader.varint(), end: reader.varint() }
   const next = reader.bool() ? { token: reader.u32be(), key: readKey(reader) } : undefined
   return { kind, rows, readAt, next }

@@ -13,10 +13,21 @@ import {
   writeReadCheck,
 } from '../rows/field-codecs.ts'
 import { readExportRead, writeExportRead } from './export-codec.ts'
+import { readReservationRead, writeReservationRead } from './reservation-codec.ts'
 import { allowsFollowerRead, type Read } from './request.ts'
 
 /** The index is the wire value, so only append to this list. */
-const KINDS = ['get', 'scan', 'confirm', 'conflicts', 'changes', 'export'] as const
+const KINDS = [
+  'get',
+  'scan',
+  'confirm',
+  'conflicts',
+  'changes',
+  'export',
+  'reserve',
+  'renew',
+  'release',
+] as const
 
 const HAS_TOKEN = 1
 const HAS_AFTER = 2
@@ -57,6 +68,11 @@ export function encodeRead(read: Read): Buffer {
     case 'export':
       writeExportRead(writer, read)
       break
+    case 'reserve':
+    case 'renew':
+    case 'release':
+      writeReservationRead(writer, read)
+      break
     case 'confirm':
       writeList(writer, read.reads, writeReadCheck)
       writeList(writer, read.ranges, writeRangeCheck)
@@ -88,6 +104,9 @@ function readRead(reader: ByteReader): Read {
   const [kind, anyReplica] = readKind(reader)
   const at = readTimestamp(reader)
   if (kind === 'export') return readExportRead(reader, at)
+  if (kind === 'reserve' || kind === 'renew' || kind === 'release') {
+    return readReservationRead(reader, kind, at)
+  }
   if (kind === 'confirm') {
     const reads = readList(reader, readReadCheck)
     return { kind, at, reads, ranges: readList(reader, readRangeCheck) }

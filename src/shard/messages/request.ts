@@ -10,6 +10,7 @@ import type {
   Rejection,
   WriteResult,
 } from '../../txn/types.ts'
+import type { ReservationMode } from '../../txn/reservations.ts'
 import type { Value } from '../../versions/value.ts'
 import type { ConflictRecord } from '../rows/conflict-codec.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -39,7 +40,37 @@ export interface ExportRead {
   readonly maxBytes: number
 }
 
+/** One key of a reservation. */
+export interface ReservedKey {
+  readonly keyspace: KeyspaceId
+  readonly key: Key
+  readonly mode: ReservationMode
+  /** The reply includes the key's newest row. */
+  readonly withRow: boolean
+}
+
+/** Reserves keys of one shard for the transaction `id`; see txn/reservations.ts. */
+export interface ReserveRead {
+  readonly kind: 'reserve'
+  readonly id: OperationId
+  readonly age: Timestamp
+  /** Sorted by keyspace. */
+  readonly keys: readonly ReservedKey[]
+  readonly isOrdered: boolean
+  readonly isLast: boolean
+  /** How long the request may wait in a queue, in milliseconds. */
+  readonly waitMs: number
+  /** The minimum read timestamp. */
+  readonly at: Timestamp
+}
+
+/** Reservations travel as reads, because they are not logged. They need cluster version 7. */
+export type ReservationRead =
+  | ReserveRead
+  | { readonly kind: 'renew' | 'release'; readonly id: OperationId; readonly at: Timestamp }
+
 export type Read =
+  | ReservationRead
   | ExportRead
   | {
       /**
@@ -152,6 +183,14 @@ export interface ReadRow {
 }
 
 export type ReadReply =
+  | {
+      readonly kind: 'reserved'
+      /** False = the request is still waiting, or the reservation has ended. */
+      readonly isHeld: boolean
+      /** One per key with `withRow`; none if they are too large. */
+      readonly rows: readonly ReadRow[]
+      readonly readAt: Timestamp
+    }
   | {
       readonly kind: 'export'
       readonly block: Uint8Array

@@ -67,6 +67,7 @@ export const SETTINGS: Settings = {
     [KEYSPACE, RULES],
     [ORDERED, ORDERED_RULES],
   ]),
+  reservationMaxMs: 5000,
   wasDropped: () => false,
 }
 
