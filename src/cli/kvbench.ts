@@ -60,7 +60,8 @@ async function main(): Promise<void> {
   const workers = workersOf(plan, flags)
   // Check the output path before the run, so that a bad path does not lose the results.
   if (flags.out !== undefined) prepareOut(flags.out)
-  const reads = ['get', 'mixed', 'scan', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
+  const reads =
+    ['get', 'mixed', 'scan', 'scan-deleted', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
   if (flags.fill && reads) await fill(plan)
   const results = await measure(plan, workers)
   const report = summarize(results)

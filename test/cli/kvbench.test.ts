@@ -4,7 +4,7 @@ import { planOf, workersOf, type Flags } from '../../src/cli/kvbench/flags.ts'
 import { buildProgram } from '../../src/cli/kvbench/program.ts'
 import { encodeHistogram, newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
 import { keyPicker } from '../../src/cli/kvbench/keys.ts'
-import type { BenchPlan, BenchResult } from '../../src/cli/kvbench/plan.ts'
+import type { BenchPlan, BenchResult, Workload } from '../../src/cli/kvbench/plan.ts'
 import {
   describeSummary,
   prepareOut,
@@ -44,6 +44,7 @@ function measured(
     histogram: encodeHistogram(histogram),
     errors,
     retries: 0,
+    attempts: latenciesMs.length,
     misses: 0,
   }
 }
@@ -72,6 +73,28 @@ describe('kvbench', () => {
     assert.equal(lines[3], '  errors      OVERLOADED 4')
   })
 
+  it('reports the attempts per commit of all workers, for transactions', () => {
+    const { summary } = summarize([{ ...measured([1, 1, 1]), attempts: 9 }, measured([5])])
+    assert.equal(summary.attemptsPerCommit, 2.5)
+    const text = describeSummary({ ...PLAN, workload: 'rmw', lock: true }, 2, summary)
+    assert.match(
+      text,
+      /^rmw with lock, integers, one hot key,.*mean 2\.00\n {2}attempts {4}2\.50 /s,
+    )
+  })
+
+  it('rejects transfers with one account, and a list that no request can hold', () => {
+    const plan = (workload: Workload, ...words: string[]): BenchPlan =>
+      planOf(
+        workload,
+        buildProgram()
+          .parse([workload, ...words], { from: 'user' })
+          .opts<Flags>(),
+      )
+    assert.throws(() => plan('transfer', '--keys', '1'), /--keys must be at least 2/)
+    assert.throws(() => plan('queue', '--list-length', '1000000000'), /--list-length times/)
+  })
+
   it('keeps password and token out of its results', () => {
     const login = { user: 'me', password: 'secret-1', token: 'secret-2' }
     const json = summaryJson({ ...PLAN, login }, 1, summarize([measured([1])]).summary)
@@ -86,6 +109,9 @@ describe('kvbench', () => {
     '--keys 1.5',
     '--workers 2 --in-flight 1',
     '--hot',
+    '--lock',
+    '--list-length 5',
+    '--work 1s',
   ]) {
     it(`rejects mixed ${line}, and names the flag`, () => {
       const words = line.split(' ')

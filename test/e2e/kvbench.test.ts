@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import type { Summary } from '../../src/cli/kvbench/report.ts'
+import { accountKey } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { Child } from './harness/child.ts'
 import { kvbenchProgram } from './harness/program.ts'
 import { Cluster } from './harness/real-cluster.ts'
@@ -60,6 +61,39 @@ describe('kvbench against a cluster', () => {
     // The last operation is scheduled exactly at the end of the run.
     assert.ok(misses === 3999 || misses === 4000, `${misses} operations completed`)
   })
+
+  it('commits every read-modify-write once, and counts its attempts', async () => {
+    const plain = await kvbench('rmw --in-flight 4')
+    assert.deepEqual(plain.errors, {})
+    const commits = Number(await (await cluster.connect()).getInt('bench:counter'))
+    assert.ok(commits >= 4, `${commits} commits`)
+    assert.equal(plain.attemptsPerCommit, (commits + plain.retries) / commits)
+  })
+
+  it('keeps the sum of the accounts in transfers', async () => {
+    for (const workload of ['transfer', 'transfer --lock', 'transfer-once']) {
+      assert.deepEqual((await kvbench(`${workload} --keys 3`)).errors, {})
+    }
+    const accounts = await (await cluster.connect()).getMany([0, 1, 2].map(accountKey))
+    assert.ok(accounts.filter(Boolean).length >= 2, 'no transfer was committed')
+    assert.equal(
+      accounts.reduce((sum, entry) => sum + Number(entry?.value ?? 0), 0),
+      0,
+    )
+  })
+
+  for (const line of [
+    'slow-txn --work 1ms',
+    'append --list-length 20',
+    'queue --list-length 0',
+    'scan-deleted --keys 600',
+  ]) {
+    it(`completes its operations and finds what they read: ${line}`, async () => {
+      const { errors, misses, latencyMs } = await kvbench(line)
+      assert.deepEqual([errors, misses], [{}, 0])
+      assert.ok(latencyMs['mean']! > 0, 'no operation completed')
+    })
+  }
 
   it('reports why operations fail', async () => {
     const { errors, stderr } = await kvbench('put --value-bytes 1025KiB')

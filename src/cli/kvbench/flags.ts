@@ -9,6 +9,7 @@ import {
 } from '../kvctl/common/session.ts'
 import { parseBytes, parseCount, parseDuration } from '../kvctl/syntax/units.ts'
 import type { BenchPlan, Workload } from './plan.ts'
+import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 import { isYcsb, YCSB_ZIPF } from './ycsb.ts'
 
 export interface Flags extends CertificateFlags {
@@ -22,6 +23,9 @@ export interface Flags extends CertificateFlags {
   readonly zipf: string
   readonly readFraction: string
   readonly hot?: boolean
+  readonly lock?: boolean
+  readonly listLength?: string
+  readonly work?: string
   readonly connections: string
   readonly workers: string
   readonly timeout: string
@@ -31,7 +35,13 @@ export interface Flags extends CertificateFlags {
   readonly out?: string
 }
 
-const WITH_HOT_KEY: readonly Workload[] = ['put', 'get', 'incr']
+/** The flags that apply only to some workloads. */
+const SPECIFIC_FLAGS: readonly (readonly [keyof Flags, string, readonly Workload[]])[] = [
+  ['hot', '--hot', ['put', 'get', 'incr']],
+  ['lock', '--lock', ['rmw', 'transfer', 'slow-txn']],
+  ['listLength', '--list-length', ['append', 'queue']],
+  ['work', '--work', ['slow-txn']],
+]
 const MIB = 2 ** 20
 /** Bytes for a value's type and length, which count toward the size limit (1 MiB by default). */
 const VALUE_HEAD_BYTES = 4
@@ -40,6 +50,7 @@ const VALUE_HEAD_BYTES = 4
 export function planOf(workload: Workload, flags: Flags): BenchPlan {
   const valueBytes = parseBytes(flags.valueBytes)
   const hot = flags.hot === true
+  const { lock, listLength, work } = flags
   const plan: BenchPlan = {
     workload,
     endpoints: findEndpoints(flags.endpoints, process.env),
@@ -55,6 +66,9 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
     zipf: parseAmount(flags.zipf, '--zipf') || (isYcsb(workload) ? YCSB_ZIPF : 0),
     readFraction: parseAmount(flags.readFraction, '--read-fraction'),
     hot,
+    lock,
+    listLength: listLength === undefined ? undefined : parseCount(listLength, '--list-length', 0),
+    workMs: work === undefined ? undefined : parseDuration(work),
     connections: parseCount(flags.connections, '--connections'),
     timeoutMs: parseDuration(flags.timeout),
     seed: parseCount(flags.seed, '--seed', 0),
@@ -65,8 +79,18 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
   if (valueBytes > REQUEST_BYTES_MAX) {
     throw usageError(`--value-bytes must be at most ${REQUEST_BYTES_MAX / MIB}MiB`)
   }
-  if (hot && !WITH_HOT_KEY.includes(workload)) {
-    throw usageError(`--hot applies to ${WITH_HOT_KEY.join(', ')}, not to ${workload}`)
+  for (const [name, flag, workloads] of SPECIFIC_FLAGS) {
+    if (flags[name] === undefined || workloads.includes(workload)) continue
+    throw usageError(`${flag} applies to ${workloads.join(', ')}, not to ${workload}`)
+  }
+  if (workload.startsWith('transfer') && plan.keys < 2) {
+    throw usageError('--keys must be at least 2 for transfers')
+  }
+  const hasList = workload === 'append' || workload === 'queue'
+  if (hasList && (plan.listLength ?? LIST_LENGTH_DEFAULT) * (valueBytes + 1) > REQUEST_BYTES_MAX) {
+    throw usageError(
+      `--list-length times --value-bytes must be at most ${REQUEST_BYTES_MAX / MIB}MiB`,
+    )
   }
   return plan
 }

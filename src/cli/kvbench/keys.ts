@@ -15,6 +15,17 @@ export function keyPicker(count: number, zipf: number, random: Random): PickKey 
   return () => (pickRank() * stride) % count
 }
 
+/** Returns a generator of two different key numbers. `count` must be at least 2. */
+export function pairPicker(count: number, zipf: number, random: Random): () => [number, number] {
+  const pick = keyPicker(count, zipf, random)
+  return () => {
+    const first = pick()
+    let second = pick()
+    while (second === first) second = pick()
+    return [first, second]
+  }
+}
+
 /**
  * Zipfian ranks, with 0 the most frequent. Uses the same algorithm as YCSB: Gray et al., "Quickly
  * Generating Billion-Record Synthetic Databases".

@@ -2,11 +2,31 @@
 import type { LoginOptions } from '../../client/api/login-options.ts'
 import type { ClientFiles } from '../../client/api/tls.ts'
 
+/** The workloads whose requests kvbench builds itself (workloads.ts). */
 export const WORKLOADS = [
-  ...(['put', 'get', 'mixed', 'scan', 'txn', 'txn2', 'incr', 'merge'] as const),
+  ...(['put', 'get', 'mixed', 'scan', 'txn', 'txn2', 'transfer-once', 'incr', 'merge'] as const),
   ...(['ycsb-a', 'ycsb-b', 'ycsb-c', 'ycsb-d', 'ycsb-e', 'ycsb-f'] as const),
 ] as const
-export type Workload = (typeof WORKLOADS)[number]
+/** The workloads that call the SDK's public API (sdk-workloads.ts). */
+export const SDK_WORKLOADS = [
+  'rmw',
+  'transfer',
+  'slow-txn',
+  'append',
+  'queue',
+  'scan-deleted',
+] as const
+export type SdkWorkload = (typeof SDK_WORKLOADS)[number]
+export type Workload = (typeof WORKLOADS)[number] | SdkWorkload
+
+export function isSdkWorkload(workload: Workload): workload is SdkWorkload {
+  return SDK_WORKLOADS.some((name) => name === workload)
+}
+
+/** Whether the workload's operations are transactions, which may take several attempts. */
+export function isTransactional(workload: Workload): boolean {
+  return ['txn', 'txn2', 'transfer-once', 'rmw', 'transfer', 'slow-txn'].includes(workload)
+}
 
 export interface BenchPlan {
   readonly workload: Workload
@@ -31,6 +51,12 @@ export interface BenchPlan {
   readonly readFraction: number
   /** Whether `put`, `get` and `incr` use a single key. */
   readonly hot: boolean
+  /** Whether interactive transactions reserve their keys before the first attempt. */
+  readonly lock?: boolean | undefined
+  /** Number of elements that the list of `append` and `queue` starts with. */
+  readonly listLength?: number | undefined
+  /** How long the body of `slow-txn` works, in milliseconds. */
+  readonly workMs?: number | undefined
   /** Number of SDK clients in this worker, each with its own sessions. */
   readonly connections: number
   readonly timeoutMs: number
@@ -61,6 +87,8 @@ export interface BenchResult {
   readonly errors: Readonly<Record<string, number>>
   /** Number of transaction retries after a conflict. Latencies include the retries. */
   readonly retries: number
+  /** Number of attempts of the operations that ended after the warm-up, including failed ones. */
+  readonly attempts: number
   /** Number of operations in which a read found no key. */
   readonly misses: number
 }

@@ -1,6 +1,7 @@
 /** Defines kvbench's flags and help. Has no side effects. */
 import { Argument, Command, Option } from 'commander'
-import { WORKLOADS } from './plan.ts'
+import { SDK_WORKLOADS, WORKLOADS } from './plan.ts'
+import { LIST_LENGTH_DEFAULT, WORK_MS_DEFAULT } from './sdk-workloads.ts'
 
 const HELP = `
 Workloads:
@@ -17,19 +18,32 @@ Workloads:
           read-latest, short scans, read-modify-write. A scan stops at the end of its partition
           (about 100 keys)
 
+Workloads for contention, lists and queues:
+  rmw            interactive transactions that read and write one key
+  transfer       interactive transfers between two of --keys accounts
+  transfer-once  the same as one-shot transactions of two increments
+  slow-txn       transactions that read a key, work and write it, beside its increments every 30 ms
+  append         appends to one list per client, which is reset when it has grown by a tenth (at
+                 least 50 elements)
+  queue          an append and a pop on one list per client, counted as one operation
+  scan-deleted   scans with limit 1 behind --keys deleted keys
+
 A closed loop (--in-flight) measures throughput. An open loop (--rate) measures latency at a given
 load, from the scheduled start of each operation (no coordinated omission). TOO_SLOW counts
 operations that were skipped because 200,000 were already overdue or in flight. The exit code is 1
 if any operation failed.
 
 An operation that completes after the measured time counts toward latency but not throughput.
-"retries" counts transactions retried after a conflict, not requests resent after a failover. All
-keys start with "bench:" and are not deleted; use a separate --keyspace to remove them easily.
+"retries" counts transactions retried after a conflict, not requests resent after a failover.
+"attempts" is the mean per commit, without the warm-up and without retries inside a node. All keys
+start with "bench:" and are not deleted; use a separate --keyspace to remove them easily.
 
 Examples:
   kvbench put --in-flight 256 --duration 30s
   kvbench get --rate 5000 --out results/get-5000
   kvbench incr --hot
+  kvbench transfer --keys 10 --in-flight 64 --lock
+  kvbench append --list-length 10000 --value-bytes 16 --in-flight 1
   kvbench ycsb-a --workers 2 -o json
   kvbench put --value-bytes 1MiB --in-flight 16     much higher concurrency returns OVERLOADED
   kvbench get --keys 1000000 --value-bytes 1KiB     more data than fits in a node's memory`
@@ -37,7 +51,9 @@ Examples:
 export function buildProgram(): Command {
   return new Command('kvbench')
     .description('Generates load on a RingKV cluster and reports throughput and latency.')
-    .addArgument(new Argument('<workload>', 'workload to run').choices(WORKLOADS))
+    .addArgument(
+      new Argument('<workload>', 'workload to run').choices([...WORKLOADS, ...SDK_WORKLOADS]),
+    )
     .option(
       '--endpoints <addresses>',
       'nodes to connect to, as HOST:PORT,… (default: same as kvctl)',
@@ -67,6 +83,12 @@ export function buildProgram(): Command {
     )
     .option('--read-fraction <share>', 'fraction of reads in the mixed workload', '0.5')
     .option('--hot', 'use a single key (put, get and incr only)')
+    .option('--lock', 'reserve the keys before the first attempt (rmw, transfer and slow-txn only)')
+    .option(
+      '--list-length <count>',
+      `initial number of elements (append and queue only; default: ${LIST_LENGTH_DEFAULT})`,
+    )
+    .option('--work <time>', `time that slow-txn works (default: ${WORK_MS_DEFAULT}ms)`)
     .option('--connections <count>', 'number of clients per worker', '1')
     .option('--workers <count>', 'number of worker processes', '1')
     .option('--timeout <time>', 'timeout of each operation', '10s')

@@ -5,7 +5,8 @@ import { dirname, sep } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
 import { usageError } from '../kvctl/common/exit.ts'
 import { mergeHistograms } from './histogram.ts'
-import type { BenchPlan, BenchResult } from './plan.ts'
+import { isTransactional, type BenchPlan, type BenchResult } from './plan.ts'
+import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 
 const PERCENTILES = [50, 90, 99, 99.9] as const
 const HGRM_TICKS = 5
@@ -17,6 +18,8 @@ export interface Summary {
   readonly latencyMs: Readonly<Record<string, number>>
   readonly errors: Readonly<Record<string, number>>
   readonly retries: number
+  /** All attempts divided by the operations that succeeded; 0 if none did. */
+  readonly attemptsPerCommit: number
   readonly misses: number
 }
 
@@ -43,9 +46,19 @@ export function summarize(results: readonly BenchResult[]): Report {
   latencyMs['mean'] = histogram.totalCount === 0 ? 0 : histogram.mean / 1000
   const retries = results.reduce((sum, result) => sum + result.retries, 0)
   const misses = results.reduce((sum, result) => sum + result.misses, 0)
+  const attempts = results.reduce((sum, result) => sum + result.attempts, 0)
+  const attemptsPerCommit = histogram.totalCount === 0 ? 0 : attempts / histogram.totalCount
   const operationsPerSecond = operations / seconds
   return {
-    summary: { operations, operationsPerSecond, latencyMs, errors, retries, misses },
+    summary: {
+      operations,
+      operationsPerSecond,
+      latencyMs,
+      errors,
+      retries,
+      attemptsPerCommit,
+      misses,
+    },
     histogram,
   }
 }
@@ -57,16 +70,13 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
       ? `${plan.rate.toLocaleString('en-US')} ops/s offered`
       : `${plan.inFlight} in flight`
   const shape = [
-    plan.workload,
-    ['incr', 'merge'].includes(plan.workload) ? 'integers' : `${plan.valueBytes} B values`,
-    plan.hot || plan.workload === 'merge'
-      ? 'one hot key'
-      : `${plan.keys.toLocaleString('en-US')} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,
+    plan.lock === true ? `${plan.workload} with lock` : plan.workload,
+    ...describeData(plan),
     load,
     `${workers} ${workers === 1 ? 'worker' : 'workers'}`,
     `${plan.durationMs / 1000} s`,
   ].join(', ')
-  const latency = ['p50', 'p90', 'p99', 'p99.9', 'max']
+  const latency = ['p50', 'p90', 'p99', 'p99.9', 'max', 'mean']
     .map((name) => `${name} ${(summary.latencyMs[name] ?? 0).toFixed(2)}`)
     .join('  ')
   const rate = Math.round(summary.operationsPerSecond).toLocaleString('en-US')
@@ -74,6 +84,9 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
   // Omit the latency if no operation succeeded, rather than print 0.
   if (summary.latencyMs['max'] !== 0) lines.push(`  latency ms  ${latency}`)
   if (summary.retries > 0) lines.push(`  retries     ${summary.retries.toLocaleString('en-US')}`)
+  if (isTransactional(plan.workload) && summary.attemptsPerCommit > 0) {
+    lines.push(`  attempts    ${summary.attemptsPerCommit.toFixed(2)} per commit`)
+  }
   if (summary.misses > 0) lines.push(`  not found   ${summary.misses.toLocaleString('en-US')}`)
   const errors = Object.entries(summary.errors)
   lines.push(
@@ -82,6 +95,22 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
       : `  errors      ${errors.map(([code, count]) => `${code} ${count}`).join(', ')}`,
   )
   return lines.join('\n')
+}
+
+/** The values and keys of the workload. */
+function describeData(plan: BenchPlan): string[] {
+  const { workload, valueBytes, listLength = LIST_LENGTH_DEFAULT } = plan
+  const count = plan.keys.toLocaleString('en-US')
+  if (workload === 'scan-deleted') return [`${count} deleted keys`]
+  if (workload === 'append' || workload === 'queue') {
+    return [`${valueBytes} B elements`, `list of ${listLength.toLocaleString('en-US')}`]
+  }
+  const hasIntegers = ['incr', 'merge', 'rmw', 'transfer', 'transfer-once', 'slow-txn']
+  const isHot = plan.hot || workload === 'merge' || workload === 'rmw'
+  return [
+    hasIntegers.includes(workload) ? 'integers' : `${valueBytes} B values`,
+    isHot ? 'one hot key' : `${count} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,
+  ]
 }
 
 /** Creates the directory for `writeReport`. Throws a usage error if it is not writable. */

@@ -4,11 +4,11 @@
  * latency is measured from the scheduled time, so that stalls show in full (no coordinated
  * omission).
  *
- * To keep overhead low, operations are callbacks on the SDK's dispatcher: there are no promises,
- * and one closure per slot rather than per operation.
+ * To keep overhead low, most workloads are callbacks on the SDK's dispatcher: there are no
+ * promises, and one closure per slot rather than per operation.
  */
 import type { Histogram } from 'hdr-histogram-js'
-import type { RingKvError } from '../../base/errors.ts'
+import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
 import type { Done } from '../../client/dispatch/call.ts'
@@ -18,7 +18,8 @@ import { pauseAfterLossMs } from '../../client/api/transaction-backoff.ts'
 import { connect } from '../../client/api/connect.ts'
 import type { RingKvClient } from '../../client/index.ts'
 import { encodeHistogram, newHistogram, recordMicros } from './histogram.ts'
-import type { BenchPlan, BenchResult, Progress } from './plan.ts'
+import { isSdkWorkload, type BenchPlan, type BenchResult, type Progress } from './plan.ts'
+import { fillDeleted, sdkOperation, type Observer, type Operation } from './sdk-workloads.ts'
 import { MERGED_KEY, TaskSource, type NextTask, type Task } from './workloads.ts'
 
 /** Open loop: maximum number of operations overdue or in flight. Further ones are skipped. */
@@ -35,9 +36,11 @@ const TOO_SLOW = 'the cluster or this worker cannot keep up: lower --rate or rai
 const NO_CONTEXT = new Uint8Array()
 const PROGRESS_MS = 1000
 
-interface Lane {
+/** The load of one client. */
+type Lane = TaskLane | { readonly operation: Operation }
+
+interface TaskLane {
   readonly dispatcher: Dispatcher
-  readonly source: TaskSource
   readonly next: NextTask
 }
 
@@ -54,7 +57,7 @@ export async function runWorker(
   )
   try {
     const base = plan.workload === 'merge' ? await putMergeBase(clients[0]!) : NO_CONTEXT
-    const lanes = clients.map((client, index) => laneOf(plan, client, index, base))
+    const lanes = await Promise.all(clients.map((client, i) => laneOf(plan, client, i, base)))
     return await new Run(plan, lanes).measure(onProgress)
   } finally {
     await Promise.all(clients.map((client) => client.close()))
@@ -72,17 +75,28 @@ async function putMergeBase(client: RingKvClient): Promise<Uint8Array> {
   return (await client.get(key))!.context
 }
 
-function laneOf(plan: BenchPlan, client: RingKvClient, index: number, base: Uint8Array): Lane {
+async function laneOf(
+  plan: BenchPlan,
+  client: RingKvClient,
+  index: number,
+  base: Uint8Array,
+): Promise<Lane> {
   const { dispatcher } = client
+  const { workload } = plan
   const random = new SeededRandom(plan.seed * 1000 + index)
-  const source = new TaskSource(plan, dispatcher, random, base)
-  return { dispatcher, source, next: source.next() }
+  return isSdkWorkload(workload)
+    ? { operation: await sdkOperation(workload, client, plan, random) }
+    : { dispatcher, next: new TaskSource(plan, dispatcher, random, base).next() }
 }
 
 /** Writes every key once and calls `onePut` for each. Rejects with the first error. */
 export async function fillKeys(plan: BenchPlan, onePut: () => void): Promise<void> {
   const client = await connectFor(plan)
-  const { dispatcher, source } = laneOf(plan, client, 0, NO_CONTEXT)
+  if (plan.workload === 'scan-deleted') {
+    return fillDeleted(client, plan, onePut).finally(() => client.close())
+  }
+  const { dispatcher } = client
+  const source = new TaskSource(plan, dispatcher, new SeededRandom(plan.seed * 1000), NO_CONTEXT)
   let next = 0
   const putOneByOne = async (): Promise<void> => {
     while (next < plan.keys) {
@@ -143,6 +157,7 @@ class Run {
   private firstError: string | undefined
   private operations = 0
   private retries = 0
+  private attempts = 0
   private misses = 0
   private inFlight = 0
   /** Open loop: operations scheduled before the end are still started, however late. */
@@ -176,11 +191,12 @@ class Run {
       errors: this.errors,
       firstError: this.firstError,
       retries: this.retries,
+      attempts: this.attempts,
       misses: this.misses,
     }
   }
 
-  submit(lane: Lane, task: Task, done: Done, age: number): void {
+  submit(lane: TaskLane, task: Task, done: Done, age: number): void {
     submit(this.plan, lane.dispatcher, task, done, age)
   }
 
@@ -189,22 +205,24 @@ class Run {
   }
 
   /** Records the completion of an operation that was scheduled for `dueMs`. */
-  ended(dueMs: number, error: RingKvError | undefined): void {
-    this.inFlight--
+  record(dueMs: number, error: RingKvError | undefined, attempts: number): void {
     const nowMs = performance.now()
     if (error === undefined) recordMicros(this.recent, (nowMs - dueMs) * 1000)
-    // A transaction that conflicts after the end is not retried and does not count as failed.
-    if (nowMs >= this.recordFromMs && error?.code !== 'RETRY') {
-      if (error === undefined) {
-        if (nowMs < this.endMs) this.operations++
-        recordMicros(this.histogram, (nowMs - dueMs) * 1000)
-      } else this.countError(error.code, error.message)
-    }
-    if (nowMs >= this.endMs && this.inFlight === 0 && !this.hasMoreToStart) this.finished()
+    if (nowMs < this.recordFromMs) return
+    this.attempts += attempts
+    if (error === undefined) {
+      if (nowMs < this.endMs) this.operations++
+      recordMicros(this.histogram, (nowMs - dueMs) * 1000)
+    } else this.countError(error.code, error.message)
   }
 
-  onResponse(response: WireResponse): void {
-    if (isMiss(response) && performance.now() >= this.recordFromMs) this.misses++
+  ended(): void {
+    this.inFlight--
+    if (this.inFlight === 0 && !this.hasMoreToStart && this.over) this.finished()
+  }
+
+  missed(): void {
+    if (performance.now() >= this.recordFromMs) this.misses++
   }
 
   retried(): void {
@@ -265,7 +283,7 @@ class Run {
  * Runs one operation at a time. After each, the slot returns to its pool or, without a pool, starts
  * the next. A conflicting transaction is retried as in the SDK: after a backoff, keeping its age.
  */
-class Slot {
+class Slot implements Observer {
   private readonly run: Run
   private lane: Lane
   private readonly pool: Slot[] | undefined
@@ -277,7 +295,7 @@ class Slot {
   private attemptMs = 0
   private readonly again = (): void => this.attempt()
   private readonly done: Done = (error, response) => {
-    if (response === undefined) this.ended(error)
+    if (response === undefined) this.onError(error)
     else this.onResponse(response)
   }
 
@@ -294,34 +312,65 @@ class Slot {
   startAt(dueMs: number, lane: Lane): void {
     this.dueMs = dueMs
     this.lane = lane
-    this.task = this.lane.next()
     this.losses = 0
-    this.age = this.task.kind === 'transaction' ? this.lane.dispatcher.clusterClock.now() : 0
     this.run.started()
+    if ('operation' in lane) {
+      lane.operation(this).then(
+        () => this.ended(undefined),
+        (error: unknown) => this.ended(typedError(error)),
+      )
+      return
+    }
+    this.task = lane.next()
+    this.age = this.task.kind === 'transaction' ? lane.dispatcher.clusterClock.now() : 0
     this.attempt()
+  }
+
+  retried(): void {
+    this.losses++
+    this.run.retried()
+  }
+
+  missed(): void {
+    this.run.missed()
   }
 
   private attempt(): void {
     this.attemptMs = performance.now()
-    this.run.submit(this.lane, this.task!, this.done, this.age)
+    this.run.submit(this.lane as TaskLane, this.task!, this.done, this.age)
   }
 
   private onResponse(response: WireResponse): void {
-    this.run.onResponse(response)
+    if (isMiss(response)) this.missed()
     this.task = this.task!.after?.()
     if (this.task === undefined) this.ended(undefined)
     else this.attempt()
   }
 
-  private ended(error: RingKvError | undefined): void {
-    if (error?.code === 'RETRY' && !this.run.over) {
-      this.run.retried()
+  private onError(error: RingKvError | undefined): void {
+    if (error?.code !== 'RETRY') this.ended(error)
+    // A transaction that conflicts after the end is not retried and does not count as failed.
+    else if (this.run.over) this.release()
+    else {
+      this.retried()
+      const { random } = (this.lane as TaskLane).dispatcher
       const tookMs = performance.now() - this.attemptMs
-      setTimeout(this.again, pauseAfterLossMs(++this.losses, tookMs, this.lane.dispatcher.random))
-      return
+      setTimeout(this.again, pauseAfterLossMs(this.losses, tookMs, random))
     }
-    this.run.ended(this.dueMs, error)
+  }
+
+  private ended(error: RingKvError | undefined): void {
+    this.run.record(this.dueMs, error, this.losses + 1)
+    this.release()
+  }
+
+  private release(): void {
     if (this.pool !== undefined) this.pool.push(this)
     else if (!this.run.over) this.start()
+    this.run.ended()
   }
+}
+
+function typedError(error: unknown): RingKvError {
+  return error instanceof RingKvError ? error : new RingKvError('INTERNAL', String(error))
 }

@@ -9,8 +9,9 @@ import type { CallKind, Header } from '../../client/dispatch/call.ts'
 import type { Dispatcher } from '../../client/dispatch/dispatcher.ts'
 import type { WireRequest } from '../../client/dispatch/session.ts'
 import { usageError } from '../kvctl/common/exit.ts'
-import { keyPicker, rankPicker, type PickKey } from './keys.ts'
+import { keyPicker, pairPicker, rankPicker, type PickKey } from './keys.ts'
 import type { BenchPlan } from './plan.ts'
+import { accountKey } from './sdk-workloads.ts'
 import { stepOf, type Step } from './ycsb.ts'
 
 /** One benchmark operation. */
@@ -88,6 +89,10 @@ export class TaskSource {
       case 'txn2':
         if (!this.hasTwoShards()) throw usageError(ONE_SHARD)
         return () => this.twoShards()
+      case 'transfer-once': {
+        const pickPair = pairPicker(plan.keys, plan.zipf, this.random)
+        return () => this.transferOnce(...pickPair())
+      }
       case 'merge':
         return () => this.merge()
       default: {
@@ -216,6 +221,21 @@ export class TaskSource {
     return {
       kind: 'transaction',
       key: first,
+      build: (header, age) => ({ transact: { header: header!, then, age } }),
+    }
+  }
+
+  /** Increments one account and decrements another, in one request. */
+  private transferOnce(from: number, to: number): Task {
+    const { keyspace } = this.plan
+    const key = keyOfText(accountKey(from))
+    const then = [
+      { increment: { keyspace, key: keyBytes(key), by: -1n } },
+      { increment: { keyspace, key: keyBytes(keyOfText(accountKey(to))), by: 1n } },
+    ]
+    return {
+      kind: 'transaction',
+      key,
       build: (header, age) => ({ transact: { header: header!, then, age } }),
     }
   }

@@ -1,0 +1,173 @@
+/**
+ * The workloads that call the SDK's public API: interactive transactions, lists and paged scans.
+ * Retries, reservations and paging are part of what they measure.
+ */
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Random } from '../../base/random.ts'
+import type { RingKvClient, Transaction } from '../../client/index.ts'
+import { keyPicker, pairPicker } from './keys.ts'
+import type { BenchPlan, SdkWorkload } from './plan.ts'
+
+/** Runs one operation, and reports to `observer` what the caller cannot see from its outcome. */
+export type Operation = (observer: Observer) => Promise<void>
+
+export interface Observer {
+  /** A transaction runs its body again. */
+  retried(): void
+  /** A read found nothing. */
+  missed(): void
+}
+
+export const LIST_LENGTH_DEFAULT = 1000
+export const WORK_MS_DEFAULT = 100
+/** `slow-txn`: pause between two increments, in milliseconds. */
+const INCREMENT_PAUSE_MS = 30
+/** `append`: the list is reset after it has grown by this share, or by the minimum count. */
+const GROWTH_SHARE = 0.1
+const GROWTH_MIN = 50
+/** `scan-deleted`: keys per request while they are written. */
+const FILL_BATCH_KEYS = 500
+
+const COUNTER = 'bench:counter'
+
+type Factory = (kv: RingKvClient, plan: BenchPlan, random: Random) => Operation | Promise<Operation>
+
+const FACTORIES: Readonly<Record<SdkWorkload, Factory>> = {
+  rmw: readModifyWrite,
+  transfer,
+  'slow-txn': slowTransaction,
+  append,
+  queue,
+  'scan-deleted': scanDeleted,
+}
+
+/** Writes what only this client uses, such as its list, and returns the workload's operation. */
+export async function sdkOperation(
+  workload: SdkWorkload,
+  kv: RingKvClient,
+  plan: BenchPlan,
+  random: Random,
+): Promise<Operation> {
+  return FACTORIES[workload](kv, plan, random)
+}
+
+function transact(
+  kv: RingKvClient,
+  { lock, timeoutMs }: BenchPlan,
+  keys: readonly string[],
+  observer: Observer,
+  body: (tx: Transaction) => Promise<void>,
+): Promise<void> {
+  let attempts = 0
+  const counted = (tx: Transaction): Promise<void> => {
+    if (++attempts > 1) observer.retried()
+    return body(tx)
+  }
+  return kv.transact(counted, { timeoutMs, ...(lock === true ? { lock: keys } : {}) })
+}
+
+function readModifyWrite(kv: RingKvClient, plan: BenchPlan): Operation {
+  return (observer) =>
+    transact(kv, plan, [COUNTER], observer, async (tx) => {
+      tx.put(COUNTER, ((await tx.getInt(COUNTER)) ?? 0n) + 1n)
+    })
+}
+
+/** The key of an account. A missing account has a balance of 0, and balances may be negative. */
+export function accountKey(index: number): string {
+  return `bench:account:${index}`
+}
+
+function transfer(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
+  const pickPair = pairPicker(plan.keys, plan.zipf, random)
+  return (observer) => {
+    const [from, to] = pickPair().map(accountKey) as [string, string]
+    return transact(kv, plan, [from, to], observer, async (tx) => {
+      const [source = 0n, target = 0n] = await Promise.all([tx.getInt(from), tx.getInt(to)])
+      tx.put(from, source - 1n)
+      tx.put(to, target + 1n)
+    })
+  }
+}
+
+/** Reads a counter, works and resets it, while increments of that counter keep arriving. */
+function slowTransaction(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
+  const { workMs = WORK_MS_DEFAULT } = plan
+  const pick = keyPicker(plan.keys, plan.zipf, random)
+  return async (observer) => {
+    const key = `bench:slow:${pick()}`
+    let isRunning = true
+    const increments = async (): Promise<void> => {
+      for (; isRunning; await pause(INCREMENT_PAUSE_MS)) await kv.increment(key)
+    }
+    const slow = transact(kv, plan, [key], observer, async (tx) => {
+      await tx.getInt(key)
+      await pause(workMs)
+      tx.put(key, 0n)
+    })
+    await new Promise((resolve, reject) => {
+      slow.finally(() => (isRunning = false)).then(resolve, reject)
+      increments().catch(reject)
+    })
+  }
+}
+
+/** A list that no other client of this run uses. */
+function listOf({ listLength = LIST_LENGTH_DEFAULT, valueBytes }: BenchPlan, random: Random) {
+  const element = (index: number): string => String(index).padStart(valueBytes, '0')
+  const key = `bench:list:${random.integer(0, 2 ** 31)}`
+  return { key, element, initial: Array.from({ length: listLength }, (_, i) => element(i)) }
+}
+
+async function append(kv: RingKvClient, plan: BenchPlan, random: Random): Promise<Operation> {
+  const { key, element, initial } = listOf(plan, random)
+  const growthMax = Math.max(GROWTH_MIN, Math.ceil(initial.length * GROWTH_SHARE))
+  await kv.put(key, initial)
+  let count = 0
+  return async () => {
+    if (++count % growthMax === 0) await kv.put(key, initial)
+    await kv.listAppend(key, [element(count)], { omitValue: true })
+  }
+}
+
+/** One job passes through the queue: it adds one at the back and takes one from the front. */
+async function queue(kv: RingKvClient, plan: BenchPlan, random: Random): Promise<Operation> {
+  const { key, element, initial } = listOf(plan, random)
+  await kv.put(key, initial)
+  let count = 0
+  return async (observer) => {
+    await kv.listAppend(key, [element(count++)], { omitValue: true })
+    if ((await kv.listPop(key)) === undefined) observer.missed()
+  }
+}
+
+/** The partition of `scan-deleted`. Runs with different key counts do not share their keys. */
+export function deletedPartition({ keys }: Pick<BenchPlan, 'keys'>): string {
+  return `bench:{deleted-${keys}}:`
+}
+
+function scanDeleted(kv: RingKvClient, plan: BenchPlan): Operation {
+  const options = { partitionOf: deletedPartition(plan), limit: 1 }
+  return async (observer) => {
+    const rows = kv.scan(options)
+    if ((await rows.next()).done === true) observer.missed()
+    await rows.return()
+  }
+}
+
+/** Writes and deletes the keys of `scan-deleted`, and leaves one live key behind them. */
+export async function fillDeleted(
+  kv: RingKvClient,
+  plan: Pick<BenchPlan, 'keys'>,
+  onePut: () => void,
+): Promise<void> {
+  const partitionOf = deletedPartition(plan)
+  for (let first = 0; first < plan.keys; first += FILL_BATCH_KEYS) {
+    const length = Math.min(FILL_BATCH_KEYS, plan.keys - first)
+    const keys = Array.from({ length }, (_, i) => `${partitionOf}${first + i}`)
+    await kv.transactOnce({ then: keys.map((key) => ({ op: 'put', key, value: '' })) })
+    await kv.transactOnce({ then: keys.map((key) => ({ op: 'delete', key })) })
+    keys.forEach(onePut)
+  }
+  await kv.put(`${partitionOf}live`, '')
+}
