@@ -91,6 +91,14 @@ describe('commands that are printed for copying', () => {
     assert.doesNotMatch(line.replaceAll('\n', ''), /[\p{Cc}\u2028\u202e]/u)
   })
 
+  it('resolve names the end and the count of a pop', async () => {
+    const pop = { from: 'back', count: 3 } as const
+    const error = outcomeUnknown({ id: ID, keys: [{ keyspace: '', key: KEYS[0]! }], pop }, 'lost')
+    const hint = /find out with: (.*)$/.exec(describeError(error, HINTS))?.[1]
+    const { options } = await parsedWithContext(hint)
+    assert.deepEqual([options['pop'], options['count']], ['back', '3'])
+  })
+
   it('resolve names the cluster, the keyspace and every key of the write', async () => {
     for (const keys of [...KEYS.map((key) => [key]), KEYS]) {
       const hint = /find out with: (.*)$/.exec(describeError(unknown(...keys), HINTS))?.[1]

@@ -86,6 +86,20 @@ describe('kvctl txn: operations', () => {
     })
   })
 
+  it('are pops, lengths and ranges of lists', () => {
+    assert.deepEqual(parseOperation('pop l'), { op: 'pop', key: 'l', count: 1, from: 'front' })
+    assert.deepEqual(parseOperation('pop l 3 --back'), {
+      op: 'pop',
+      key: 'l',
+      count: 3,
+      from: 'back',
+    })
+    assert.deepEqual(parseOperation('length l'), { op: 'length', key: 'l' })
+    assert.deepEqual(parseOperation('range l 1 -1'), { op: 'range', key: 'l', start: 1, end: -1 })
+    for (const line of ['pop l 0', 'pop l 1 2', 'range l x', 'length l 1', 'put l 1 --back'])
+      assert.throws(() => parseOperation(line), { exitCode: 2 }, line)
+  })
+
   it('name every key as kvctl prints it, quoted or not', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1 }), (bytes) => {

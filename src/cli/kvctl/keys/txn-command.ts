@@ -1,6 +1,6 @@
 /** `kvctl txn`: runs a one-shot transaction over any number of shards. */
 import type { Command } from 'commander'
-import type { OneShotResult, Operation, OperationResult } from '../../../client/index.ts'
+import type { OneShotResult, Operation, OperationResult, Value } from '../../../client/index.ts'
 import { addDecideCommands } from './decide-commands.ts'
 import { jsonOfKey } from '../syntax/exact-json.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
@@ -24,6 +24,7 @@ Operations (each one argument, or one line of a file):
   put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]
   get KEY                     del KEY                    incr KEY [BY]
   append KEY ELEMENT…         prepend KEY ELEMENT…       remove KEY ELEMENT…
+  pop KEY [COUNT] [--back]    length KEY                 range KEY [START [END]]
 
 Conditions (--if, all must hold; in a file: lines that begin with "if"):
   'KEY exists'   'KEY absent'   'KEY = VALUE'   'KEY != VALUE'
@@ -122,7 +123,7 @@ function printResult(
     columns: [
       { title: 'operation', text: ({ operation }) => operation.op },
       { title: 'key', text: ({ operation }) => nameOfKey(operation.key) },
-      { title: 'result', text: (row) => describeResult(row.result) },
+      { title: 'result', text: (row) => describeResult(row) },
       {
         title: 'version',
         text: (row) => String(versionOf(row.result) ?? ''),
@@ -146,10 +147,25 @@ function headline(output: Output, script: Script, result: OneShotResult): string
       )
 }
 
-function describeResult(result: OperationResult | undefined): string {
+/** What an operation returned. */
+function valueOf({ operation, result }: ResultRow): Value | undefined {
+  if (result?.kind !== 'read') return result?.value
+  if (result.list === undefined) return result.entry?.value
+  return operation.op === 'length' ? BigInt(result.list.length) : result.list.elements
+}
+
+/** Whether a length or range found a value of another type. */
+function isMismatch({ operation, result }: ResultRow): boolean {
+  return result?.kind === 'read' && operation.op !== 'get' && result.list === undefined
+}
+
+function describeResult(row: ResultRow): string {
+  const { result } = row
   if (result === undefined) return 'committed (the result was lost with the response)'
   if (result.kind === 'read') {
-    return result.entry === undefined ? '(no value)' : displayValue(result.entry.value)
+    if (isMismatch(row)) return '(not a list)'
+    const value = valueOf(row)
+    return value === undefined ? '(no value)' : displayValue(value)
   }
   return result.outcome === 'APPLIED' && result.value !== undefined
     ? displayValue(result.value)
@@ -160,13 +176,15 @@ function versionOf(result: OperationResult | undefined): number | undefined {
   return result?.kind === 'read' ? result.entry?.timestamp : result?.timestamp
 }
 
-function rowData({ operation, result }: ResultRow): object {
-  const value = result?.kind === 'read' ? result.entry?.value : result?.value
+function rowData(row: ResultRow): object {
+  const { operation, result } = row
+  const value = isMismatch(row) ? undefined : valueOf(row)
   return {
     operation: operation.op,
     key: jsonOfKey(operation.key),
     ...(result?.kind === 'written' ? { outcome: result.outcome } : {}),
     ...(value === undefined ? {} : { value: jsonOfValue(value) }),
+    ...(isMismatch(row) ? { error: 'TYPE_MISMATCH' } : {}),
     timestamp: versionOf(result) ?? 0,
   }
 }

@@ -5,6 +5,7 @@
  * Operations:  put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]
  *              get KEY | del KEY | incr KEY [BY]
  *              append|prepend|remove KEY ELEMENT… [--int|--bytes|--json]
+ *              pop KEY [COUNT] [--back] | length KEY | range KEY [START [END]]
  * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|> TIME
  *              KEY =|!=|<|> VALUE [--int|--bytes|--json]
  * ```
@@ -16,10 +17,11 @@ import type { Compare, Operation, Relation } from '../../../client/index.ts'
 import { intOfText } from '../syntax/exact-json.ts'
 import { usageError } from '../common/exit.ts'
 import { keyOfArgument } from '../syntax/key-names.ts'
+import { parsePositions } from './queue-commands.ts'
 import { splitWords, trimBlanks, type Word } from './shell-words.ts'
 import { parseMoment } from '../syntax/times.ts'
 import { parseElement, parseValue, type ValueFlags } from '../syntax/values.ts'
-import { parseDuration } from '../syntax/units.ts'
+import { parseCount, parseDuration } from '../syntax/units.ts'
 
 export interface Script {
   readonly compare: Compare[]
@@ -42,6 +44,7 @@ const FLAGS: Readonly<Record<string, boolean>> = {
   '--json': false,
   '--if-absent': false,
   '--ttl': true,
+  '--back': false,
 }
 
 /** Parses one operation. Throws a usage error that quotes the line. */
@@ -58,7 +61,7 @@ export function parseOperation(line: string): Operation {
   }
   switch (name) {
     case 'put':
-      allowed(...Object.keys(FLAGS))
+      allowed('--int', '--bytes', '--json', '--if-absent', '--ttl')
       if (rest.length !== 1)
         throw syntaxError(line, 'put needs a key and one value (quote values with spaces)')
       return {
@@ -68,9 +71,10 @@ export function parseOperation(line: string): Operation {
         ...putOptions(flags),
       }
     case 'get':
+    case 'length':
       allowed()
       if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
-      return { op: 'get', key }
+      return { op: name, key }
     case 'del':
       allowed()
       if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
@@ -89,6 +93,16 @@ export function parseOperation(line: string): Operation {
         key,
         elements: rest.map((text) => parseElement(text, valueFlags(flags))),
       }
+    case 'pop': {
+      allowed('--back')
+      if (rest.length > 1) throw syntaxError(line, 'pop takes a key and a count')
+      const count = parseCount(rest[0] ?? '1', 'the count of a pop')
+      return { op: 'pop', key, count, from: flags.has('--back') ? 'back' : 'front' }
+    }
+    case 'range':
+      allowed()
+      if (rest.length > 2) throw syntaxError(line, 'range takes a key, a start and an end')
+      return { op: 'range', key, ...parsePositions(rest[0], rest[1]) }
     default:
       throw syntaxError(line, `unknown operation "${name}"`)
   }
@@ -98,7 +112,8 @@ export function parseOperation(line: string): Operation {
 export function parseCondition(line: string): Compare {
   const { words, flags } = partsOf(splitWords(line), line)
   const [keyName, verb, ...rest] = words
-  if (keyName === undefined || verb === undefined) throw invalidCondition(line)
+  if (keyName === undefined || verb === undefined || flags.has('--back'))
+    throw invalidCondition(line)
   const key = keyOfArgument(keyName)
   if ((verb === 'exists' || verb === 'absent') && rest.length === 0) {
     return { key, exists: verb === 'exists' }
