@@ -111,6 +111,18 @@ const aWrite = fc.oneof(
     ...keyed,
     elements: fc.array(aScalar, { maxLength: 4 }),
   }),
+  plain({
+    op: fc.constantFrom('append', 'prepend', 'remove'),
+    ...keyed,
+    elements: fc.array(aScalar, { maxLength: 4 }),
+    omitValue: fc.constant(true),
+  }),
+  plain({
+    op: fc.constant('pop'),
+    ...keyed,
+    back: fc.boolean(),
+    count: fc.integer({ min: 1, max: 2 ** 32 - 1 }),
+  }),
 ) as fc.Arbitrary<WriteOperation>
 
 const anOperation: fc.Arbitrary<TransactOperation> = fc.oneof(

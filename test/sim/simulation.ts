@@ -544,13 +544,17 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
     })
-  // A backup reads the keys of the other workloads, so it runs in addition to them.
-  const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter((name) => name !== 'backup')
+  // A backup reads the keys of the other workloads, so it runs in addition to them. So does the
+  // queue, which leaves the workloads of the seeds that catch mutants as they are.
+  const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
+    (name) => name !== 'backup' && name !== 'queue',
+  )
   const workloads: WorkloadName[] = shuffled(forWorkloads, names).slice(
     0,
     forWorkloads.integer(1, 3),
   )
   if (options.seed % 7 === 6) workloads.push('backup')
+  if (options.seed % 7 === 3) workloads.push('queue')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])
   const largeValues = options.largeValues ?? options.seed % 3 === 2
   const hosts = options.hosts ?? choose(forSize, [0, 0, 3, 3, 5])

@@ -107,6 +107,21 @@ export function firstUse(findNode: () => string): void {
     assert.equal(await kvctl('list', 'show', 'todo'), 'eggs\nbread\n')
   })
 
+  it('pops from a list, and reads its length and a range', async () => {
+    const waiting = kvctl('list', 'pop', 'jobs', '--wait')
+    await kvctl('list', 'append', 'jobs', 'a', 'b', 'c', 'd', 'e')
+    assert.equal(await waiting, 'a\n')
+    assert.equal(await kvctl('list', 'length', 'jobs'), '4\n')
+    assert.equal(await kvctl('list', 'range', 'jobs', '--start', '1', '--end', '-1'), 'c\nd\n')
+    assert.equal(await kvctl('list', 'pop', 'jobs', '--back', '--count', '2'), 'e\nd\n')
+    const printed = await kvctl('txn', 'pop jobs', 'length jobs', 'range jobs -1', '-o', 'json')
+    const { results } = JSON.parse(printed) as { results: { value: unknown }[] }
+    assert.deepEqual(
+      results.map(({ value }) => value),
+      [['b'], 1, ['c']],
+    )
+  })
+
   it('runs a transaction, and changes nothing if its condition fails', async () => {
     assert.match(
       await kvctl('txn', 'put a 1 --int', 'incr b 5', 'get greeting'),

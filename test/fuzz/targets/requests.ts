@@ -17,6 +17,7 @@ import {
   decodeTransact,
 } from '../../../src/net/wire/transaction-codec.ts'
 import { decodeScalars, decodeValue } from '../../../src/net/wire/value-codec.ts'
+import { decodeBounds, decodePop } from '../../../src/net/wire/list-codec.ts'
 import { decodeWatch } from '../../../src/net/wire/watch-codec.ts'
 import {
   decodeDelete,
@@ -76,6 +77,12 @@ const READ: readonly Target[] = [
   ]),
   request(`${KV}/Increment`, [decodeIncrement], (message: wire.IncrementRequest) =>
     decodeIncrement(TEST_CONTEXT, message),
+  ),
+  request(`${KV}/ListPop`, [decodePop], (message: wire.ListPopRequest) =>
+    decodePop(TEST_CONTEXT, message),
+  ),
+  request(`${KV}/ListRange`, [decodeBounds], (message: wire.ListRangeRequest) =>
+    decodeBounds(message),
   ),
   request(`${KV}/ListAppend`, [decodeListEdit, decodeScalars], (message: wire.ListRequest) =>
     decodeListEdit(TEST_CONTEXT, 'append', message),

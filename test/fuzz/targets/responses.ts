@@ -7,6 +7,7 @@ import {
   decodeRow,
   decodeWritten,
 } from '../../../src/client/wire/entries.ts'
+import { decodeElements, decodeListPart } from '../../../src/client/api/lists.ts'
 import { decodeError } from '../../../src/client/wire/errors.ts'
 import { decodeValue } from '../../../src/client/wire/values.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -22,5 +23,11 @@ export const RESPONSE_TARGETS: readonly Target[] = [
     decodeKeyedRow(row),
   ]),
   message('WriteResponse', wire.WriteResponse, [decodeWritten, decodeOutcome], decodeWritten),
+  message(
+    'ListRangeResponse',
+    wire.ListRangeResponse,
+    [decodeListPart, decodeElements],
+    decodeListPart,
+  ),
   message('Error', wire.Error, [decodeError], decodeError),
 ]

@@ -19,6 +19,7 @@ import { LOST_SHARDS } from './lost-shards.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
 import { PLACEMENT } from './placement.ts'
+import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
 import { ROLLING_GROUP } from './rolling.ts'
@@ -48,6 +49,7 @@ export const GROUPS: readonly MutantGroup[] = [
   SCANS,
   BACKUP_NODES,
   WATCHES_GROUP,
+  QUEUES,
   CHANGE_FEED,
   SPLITS,
   MEMBERS,

@@ -13,6 +13,7 @@ import { Lists } from './lists.ts'
 import { Merges } from './merges.ts'
 import { Pairs } from './pairs.ts'
 import { Past } from './past.ts'
+import { Queue } from './queue.ts'
 import { Rooms } from './rooms.ts'
 import { Stale } from './stale.ts'
 import { Twice } from './twice.ts'
@@ -38,6 +39,7 @@ export const WORKLOADS = {
   watch: (world) => new Watch(world),
   twice: (world) => new Twice(world),
   unary: (world) => new Unary(world),
+  queue: (world) => new Queue(world),
   backup: (world) => new Backup(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
