@@ -84,7 +84,7 @@ export const ERROR_TABLE = {
     'no',
     1,
     'the operation id has expired: it can no longer take effect, and the outcome of an earlier ' +
-      'attempt is unknown',
+      'attempt is unknown; or a pop was applied, but its elements are no longer in the history',
   ),
   OUTCOME_UNKNOWN: row(
     8,
