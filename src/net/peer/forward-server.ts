@@ -9,6 +9,7 @@ import { nodeId, timestamp, type NodeId } from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../wire/response-size.ts'
 import { decodeForwardRequest, encodeForwardResponse, localRejection } from './forward-codec.ts'
+import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { rejectMisdirected, type Identity } from './peer-identity.ts'
@@ -45,6 +46,7 @@ export class ForwardServer {
     this.call = call
     this.options = options
     this.handlers = handlers
+    useDirectServerFrames(call)
     this.responses = new FrameQueue(call, {
       scheduler: options.scheduler,
       frameBytes: FRAME_BYTES,

@@ -11,6 +11,7 @@ import type { ChannelCredentials } from '@grpc/grpc-js'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
+import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { DialFailures } from './dial-failures.ts'
@@ -58,6 +59,7 @@ export class RaftSender {
 
   constructor(call: ListenCall, options: RaftStreamOptions) {
     this.call = call
+    useDirectServerFrames(call)
     let first = true
     this.queue = new FrameQueue(call, {
       scheduler: options.scheduler,

@@ -4,21 +4,16 @@
  * connection with its own timeout, because grpc-js has no connect timeout.
  */
 import { AssertionError } from '../../base/assert.ts'
-import type { Client, StatusObject } from '@grpc/grpc-js'
+import type { Client, ClientReadableStream } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
+import { useDirectClientFrames } from '../grpc/direct-frames.ts'
 
 const PAUSE_MS_MIN = 100
 const PAUSE_MS_MAX = 1000
 const CONNECT_TIMEOUT_MS = 3000
 
-/** The methods common to server-streaming and bidirectional client calls. */
-export interface PeerCall {
-  cancel(): void
-  on(event: 'data', run: (frame: Buffer) => void): unknown
-  on(event: 'metadata' | 'end', run: () => void): unknown
-  on(event: 'error', run: (error: Error) => void): unknown
-  on(event: 'status', run: (status: StatusObject) => void): unknown
-}
+/** A server-streaming or bidirectional client call. */
+type PeerCall = ClientReadableStream<Buffer>
 
 export interface RedialerOptions<Call extends PeerCall> {
   readonly scheduler: Scheduler
@@ -55,8 +50,9 @@ export class Redialer<Call extends PeerCall> {
     this.timer = this.options.scheduler.after(CONNECT_TIMEOUT_MS, () => {
       this.lost(call, `no connection within ${CONNECT_TIMEOUT_MS} ms`)
     })
+    useDirectClientFrames(call)
     call.on('metadata', () => this.accepted(call))
-    call.on('data', (frame) => this.received(call, frame))
+    call.on('data', (frame: Buffer) => this.received(call, frame))
     call.on('end', () => this.lost(call, 'the peer ended the stream'))
     call.on('error', (error) => this.lost(call, error.message))
     call.on('status', (result) => this.lost(call, result.details))

@@ -18,6 +18,7 @@ import { dial, REQUEST_BYTES_MAX } from '../grpc/channel.ts'
 import { withBearerToken } from '../grpc/caller.ts'
 import { clusterOfNode } from '../grpc/cluster-id.ts'
 import type { Connection } from '../grpc/connection.ts'
+import { useDirectClientFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
 import { encodeError } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
@@ -214,6 +215,7 @@ class GrpcSession implements ClientSession {
 
   private listen(): void {
     const { call } = this
+    useDirectClientFrames(call)
     call.once('metadata', (headers: Metadata) => this.accepted(headers))
     call.on('error', (error: Error) => this.fail(error.message))
     call.on('end', () => this.fail('the node ended the session'))

@@ -25,6 +25,7 @@ import { REQUEST_BYTES_MAX } from '../grpc/channel.ts'
 import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/response-size.ts'
 import { asRingKvError, encodeError } from '../wire/error-codec.ts'
 import { cutOffCall } from '../grpc/grpc-internals.ts'
+import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
 import { credentialsOf, type Identify, type Identity } from '../grpc/caller.ts'
 import type { NetLog } from '../grpc/net-log.ts'
@@ -163,6 +164,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
 
   start(): void {
     const { call } = this
+    useDirectServerFrames(call)
     call.on('data', (frame: Buffer) => this.received(frame))
     call.on('end', () => this.drain())
     call.on('cancelled', () => this.disconnect())

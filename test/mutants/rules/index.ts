@@ -31,6 +31,7 @@ import { BACKUP_REPOSITORY } from './backup-repository.ts'
 import { CHANGE_FEED } from './change-feed.ts'
 import { CONSOLE_GROUP } from './console.ts'
 import { DIAGNOSTICS } from './diagnostics.ts'
+import { DIRECT_FRAMES } from './direct-frames.ts'
 import { WATCHES_GROUP } from './watches.ts'
 
 export const GROUPS: readonly MutantGroup[] = [
@@ -65,6 +66,7 @@ export const GROUPS: readonly MutantGroup[] = [
   DIAGNOSTICS,
   CONSOLE_GROUP,
   CONNECTION_LIMITS,
+  DIRECT_FRAMES,
   PROCESS_GROUP,
   BACKUP_REPOSITORY,
   CLIENTS,

@@ -1,0 +1,43 @@
+/** The fast path for the messages of long-lived gRPC streams. */
+import type { MutantGroup } from '../mutant.ts'
+
+const WHERE = 'src/net/grpc/direct-frames.ts'
+const CAUGHT_BY = { tests: ['test/net/grpc/direct-frames.test.ts'] }
+
+export const DIRECT_FRAMES: MutantGroup = {
+  title: 'Streams',
+  mutants: [
+    {
+      name: 'small-message-overtakes',
+      rule: 'the messages of a stream are sent in order',
+      where: WHERE,
+      find: 'call.writableLength === 0 && isDrained()',
+      put: 'call.writableLength === 0',
+      caughtBy: CAUGHT_BY,
+    },
+    {
+      name: 'paused-stream-delivers',
+      rule: 'a paused stream delivers no message',
+      where: WHERE,
+      find: 'call.readableFlowing === true && call.readableLength === 0',
+      put: 'call.readableLength === 0',
+      caughtBy: CAUGHT_BY,
+    },
+    {
+      name: 'message-body-read-as-message',
+      rule: 'bytes within a message are never taken for a message of their own',
+      where: WHERE,
+      find: 'if (decoder.readState !== 0) return false',
+      put: 'if (decoder.readState < 0) return false',
+      caughtBy: CAUGHT_BY,
+    },
+    {
+      name: 'first-request-skips-admission',
+      rule: "a session's first request passes the connection limiter",
+      where: WHERE,
+      find: 'call.readableDidRead && isWaiting()',
+      put: 'isWaiting()',
+      caughtBy: CAUGHT_BY,
+    },
+  ],
+}
