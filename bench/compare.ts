@@ -10,7 +10,7 @@ import { dirname } from 'node:path'
 import { Command } from 'commander'
 import { startEtcd } from './compare/etcd.ts'
 import { goalsTable } from './compare/goals.ts'
-import { runBlock, type Block, type Measure } from './compare/measure.ts'
+import { inTurns, isContended, runBlock, type Block, type Measure } from './compare/measure.ts'
 import { startRedis } from './compare/redis.ts'
 import {
   advantage,
@@ -28,11 +28,13 @@ import {
 } from './compare/report.ts'
 import { startOtherBuild, startRingKv } from './compare/ringkv.ts'
 import type { System } from './compare/system.ts'
+import { NODE_FLAG, runOnShippedNode } from './shipped-node.ts'
 
 interface Flags {
   readonly rounds: string
   readonly seconds: string
-  readonly only?: string
+  readonly only?: readonly string[]
+  readonly node?: string
   readonly against?: string
   readonly reads?: string
   readonly pinLeaders?: true
@@ -47,10 +49,18 @@ const program = new Command('npm run bench:compare --')
   )
   .option('--rounds <count>', 'number of runs per system and workload', '6')
   .option('--seconds <count>', 'measured duration of each run', '4')
-  .option('--only <words>', 'run only workloads with this name prefix, e.g. get or "put, 256"')
+  .option(
+    '--only <words...>',
+    'run only workloads with one of these name prefixes, e.g. get or "put, 256"; "contended" ' +
+      'selects rmw and the transfers',
+  )
   .option('--against <checkout>', 'compare with another built checkout instead of etcd and Redis')
   .option('--reads <how>', '"read-index" disables lease reads, to match etcd')
-  .option('--pin-leaders', 'put all RingKV leaders on one node, as etcd has one leader')
+  .option(
+    '--pin-leaders',
+    'gather all RingKV leaders on one node for every workload, not only puts',
+  )
+  .option(...NODE_FLAG)
   .option('--html <file>', 'also write a report with plots')
   .option('--write', 'also update the comparison in docs/performance.md')
 const values = program.parse().opts<Flags>()
@@ -61,6 +71,9 @@ const PAGE = 'docs/performance.md'
 const START_MARKER = '<!-- bench:compare start -->'
 const END_MARKER = '<!-- bench:compare end -->'
 const LOAD: Measure = { workload: 'put', inFlight: 256 }
+const TRANSFERS: Measure = { workload: 'transfer', keys: 10_000, inFlight: 64 }
+/** A second cluster, with all leaders on one node as in etcd. It runs only the puts. */
+const GATHERED = 'RingKV gathered'
 const ALL: readonly Measure[] = [
   { workload: 'put', inFlight: 1 },
   { workload: 'put', inFlight: 16 },
@@ -71,17 +84,41 @@ const ALL: readonly Measure[] = [
   { workload: 'txn', inFlight: 256 },
   { workload: 'txn2', inFlight: 1 },
   { workload: 'txn2', inFlight: 256 },
+  { workload: 'rmw', inFlight: 1 },
+  { workload: 'rmw', inFlight: 64 },
+  { workload: 'rmw', lock: true, inFlight: 64 },
+  { workload: 'transfer', keys: 10, inFlight: 64 },
+  { workload: 'transfer', keys: 10, lock: true, inFlight: 64 },
+  TRANSFERS,
+  { workload: 'transfer-once', keys: 10, inFlight: 64 },
 ]
-const MEASURES = ALL.filter((measure) => titleOf(measure).startsWith(values.only ?? ''))
 const { against, only, reads, pinLeaders = false } = values
+const MEASURES = ALL.filter((measure) => only?.some((words) => matches(measure, words)) ?? true)
 if (values.write && (against ?? only ?? reads) !== undefined) {
   program.error('--write requires a full run, without --against, --only or --reads')
 }
-if (MEASURES.length === 0) program.error(`--only matches none of: ${ALL.map(titleOf).join('; ')}`)
+for (const words of only ?? []) {
+  if (ALL.some((measure) => matches(measure, words))) continue
+  program.error(`--only "${words}" matches none of: ${ALL.map(titleOf).join('; ')}`)
+}
 if (!(ROUNDS >= 1 && BLOCK_MS > 0)) program.error('--rounds and --seconds must be above 0')
+await runOnShippedNode(program, values.node)
 const FLAGS = reads === undefined ? [] : ['--reads', reads]
 const OTHERS =
   against === undefined ? [startEtcd, startRedis] : [() => startOtherBuild(against, pinLeaders)]
+
+function matches(measure: Measure, words: string): boolean {
+  return words === 'contended' ? isContended(measure) : titleOf(measure).startsWith(words)
+}
+
+async function startGathered(): Promise<System | undefined> {
+  const hasPuts = MEASURES.some(({ workload }) => workload === 'put')
+  if (pinLeaders || against !== undefined || !hasPuts) return undefined
+  const system = await startRingKv({ flags: FLAGS }, true)
+  const begin: System['begin'] = (workload) =>
+    workload === 'put' ? system.begin(workload) : undefined
+  return { ...system, name: GATHERED, begin }
+}
 
 /** Warms up the client in this process, so that cold-start figures measure only the server. */
 async function warmUpClient(): Promise<void> {
@@ -95,15 +132,22 @@ async function main(): Promise<void> {
   const systems: System[] = []
   const cold = new Map<string, Block>()
   try {
-    for (const start of [() => startRingKv({ flags: FLAGS }, pinLeaders), ...OTHERS]) {
+    for (const start of [
+      () => startRingKv({ flags: FLAGS }, pinLeaders),
+      startGathered,
+      ...OTHERS,
+    ]) {
       const system = await start()
       if (system === undefined) continue
       systems.push(system)
       process.stderr.write(`${system.name} has started\n`)
       cold.set(system.name, await runBlock(system, LOAD, COLD_MS, 0))
+      // Puts do not warm up the code of transactions. Only RingKV compiles its code as it runs.
+      const needsWarmUp = MEASURES.some(isContended) && system.leaders !== undefined
+      if (needsWarmUp && system.name !== GATHERED) await runBlock(system, TRANSFERS, COLD_MS, 0)
     }
     const found = await compare(systems)
-    report(systems, cold, found)
+    report(systems, cold, found, await layoutOf(systems))
   } finally {
     for (const system of systems) await system.stop()
   }
@@ -114,14 +158,10 @@ async function compare(systems: readonly System[]): Promise<readonly WorkloadRes
   for (let round = 0; round < ROUNDS; round++) {
     for (const { measure, blocks } of found) {
       process.stderr.write(`round ${round + 1} of ${ROUNDS}: ${titleOf(measure)}\n`)
-      // A system's results depend on its position in the round and on its predecessor, so vary
-      // both.
-      const first = Math.floor(round / 2) % systems.length
-      const turn = [...systems.slice(first), ...systems.slice(0, first)]
-      if (round % 2 === 1) turn.reverse()
-      for (const system of turn) {
+      for (const system of inTurns(systems, round)) {
         if (system.begin(measure.workload) === undefined) continue
-        const block = await runBlock(system, measure, BLOCK_MS)
+        const same = system.ignoresLock && withoutLock(found, measure)?.blocks.get(system.name)
+        const block = same?.[round] ?? (await runBlock(system, measure, BLOCK_MS))
         const known = blocks.get(system.name)
         if (known === undefined) blocks.set(system.name, [block])
         else known.push(block)
@@ -131,24 +171,45 @@ async function compare(systems: readonly System[]): Promise<readonly WorkloadRes
   return found
 }
 
+/** The results of the same workload without `lock`, if `measure` has it. */
+function withoutLock(found: readonly WorkloadResults[], measure: Measure) {
+  const title = titleOf({ ...measure, lock: false })
+  return measure.lock ? found.find((other) => titleOf(other.measure) === title) : undefined
+}
+
+/** The number of shards that each node leads at the end of the run. */
+async function layoutOf(systems: readonly System[]): Promise<string> {
+  const layouts: string[] = []
+  for (const { name, leaders } of systems) {
+    if (leaders !== undefined) layouts.push(`${(await leaders()).join('/')} in ${name}`)
+  }
+  return `leaders per node ${layouts.join(', ')}`
+}
+
 function report(
   systems: readonly System[],
   cold: ReadonlyMap<string, Block>,
   found: readonly WorkloadResults[],
+  layout: string,
 ): void {
-  const versions = systems.map(({ name, version }) => `${name} ${version}`).join(', ')
-  const layout = pinLeaders ? 'leaders pinned on one node' : 'leaders spread'
+  const versions = systems
+    .filter(({ name }) => name !== GATHERED)
+    .map(({ name, version }) => `${name} ${version}`)
+    .join(', ')
   const about = `${versions}; ${layout}; ${machineText()}; ${ROUNDS} ${ROUNDS === 1 ? 'round' : 'rounds'} of ${BLOCK_MS / 1000} s each, ${new Date().toISOString().slice(0, 10)}`
-  const others = systems.map(({ name }) => name).filter((name) => name !== 'RingKV')
+  const others = systems.map(({ name }) => name).filter((name) => !name.startsWith('RingKV'))
+  const pairs = ['RingKV', GATHERED].flatMap((own) => others.map((other) => [own, other] as const))
   const ratios = table(
-    ['workload', 'against', 'rate', 'p50', 'p99'],
+    ['workload', 'stores', 'rate', 'p50', 'p99'],
     found.flatMap((one) =>
-      others
-        .filter((other) => one.blocks.has(other))
-        .map((other) => [
+      pairs
+        .filter((pair) => pair.every((name) => one.blocks.has(name)))
+        .map(([own, other]) => [
           titleOf(one.measure),
-          other,
-          ...(['rate', 'p50', 'p99'] as const).map((of) => shownSpread(advantage(one, other, of))),
+          `${own} / ${other}`,
+          ...(['rate', 'p50', 'p99'] as const).map((of) =>
+            shownSpread(advantage(one, other, of, own)),
+          ),
         ]),
     ),
   )
@@ -199,7 +260,7 @@ ${ratesTable(found)}
 
 _Servers_ and _client_ are CPU time. _Waited_ is the time for which server threads were runnable but
 had no core. _txn_ reads and writes two keys of one shard in a single request; _txn2_ writes one key
-in each of two shards.
+in each of two shards. _Attempts_ are per commit.
 
 ### Ratios
 

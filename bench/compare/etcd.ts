@@ -7,10 +7,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
+import { SeededRandom } from '../../src/base/random.ts'
+import { pairPicker } from '../../src/cli/kvbench/keys.ts'
+import { accountKey } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { freePorts } from '../../test/e2e/harness/ports.ts'
+import { addAll } from './etcd-stm.ts'
 import { GrpcUnary } from './grpc-unary.ts'
-import { anyKey, anyValue, type StartOperation, type System } from './system.ts'
+import { anyKey, anyValue, KEYS, type StartOperation, type System } from './system.ts'
 
 const { root } = protobuf.parse(`
   syntax = "proto3";
@@ -99,6 +103,7 @@ export async function startEtcd(): Promise<System | undefined> {
   })
   const puts = await GrpcUnary.connect(leader, '/etcdserverpb.KV/Put')
   const ranges = await GrpcUnary.connect(leader, '/etcdserverpb.KV/Range')
+  const txns = await GrpcUnary.connect(leader, '/etcdserverpb.KV/Txn')
   const ended = (done: (error?: Error) => void) => (message: Buffer | undefined) => {
     done(message === undefined ? new Error('etcd rejected the request') : undefined)
   }
@@ -110,13 +115,24 @@ export async function startEtcd(): Promise<System | undefined> {
     const request = Range!.encode({ key: Buffer.from(anyKey()) }).finish()
     ranges.call(request, ended(done))
   }
+  const rmw: StartOperation = (done) => addAll(txns, [['bench:counter', 1]], done)
+  const random = new SeededRandom(1)
+  const transfer = (keys: number): StartOperation => {
+    const pickPair = pairPicker(keys, 0, random)
+    return (done) => {
+      const changes = pickPair().map((index, i) => [accountKey(index), i === 0 ? -1 : 1] as const)
+      addAll(txns, changes, done)
+    }
+  }
   return {
     name: 'etcd',
     version: /etcd Version: (\S+)/.exec(about.stdout)?.[1] ?? '',
     pids: processes.map(({ pid }) => pid!),
-    begin: (workload) => ({ put, get })[workload as 'put' | 'get'],
+    begin: (workload, { keys = KEYS } = {}) =>
+      workload === 'transfer' ? transfer(keys) : { put, get, rmw }[workload as 'put'],
+    ignoresLock: true,
     stop: async () => {
-      for (const method of [puts, ranges]) method.close()
+      for (const method of [puts, ranges, txns]) method.close()
       await end()
     },
   }

@@ -36,6 +36,9 @@ function goalsOf(found: readonly WorkloadResults[], coldRate: number): readonly 
   }
   const rate = (block: Block): number => block.rate
   const p50 = (block: Block): number => block.latencies.getValueAtPercentile(50)
+  const transfers = found.find(
+    ({ measure: { workload, keys, lock } }) => workload === 'transfer' && keys === 10 && !lock,
+  )
   const load = own('put', 256)
   const all = found.flatMap(({ blocks }) => blocks.get('RingKV') ?? [])
   return [
@@ -47,6 +50,12 @@ function goalsOf(found: readonly WorkloadResults[], coldRate: number): readonly 
     ['rate, 256 in flight: txn / put', toPut('txn', 256, rate), 0.8, 0.6],
     ['rate, 256 in flight: txn2 / put', toPut('txn2', 256, rate), 0.4, 0.33],
     ['p50, 1 in flight: txn2 / put', toPut('txn2', 1, p50), 1.6, 2],
+    [
+      'transfers/s among 10 keys: RingKV / etcd',
+      transfers && advantage(transfers, 'etcd', 'rate')?.median,
+      15,
+      5,
+    ],
     ['puts/s: first 10 s / later', load && coldRate / spreadOf(load.map(rate)).median, 0.9, 0.8],
     ['peak memory per node, MiB', Math.max(...all.map((block) => block.peakMib)), 300, 400],
     ['event-loop lag p99, 256 puts, ms', load && p99Of(load.flatMap((b) => b.lateness)), 10, 15],

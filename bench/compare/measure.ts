@@ -7,11 +7,26 @@ import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
 import { peakMib, cpuSeconds, runQueueSeconds } from '../process-usage.ts'
 import { since, type LagHistogram } from '../event-loop-lag.ts'
-import type { System, Workload } from './system.ts'
+import type { System, Variant, Workload } from './system.ts'
 
-export interface Measure {
+export interface Measure extends Variant {
   readonly workload: Workload
   readonly inFlight: number
+}
+
+/** Whether the callers of a workload compete for the same keys in transactions. */
+export function isContended({ workload }: Measure): boolean {
+  return workload === 'rmw' || workload === 'transfer' || workload === 'transfer-once'
+}
+
+/**
+ * The order of the systems in a round. A system's results depend on its position and on its
+ * predecessor, so both vary.
+ */
+export function inTurns<Item>(systems: readonly Item[], round: number): Item[] {
+  const first = Math.floor(round / 2) % systems.length
+  const turn = [...systems.slice(first), ...systems.slice(0, first)]
+  return round % 2 === 1 ? turn.reverse() : turn
 }
 
 /** The measurements of one interval of a block. */
@@ -27,8 +42,13 @@ export const SLICE_MS = 250
 export interface Block {
   /** Operations per second. */
   readonly rate: number
-  /** Latencies, in microseconds. */
+  /**
+   * Latencies, in microseconds. For a contended workload they include the transactions that were in
+   * flight at the end, since a starving transaction would otherwise not show.
+   */
   readonly latencies: Histogram
+  /** Total number of attempts of the operations in `latencies`. */
+  readonly attempts: number
   /** One slice per `SLICE_MS`. */
   readonly slices: readonly Slice[]
   /** CPU time per operation in microseconds, of all servers together and of the client. */
@@ -55,17 +75,19 @@ const UNCOUNTED_MS = 2500
  */
 export async function runBlock(
   system: System,
-  { workload, inFlight }: Measure,
+  measure: Measure,
   forMs: number,
   uncountedMs = UNCOUNTED_MS,
 ): Promise<Block> {
-  const begin = system.begin(workload)
+  const { workload, inFlight } = measure
+  const begin = system.begin(workload, measure)
   if (begin === undefined) throw new Error(`${system.name} has no ${workload}`)
   const lateBefore = (await system.lateness?.()) ?? []
   const latencies = newHistogram()
   let isOver = false
   let failure: Error | undefined
   let operations = 0
+  let attempts = 0
   const slots = Array.from(
     { length: inFlight },
     () =>
@@ -75,8 +97,9 @@ export async function runBlock(
           beganMs = performance.now()
           begin(done)
         }
-        const done = (error?: Error): void => {
+        const done = (error?: Error, tries = 1): void => {
           failure ??= error
+          attempts += tries
           operations++
           recordMicros(latencies, (performance.now() - beganMs) * 1000)
           if (isOver || failure !== undefined) ended()
@@ -88,17 +111,24 @@ export async function runBlock(
   await pause(uncountedMs)
   const startedMs = performance.now()
   const before = costsOf(system)
+  attempts = 0
   const { measured, slices } = await watch(latencies, forMs)
+  const { totalCount } = measured
+  const attemptsInTime = attempts
+  latencies.reset()
   const after = costsOf(system)
   const seconds = (performance.now() - startedMs) / 1000
   isOver = true
   await Promise.all(slots)
-  if (failure !== undefined) throw failure
+  if (failure !== undefined) {
+    throw new Error(`${system.name} failed in ${JSON.stringify(measure)}`, { cause: failure })
+  }
   const late = (await system.lateness?.()) ?? []
-  const { totalCount } = measured
+  if (isContended(measure)) measured.add(latencies)
   return {
     rate: totalCount / seconds,
     latencies: measured,
+    attempts: isContended(measure) ? attempts : attemptsInTime,
     slices,
     operations,
     peakMib: Math.max(...system.pids.map(peakMib)),

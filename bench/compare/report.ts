@@ -4,7 +4,8 @@ import type { Histogram } from 'hdr-histogram-js'
 import MarkdownIt from 'markdown-it'
 import { newHistogram } from '../../src/cli/kvbench/histogram.ts'
 import { curveChart, type Curve } from '../chart.ts'
-import { SLICE_MS, type Block, type Measure, type Slice } from './measure.ts'
+import { nodeText } from '../shipped-node.ts'
+import { isContended, SLICE_MS, type Block, type Measure, type Slice } from './measure.ts'
 
 /** All blocks of one workload, by system name. Blocks of the same round have the same index. */
 export interface WorkloadResults {
@@ -21,8 +22,14 @@ export interface Spread {
 const OWN = 'RingKV'
 const PERCENTILES = [0, 50, 75, 90, 95, 98, 99, 99.5, 99.8, 99.9, 99.95, 99.99]
 
-export function titleOf({ workload, inFlight }: Measure): string {
-  return `${workload}, ${inFlight} in flight`
+export function titleOf({ workload, inFlight, keys, listLength, lock }: Measure): string {
+  return [
+    workload,
+    ...(keys === undefined ? [] : [`${keys.toLocaleString('en')} keys`]),
+    ...(listLength === undefined ? [] : [`list of ${listLength.toLocaleString('en')}`]),
+    ...(lock === true ? ['lock'] : []),
+    `${inFlight} in flight`,
+  ].join(', ')
 }
 
 export function spreadOf(values: readonly number[]): Spread {
@@ -38,8 +45,9 @@ export function advantage(
   { blocks }: WorkloadResults,
   other: string,
   of: 'rate' | 'p50' | 'p99',
+  ownName = OWN,
 ): Spread | undefined {
-  const [own, others] = [blocks.get(OWN), blocks.get(other)]
+  const [own, others] = [blocks.get(ownName), blocks.get(other)]
   if (own === undefined || others === undefined) return undefined
   return spreadOf(
     own.map((block, round) => {
@@ -58,13 +66,21 @@ export function advantage(
 export function ratesTable(found: readonly WorkloadResults[]): string {
   const rows = found.flatMap(({ measure, blocks }) =>
     [...blocks].map(([name, all]) => {
-      const latencies = sumOf(all)
+      const latencies = latenciesOf(all)
       const at = (percentile: number): string =>
         (latencies.getValueAtPercentile(percentile) / 1000).toFixed(2)
       const middle = (of: 'rate' | 'serverMicros' | 'waitedMicros' | 'clientMicros'): string =>
         Math.round(spreadOf(all.map((block) => block[of])).median).toLocaleString('en')
-      const cells = [titleOf(measure), name, middle('rate'), at(50), at(99), at(99.9)]
-      return [...cells, middle('serverMicros'), middle('waitedMicros'), middle('clientMicros')]
+      const mean = (latencies.mean / 1000).toFixed(2)
+      const attempts = isContended(measure) ? attemptsPerCommit(all).toFixed(2) : ''
+      const cells = [titleOf(measure), name, middle('rate'), mean, at(50), at(99), at(99.9)]
+      return [
+        ...cells,
+        attempts,
+        middle('serverMicros'),
+        middle('waitedMicros'),
+        middle('clientMicros'),
+      ]
     }),
   )
   return table(
@@ -72,9 +88,11 @@ export function ratesTable(found: readonly WorkloadResults[]): string {
       'workload',
       'store',
       'ops/s',
+      'mean ms',
       'p50 ms',
       'p99 ms',
       'p99.9 ms',
+      'attempts',
       'servers µs/op',
       'waited µs/op',
       'client µs/op',
@@ -110,7 +128,7 @@ export function shownSpread(spread: Spread | undefined): string {
 /** Plots latency by percentile, in the style of HdrHistogram. */
 export function latencyFigure({ measure, blocks }: WorkloadResults): string {
   const curves = [...blocks].map(([name, all]): Curve => {
-    const latencies = sumOf(all)
+    const latencies = latenciesOf(all)
     return {
       name,
       points: PERCENTILES.map((percentile) => [
@@ -162,10 +180,14 @@ ${figures.join('\n')}
 }
 
 export function machineText(): string {
-  return `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}), Node.js ${process.version}`
+  return `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}), ${nodeText()}`
 }
 
-function sumOf(blocks: readonly Block[]): Histogram {
+export function attemptsPerCommit(blocks: readonly Block[]): number {
+  return blocks.reduce((sum, { attempts }) => sum + attempts, 0) / latenciesOf(blocks).totalCount
+}
+
+export function latenciesOf(blocks: readonly Block[]): Histogram {
   const sum = newHistogram()
   for (const { latencies } of blocks) sum.add(latencies)
   return sum

@@ -6,23 +6,36 @@ import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { defaultInitialShards } from '../../src/config/initial-shards.ts'
 import { submit } from '../../src/cli/kvbench/runner.ts'
-import type { BenchPlan } from '../../src/cli/kvbench/plan.ts'
+import { isSdkWorkload, type BenchPlan } from '../../src/cli/kvbench/plan.ts'
+import { sdkOperation, type Operation } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
+import type { AdminClient } from '../../src/client/api/admin-client.ts'
+import type { RingKvClient } from '../../src/client/index.ts'
 import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
 import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
 import { lagHistogramAt } from '../event-loop-lag.ts'
-import { KEYS, VALUE_BYTES, type StartOperation, type System, type Workload } from './system.ts'
+import {
+  KEYS,
+  VALUE_BYTES,
+  type StartOperation,
+  type System,
+  type Variant,
+  type Workload,
+} from './system.ts'
 
 export interface RingKvSystem extends System {
+  readonly kv: RingKvClient
+  readonly admin: AdminClient
   /** Returns the total number of entries in all Raft logs so far. */
   readonly entries: () => Promise<number>
 }
 
 /** The default number of shards for three nodes. */
 const SHARDS = defaultInitialShards(3)
-const TIMEOUT_MS = 10_000
+/** Longer than a block, so that a transaction that starves shows as latency. */
+const TIMEOUT_MS = 30_000
 
-const PLAN: BenchPlan = {
+export const PLAN: BenchPlan = {
   ...{ workload: 'put', endpoints: [], keyspace: '', inFlight: 0, rate: 0, durationMs: 0 },
   ...{ warmUpMs: 0, valueBytes: VALUE_BYTES, keys: KEYS, zipf: 0, readFraction: 0, hot: false },
   ...{ connections: 1, timeoutMs: TIMEOUT_MS, seed: 1 },
@@ -31,7 +44,7 @@ const PLAN: BenchPlan = {
 /**
  * Starts the nodes of another checkout, which must be built. The client comes from this checkout.
  */
-export async function startOtherBuild(checkout: string, pinLeaders = false): Promise<System> {
+export async function startOtherBuild(checkout: string, pinLeaders = false): Promise<RingKvSystem> {
   const program = resolve(checkout, 'dist', 'cli', 'kvd.js')
   const system = await startRingKv({ program }, pinLeaders)
   return { ...system, name: 'other build', version: `in ${checkout}` }
@@ -47,6 +60,17 @@ async function pinLeadersOf(cluster: Cluster): Promise<void> {
   }
 }
 
+/** The first operation waits until `prepare` has written the workload's data. */
+function throughSdk(prepare: () => Promise<Operation>): StartOperation {
+  let prepared: Promise<Operation> | undefined
+  return (done) => {
+    let attempts = 1
+    const observer = { retried: () => attempts++, missed: () => undefined }
+    prepared ??= prepare()
+    prepared.then((operation) => operation(observer)).then(() => done(undefined, attempts), done)
+  }
+}
+
 export async function startRingKv(
   options: ClusterOptions = {},
   pinLeaders = false,
@@ -58,11 +82,14 @@ export async function startRingKv(
       throw error
     })
   }
-  const { dispatcher } = await cluster.connect()
+  const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
+  const { dispatcher } = kv
+  const { admin } = cluster.nodes[0]!
   const random = new SeededRandom(1)
 
-  const begin = (workload: Workload): StartOperation => {
-    const plan = { ...PLAN, workload }
+  const begin = (workload: Workload, variant: Variant = {}): StartOperation => {
+    const plan = { ...PLAN, ...variant, workload }
+    if (isSdkWorkload(workload)) return throughSdk(() => sdkOperation(workload, kv, plan, random))
     const nextTask = new TaskSource(plan, dispatcher, random, new Uint8Array()).next()
     return (done) => {
       const task = nextTask()
@@ -75,13 +102,14 @@ export async function startRingKv(
           dispatcher,
           task,
           (error) => {
-            if (error?.code !== 'RETRY') done(error)
+            if (error?.code !== 'RETRY') done(error, losses + 1)
             else {
               const tookMs = performance.now() - beganMs
               setTimeout(attempt, pauseAfterLossMs(++losses, tookMs, random))
             }
           },
           age,
+          losses > 0,
         )
       }
       attempt()
@@ -93,8 +121,14 @@ export async function startRingKv(
     version: VERSION,
     pids: cluster.nodes.map((node) => node.process!.pid),
     begin,
+    kv,
+    admin,
+    leaders: async () => {
+      const infos = (await admin.listShards()).filter(({ shard }) => shard !== 0)
+      return cluster.nodes.map(({ id }) => infos.filter(({ leader }) => leader === id).length)
+    },
     entries: async () => {
-      const infos = await cluster.nodes[0]!.admin.listShards()
+      const infos = await admin.listShards()
       return infos.reduce((sum, { appliedIndex }) => sum + (appliedIndex ?? 0), 0)
     },
     lateness: () => Promise.all(cluster.metricsPorts.map(lagHistogramAt)),

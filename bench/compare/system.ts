@@ -1,12 +1,20 @@
 /** The interface that `bench:compare` requires of each system under test. */
 import { SeededRandom } from '../../src/base/random.ts'
+import type { BenchPlan } from '../../src/cli/kvbench/plan.ts'
 import type { LagHistogram } from '../event-loop-lag.ts'
 
 /** The kvbench workloads used for the comparison. */
-export type Workload = 'put' | 'get' | 'txn' | 'txn2'
+export type Workload =
+  'put' | 'get' | 'txn' | 'txn2' | 'rmw' | 'transfer' | 'transfer-once' | 'append'
+
+/** The parameters of a workload that differ from the defaults. */
+export type Variant = Partial<Pick<BenchPlan, 'keys' | 'valueBytes' | 'lock' | 'listLength'>>
+
+/** @param attempts the attempts of a transaction; 1 by default */
+export type Done = (error?: Error, attempts?: number) => void
 
 /** Starts one operation, and calls `done` when it completes. */
-export type StartOperation = (done: (error?: Error) => void) => void
+export type StartOperation = (done: Done) => void
 
 export interface System {
   readonly name: string
@@ -15,7 +23,11 @@ export interface System {
   /** The ids of the server processes, for measuring their resource usage. */
   readonly pids: readonly number[]
   /** Returns undefined for an unsupported workload. All systems use the same keys and values. */
-  readonly begin: (workload: Workload) => StartOperation | undefined
+  readonly begin: (workload: Workload, variant?: Variant) => StartOperation | undefined
+  /** The system runs a workload in the same way with and without `lock`. */
+  readonly ignoresLock?: true
+  /** The number of shards that each node leads, if the system has several leaders. */
+  readonly leaders?: () => Promise<readonly number[]>
   /** Event-loop lag of each process, if the system has event loops. */
   readonly lateness?: () => Promise<readonly LagHistogram[]>
   readonly stop: () => Promise<void>

@@ -14,12 +14,15 @@ import {
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 
+/** The version of Node.js that a package ships. */
+export const NODE_VERSION = '26.10.0'
+
 /**
  * conda-forge's build of the newest LTS release, and the libraries that it links to. Builds are
  * pinned exactly, so that the package is reproducible.
  */
 const BUILDS = [
-  'nodejs=26.10.0=ha5cdc1e_0',
+  `nodejs=${NODE_VERSION}=ha5cdc1e_0`,
   'c-ares=1.34.8=hebe6cf0_2',
   'icu=78.3=py310h44b86e0_2',
   'libabseil=20260526.0=cxx17_h0dc7533_3',

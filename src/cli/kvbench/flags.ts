@@ -38,7 +38,7 @@ export interface Flags extends CertificateFlags {
 /** The flags that apply only to some workloads. */
 const SPECIFIC_FLAGS: readonly (readonly [keyof Flags, string, readonly Workload[]])[] = [
   ['hot', '--hot', ['put', 'get', 'incr']],
-  ['lock', '--lock', ['rmw', 'transfer', 'slow-txn']],
+  ['lock', '--lock', ['rmw', 'transfer', 'transfer-once', 'slow-txn']],
   ['listLength', '--list-length', ['append', 'queue']],
   ['work', '--work', ['slow-txn']],
 ]

@@ -4,13 +4,14 @@ import type { ClientFiles } from '../../client/api/tls.ts'
 
 /** The workloads whose requests kvbench builds itself (workloads.ts). */
 export const WORKLOADS = [
-  ...(['put', 'get', 'mixed', 'scan', 'txn', 'txn2', 'transfer-once', 'incr', 'merge'] as const),
+  ...(['put', 'get', 'mixed', 'scan', 'txn', 'txn2', 'incr', 'merge'] as const),
   ...(['ycsb-a', 'ycsb-b', 'ycsb-c', 'ycsb-d', 'ycsb-e', 'ycsb-f'] as const),
 ] as const
 /** The workloads that call the SDK's public API (sdk-workloads.ts). */
 export const SDK_WORKLOADS = [
   'rmw',
   'transfer',
+  'transfer-once',
   'slow-txn',
   'append',
   'queue',

@@ -83,7 +83,10 @@ export function buildProgram(): Command {
     )
     .option('--read-fraction <share>', 'fraction of reads in the mixed workload', '0.5')
     .option('--hot', 'use a single key (put, get and incr only)')
-    .option('--lock', 'reserve the keys before the first attempt (rmw, transfer and slow-txn only)')
+    .option(
+      '--lock',
+      'reserve the keys before the first attempt (rmw, transfers and slow-txn only)',
+    )
     .option(
       '--list-length <count>',
       `initial number of elements (append and queue only; default: ${LIST_LENGTH_DEFAULT})`,

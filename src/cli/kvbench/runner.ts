@@ -123,11 +123,12 @@ export function submit(
   task: Task,
   done: Done,
   age = 0,
+  isRetry = false,
 ): void {
   const header = task.kind === 'read' ? undefined : dispatcher.newHeader(plan.timeoutMs)
   dispatcher.submit({
     kind: task.kind,
-    request: task.build(header, age),
+    request: task.build(header, age, isRetry),
     header,
     keyspace: plan.keyspace,
     key: task.key,
@@ -196,8 +197,8 @@ class Run {
     }
   }
 
-  submit(lane: TaskLane, task: Task, done: Done, age: number): void {
-    submit(this.plan, lane.dispatcher, task, done, age)
+  submit(lane: TaskLane, task: Task, done: Done, age: number, isRetry: boolean): void {
+    submit(this.plan, lane.dispatcher, task, done, age, isRetry)
   }
 
   started(): void {
@@ -337,7 +338,7 @@ class Slot implements Observer {
 
   private attempt(): void {
     this.attemptMs = performance.now()
-    this.run.submit(this.lane as TaskLane, this.task!, this.done, this.age)
+    this.run.submit(this.lane as TaskLane, this.task!, this.done, this.age, this.losses > 0)
   }
 
   private onResponse(response: WireResponse): void {

@@ -4,6 +4,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Random } from '../../base/random.ts'
+import type { ClientCore } from '../../client/api/client-core.ts'
+import { transactOnce } from '../../client/api/transact-once.ts'
 import type { RingKvClient, Transaction } from '../../client/index.ts'
 import { keyPicker, pairPicker } from './keys.ts'
 import type { BenchPlan, SdkWorkload } from './plan.ts'
@@ -35,6 +37,7 @@ type Factory = (kv: RingKvClient, plan: BenchPlan, random: Random) => Operation 
 const FACTORIES: Readonly<Record<SdkWorkload, Factory>> = {
   rmw: readModifyWrite,
   transfer,
+  'transfer-once': transferOnce,
   'slow-txn': slowTransaction,
   append,
   queue,
@@ -88,6 +91,28 @@ function transfer(kv: RingKvClient, plan: BenchPlan, random: Random): Operation 
       tx.put(to, target + 1n)
     })
   }
+}
+
+function transferOnce(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
+  const pickPair = pairPicker(plan.keys, plan.zipf, random)
+  const options = { timeoutMs: plan.timeoutMs, lock: plan.lock === true }
+  return async (observer) => {
+    const then = pickPair().map((index, i) => {
+      return { op: 'increment', key: accountKey(index), by: i === 0 ? -1n : 1n } as const
+    })
+    await transactOnce(countingAttempts(kv.core, observer), { then }, options)
+  }
+}
+
+/** The SDK does not report the retries of a one-shot transaction, but each takes a new header. */
+function countingAttempts(core: ClientCore, observer: Observer): ClientCore {
+  let attempts = 0
+  const counting = Object.create(core) as ClientCore
+  counting.newHeader = (deadlineMs) => {
+    if (++attempts > 1) observer.retried()
+    return core.newHeader(deadlineMs)
+  }
+  return counting
 }
 
 /** Reads a counter, works and resets it, while increments of that counter keep arriving. */

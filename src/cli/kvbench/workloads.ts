@@ -9,9 +9,8 @@ import type { CallKind, Header } from '../../client/dispatch/call.ts'
 import type { Dispatcher } from '../../client/dispatch/dispatcher.ts'
 import type { WireRequest } from '../../client/dispatch/session.ts'
 import { usageError } from '../kvctl/common/exit.ts'
-import { keyPicker, pairPicker, rankPicker, type PickKey } from './keys.ts'
+import { keyPicker, rankPicker, type PickKey } from './keys.ts'
 import type { BenchPlan } from './plan.ts'
-import { accountKey } from './sdk-workloads.ts'
 import { stepOf, type Step } from './ycsb.ts'
 
 /** One benchmark operation. */
@@ -20,9 +19,9 @@ export interface Task {
   readonly key: Key
   /**
    * `header` is set only for writes and transactions. `age` is the cluster time of the first
-   * attempt.
+   * attempt, and `isRetry` is set for the later ones.
    */
-  readonly build: (header: Header | undefined, age: number) => WireRequest
+  readonly build: (header: Header | undefined, age: number, isRetry: boolean) => WireRequest
   /** Called on success. Returns the next request of the same operation, if any. */
   readonly after?: () => Task | undefined
 }
@@ -89,10 +88,6 @@ export class TaskSource {
       case 'txn2':
         if (!this.hasTwoShards()) throw usageError(ONE_SHARD)
         return () => this.twoShards()
-      case 'transfer-once': {
-        const pickPair = pairPicker(plan.keys, plan.zipf, this.random)
-        return () => this.transferOnce(...pickPair())
-      }
       case 'merge':
         return () => this.merge()
       default: {
@@ -221,22 +216,7 @@ export class TaskSource {
     return {
       kind: 'transaction',
       key: first,
-      build: (header, age) => ({ transact: { header: header!, then, age } }),
-    }
-  }
-
-  /** Increments one account and decrements another, in one request. */
-  private transferOnce(from: number, to: number): Task {
-    const { keyspace } = this.plan
-    const key = keyOfText(accountKey(from))
-    const then = [
-      { increment: { keyspace, key: keyBytes(key), by: -1n } },
-      { increment: { keyspace, key: keyBytes(keyOfText(accountKey(to))), by: 1n } },
-    ]
-    return {
-      kind: 'transaction',
-      key,
-      build: (header, age) => ({ transact: { header: header!, then, age } }),
+      build: (header, age, reserve) => ({ transact: { header: header!, then, age, reserve } }),
     }
   }
 
