@@ -321,6 +321,15 @@ export const aRead = fc.oneof(
     ranges: few(aRangeCheck),
     at: aTimestamp,
   }),
+  plain({ kind: fc.constantFrom('renew', 'release'), id: anId, at: aTimestamp }),
+  plain({
+    kind: fc.constant('reserve'),
+    ...{ id: anId, age: aTimestamp, at: aTimestamp, waitMs: fc.nat() },
+    ...{ isOrdered: fc.boolean(), isLast: fc.boolean() },
+    keys: few(
+      plain({ ...keyed, mode: fc.constantFrom('read', 'write', 'update'), withRow: fc.boolean() }),
+    ),
+  }),
   plain({ kind: fc.constant('conflicts'), ...keyed, at: aTimestamp, limit: fc.nat() }),
 ) as fc.Arbitrary<Read>
 
@@ -461,6 +470,12 @@ export const aReadReply = fc.oneof(
   plain({
     kind: fc.constant('confirmed'),
     changed: fc.option(aKey, { nil: undefined }),
+    readAt: aTimestamp,
+  }),
+  plain({
+    kind: fc.constant('reserved'),
+    isHeld: fc.boolean(),
+    rows: few(aRow),
     readAt: aTimestamp,
   }),
   plain({

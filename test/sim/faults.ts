@@ -93,6 +93,10 @@ type FaultAction =
    * node is still processing them.
    */
   | { readonly kind: 'reset'; readonly victim: Victim }
+  /**
+   * Every `periodMs`, leaders forget one in `oneIn` reservations without telling their holders.
+   */
+  | { readonly kind: 'lose-reservations'; readonly periodMs: number; readonly oneIn: number }
   // ---- disk
   | { readonly kind: 'disk-slow'; readonly victim: Victim; readonly meanMs: number }
   | { readonly kind: 'disk-stall'; readonly victim: Victim }
@@ -197,6 +201,7 @@ export const FAULT_KINDS = [
   'suspend',
   'host-down',
   'replicas',
+  'lose-reservations',
 ] as const satisfies readonly FaultKind[]
 
 /** Relative probability of each kind. */
@@ -236,6 +241,7 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   suspend: 2,
   'host-down': 1.5,
   replicas: 3,
+  'lose-reservations': 3,
 }
 
 interface PlanOptions {
@@ -319,6 +325,8 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
     case 'give-up':
     case 'host-down':
       return { kind, victim: victim(random, options) }
+    case 'lose-reservations':
+      return { kind, periodMs: choose(random, [3, 10, 50]), oneIn: random.integer(1, 5) }
     case 'suspend':
       return {
         kind,

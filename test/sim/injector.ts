@@ -6,6 +6,7 @@
  * To add a fault or an administrative operation (a backup, say), add a kind in faults.ts and a case
  * in `inject`.
  */
+import type { Timer } from '../../src/base/clock.ts'
 import { assert, unreachable } from '../../src/base/assert.ts'
 import { FatalError, RingKvError, type FatalKind } from '../../src/base/errors.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ShardId } from '../../src/base/ids.ts'
@@ -16,6 +17,7 @@ import { drainNode, undrainNode } from '../../src/server/admin/node-tasks.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
 import { setReplicas } from '../../src/server/admin/replication-factor.ts'
+import { reservationOwners } from '../cluster/rig/reservations.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { RigNode } from '../cluster/rig/rig-node.ts'
 import { hostLabels, hostOf } from './failure-domains.ts'
@@ -185,6 +187,9 @@ export class Injector {
       case 'reset':
         this.options.clients.reset(this.supervisedOf(fault.victim).node.id)
         break
+      case 'lose-reservations':
+        this.loseReservations(fault)
+        break
       case 'transfer':
         this.transfer(this.shardOf(fault.of), fault.to)
         break
@@ -286,6 +291,18 @@ export class Injector {
     const { conditions } = this.options.weather
     conditions.add(condition)
     this.later(fault.forMs, () => conditions.delete(condition))
+  }
+
+  private loseReservations(fault: Extract<Fault, { kind: 'lose-reservations' }>): void {
+    const { cluster } = this.options
+    let seen = 0
+    let timer: Timer
+    const lose = (): void => {
+      for (const owner of reservationOwners(cluster)) if (++seen % fault.oneIn === 0) owner.drop()
+      timer = cluster.time.after(fault.periodMs, lose)
+    }
+    lose()
+    this.later(fault.forMs, () => timer.cancel())
   }
 
   private touching(victim: Victim | undefined): (packet: Packet) => boolean {

@@ -132,7 +132,7 @@ export function toInt(input: bigint | number): bigint {
     return input
   }
   if (Number.isSafeInteger(input)) return BigInt(input)
-  const what = typeof input === 'number' ? `the number ${input}` : `a ${describe(input)}`
+  const what = typeof input === 'number' ? `the number ${input}` : describe(input)
   throw new RingKvError(
     'INVALID_ARGUMENT',
     `${what} is not a valid value: use a string, a Uint8Array, a bigint, a safe integer, ` +
@@ -142,8 +142,8 @@ export function toInt(input: bigint | number): bigint {
 
 /** Untyped JavaScript callers may pass anything. */
 function describe(input: unknown): string {
-  if (input === null) return 'null'
-  return typeof input === 'object' ? 'nested object or list' : typeof input
+  if (input === null || input === undefined) return String(input)
+  return typeof input === 'object' ? 'a nested object or list' : `a ${typeof input}`
 }
 
 /** Throws `INVALID_ARGUMENT` if the value, or an element of it, is ill-formed text. */

@@ -111,6 +111,10 @@ const b = (each: string): Buffer => Buffer.from(each)
 const put = (each: string) => ({ key: b(each), value: { string: each } })
 const list: WellFormed = (each) => ({ key: b(`list${each}`), elements: [{ string: each }] })
 const scan: WellFormed = (each) => ({ prefix: b(each) })
+const reserved: WellFormed = (each, { now }) => ({
+  id: { client: Buffer.alloc(16, 8), sequence: 1, expiry: now + 60_000_000 },
+  keys: [{ key: b(`reserved${each}`) }],
+})
 const none: WellFormed = () => ({})
 const permission = (each: string) => ({ name: 'read', keyspace: 'default', prefix: b(each) })
 
@@ -134,6 +138,9 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   ListRemove: list,
   BatchPut: (each) => ({ puts: [put(each), put(`${each}2`)] }),
   Transact: (each) => ({ then: [{ put: put(each) }, { put: put(`${each}3`) }] }),
+  Reserve: reserved,
+  RenewReservation: reserved,
+  ReleaseReservation: reserved,
   Begin: none,
   Commit: (each) => ({ writes: [{ put: put(each) }] }),
   Resolve: (each, { now }) => ({

@@ -15,6 +15,7 @@ import { CONNECTION_LIMITS } from './connection-limits.ts'
 import { PROCESS_GROUP } from './process.ts'
 import { KEYSPACES } from './keyspaces.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
+import { LIST_DELTAS_GROUP } from './list-deltas.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
@@ -22,6 +23,7 @@ import { PLACEMENT } from './placement.ts'
 import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
+import { RESERVATIONS_GROUP } from './reservations.ts'
 import { ROLLING_GROUP } from './rolling.ts'
 import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
@@ -42,10 +44,12 @@ export const GROUPS: readonly MutantGroup[] = [
   TIMESTAMPS,
   CLOCKS,
   COMMIT,
+  RESERVATIONS_GROUP,
   CONFLICTS,
   READS_GROUP,
   GARBAGE_GROUP,
   LARGE_VALUES_GROUP,
+  LIST_DELTAS_GROUP,
   KEYSPACES,
   SCANS,
   BACKUP_NODES,

@@ -143,8 +143,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'open-proposals-not-awaited',
       rule: 'a snapshot read waits for proposals at or below its timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: 'this.stepWhenApplied(raft.lastIndex)',
-      put: 'this.stepWhenApplied(0 * raft.lastIndex)',
+      find: 'isBelowAll ? 0 : raft.lastIndex',
+      put: 'isBelowAll ? 0 : 0 * raft.lastIndex',
       caughtBy: { tests: [READS] },
     },
     {

@@ -95,6 +95,7 @@ const OF_KEY: readonly (readonly [Needs, (key: string) => Body])[] = [
   [['read', 'write'], (key) => ({ transact: { then: [{ listAppend: at(key) }] } })],
   [['read', 'write'], (key) => ({ transact: { then: [{ listPrepend: at(key) }] } })],
   [['read', 'write'], (key) => ({ transact: { then: [{ listRemove: at(key) }] } })],
+  [['write'], (key) => ({ reserve: { keys: [FREE, at(key)] } })],
   [['read'], (key) => ({ commit: { reads: [FREE, at(key)] } })],
   [['write'], (key) => ({ commit: { writes: [{ put: FREE }, { put: at(key) }] } })],
 ]
@@ -142,7 +143,7 @@ describe('permissions of client requests', () => {
     assert.deepEqual(Object.keys(REQUEST_PERMISSIONS).sort(), kinds)
     const bodies = [...OF_KEY.map(([, of]) => of('x')), ...OF_RANGE.map(([, of]) => of({}))]
     const tested = bodies.map((body) => Object.keys(body)[0])
-    const all = new Set([...tested, 'begin', 'resolve'])
+    const all = new Set([...tested, 'begin', 'resolve', 'renew', 'release'])
     assert.deepEqual([...all].sort(), kinds)
     assert.deepEqual(Object.keys(KV_SERVICE).sort(), rpcsIn('kv.proto'))
   })
@@ -227,15 +228,15 @@ describe('permissions of client requests', () => {
     )
   })
 
-  it('to resolve an operation are read or write on its keys', () => {
-    const resolve = { resolve: { keys: [at('a:1')] } }
-    for (const permission of ['read', 'write'] as const) {
-      assert.equal(
-        isAllowed(userWith([{ right: permission, keyspace: KEYSPACE, prefix: 'a' }]), resolve),
-        true,
-      )
+  it('for an own operation or an optional reservation are read or write on its keys', () => {
+    const keys = [{ ...at('a:1'), optional: true }]
+    for (const kind of ['resolve', 'reserve', 'renew', 'release']) {
+      const body = { [kind]: { keys } }
+      for (const right of ['read', 'write'] as const) {
+        assert.equal(isAllowed(userWith([{ right, keyspace: KEYSPACE, prefix: 'a' }]), body), true)
+      }
+      assert.equal(isAllowed(userWith(ON_FREE), body), false)
     }
-    assert.equal(isAllowed(userWith(ON_FREE), resolve), false)
     assert.equal(isAllowed(userWith([]), { begin: {} }), true)
   })
 

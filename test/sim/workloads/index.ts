@@ -14,6 +14,7 @@ import { Merges } from './merges.ts'
 import { Pairs } from './pairs.ts'
 import { Past } from './past.ts'
 import { Queue } from './queue.ts'
+import { Reserved } from './reserved.ts'
 import { Rooms } from './rooms.ts'
 import { Stale } from './stale.ts'
 import { Twice } from './twice.ts'
@@ -40,6 +41,7 @@ export const WORKLOADS = {
   twice: (world) => new Twice(world),
   unary: (world) => new Unary(world),
   queue: (world) => new Queue(world),
+  reserved: (world) => new Reserved(world),
   backup: (world) => new Backup(world),
 } as const satisfies Record<string, (world: World) => Workload>
 

@@ -118,6 +118,8 @@ export class Lists implements Workload {
     timeoutMs: number,
     saw: (steps: ListStep[]) => void,
   ): Promise<void> {
+    const { random } = worker
+    const lock = random.float() < 0.25 ? plannedSteps.map(({ key }) => key) : []
     return worker.client.transact(
       async (transaction) => {
         const steps: ListStep[] = []
@@ -126,13 +128,13 @@ export class Lists implements Workload {
             transaction.listAppend(plannedStep.key, [scalarOf(plannedStep)])
           const list =
             plannedStep.element === undefined
-              ? await transaction.getList(plannedStep.key)
+              ? await transaction.getList(plannedStep.key, { forUpdate: random.float() < 0.2 })
               : undefined
           steps.push(stepOf(plannedStep, elementsOf(list)))
         }
         saw(steps)
       },
-      { timeoutMs },
+      { timeoutMs, lock },
     )
   }
 
