@@ -2,8 +2,8 @@
  * Measures for how long a scrape of `/metrics` blocks the event loop. One real node in this process
  * leads all shards, and each shard holds keys. Exits with 1 above the target.
  *
- * Times are CPU time of the main thread (before Node.js 24, of all threads), which depends little on
- * other load, and which the kernel may count in steps of 4 ms.
+ * Times are CPU time of the main thread (before Node.js 24, of all threads), which depends little
+ * on other load, and which the kernel may count in steps of 4 ms.
  *
  * The node's timers fire during a scrape too, so their time is taken out of each turn
  * and reported by subsystem. The rest counts for the scrape, including the HTTP client and garbage
@@ -95,7 +95,7 @@ interface Turn extends Span {
   readonly ms: number
 }
 
-/** The turns of the event loop until `work` has finished, without those that did next to nothing. */
+/** The turns of the event loop until `work` has finished, without those under 1 ms. */
 async function turnsOf(work: () => Promise<unknown>): Promise<Turn[]> {
   const state = { isDone: false }
   const turns: Turn[] = []

@@ -1,2 +1,2 @@
-/** The largest replication factor that a setting, a topology file or an administrator may choose. */
+/** The largest replication factor that a cluster can be given. */
 export const REPLICATION_FACTOR_MAX = 7

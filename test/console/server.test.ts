@@ -16,7 +16,7 @@ describe('console server', () => {
   let pageLoads = 0
   const site = {
     assets: new Map([['', { type: 'text/html', body: 'the page' }]]),
-    onPageLoad: () => void pageLoads++,
+    onPageLoad: () => pageLoads++,
     handlers: {
       secret: () => Promise.resolve({ data: `secret ${++calls}` }),
       number: (query) => Promise.resolve({ data: integerParameter(query, 'n', 1, 9) }),
