@@ -237,8 +237,11 @@ export class ShardLeader {
       return
     }
     const { reservations } = this
-    if (reservations !== undefined && !this.isDuplicate(call) && reservations.intercept(call))
+    if (reservations !== undefined && !this.isDuplicate(call) && reservations.intercept(call)) {
+      // A lock queue may have let this prepare go ahead, and would wait for it forever.
+      if (call.command.kind === 'prepare') this.lockWaiters.released(call.command.id)
       return
+    }
     const block = this.proposals.locks.blockerOf(call.command)
     if (block !== undefined && !this.isDuplicate(call)) {
       const { holder, keyspace, key } = block

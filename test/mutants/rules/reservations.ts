@@ -81,6 +81,14 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       caughtBy: { tests: [LEADER] },
     },
     {
+      name: 'lock-queue-waits-for-rejected-prepare',
+      rule: 'a lock queue moves on when a reservation rejects the prepare at its head',
+      where: 'src/server/replica/shard-leader.ts',
+      find: "      if (call.command.kind === 'prepare') this.lockWaiters.released(call.command.id)\n",
+      put: '',
+      caughtBy: { tests: [LEADER] },
+    },
+    {
       name: 'turned-away-commit-not-fenced',
       rule: 'a commit that a reservation rejects is fenced before its client starts over',
       where: 'src/server/gateway/one-phase-commit.ts',

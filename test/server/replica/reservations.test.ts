@@ -114,6 +114,20 @@ describe('reservations on a leader', () => {
     assert.equal(valueOf(granted), 'two-phase')
   })
 
+  it('let a lock queue move on when they reject the prepare at its head', () => {
+    const led = new TestLeader()
+    const age = led.clock.now()
+    const prepareAt = (sequence: number, at: number) =>
+      led.submit(prepare(operationId(sequence), [put('k', 'x')], { age: at }))
+    const locking = prepareAt(10, age)
+    settle(led)
+    const queued = [prepareAt(11, age - 1), prepareAt(12, age - 2)]
+    const granted = reserve(led, 13)
+    led.submit(commit(operationId(10), votedAt(locking)))
+    settle(led)
+    assert.deepEqual([...queued, granted].map(outcomeOf), ['RETRY', 'RETRY', 'reserved'])
+  })
+
   it('end when the prepare of their holder is rejected', () => {
     const led = new TestLeader()
     reserve(led, 10)
