@@ -6,9 +6,14 @@
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Server, ServerCredentials, type sendUnaryData } from '@grpc/grpc-js'
+import { systemScheduler } from '../src/base/clock.ts'
 import { nodeId } from '../src/base/ids.ts'
+import { runSliced } from '../src/base/sliced.ts'
 import { VERSION } from '../src/base/version.ts'
 import { ADMIN_SERVICE } from '../src/net/grpc/services.ts'
+import type { wire } from '../src/net/wire/protobuf.ts'
+import { encodeShards } from '../src/server/admin/list-shards.ts'
+import type { Descriptor } from '../src/shard/descriptor.ts'
 import { consoleUrl, launchBrowser } from '../test/e2e/harness/browser.ts'
 import { Child } from '../test/e2e/harness/child.ts'
 import { kvctlProgram } from '../test/e2e/harness/program.ts'
@@ -40,6 +45,7 @@ const shards = descriptors.map(({ shard, range, replicas }) => ({
   leader: replicas[shard % REPLICAS]!.node,
   replicas: replicas.map(({ replica, node }) => ({ replica, node })),
 }))
+const shardsById = new Map(shards.map((info) => [info.shard, info]))
 const nodes = machine.view.nodes().map(({ id, labels }) => ({
   ...{ id, labels, address, liveness: 'up', state: 'up', intent: 'member', version: VERSION },
   ...{ diskFreeBytes: 500 * GIB, diskTotalBytes: 1000 * GIB, memoryBytes: GIB },
@@ -54,7 +60,6 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
     ...{ placementLeader: 1, placementNodes: [1, 2, 3], domains: {} },
   },
   ListNodes: { nodes },
-  ListShards: { shards },
   ListShardLoads: {
     shards: shards.map(({ shard }) => shard),
     requests: shards.map(({ shard }) => (shard % 4999 === 0 ? 2000 : shard % 100)),
@@ -73,7 +78,21 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
 const handlers = Object.entries(RESPONSES).map(([name, response]) => {
   return [name, (_: unknown, respond: sendUnaryData<object>) => respond(null, response)] as const
 })
-server.addService(ADMIN_SERVICE, Object.fromEntries(handlers))
+/** Encodes in slices and for each call, as a node does. */
+function ListShards(
+  { request }: { request: wire.ListShardsRequest },
+  respond: sendUnaryData<object>,
+) {
+  const describe = ({ shard }: Descriptor) => shardsById.get(shard)!
+  const work = encodeShards(machine, describe, request.summarize)
+  runSliced(
+    systemScheduler,
+    work,
+    (response) => respond(null, response),
+    (error) => respond(error as Error),
+  )
+}
+server.addService(ADMIN_SERVICE, { ...Object.fromEntries(handlers), ListShards })
 const browser = await launchBrowser()
 const screenshots = process.argv[2]
 

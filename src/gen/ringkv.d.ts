@@ -864,6 +864,9 @@ export namespace ringkv {
              */
             constructor(properties?: ringkv.v1.ListShardsRequest.$Properties);
 
+            /** ListShardsRequest summarize. */
+            summarize: boolean;
+
             /**
              * Encodes the specified ListShardsRequest message. Does not implicitly {@link ringkv.v1.ListShardsRequest.verify|verify} messages.
              * @param message ListShardsRequest message or plain object to encode
@@ -887,6 +890,9 @@ export namespace ringkv {
 
             /** Properties of a ListShardsRequest. */
             interface $Properties {
+
+                /** ListShardsRequest summarize */
+                summarize?: (boolean|null);
 
             }
 
@@ -1083,6 +1089,9 @@ export namespace ringkv {
             /** ListShardsResponse shards. */
             shards: ringkv.v1.ShardInfo.$Properties[];
 
+            /** ListShardsResponse summaries. */
+            summaries: ringkv.v1.ShardSummaries.$Properties[];
+
             /**
              * Encodes the specified ListShardsResponse message. Does not implicitly {@link ringkv.v1.ListShardsResponse.verify|verify} messages.
              * @param message ListShardsResponse message or plain object to encode
@@ -1110,10 +1119,113 @@ export namespace ringkv {
                 /** ListShardsResponse shards */
                 shards?: (ringkv.v1.ShardInfo.$Properties[]|null);
 
+                /** ListShardsResponse summaries */
+                summaries?: (ringkv.v1.ShardSummaries.$Properties[]|null);
+
             }
 
             /** Shape of a ListShardsResponse. */
             type $Shape = ringkv.v1.ListShardsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ShardSummaries.
+         * @deprecated Use ringkv.v1.ShardSummaries.$Properties instead.
+         */
+        interface IShardSummaries extends ringkv.v1.ShardSummaries.$Properties {
+        }
+
+        /** Represents a ShardSummaries. */
+        class ShardSummaries {
+
+            /**
+             * Constructs a new ShardSummaries.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.ShardSummaries.$Properties);
+
+            /** ShardSummaries shards. */
+            shards: number[];
+
+            /** ShardSummaries starts. */
+            starts: number[];
+
+            /** ShardSummaries ends. */
+            ends: number[];
+
+            /** ShardSummaries leaders. */
+            leaders: number[];
+
+            /** ShardSummaries approximateBytes. */
+            approximateBytes: number[];
+
+            /** ShardSummaries replicaCounts. */
+            replicaCounts: number[];
+
+            /** ShardSummaries nodes. */
+            nodes: number[];
+
+            /** ShardSummaries learners. */
+            learners: number[];
+
+            /** ShardSummaries leaderUnknown. */
+            leaderUnknown: number[];
+
+            /**
+             * Encodes the specified ShardSummaries message. Does not implicitly {@link ringkv.v1.ShardSummaries.verify|verify} messages.
+             * @param message ShardSummaries message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.ShardSummaries.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShardSummaries message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.ShardSummaries & ringkv.v1.ShardSummaries.$Shape} ShardSummaries
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.ShardSummaries & ringkv.v1.ShardSummaries.$Shape;
+        }
+
+        namespace ShardSummaries {
+
+            /** Properties of a ShardSummaries. */
+            interface $Properties {
+
+                /** ShardSummaries shards */
+                shards?: (number[]|null);
+
+                /** ShardSummaries starts */
+                starts?: (number[]|null);
+
+                /** ShardSummaries ends */
+                ends?: (number[]|null);
+
+                /** ShardSummaries leaders */
+                leaders?: (number[]|null);
+
+                /** ShardSummaries approximateBytes */
+                approximateBytes?: (number[]|null);
+
+                /** ShardSummaries replicaCounts */
+                replicaCounts?: (number[]|null);
+
+                /** ShardSummaries nodes */
+                nodes?: (number[]|null);
+
+                /** ShardSummaries learners */
+                learners?: (number[]|null);
+
+                /** ShardSummaries leaderUnknown */
+                leaderUnknown?: (number[]|null);
+
+            }
+
+            /** Shape of a ShardSummaries. */
+            type $Shape = ringkv.v1.ShardSummaries.$Properties;
         }
 
         /**

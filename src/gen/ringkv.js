@@ -1264,6 +1264,7 @@ export const ringkv = $root.ringkv = (() => {
         v1.ListShardsRequest = (function() {
 
             const ListShardsRequest = function (properties) {
+                this.summarize = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1277,6 +1278,8 @@ export const ringkv = $root.ringkv = (() => {
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
+                if (message.summarize != null && message.summarize !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.summarize);
                 return writer;
             };
 
@@ -1287,7 +1290,7 @@ export const ringkv = $root.ringkv = (() => {
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message;
+                let end, message, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -1304,7 +1307,16 @@ export const ringkv = $root.ringkv = (() => {
                         _end = $undefined;
                         break;
                     }
-                    reader.skipType(tag & 7, _depth, tag);
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.summarize = reader.bool();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
                 }
                 if (length !== $undefined) {
                     if (reader.pos !== end)
@@ -1565,6 +1577,7 @@ export const ringkv = $root.ringkv = (() => {
 
             const ListShardsResponse = function (properties) {
                 this.shards = $util.emptyArray;
+                this.summaries = $util.emptyArray;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1581,6 +1594,9 @@ export const ringkv = $root.ringkv = (() => {
                 if (message.shards != null && message.shards.length)
                     for (let i = 0; i < message.shards.length; ++i)
                         $root.ringkv.v1.ShardInfo.encode(message.shards[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.summaries != null && message.summaries.length)
+                    for (let i = 0; i < message.summaries.length; ++i)
+                        $root.ringkv.v1.ShardSummaries.encode(message.summaries[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -1618,6 +1634,14 @@ export const ringkv = $root.ringkv = (() => {
                             message.shards.push($root.ringkv.v1.ShardInfo.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.summaries && message.summaries.length))
+                                message.summaries = [];
+                            message.summaries.push($root.ringkv.v1.ShardSummaries.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -1632,6 +1656,220 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return ListShardsResponse;
+        })();
+
+        v1.ShardSummaries = (function() {
+
+            const ShardSummaries = function (properties) {
+                this.shards = $util.emptyArray;
+                this.starts = $util.emptyArray;
+                this.ends = $util.emptyArray;
+                this.leaders = $util.emptyArray;
+                this.approximateBytes = $util.emptyArray;
+                this.replicaCounts = $util.emptyArray;
+                this.nodes = $util.emptyArray;
+                this.learners = $util.emptyArray;
+                this.leaderUnknown = $util.emptyArray;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ShardSummaries.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.shards != null && message.shards.length)
+                    writer.uint32(/* id 1, wireType 2 =*/10).uint32s(message.shards);
+                if (message.starts != null && message.starts.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).uint64s(message.starts);
+                if (message.ends != null && message.ends.length)
+                    writer.uint32(/* id 3, wireType 2 =*/26).uint64s(message.ends);
+                if (message.leaders != null && message.leaders.length)
+                    writer.uint32(/* id 4, wireType 2 =*/34).uint32s(message.leaders);
+                if (message.approximateBytes != null && message.approximateBytes.length)
+                    writer.uint32(/* id 5, wireType 2 =*/42).uint64s(message.approximateBytes);
+                if (message.replicaCounts != null && message.replicaCounts.length)
+                    writer.uint32(/* id 6, wireType 2 =*/50).uint32s(message.replicaCounts);
+                if (message.nodes != null && message.nodes.length)
+                    writer.uint32(/* id 7, wireType 2 =*/58).uint32s(message.nodes);
+                if (message.learners != null && message.learners.length)
+                    writer.uint32(/* id 8, wireType 2 =*/66).uint32s(message.learners);
+                if (message.leaderUnknown != null && message.leaderUnknown.length)
+                    writer.uint32(/* id 9, wireType 2 =*/74).uint32s(message.leaderUnknown);
+                return writer;
+            };
+
+            ShardSummaries.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.ShardSummaries();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType === 2) {
+                                if (!(message.shards && message.shards.length))
+                                    message.shards = [];
+                                reader.uint32s(message.shards);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.shards && message.shards.length))
+                                message.shards = [];
+                            message.shards.push(reader.uint32());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType === 2) {
+                                if (!(message.starts && message.starts.length))
+                                    message.starts = [];
+                                reader.uint64s(message.starts);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.starts && message.starts.length))
+                                message.starts = [];
+                            message.starts.push(reader.uint64());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType === 2) {
+                                if (!(message.ends && message.ends.length))
+                                    message.ends = [];
+                                reader.uint64s(message.ends);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.ends && message.ends.length))
+                                message.ends = [];
+                            message.ends.push(reader.uint64());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType === 2) {
+                                if (!(message.leaders && message.leaders.length))
+                                    message.leaders = [];
+                                reader.uint32s(message.leaders);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.leaders && message.leaders.length))
+                                message.leaders = [];
+                            message.leaders.push(reader.uint32());
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType === 2) {
+                                if (!(message.approximateBytes && message.approximateBytes.length))
+                                    message.approximateBytes = [];
+                                reader.uint64s(message.approximateBytes);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.approximateBytes && message.approximateBytes.length))
+                                message.approximateBytes = [];
+                            message.approximateBytes.push(reader.uint64());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType === 2) {
+                                if (!(message.replicaCounts && message.replicaCounts.length))
+                                    message.replicaCounts = [];
+                                reader.uint32s(message.replicaCounts);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.replicaCounts && message.replicaCounts.length))
+                                message.replicaCounts = [];
+                            message.replicaCounts.push(reader.uint32());
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType === 2) {
+                                if (!(message.nodes && message.nodes.length))
+                                    message.nodes = [];
+                                reader.uint32s(message.nodes);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.nodes && message.nodes.length))
+                                message.nodes = [];
+                            message.nodes.push(reader.uint32());
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType === 2) {
+                                if (!(message.learners && message.learners.length))
+                                    message.learners = [];
+                                reader.uint32s(message.learners);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.learners && message.learners.length))
+                                message.learners = [];
+                            message.learners.push(reader.uint32());
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType === 2) {
+                                if (!(message.leaderUnknown && message.leaderUnknown.length))
+                                    message.leaderUnknown = [];
+                                reader.uint32s(message.leaderUnknown);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.leaderUnknown && message.leaderUnknown.length))
+                                message.leaderUnknown = [];
+                            message.leaderUnknown.push(reader.uint32());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ShardSummaries;
         })();
 
         v1.SplitShardRequest = (function() {

@@ -65,7 +65,8 @@ export const MESSAGES = {
  ],
  "StatusRequest": [],
  "ListNodesRequest": [],
- "ListShardsRequest": [],
+ "ListShardsRequest": [ [ 1, "summarize", "summarize", "bool" ]
+ ],
  "SplitShardRequest": [ [ 1, "shard", "shard", "uint32" ], [ 2, "token", "token", "uint64" ], [ 3, "key", "key", "message KeyOfKeyspace" ], [ 4, "plan", "plan", "bool" ]
  ],
  "KeyOfKeyspace": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ]

@@ -56,6 +56,17 @@ describe('diagnostics calls', () => {
     )
   })
 
+  it('summarize the same shards that they list', async () => {
+    await cluster.time.pass(2_000)
+    const mainFields = (shards: Awaited<ReturnType<RigAdmin['listShards']>>) =>
+      shards.map(({ shard, start, end, leader, replicas }) => {
+        return [shard, start, end, leader, replicas!.map(({ node }) => node)]
+      })
+    const summaries = await cluster.waitFor(admin.listShardSummaries())
+    assert.deepEqual(mainFields(summaries), mainFields(await cluster.waitFor(admin.listShards())))
+    assert.equal(summaries[0]!.configEpoch, undefined)
+  })
+
   it('rank keys by requests, lock waits and conflicts, and list conflicts long after', async () => {
     const [locked, other] = [...keysOfShards(cluster).values()] as [string, string]
     const client = cluster.client(1)

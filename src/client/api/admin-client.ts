@@ -3,6 +3,7 @@
  * (admin-caller.ts).
  */
 import type { wire } from '../../net/wire/protobuf.ts'
+import { summarizedShards } from '../../net/wire/shard-summaries.ts'
 import { AdminCaller, type AdminOptions } from './admin-caller.ts'
 import type { AdminResponse, AdminMethod } from './admin-connections.ts'
 
@@ -29,6 +30,12 @@ export class AdminClient {
 
   async listShards(): Promise<wire.ShardInfo.$Properties[]> {
     return (await this.call('ListShards', {})).shards
+  }
+
+  /** Faster than `listShards`, but may omit epochs, applied indexes and replica ids. */
+  async listShardSummaries(): Promise<wire.ShardInfo.$Properties[]> {
+    const { shards, summaries } = await this.call('ListShards', { summarize: true })
+    return summaries.length > 0 ? summarizedShards(summaries) : shards
   }
 
   /**

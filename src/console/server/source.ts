@@ -13,7 +13,7 @@ export type AdminReader = Pick<
   | 'whoAmI'
   | 'status'
   | 'listNodes'
-  | 'listShards'
+  | 'listShardSummaries'
   | 'listTasks'
   | 'listEvents'
   | 'listKeyspaces'

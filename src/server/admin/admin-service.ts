@@ -109,7 +109,7 @@ export function adminService(
   const handlers: Handlers<typeof ADMIN_SERVICE> = {
     Status: reads(() => clusterStatus(node)),
     ListNodes: reads(async () => ({ nodes: await listNodes(node) })),
-    ListShards: reads(() => listShards(node)),
+    ListShards: reads((request: wire.ListShardsRequest) => listShards(node, request)),
     CheckShard: reads((request: wire.CheckShardRequest) => checkShard(node, request)),
     RecoverShard: changes((request: wire.RecoverShardRequest) => recoverShard(node, request)),
     ListUndecided: reads(() => listUndecided(node)),

@@ -5,17 +5,21 @@
 import { resultOfSliced, SHARDS_PER_SLICE, type Sliced } from '../../base/sliced.ts'
 import { EncodedResponse } from '../../net/grpc/services.ts'
 import { encodeMessage, wire } from '../../net/wire/protobuf.ts'
+import { summarizeShards } from '../../net/wire/shard-summaries.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 
 const RING_TOKENS = 2 ** 32
 
-export async function listShards(node: Node): Promise<EncodedResponse> {
+export async function listShards(
+  node: Node,
+  { summarize }: wire.ListShardsRequest,
+): Promise<EncodedResponse> {
   const reports = await node.membership.placement.reports()
   const sizes = new Map<number, number>()
   for (const { shard, approximateBytes } of reports.shards) sizes.set(shard, approximateBytes)
   const describe = (descriptor: Descriptor) => shardInfo(node, descriptor, sizes)
-  return resultOfSliced(node.environment.scheduler, encodeShards(node.cluster, describe))
+  return resultOfSliced(node.environment.scheduler, encodeShards(node.cluster, describe, summarize))
 }
 
 /**
@@ -25,6 +29,7 @@ export async function listShards(node: Node): Promise<EncodedResponse> {
 export function* encodeShards(
   cluster: { readonly view: Pick<Node['cluster']['view'], 'shards'> },
   describe: (descriptor: Descriptor) => wire.ShardInfo.$Properties,
+  summarize: boolean,
 ): Sliced<EncodedResponse> {
   const width = Math.ceil(
     RING_TOKENS / (Math.ceil(cluster.view.shards.size / SHARDS_PER_SLICE) || 1),
@@ -35,7 +40,9 @@ export function* encodeShards(
     const { shards } = cluster.view
     const end = Math.min(start + width, RING_TOKENS)
     const descriptors = shards.overlapping({ start, end }).map((slot) => shards.descriptorAt(slot))
-    parts.push(encodeMessage(wire.ListShardsResponse, { shards: descriptors.map(describe) }))
+    const infos = descriptors.map(describe)
+    const part = summarize ? { summaries: [summarizeShards(infos)] } : { shards: infos }
+    parts.push(encodeMessage(wire.ListShardsResponse, part))
     start = Math.max(end, descriptors.at(-1)?.range.end ?? 0)
   }
   // In protobuf, concatenating messages concatenates their repeated fields.

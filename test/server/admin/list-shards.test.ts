@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { nodeId, replicaId, shardId } from '../../../src/base/ids.ts'
 import { SHARDS_PER_SLICE } from '../../../src/base/sliced.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
+import { summarizedShards } from '../../../src/net/wire/shard-summaries.ts'
 import { ShardMap } from '../../../src/placement/map/shard-map.ts'
 import { encodeShards } from '../../../src/server/admin/list-shards.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
@@ -24,7 +25,11 @@ function mapOf(count: number): ShardMap {
 }
 
 function listed(shards: ShardMap, betweenSlices: () => void) {
-  const work = encodeShards({ view: { shards } }, ({ shard, range }) => ({ shard, ...range }))
+  const work = encodeShards(
+    { view: { shards } },
+    ({ shard, range }) => ({ shard, ...range }),
+    false,
+  )
   for (;;) {
     const step = work.next()
     if (step.done === true) return wire.ListShardsResponse.decode(step.value.bytes).shards
@@ -43,6 +48,23 @@ describe('the listing of shards', () => {
       )
       assert.equal(pauses, count > SHARDS_PER_SLICE ? 2 : 0)
     }
+  })
+
+  it('keeps leaders, learners and sizes in its summaries', () => {
+    const shards = mapOf(2 * SHARDS_PER_SLICE + 1)
+    const infoOf = ({ shard, range }: Descriptor) => ({
+      ...{ shard, ...range, approximateBytes: shard * 2 ** 30 },
+      ...{ leader: shard % 3, leaderUnknown: shard % 6 === 0 },
+      replicas: Array.from({ length: shard % 5 }, (_, at) => {
+        return { node: at + 1, learner: (shard + at) % 4 === 0 }
+      }),
+    })
+    const work = encodeShards({ view: { shards } }, infoOf, true)
+    let step = work.next()
+    while (step.done !== true) step = work.next()
+    const response = wire.ListShardsResponse.decode(step.value.bytes)
+    assert.equal(response.shards.length, 0)
+    assert.deepEqual(summarizedShards(response.summaries), [...shards.descriptors()].map(infoOf))
   })
 
   it('covers the ring without gaps or overlaps while all shards split', () => {

@@ -36,7 +36,7 @@ export async function readMap(admin: AdminReader): Promise<ClusterMap> {
   const [status, nodes, shards] = await Promise.all([
     admin.status(),
     admin.listNodes(),
-    admin.listShards(),
+    admin.listShardSummaries(),
   ])
   return { status, nodes, shards }
 }
