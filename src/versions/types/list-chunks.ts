@@ -9,6 +9,7 @@ import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { readTagged } from './encoding.ts'
 import { SCALARS_BY_TAG, skipScalar, typeOfScalar } from './scalars.ts'
+import { TAG_ASCII } from './string.ts'
 
 /** A list is *long* if its encoded elements exceed this many bytes. */
 export const SHORT_LIST_BYTES = 2048
@@ -155,9 +156,17 @@ function decoded({ items }: Chunks): Scalar[] {
   const elements: Scalar[] = []
   for (const chunk of items) {
     const reader = readerOf(chunk)
-    while (!reader.done) elements.push(readTagged(SCALARS_BY_TAG, reader))
+    while (!reader.done) elements.push(readElement(reader, chunk.text))
   }
   return elements
+}
+
+/** An ASCII string is a slice of the chunk, which is several times faster than reading a buffer. */
+function readElement(reader: ByteReader, text: string): Scalar {
+  if (text.charCodeAt(reader.offset) !== TAG_ASCII) return readTagged(SCALARS_BY_TAG, reader)
+  reader.skip(1)
+  const start = reader.skip(reader.varint())
+  return { type: 'string', value: text.slice(start, reader.offset) }
 }
 
 function partOf(chunk: Chunk, from: number, to: number): Chunk {

@@ -10,7 +10,7 @@ import { isWellFormedText, type StringValue } from '../value.ts'
 import { taggedBytes } from './encoding.ts'
 import type { Type } from './type.ts'
 
-const TAG_ASCII = 1
+export const TAG_ASCII = 1
 const TAG_UTF8 = 2
 
 export const STRING: Type<StringValue> = {

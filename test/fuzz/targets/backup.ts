@@ -10,6 +10,7 @@ import {
   encodeExportCursor,
 } from '../../../src/server/backup/cursors.ts'
 import { tableBounds } from '../../../src/shard/rows/keys.ts'
+import { versionOfHead } from '../../../src/shard/rows/rows.ts'
 import { KeyspaceUsage } from '../../../src/shard/state/usage.ts'
 import { CHECKSUM_START, checksumOf, sumBytes } from '../../../src/versions/checksum.ts'
 import { blindVersion } from '../../../src/versions/evaluate.ts'
@@ -23,10 +24,10 @@ const AS_OF = timestamp(T0 + 7_200_000_000)
 const POSITION = { token: 77, key: 'key' as Key, since: timestamp(T0) }
 
 function sampleBlock(random: Parameters<Target['sample']>[0]): Buffer {
-  const heads = sampleRows(tableBounds('heads')).filter(
-    ({ value }) => !outlineOf(value).isTombstone,
-  )
-  const writer = new ByteWriter().latin1('stored').bytes(oneOf(random, heads).value)
+  const heads = sampleRows(tableBounds('heads'))
+    .map(({ value }) => versionOfHead(value))
+    .filter((version) => !outlineOf(version).isTombstone)
+  const writer = new ByteWriter().latin1('stored').bytes(oneOf(random, heads))
   const at = timestamp(T0)
   writeRow(writer, 'edited' as Key, {
     timestamp: at,
