@@ -1,15 +1,15 @@
 /**
  * A fast path for the small messages of long-lived streams. grpc-js passes every message through
  * several promises, `nextTick` callbacks and an object stream, and pauses the HTTP/2 stream
- * meanwhile. A lone write sends and receives six messages.
+ * meanwhile. A lone write takes six messages.
  *
- * A message skips them only if they hold no earlier message and would pass it on at once. All other
- * messages take the library's path, so order, backpressure, size limits and compression remain the
- * library's, and so do the bytes on the wire.
+ * A message skips these layers only if they hold no earlier message and would pass it on at once.
+ * All other messages take the library's path, so order, backpressure, size limits and compression
+ * remain the library's. The bytes on the wire are the same on both paths.
  *
- * The call's messages must be plain buffers. A server's interceptors see only the first request for
- * certain. This reads private fields of grpc-js. Without them, every message takes the library's
- * path, and test/net/grpc/direct-frames.test.ts fails.
+ * The call's messages must be plain buffers. A server's interceptors always see the first request,
+ * but may miss any other message. This file reads private fields of grpc-js. Without them, every
+ * message takes the library's path, and test/net/grpc/direct-frames.test.ts fails.
  */
 import type { Http2Stream } from 'node:http2'
 import type { Duplex, Readable, Writable } from 'node:stream'
