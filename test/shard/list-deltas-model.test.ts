@@ -1,6 +1,6 @@
 /**
- * Random histories of long lists. Two replicas that store deltas, and that flush, restart, evict and
- * sweep independently, must agree with each other and with one that stores every version in full.
+ * Random histories of long lists. Two replicas that store deltas, and that flush, restart, evict
+ * and sweep independently, must agree with each other and with one that stores full versions.
  */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'

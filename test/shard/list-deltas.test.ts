@@ -1,4 +1,4 @@
-/** The cost and the edge cases of list deltas. list-deltas-model.test.ts checks what reads return. */
+/** The cost and edge cases of list deltas. list-deltas-model.test.ts checks what reads return. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
@@ -95,7 +95,7 @@ describe('list deltas', () => {
         if (i % 50 === 0) await replica.restart()
       }
       await replica.flush()
-      const [{ bytes, historyBytes }] = [...replica.machine.usage()] as [never]
+      const { bytes, historyBytes } = [...replica.machine.usage()][0]!
       const stored = bytesOf(await replica.rowsOf('heads', 'history', 'large', 'garbage')) - bytes
       assert(stored / edits <= 2048, `${stored / edits} bytes per edit`)
       assert(

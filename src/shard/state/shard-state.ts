@@ -181,7 +181,7 @@ export class ShardState {
     const nonSimple = entry.isSimple ? undefined : entry.version
     const keep = entry.hasHead && !(nonSimple && isCollected(nonSimple, gcPoint))
     const keyBytes = entry.key.length
-    // Not `nonSimple`: whether an imported long list is simple depends on what a replica has cached.
+    // Not `nonSimple`: whether an imported long list is simple depends on the replica's cache.
     const mayBeDelta = entry.valueBytes > SHORT_LIST_BYTES && keep && this.storesDeltas
     const delta = mayBeDelta ? planDelta(entry.version!, version, this.incarnation) : undefined
     if (keep) {

@@ -74,8 +74,8 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): Packed
 
 /**
  * Moves the pointer that the head row held to history. If its version was collected rather than
- * superseded, or becomes a delta, deletes the large row instead. Returns the superseded versions that remain to be
- * written.
+ * superseded, or becomes a delta, deletes the large row instead. Returns the superseded versions
+ * that remain to be written.
  */
 function movePointer(
   batch: WriteBatch,

@@ -17,8 +17,8 @@ export interface DeltaStep {
 }
 
 /**
- * Limits of an *anchor*, a part of the base that is searched for in the target. It should span whole
- * elements, because elements often differ in only a few bytes.
+ * Limits of an *anchor*, a part of the base that is searched for in the target. It should span
+ * whole elements, because elements often differ in only a few bytes.
  */
 const ANCHOR_BYTES_MIN = 64
 const ANCHOR_BYTES_MAX = 1024
