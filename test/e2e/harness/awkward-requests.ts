@@ -131,7 +131,7 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   Increment: (each) => ({ key: b(`count${each}`) }),
   ListAppend: list,
   ListPrepend: list,
-  ListWait: (each) => ({ key: b(`list${each}`) }),
+  ListWait: (each) => ({ key: b(`list${each}`), waitMs: 1 }),
   ListLength: (each) => ({ key: b(`list${each}`) }),
   ListRange: (each) => ({ key: b(`list${each}`) }),
   ListPop: (each) => ({ key: b(`list${each}`) }),
