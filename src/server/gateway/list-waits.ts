@@ -97,7 +97,7 @@ export class ListWaits {
     waitMs: number,
   ): Timer {
     const { scheduler } = this.context.router.options
-    const timeoutMs = request.timeoutMs || Infinity
+    const timeoutMs = request.timeoutMs || this.context.options.requestTimeoutMs
     const endMs = Math.min(waitMs, WAIT_MS_MAX, timeoutMs)
     const timeOut = (): void => waiter.finish(queue.isKnown ? false : unreadable())
     let timer = scheduler.after(endMs, () => {
