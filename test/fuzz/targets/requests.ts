@@ -16,6 +16,7 @@ import {
   decodeResolveKeys,
   decodeTransact,
 } from '../../../src/net/wire/transaction-codec.ts'
+import { decodeReservedKeys } from '../../../src/net/wire/reservation-codec.ts'
 import { decodeScalars, decodeValue } from '../../../src/net/wire/value-codec.ts'
 import { decodeBounds, decodePop } from '../../../src/net/wire/list-codec.ts'
 import { decodeWatch } from '../../../src/net/wire/watch-codec.ts'
@@ -103,6 +104,9 @@ const READ: readonly Target[] = [
       decodeOperationId(message.id, CLIENT),
       decodeResolveKeys(TEST_CONTEXT, message),
     ],
+  ),
+  request(`${KV}/Reserve`, [decodeReservedKeys], (message: wire.ReserveRequest) =>
+    decodeReservedKeys(TEST_CONTEXT, message.keys),
   ),
   request(`${KV}/Conflicts`, [decodeConflictsRead], (message: wire.ConflictsRequest) =>
     decodeConflictsRead(TEST_CONTEXT, message),
