@@ -3,6 +3,7 @@
  * transactions, and have no part in safety, which rests on validation at commit.
  *
  * A request acquires its keys one at a time. Each key has one queue, oldest transaction first.
+ * When a request that shares its key has its turn, so have all others of that mode in the queue.
  *
  * - An **ordered** request follows the global key order and its owner holds no later key, so it may
  *   wait for anybody.
@@ -65,8 +66,9 @@ interface Owner<Request> {
   readonly waiters: Set<Waiter<Request>>
   /** It has no ordered request left, so a wait-die request may wait for it. */
   isComplete: boolean
-  /** When it acquired its first key. */
+  /** When its first set of keys was complete or, until then, when it acquired its first key. */
   sinceMs: number
+  wasGranted: boolean
   leaseEndMs: number
 }
 
@@ -198,8 +200,16 @@ export class ReservationTable<Request extends ReservationRequest> {
   private ownerOf({ owner: id, age }: Request): Owner<Request> {
     let owner = this.owners.get(id)
     if (owner === undefined) {
-      const waiters = new Set<Waiter<Request>>()
-      owner = { id, age, held: [], waiters, isComplete: true, sinceMs: 0, leaseEndMs: 0 }
+      owner = {
+        id,
+        age,
+        held: [],
+        waiters: new Set(),
+        isComplete: true,
+        sinceMs: 0,
+        wasGranted: false,
+        leaseEndMs: 0,
+      }
       this.owners.set(id, owner)
     }
     return owner
@@ -223,7 +233,10 @@ export class ReservationTable<Request extends ReservationRequest> {
       }
       this.hold(key, owner, mode)
     }
-    if (request.isLast) owner.isComplete = true
+    if (request.isLast) {
+      if (!owner.wasGranted) owner.sinceMs = this.options.nowMs()
+      owner.isComplete = owner.wasGranted = true
+    }
     this.extendLease(owner)
     this.finish(waiter, 'granted')
   }
@@ -297,18 +310,29 @@ export class ReservationTable<Request extends ReservationRequest> {
 
   private advance(key: KeyState<Request>): void {
     for (let head = key.queue[0]; head !== undefined; head = key.queue[0]) {
-      const { request, owner } = head
-      const { mode } = request.claims[head.next]!
-      if (isFree(key, owner, mode)) {
-        key.queue.shift()
-        head.key = undefined
-        head.next++
-        this.hold(key, owner, mode)
-        this.acquire(head)
-      } else if (request.isOrdered || mayWaitFor(key, owner)) return
+      const mode = modeOf(head)
+      if (isFree(key, head.owner, mode)) {
+        const sharing = mode === 'update' ? [] : key.queue.filter((each) => modeOf(each) === mode)
+        this.admit(key, head)
+        for (const waiter of sharing) {
+          if (waiter.key === key && isFree(key, waiter.owner, mode)) this.admit(key, waiter)
+        }
+      } else if (head.request.isOrdered || mayWaitFor(key, head.owner)) return
       else this.finish(head, 'died')
     }
   }
+
+  private admit(key: KeyState<Request>, waiter: Waiter<Request>): void {
+    key.queue.splice(key.queue.indexOf(waiter), 1)
+    waiter.key = undefined
+    this.hold(key, waiter.owner, modeOf(waiter))
+    waiter.next++
+    this.acquire(waiter)
+  }
+}
+
+function modeOf<Request extends ReservationRequest>(waiter: Waiter<Request>): ReservationMode {
+  return waiter.request.claims[waiter.next]!.mode
 }
 
 function isShared<Request>(key: KeyState<Request>, mode: ReservationMode): boolean {

@@ -179,6 +179,57 @@ describe('contending transactions', () => {
     assert.equal(mostRunning, 2)
   })
 
+  it('do not take turns on a counter that they all only increment', async () => {
+    const rig = await Rig.started()
+    const own = [...keysOfShards(rig.cluster, 'own').values()].flatMap((key) =>
+      [1, 2, 3].map((i) => `{${key}}${i}`),
+    )
+    const latencies = await rig.callers(own.length, 3, (caller) =>
+      rig.kv.transact(async (tx) => {
+        tx.put(own[caller]!, ((await tx.getInt(own[caller]!)) ?? 0n) + 1n)
+        await rig.sleep(200)
+        tx.increment(rig.keys[0])
+      }),
+    )
+    assert(Math.max(...latencies) < 6 * 200, latencies.join())
+  })
+
+  it('reserve values that are too large for a grant', async () => {
+    const rig = await Rig.started()
+    await rig.run(Promise.all(rig.keys.map((key) => rig.kv.put(key, 'x'.repeat(40_000)))))
+    const body = async (tx: Transaction) => {
+      rig.attempts++
+      for (const key of rig.keys) tx.put(key, `${await tx.getString(key)}y`)
+    }
+    await rig.callers(3, 1, () => rig.kv.transact(body, { lock: rig.keys }))
+    const endings = (await rig.values()).map((value) => (value as string).slice(-4))
+    assert.deepEqual([endings, rig.attempts], [['xyyy', 'xyyy', 'xyyy'], 3])
+  })
+
+  it('stop reserving once that has twice held up others in vain', async () => {
+    const rig = await Rig.started()
+    const holders: number[] = []
+    const doomed = rig.kv.transact(async (tx) => {
+      await tx.get(rig.keys[0])
+      holders.push(reservationOwners(rig.cluster).length)
+      await rig.sleep(1.2 * RESERVATION_LEASE_MS)
+      for (const owner of reservationOwners(rig.cluster)) owner.drop()
+      if (holders.length < 5) await rig.kv.increment(rig.keys[0])
+    })
+    await rig.run(doomed)
+    assert.deepEqual(holders, [0, 1, 1, 0, 0])
+  })
+
+  it('in one shot run without a reservation if they read too many shards for one', async () => {
+    const rig = await Rig.started()
+    const change = { settings: [{ name: 'transactionParticipants', value: 2 }] } as never
+    await rig.run(changeSettings(rig.cluster.node(1).node, change))
+    await rig.cluster.time.pass(1_000)
+    const then = rig.keys.map((key) => ({ op: 'get' as const, key }))
+    const { results } = await rig.run(rig.kv.transactOnce({ then }, { lock: true }))
+    assert.equal(results?.length, 3)
+  })
+
   it('both finish if they lock in opposite orders, without waiting for a lease', async () => {
     const rig = await Rig.started()
     const latencies = await rig.callers(2, 1, (caller) =>
@@ -334,6 +385,16 @@ describe('a reservation', () => {
     assert(Math.abs(tookMs - DEFAULT_SETTINGS.reservationMaxMs) < TICKS_MS, `${tookMs} ms`)
   })
 
+  it('ends at the deadline of a body that never returns, and frees its id', async () => {
+    const rig = await Rig.started()
+    void rig.add(rig.keys, { lock: rig.keys, timeoutMs: 500 }, Infinity)
+    await rig.cluster.time.pass(RESERVATION_LEASE_MS - TICKS_MS)
+    await rig.assertReleased()
+    const { ids } = rig.kv.dispatcher
+    const next = ids.mint(0)
+    assert.equal(ids.lowWater(next), next.sequence)
+  })
+
   const DISRUPTIONS: Record<string, (rig: Rig) => Promise<unknown>> = {
     'leader crash': ({ cluster, keys }) => {
       cluster.crash(cluster.leader(cluster.node(1).shardOf(keys[0])).node.id)
@@ -432,6 +493,9 @@ describe('a reservation', () => {
     }
     const read = rig.kv.transact((tx) => tx.get(key, { forUpdate: 'yes' as never }))
     await assert.rejects(rig.run(read), { code: 'INVALID_ARGUMENT', message: /forUpdate/ })
+    const many = Array.from({ length: 1_025 }, (_, i) => `k${i}`)
+    const readMany = rig.kv.transact((tx) => tx.getMany(many, { forUpdate: true }))
+    await assert.rejects(rig.run(readMany), { code: 'TXN_TOO_LARGE' })
     const once = rig.kv.transactOnce({ then: [{ op: 'get', key }] }, { lock: [key] as never })
     await assert.rejects(rig.run(once), { code: 'INVALID_ARGUMENT', message: /lock/ })
     assert.equal(rig.attempts, 0)

@@ -76,6 +76,22 @@ describe('the reservation table', () => {
     }
   })
 
+  it('admits all waiters that can share a key at once', () => {
+    const t = new Table()
+    for (const [age, mode] of [...'uwuwr'].entries()) t.ask(age, `a${mode}`)
+    assert.deepEqual(t.release(0), ['1 granted', '3 granted'])
+    assert.deepEqual([...t.ask(5, 'aw'), ...t.release(1), ...t.release(3)], ['2 granted'])
+  })
+
+  it('does not count the wait for a later key toward the maximum', () => {
+    const t = new Table()
+    t.ask(1, 'bu')
+    t.ask(2, 'au bu')
+    assert.deepEqual(t.at(HOLD_MS_MAX - 1), ['2 granted'])
+    t.at(HOLD_MS_MAX)
+    assert.equal(t.table.isHolder('2'), true)
+  })
+
   it('keeps the earlier keys of a request while it waits for a later one', () => {
     const t = new Table()
     t.ask(1, 'bu')

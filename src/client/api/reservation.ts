@@ -64,12 +64,21 @@ export class Reservation {
   private readonly requested = new Map<string, KeyName>()
   private readonly held = new Map<string, KeyUse>()
   private renewal: Timer | undefined
+  private leaseMs = RESERVATION_LEASE_MS
+  /** Monotonic time of the first grant, in milliseconds. */
+  private grantedMs = Infinity
   private hasCommit = false
   private hasEnded = false
 
   constructor(context: TransactionContext) {
     this.context = context
     this.header = context.core.newHeader(context.deadlineMs)
+    this.scheduleRenewal()
+  }
+
+  /** Whether other writers have had to wait for longer than a lease. */
+  get hasLastedLong(): boolean {
+    return this.context.core.dispatcher.nowMs() - this.grantedMs > this.leaseMs
   }
 
   isExclusive(name: KeyName): boolean {
@@ -103,10 +112,10 @@ export class Reservation {
     return undefined
   }
 
-  /** Hands the operation id over to the commit. */
-  headerForCommit(): Header {
+  /** Hands the operation id over to the commit; undefined if the deadline has ended it. */
+  headerForCommit(): Header | undefined {
     this.hasCommit = true
-    return this.header
+    return this.hasEnded ? undefined : this.header
   }
 
   /** Records that the commit has ended the reservations of its keys. */
@@ -118,9 +127,10 @@ export class Reservation {
 
   end(): void {
     const { core } = this.context
+    if (this.hasEnded) return
     this.hasEnded = true
     this.renewal?.cancel()
-    if (this.requested.size > 0) void this.send('release', this.requested)
+    if (this.requested.size > 0) this.send('release', this.requested)
     if (!this.hasCommit) core.dispatcher.ids.acknowledge(this.header.id)
   }
 
@@ -150,22 +160,26 @@ export class Reservation {
       if (granted.reserved === true) this.held.set(id, uses[i]!)
       if (granted.row) rows.set(id, fetchedRow(granted))
     })
-    if (this.renewal === undefined && this.held.size > 0) this.scheduleRenewal(response.leaseMs!)
+    this.leaseMs = response.leaseMs!
+    this.grantedMs = Math.min(this.grantedMs, this.context.core.dispatcher.nowMs())
     return { readAt: response.readAt ?? 0, rows }
   }
 
-  private scheduleRenewal(leaseMs: number): void {
+  /** Also ends the reservation of a body that never returns, whose id would stay open. */
+  private scheduleRenewal(): void {
     const { core, deadlineMs } = this.context
-    if (this.hasEnded || core.dispatcher.nowMs() >= deadlineMs) return
-    this.renewal = core.dispatcher.scheduler.after(leaseMs / RENEWALS_PER_LEASE, () => {
-      void this.send('renew', this.held).then((isHeld) => {
-        if (isHeld) this.scheduleRenewal(leaseMs)
-      })
+    const { dispatcher } = core
+    this.renewal = dispatcher.scheduler.after(this.leaseMs / RENEWALS_PER_LEASE, () => {
+      if (dispatcher.isClosed || dispatcher.nowMs() >= deadlineMs) this.end()
+      else {
+        if (this.held.size > 0) this.send('renew', this.held)
+        this.scheduleRenewal()
+      }
     })
   }
 
-  /** Returns whether the keys are still reserved. A failure only lets the lease run out. */
-  private send(kind: 'renew' | 'release', names: ReadonlyMap<string, KeyName>): Promise<boolean> {
+  /** A failure only lets the lease run out. */
+  private send(kind: 'renew' | 'release', names: ReadonlyMap<string, KeyName>): void {
     const { core } = this.context
     const named = [...names.values()].slice(0, RESERVED_KEYS_MAX)
     const keys = named.map(({ keyspace, key }) => ({ keyspace, key: keyBytes(key) }))
@@ -173,9 +187,7 @@ export class Reservation {
     const request = { [kind]: { id: this.header.id, keys } }
     const deadlineMs = core.dispatcher.nowMs() + RESERVATION_LEASE_MS
     const invocation = { kind: 'read', request, keyspace, key, completes: true } as const
-    return core
-      .invoke(invocation, deadlineMs, undefined, ({ reservation }) => reservation?.held === true)
-      .catch(() => false)
+    core.invoke(invocation, deadlineMs, undefined, () => undefined).catch(() => undefined)
   }
 }
 

@@ -27,6 +27,11 @@ export interface TransactOptions extends CallOptions {
 type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
 
 const NO_USES: readonly KeyUse[] = []
+/**
+ * After this many attempts have held up other writers for long and still lost, reserving is not
+ * expected to help.
+ */
+const LONG_LOSSES_MAX = 2
 
 /** Runs `body` until an attempt commits; see `RingKvClient.transact`. */
 export async function transact<Result>(
@@ -38,7 +43,9 @@ export async function transact<Result>(
   const deadlineMs = core.deadline(options)
   // Older transactions go first. The age is kept across attempts to prevent starvation.
   const context = { core, age: core.dispatcher.clusterClock.now(), deadlineMs, signal }
-  let wanted = lock === undefined ? NO_USES : lockedKeys(core, lock)
+  const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
+  let wanted = locked
+  let longLosses = 0
   let lost: RingKvError | undefined
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
@@ -59,7 +66,8 @@ export async function transact<Result>(
       if (bodyResult.error !== undefined) throw bodyResult.error.thrown
       return bodyResult.result as Result
     }
-    wanted = merged([...wanted, ...transaction.uses()])
+    if (reads.reservation?.hasLastedLong === true) longLosses++
+    wanted = longLosses < LONG_LOSSES_MAX ? merged([...wanted, ...transaction.uses()]) : locked
     // The queue of a reservation does what a backoff would.
     if (attempt > 1 || wanted.length === 0 || !canReserve(core)) {
       await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal)

@@ -18,7 +18,7 @@ import {
   type Grant,
   type TransactionContext,
 } from './reservation.ts'
-import { forUpdate, merged, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
+import { explicitUses, forUpdate, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 
 type ReadPage = (request: wire.ScanRequest.$Properties) => Promise<wire.ScanResponse.$Properties>
 
@@ -168,7 +168,7 @@ export class TransactionReads {
     } finally {
       this.lockBatch = undefined
     }
-    const grant = await this.acquire(merged(names.map(forUpdate)), at ?? 0)
+    const grant = await this.acquire(explicitUses(names), at ?? 0)
     if (grant === undefined) return undefined
     if (at !== undefined && this.keys.length + this.ranges.length + this.inFlight > 0) {
       const rows = await Promise.all(names.map((name) => this.grantedRow(grant, name)))

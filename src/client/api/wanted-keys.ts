@@ -40,16 +40,21 @@ export function forUpdate({ keyspace, key }: KeyName): KeyUse {
 /** @throws RingKvError INVALID_ARGUMENT, KEY_INVALID, TXN_TOO_LARGE */
 export function lockedKeys(core: ClientCore, lock: readonly LockedKey[]): KeyUse[] {
   if (!Array.isArray(lock as unknown)) throw invalid('lock must be an array of keys')
-  if (lock.length > RESERVED_KEYS_MAX) {
-    const message = `lock has ${lock.length} keys, more than the limit of ${RESERVED_KEYS_MAX}`
-    throw new RingKvError('TXN_TOO_LARGE', message)
-  }
-  const uses = lock.map((locked) => {
+  const names = lock.map((locked) => {
     const named = isNamed(locked) ? locked : { key: locked }
     LOCKED_KEY.require(named)
-    return forUpdate({ keyspace: core.keyspaceOf(named), key: toKey(named.key) })
+    return { keyspace: core.keyspaceOf(named), key: toKey(named.key) }
   })
-  return merged(uses)
+  return explicitUses(names)
+}
+
+/** @throws RingKvError TXN_TOO_LARGE */
+export function explicitUses(names: readonly KeyName[]): KeyUse[] {
+  if (names.length > RESERVED_KEYS_MAX) {
+    const message = `${names.length} keys to lock, more than the limit of ${RESERVED_KEYS_MAX}`
+    throw new RingKvError('TXN_TOO_LARGE', message)
+  }
+  return merged(names.map(forUpdate))
 }
 
 function isNamed(locked: LockedKey): locked is Exclude<LockedKey, KeyInput> {

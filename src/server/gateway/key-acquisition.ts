@@ -83,6 +83,9 @@ export class KeyAcquisition {
   private readonly waitUntilMs: number
   private done: ((result: AcquisitionResult) => void) | undefined
   private readonly found = new Map<ShardKeys, ShardRows>()
+  /** The shards whose rows are still to be read, or to be kept current. */
+  private readonly reading: Set<ShardKeys>
+  private floor: number
   private rereads = 0
 
   constructor(
@@ -95,6 +98,8 @@ export class KeyAcquisition {
     this.request = request
     this.waitUntilMs = nowMs + Math.min(RESERVATION_WAIT_MS, (request.deadlineMs - nowMs) / 2)
     this.done = done
+    this.reading = new Set(request.shards.filter(({ keys }) => keys.some(isRead)))
+    this.floor = request.floor
   }
 
   start(): void {
@@ -114,15 +119,11 @@ export class KeyAcquisition {
   }
 
   private makeConsistent(): void {
-    const { shards, floor } = this.request
-    const found = [...this.found.values()]
-    const changedAt = timestamp(
-      found.reduce<number>((at, each) => Math.max(at, validFrom(each)), floor),
+    const changedAt = timestamp(this.floor)
+    const outdated = [...this.reading].filter(
+      (shard) => (this.found.get(shard)?.readAt ?? -1) < changedAt,
     )
-    const outdated = shards.filter(
-      (shard) => shard.keys.some(isRead) && (this.found.get(shard)?.readAt ?? -1) < changedAt,
-    )
-    if (outdated.length === 0) this.grant(found)
+    if (outdated.length === 0) this.grant([...this.found.values()])
     else if (this.rereads++ === REREADS_MAX) this.finish({ kind: 'waiting' })
     else {
       let pending = outdated.length
@@ -145,7 +146,7 @@ export class KeyAcquisition {
     }
     const readAt =
       found.length === 0
-        ? timestamp(Math.max(this.context.options.clock.now(), this.request.floor))
+        ? timestamp(Math.max(this.context.options.clock.now(), this.floor))
         : timestamp(Math.min(...found.map((shard) => shard.readAt)))
     this.finish({ kind: 'granted', rows, readAt })
   }
@@ -180,9 +181,20 @@ export class KeyAcquisition {
     const reply = result.kind === 'spans-shards' ? undefined : expectReply(result, 'reserved')
     if (reply instanceof RingKvError) this.finish({ kind: 'failed', error: reply })
     else if (reply?.isHeld !== true) this.finish({ kind: 'waiting' })
-    else if (keys.length > 0)
-      this.found.set(shard, { keys, rows: reply.rows, readAt: reply.readAt })
+    else if (keys.length > 0) this.addRows(shard, { keys, rows: reply.rows, readAt: reply.readAt })
     return this.done !== undefined
+  }
+
+  /** Rows that were too large are read by the client, so they only set a minimum timestamp. */
+  private addRows(shard: ShardKeys, found: ShardRows): void {
+    if (found.rows.length > 0) {
+      this.found.set(shard, found)
+      for (const row of found.rows) this.floor = Math.max(this.floor, lastChangeOf(row))
+    } else {
+      this.found.delete(shard)
+      this.reading.delete(shard)
+      this.floor = Math.max(this.floor, found.readAt)
+    }
   }
 
   private finish(result: AcquisitionResult): void {
@@ -194,9 +206,4 @@ export class KeyAcquisition {
 
 function isRead({ withRow }: ReservedKey): boolean {
   return withRow
-}
-
-/** Omitted rows are read later, and must not be older than they were at the grant. */
-function validFrom({ rows, readAt }: ShardRows): number {
-  return rows.length === 0 ? readAt : rows.reduce((at, row) => Math.max(at, lastChangeOf(row)), 0)
 }

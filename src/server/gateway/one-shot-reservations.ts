@@ -73,7 +73,7 @@ export class OneShotReservations {
     const { caller, request, writeIdentity } = call
     const { id } = writeIdentity
     const keys = keysOf(request.transaction).filter((key) => this.mayWrite(from, key))
-    const shards = keysByShard(context, keys.slice(0, RESERVED_KEYS_MAX))
+    const shards = this.shardsOf(keys)
     const tokens = shards.map(firstToken)
     // A commit ends the reservations in its participants. Those are all shards only if the
     // transaction has one branch, and writes.
@@ -94,6 +94,16 @@ export class OneShotReservations {
       }).start()
     }
     acquire()
+  }
+
+  /** A transaction that is too large to reserve may still be able to run. */
+  private shardsOf(keys: readonly ReservedKey[]): readonly ShardKeys[] {
+    try {
+      return keysByShard(this.context, keys.slice(0, RESERVED_KEYS_MAX))
+    } catch (error) {
+      if (error instanceof RingKvError && error.code === 'TXN_TOO_LARGE') return []
+      throw error
+    }
   }
 
   private mayWrite({ identity }: Requester, { keyspace, key }: KeyRef): boolean {

@@ -17,7 +17,7 @@ import { rowBytes } from '../calls/row-bytes.ts'
 import type { GatewayContext } from './context.ts'
 import { KeyAcquisition, keysByShard, type AcquisitionResult } from './key-acquisition.ts'
 import { releaseKeys, reservationProblem, sendToHolders } from './reservation-steps.ts'
-import { isSingleShard, participantsOf, qualifiedKey, tokensOf } from './shard-fragments.ts'
+import { participantsOf, qualifiedKey, tokensOf } from './shard-fragments.ts'
 
 interface SessionReservation {
   readonly from: Requester
@@ -44,7 +44,10 @@ export class GatewayReservations {
     const floor = timestamp(body.floor ?? 0)
     context.checkReadTime(floor)
     const keys = this.permitted(from, body.keys!, named)
-    const shards = keysByShard(context, this.withModes(keys.filter((key) => key !== undefined)))
+    const shards = keysByShard(
+      context,
+      keys.filter((key) => key !== undefined),
+    )
     const tokens = shards.map((shard) => shard.tokens[0]!)
     const age = timestamp(body.age || context.options.clock.peek())
     const deadlineMs = context.deadlineOf(request)
@@ -121,15 +124,6 @@ export class GatewayReservations {
       if (!permissions.coversKey('write', keyspace, bytes)) return undefined
       return permissions.coversKey('read', keyspace, bytes) ? key : { ...key, withRow: false }
     })
-  }
-
-  /**
-   * Blind writers can share a key only if they commit in one phase. The locks of two-phase commits
-   * would conflict, so those take turns.
-   */
-  private withModes(keys: readonly ReservedKey[]): readonly ReservedKey[] {
-    if (isSingleShard(this.context.shards, tokensOf(this.context, keys))) return keys
-    return keys.map((key) => (key.mode === 'write' ? { ...key, mode: 'update' } : key))
   }
 
   private remember(from: Requester, id: OperationId, added: readonly Token[]): void {

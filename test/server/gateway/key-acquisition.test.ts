@@ -27,7 +27,10 @@ function acquire(replies: Readonly<Record<'a' | 'b', Reply[]>>) {
       reply: { kind: 'reserved', isHeld: true, rows, readAt: timestamp(readAt) },
     })
   }
-  const context = { router: { send }, options: { monotonic: { monotonicMs: () => 0 } } }
+  const context = {
+    router: { send },
+    options: { clock: { now: () => 3 }, monotonic: { monotonicMs: () => 0 } },
+  }
   const shards = ['a', 'b'].map((name, i) => ({
     tokens: [token(i)],
     keys: [{ keyspace: KEYSPACE, key: keyOfText(name), mode: 'update', withRow: true } as const],
@@ -60,7 +63,13 @@ describe('the rows of a reservation across shards', () => {
   })
 
   it('are not older than the grant if they are too large to include', () => {
-    assert.equal(acquire({ a: [[5, 25]], b: [[undefined, 20]] }).sent.at(-1), 'a from 20')
+    const acquired = acquire({ a: [[5, 25]], b: [[undefined, 20]] })
+    assert.deepEqual(acquired, { sent: ['a', 'b from 2', 'a from 20'], readAt: 25 })
+  })
+
+  it('are not read again if they are too large, which would never end', () => {
+    const acquired = acquire({ a: [[undefined, 25]], b: [[undefined, 20]] })
+    assert.deepEqual(acquired, { sent: ['a', 'b from 2', 'a from 20'], readAt: 25 })
   })
 
   it('are given up if they keep changing', () => {

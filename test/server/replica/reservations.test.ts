@@ -156,6 +156,17 @@ describe('reservations on a leader', () => {
     assert.equal(valueOf(next), 'blind')
   })
 
+  it('keep the writes that wait in their order of arrival', () => {
+    const led = new TestLeader()
+    reserve(led, 2)
+    for (const sequence of [9, 10, 11])
+      led.submit(write(operationId(sequence), put('k', `${sequence}`)))
+    led.read({ kind: 'release', id: operationId(2) })
+    const next = reserve(led, 3)
+    settle(led)
+    assert.equal(valueOf(next), '11')
+  })
+
   it('of blind writers let other writes through', () => {
     const led = new TestLeader()
     const before = led.submit(write(operationId(2), put('k', 'before')))
