@@ -30,7 +30,7 @@ import {
 import type { ConfState } from '../raft/messages.ts'
 import type { Row } from '../storage/engine.ts'
 import type { WriteBatch } from '../storage/write-batch.ts'
-import type { LockBlock, LockTable } from '../txn/locks.ts'
+import type { LockBlock, LockKey, LockTable } from '../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, RangeCheck, ReadCheck } from '../txn/types.ts'
 import type { Version } from '../versions/version.ts'
 import { definitionOf } from './commands/index.ts'
@@ -43,7 +43,7 @@ import {
   type ChangesPosition,
 } from './reads/changes.ts'
 import { NOTHING_CLOSED } from './state/closed-timestamps.ts'
-import type { Batch, Command, KeyspaceRules } from './messages/command.ts'
+import type { Batch, Command, CommandOf, KeyspaceRules } from './messages/command.ts'
 import { planConflicts, type ConflictsPlan, type ConflictsRead } from './reads/conflict-reads.ts'
 import type { Descriptor, TokenRange } from './descriptor.ts'
 import { DroppedKeyspaces } from './state/dropped-keyspaces.ts'
@@ -59,6 +59,7 @@ import { decodeMeta, encodeMeta, type MetaRow } from './state/meta-row.ts'
 import { missingHeads, missingRows } from './entries/needed-rows.ts'
 import type { UnforgottenCommit } from './state/outcomes.ts'
 import {
+  committedIntent,
   confirmReads,
   newestPoints,
   pointsAt,
@@ -68,7 +69,7 @@ import {
   type ReadTooOld,
   type RulesLookup,
 } from './reads/reads.ts'
-import type { CommandReply } from './messages/request.ts'
+import type { CommandReply, ReadRow } from './messages/request.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { decodeHead, decodePrepareRecord } from './rows/rows.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
@@ -592,6 +593,11 @@ export class ShardMachine {
    */
   getAt(read: GetRead, rules: KeyspaceRules, fetched?: RowFetch): PointsResult {
     return pointsAt(this.state, read, rules, fetched)
+  }
+
+  /** Reads a locked key whose commit is decided, but not applied. */
+  getCommitted(commit: CommandOf<'commit'>, locked: LockKey, at: Timestamp): ReadRow {
+    return committedIntent(this.state, commit, locked, at)
   }
 
   /**

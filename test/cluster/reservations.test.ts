@@ -179,19 +179,20 @@ describe('contending transactions', () => {
     assert.equal(mostRunning, 2)
   })
 
-  it('do not take turns on a counter that they all only increment', async () => {
-    const rig = await Rig.started()
-    const own = [...keysOfShards(rig.cluster, 'own').values()].flatMap((key) =>
-      [1, 2, 3].map((i) => `{${key}}${i}`),
-    )
-    const latencies = await rig.callers(own.length, 3, (caller) =>
-      rig.kv.transact(async (tx) => {
-        tx.put(own[caller]!, ((await tx.getInt(own[caller]!)) ?? 0n) + 1n)
-        await rig.sleep(200)
-        tx.increment(rig.keys[0])
-      }),
-    )
-    assert(Math.max(...latencies) < 6 * 200, latencies.join())
+  it('on a counter that they all only increment are as fast as without reservations', async () => {
+    const totals: number[] = []
+    for (const options of [{}, { release: releaseAt(6) }]) {
+      const rig = await Rig.started(options)
+      const latencies = await rig.callers(12, 4, (caller) =>
+        rig.kv.transact(async (tx) => {
+          tx.put(`own${caller}`, ((await tx.getInt(`own${caller}`)) ?? 0n) + 1n)
+          await rig.sleep(200)
+          tx.increment(rig.keys[0])
+        }),
+      )
+      totals.push(latencies.reduce((sum, ms) => sum + ms))
+    }
+    assert(totals[0]! < 1.5 * totals[1]!, totals.join())
   })
 
   it('reserve values that are too large for a grant', async () => {

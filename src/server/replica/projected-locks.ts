@@ -38,7 +38,7 @@ export class ProjectedLocks {
    * Transactions with an in-flight commit or abort, which will release their locks in the state
    * machine.
    */
-  private readonly releasing = new OperationMap<true>()
+  private readonly releasing = new OperationMap<CommitOrAbort>()
 
   constructor(machine: ShardMachine, conditions: Pick<NodeConditions, 'settings'>) {
     this.machine = machine
@@ -57,9 +57,9 @@ export class ProjectedLocks {
     return projected === undefined || isOwn(projected, command) ? undefined : projected
   }
 
-  /** Whether the transaction's commit or abort is open or in flight. */
-  isReleasing(id: OperationId): boolean {
-    return this.releasing.has(id)
+  /** The transaction's commit or abort, if it is open or in flight. */
+  releaseOf(id: OperationId): CommitOrAbort | undefined {
+    return this.releasing.get(id)
   }
 
   /**
@@ -68,7 +68,7 @@ export class ProjectedLocks {
   proposed(command: Command): void {
     if (command.kind === 'prepare') this.acquire(command)
     else if (isCommitOrAbort(command)) {
-      this.releasing.set(command.id, true)
+      this.releasing.set(command.id, command)
       this.acquiring.release(command.id)
     }
   }

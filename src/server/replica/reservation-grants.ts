@@ -2,9 +2,19 @@
  * Responds to the reservation requests that have acquired all their keys. A grant first waits for
  * the writes of those keys that were proposed before it, because they would invalidate the holder's
  * reads. It then reads the rows as an ordinary MVCC read, at a timestamp that needs no other wait.
+ *
+ * The second phase of a commit is not waited for. The transaction is committed already, so its
+ * intents are the newest rows, and the holder's prepare can share the commit's log entry.
  */
-import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import {
+  timestamp,
+  type Key,
+  type KeyspaceId,
+  type OperationId,
+  type Timestamp,
+} from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
+import type { CommandOf } from '../../shard/messages/command.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../shard/messages/request.ts'
 import type { CallRejection, ReadCall, ReadOutcome } from '../calls/calls.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
@@ -46,7 +56,7 @@ export class ReservationGrants {
 
   add(grant: Grant): void {
     const { call, read, scope, untilMs } = grant
-    if (!this.isBeingWritten(read.keys)) {
+    if (!this.isBeingWritten(read)) {
       runInScope(scope, () => this.readRows(call, read))
     } else if (untilMs <= this.replica.environment.monotonic.monotonicMs()) {
       call.onReadOutcome(reservedReply(false))
@@ -66,9 +76,9 @@ export class ReservationGrants {
   }
 
   /** Blind writers share their keys with other writes, so they wait for none. */
-  private isBeingWritten(reserved: readonly ReservedKey[]): boolean {
-    const keys = reserved.filter(({ mode }) => mode !== 'write')
-    if (keys.some((key) => this.isLocked(key))) return true
+  private isBeingWritten(read: ReserveRead): boolean {
+    const keys = read.keys.filter(({ mode }) => mode !== 'write')
+    if (keys.some((key) => this.isLocked(key, read.at))) return true
     const names = new Set(keys.map(nameOf))
     const { keyspaces } = this.replica.environment.conditions.settings
     return this.proposals.hasPending(({ command }) =>
@@ -76,16 +86,35 @@ export class ReservationGrants {
     )
   }
 
-  /** A holder that needs no row only has to follow the lock's commit in the log. */
-  private isLocked({ keyspace, key, withRow }: ReservedKey): boolean {
-    const lock = this.replica.machine.locks.readBlocker(keyspace, key, Infinity)
-    return lock !== undefined && (withRow || !this.proposals.locks.isReleasing(lock.holder.id))
+  /** An intent says nothing about a timestamp in the future, below which others may still write. */
+  private isLocked(reserved: ReservedKey, floor: Timestamp): boolean {
+    const holder = this.lockHolderOf(reserved)
+    if (holder === undefined) return false
+    const release = this.proposals.locks.releaseOf(holder)
+    if (release === undefined) return true
+    const isPast = floor <= this.replica.environment.clock.peek()
+    return reserved.withRow && !(release.kind === 'commit' && isPast)
+  }
+
+  private lockHolderOf({ keyspace, key }: ReservedKey): OperationId | undefined {
+    return this.replica.machine.locks.readBlocker(keyspace, key, Infinity)?.holder.id
+  }
+
+  private pendingCommitOf(reserved: ReservedKey): CommandOf<'commit'> | undefined {
+    const holder = this.lockHolderOf(reserved)
+    const release = holder && this.proposals.locks.releaseOf(holder)
+    return release?.kind === 'commit' ? release : undefined
   }
 
   private readRows(call: ReadCall, read: ReserveRead): void {
-    const now = this.replica.environment.clock.pin()
-    const at = timestamp(Math.max(read.at, Math.min(now, this.reads.firstUnappliedTimestamp - 1)))
+    const { machine, environment } = this.replica
     const wanted = read.keys.filter(({ withRow }) => withRow)
+    const commits = wanted.map((key) => this.pendingCommitOf(key))
+    const applied = Math.min(environment.clock.pin(), this.reads.firstUnappliedTimestamp - 1)
+    const at = timestamp(Math.max(read.at, applied, ...commits.map((commit) => commit?.at ?? 0)))
+    const intents = commits.map(
+      (commit, i) => commit && machine.getCommitted(commit, wanted[i]!, at),
+    )
     const rows: ReadRow[] = []
     // The keys are sorted, so those of one keyspace are adjacent.
     const readNext = (): void => {
@@ -94,10 +123,13 @@ export class ReservationGrants {
         call.onReadOutcome(reservedReply(true, at, rows))
         return
       }
-      const keys = wanted.filter((each) => each.keyspace === keyspace).map(({ key }) => key)
+      const positions = [...wanted.keys()].filter((i) => wanted[i]!.keyspace === keyspace)
+      const keys = positions.filter((i) => intents[i] === undefined).map((i) => wanted[i]!.key)
+      // Even without keys, the read makes the timestamp safe from later leaders.
       this.readKeyspace(call, { keyspace, keys, at }, (outcome) => {
         if (outcome.kind === 'read' && outcome.reply.kind === 'rows') {
-          rows.push(...outcome.reply.rows)
+          const stored = [...outcome.reply.rows]
+          for (const i of positions) rows.push(intents[i] ?? stored.shift()!)
           const bytes = rows.reduce((sum, row) => sum + rowBytes(row), 0)
           if (bytes <= ROWS_BYTES_MAX) readNext()
           else call.onReadOutcome(reservedReply(true, at))

@@ -262,9 +262,11 @@ export class ShardLeader {
    * own. The client has its response before the locks are released, and commands for the same keys
    * can follow the commit within one entry. So it is urgent only if a read, a watch or a split is
    * waiting for it. The next tick flushes it at the latest, since a shard with locks does not
-   * hibernate.
+   * hibernate. Likewise, the fence of a commit that a reservation has rejected should not delay the
+   * holder's commit.
    */
   private canPiggyback({ command }: CommandCall): boolean {
+    if (command.kind === 'resolve') return this.reservations?.isEmpty === false
     if (!isCommitOrAbort(command) && command.kind !== 'forget') return false
     const isAwaited = this.reads.hasLockWaiters || !this.watches.isEmpty || !this.split.isIdle
     return !isAwaited && !this.replica.machine.locks.isEmpty

@@ -5,10 +5,11 @@
  */
 import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
-import type { LockHolder, LockTable } from '../../txn/locks.ts'
+import type { LockHolder, LockKey, LockTable } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
+import { redateVersion } from '../../versions/evaluate.ts'
 import type { Version } from '../../versions/version.ts'
-import type { KeyspaceRules } from '../messages/command.ts'
+import type { CommandOf, KeyspaceRules } from '../messages/command.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { dirtyInRange } from './cached-rows.ts'
@@ -118,6 +119,25 @@ export function pointsAt(
     else rows.push(readRowOf(keyspace, entry.key, pastVersionAt(found, at), state.incarnation))
   }
   return isMissing ? { kind: 'needs', fetch: fetch! } : { kind: 'rows', rows }
+}
+
+/**
+ * The row that a decided commit will write, as a read at `at` will see it. The commit's transaction
+ * must hold the key's exclusive lock, and `at` must not be below its timestamp.
+ */
+export function committedIntent(
+  state: ShardState,
+  commit: CommandOf<'commit'>,
+  { keyspace, key }: LockKey,
+  at: Timestamp,
+): ReadRow {
+  const { incarnation, prepared } = state
+  const { intents } = prepared.find(commit.id)!
+  const { version, storeDot } = intents.find(
+    (each) => each.key === key && each.keyspace === keyspace,
+  )!
+  const committed = redateVersion(version, commit.at, storeDot, incarnation)
+  return readRowOf(keyspace, key, versionAt(committed, at, timestamp(0)), incarnation)
 }
 
 /**

@@ -52,8 +52,16 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       name: 'grant-before-prepared-commit',
       rule: 'a grant waits for a prepared transaction that writes its keys',
       where: 'src/server/replica/reservation-grants.ts',
-      find: '    if (keys.some((key) => this.isLocked(key))) return true\n',
+      find: '    if (keys.some((key) => this.isLocked(key, read.at))) return true\n',
       put: '',
+      caughtBy: { tests: [LEADER] },
+    },
+    {
+      name: 'intent-granted-at-prepare-timestamp',
+      rule: 'a grant returns a decided intent exactly as its commit will write it',
+      where: 'src/shard/reads/reads.ts',
+      find: 'redateVersion(version, commit.at, storeDot, incarnation)',
+      put: 'redateVersion(version, version.timestamp, storeDot, incarnation)',
       caughtBy: { tests: [LEADER] },
     },
     {

@@ -6,6 +6,7 @@ import type { Command, WriteOperation } from '../../../src/shard/messages/comman
 import type { ReservedKey } from '../../../src/shard/messages/request.ts'
 import type { ReadCheck } from '../../../src/txn/types.ts'
 import {
+  abort,
   commit,
   KEYSPACE,
   operationId,
@@ -14,6 +15,7 @@ import {
   prepareTimestampOf,
   put,
   readCheck,
+  resolve,
   RULES,
   write,
 } from '../../shard/replica.ts'
@@ -89,19 +91,48 @@ describe('reservations on a leader', () => {
     assert(replyOf(granted).readAt < writeTimestamp, 'the snapshot is below the open write')
   })
 
-  it('are granted after a prepared transaction has committed', () => {
+  it('pass on with the row of a decided commit, whose entry the next prepare shares', () => {
     const led = new TestLeader()
-    const first = reserve(led, 10)
-    const prepared = led.submit(
-      prepare(operationId(10), [put('k', 'two-phase')], { reads: [readOf(first)] }),
-    )
+    const prepareBy = (sequence: number, held: TestRead) =>
+      led.submit(
+        prepare(operationId(sequence), [put('k', `by ${sequence}`)], { reads: [readOf(held)] }),
+      )
+    const prepared = prepareBy(10, reserve(led, 10))
     const second = reserve(led, 11)
     settle(led)
-    // Another participant has voted later.
-    led.submit(commit(operationId(10), votedAt(prepared) + 50))
     assert.equal(outcomeOf(second), 'open')
+    // Another participant has voted later.
+    const at = timestamp(votedAt(prepared) + 50)
+    led.submit(commit(operationId(10), at))
+    assert.deepEqual([valueOf(second), replyOf(second).readAt >= at], ['by 10', true])
+    const next = prepareBy(11, second)
     settle(led)
-    assert.equal(valueOf(second), 'two-phase')
+    assert.deepEqual([outcomeOf(next), led.raft.batches.at(-1)!.commands.length], ['prepared', 2])
+    const stored = led.machine.getAt({ kind: 'get', ...K, keys: [K.key], at }, RULES)
+    assert.deepEqual(stored, { kind: 'rows', rows: replyOf(second).rows })
+  })
+
+  it('never pass on the row of a transaction that aborts', () => {
+    const led = new TestLeader()
+    led.submit(prepare(operationId(10), [put('k', 'aborted')]))
+    settle(led)
+    const granted = reserve(led, 11)
+    led.submit(abort(operationId(10)))
+    settle(led)
+    assert.equal(valueOf(granted), 'first')
+  })
+
+  it('let a fence wait for the entry of their holder', () => {
+    const led = new TestLeader()
+    const held = reserve(led, 10)
+    led.submit(resolve(operationId(2), []))
+    led.turn()
+    led.submit(transact(10, [readOf(held)], put('k', 'x')))
+    led.turn()
+    assert.deepEqual(
+      led.raft.entries.map(({ batch }) => batch.commands.length),
+      [2],
+    )
   })
 
   it('wait for a transaction that was prepared without one', () => {
