@@ -33,7 +33,7 @@ import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
-import { validateRange, validateRead } from '../reads/validation.ts'
+import { PARTITION_RANGES_SINCE, validateRange, validateRead } from '../reads/validation.ts'
 
 /** Why a transaction cannot proceed: a key of another shard, a lock, or a rejection. */
 type Stop =
@@ -123,7 +123,9 @@ export class TransactionWork {
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     for (const check of ranges) {
-      const validity = validateRange(state, check, fetched, writeTimestamp)
+      const usesRule = this.context.batch.evaluationVersion >= PARTITION_RANGES_SINCE
+      const rule = usesRule ? this.context.rules(check.keyspace)?.partition : undefined
+      const validity = validateRange(state, check, fetched, writeTimestamp, rule)
       if (validity.kind === 'changed') return validationFailed('a range')
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }

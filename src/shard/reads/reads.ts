@@ -256,7 +256,7 @@ export function confirmReads(
     return { kind: 'needs', fetch }
   }
   for (const check of ranges) {
-    const validity = validateRange(state, check, fetched, now)
+    const validity = validateRange(state, check, fetched, now, rules.get(check.keyspace)?.partition)
     if (validity.kind === 'changed') return { kind: 'changed', key: validity.key }
   }
   return { kind: 'unchanged' }

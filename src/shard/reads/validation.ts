@@ -10,6 +10,7 @@
  *   been written since, which rules out phantoms.
  */
 import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { partitionOf, type PartitionRule } from '../../base/token.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
@@ -23,6 +24,9 @@ export type Validity =
   /** `leastExpiry` is the earliest expiry of the live versions read; 0 = none. */
   | { readonly kind: 'valid'; readonly leastExpiry: Timestamp }
   | { readonly kind: 'changed'; readonly keyspace: KeyspaceId; readonly key: Key }
+
+/** The first evaluation version that validates a range without other partitions of its token. */
+export const PARTITION_RANGES_SINCE = 3
 
 const NEVER = timestamp(0)
 const VALID: Validity = { kind: 'valid', leastExpiry: NEVER }
@@ -49,19 +53,25 @@ export function validateRead(
     : { kind: 'valid', leastExpiry: version.expiry }
 }
 
-/** `fetched` must contain the range's rows (entries/needed-rows.ts). */
+/**
+ * @param fetched must contain the range's rows (entries/needed-rows.ts)
+ * @param rule the keyspace's partition rule; undefined = validate all keys with the range's token
+ */
 export function validateRange(
   state: ShardState,
   check: RangeCheck,
   fetched: RowFetch | undefined,
   at: Timestamp,
+  rule: PartitionRule | undefined,
 ): Validity {
   const { keyspace } = check
   const gcPoint = state.gcPoint(keyspace)
   if (gcPoint > check.readAt) return changed(keyspace, check.start)
   const unseen = new Map(check.rows.map((row) => [row.key, row.timestamp]))
   let leastExpiry = NEVER
+  const isScanned = partitionFilter(check, rule)
   for (const [key, head] of headsInRange(state, check, fetched)) {
+    if (!isScanned(key)) continue
     // This includes a key that has been deleted again, because the range changed in between.
     if (head.timestamp > check.readAt) return changed(keyspace, key)
     const version = versionAt(head, at, gcPoint)
@@ -72,6 +82,19 @@ export function validateRange(
   }
   for (const key of unseen.keys()) return changed(keyspace, key)
   return { kind: 'valid', leastExpiry }
+}
+
+/**
+ * Partitions can share a token, and a scan returns the keys of only one. A check identifies that
+ * partition only through its rows, so without rows every key with the token counts.
+ */
+function partitionFilter(
+  { rows }: RangeCheck,
+  rule: PartitionRule | undefined,
+): (key: Key) => boolean {
+  if (rule === undefined || rows.length === 0) return () => true
+  const partition = partitionOf(rows[0]!.key, rule)
+  return (key) => partitionOf(key, rule) === partition
 }
 
 /**

@@ -5,6 +5,7 @@ const PAGE = 'src/shard/reads/scan.ts'
 const IN_TRANSACTION = 'src/client/api/transaction-scan.ts'
 const PAGE_TESTS = { tests: ['test/shard/reads/scan.test.ts'] }
 const CLUSTER_TESTS = { tests: ['test/cluster/scans.test.ts'] }
+const VALIDATION_TESTS = { tests: ['test/shard/reads/validation.test.ts'] }
 
 export const SCANS: MutantGroup = {
   title: 'Scans',
@@ -64,6 +65,30 @@ export const SCANS: MutantGroup = {
       find: '{ ...range, start: last }',
       put: '{ ...range, end: last }',
       caughtBy: CLUSTER_TESTS,
+    },
+    {
+      name: 'range-validates-other-partition',
+      rule: 'a range with rows is validated against the keys of their partition only',
+      where: 'src/shard/reads/validation.ts',
+      find: '    if (!isScanned(key)) continue\n',
+      put: '',
+      caughtBy: VALIDATION_TESTS,
+    },
+    {
+      name: 'empty-range-validates-nothing',
+      rule: 'a range without rows is validated against every key with its token',
+      where: 'src/shard/reads/validation.ts',
+      find: 'rows.length === 0) return () => true',
+      put: 'rows.length === 0) return () => rule === undefined',
+      caughtBy: VALIDATION_TESTS,
+    },
+    {
+      name: 'range-partition-in-old-entries',
+      rule: 'an entry before evaluation version 3 validates a range against every key with its token',
+      where: 'src/shard/evaluation/transaction-work.ts',
+      find: 'evaluationVersion >= PARTITION_RANGES_SINCE',
+      put: 'evaluationVersion >= PARTITION_RANGES_SINCE - 1',
+      caughtBy: VALIDATION_TESTS,
     },
   ],
 }
