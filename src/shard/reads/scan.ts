@@ -65,6 +65,8 @@ const PARTITION_ROWS = 10_000
 const RING_ROWS = 1000
 /** Work budget of a page, in history lookups. Each one opens an iterator. */
 const LOOKUPS = 1000
+/** Maximum lookups in flight. Each may return a value of any size, which is unknown beforehand. */
+const CONCURRENT_LOOKUPS = 16
 /** Factor by which each further read for the same page is larger than the previous one. */
 const GROWTH = 4
 
@@ -112,8 +114,10 @@ export class ScanPlan {
   /** The last position that the page covers. */
   private last: Position | undefined
   private lookupsLeft: number
-  /** Minimum number of history lookups to issue together. */
-  private lookupsAtOnce = 1
+  /** Bytes of history rows that the page may still read. */
+  private lookupBytesLeft: number
+  /** Minimum number of heads whose history lookups are issued together. */
+  private lookAhead = 1
 
   constructor(
     state: ShardState,
@@ -130,6 +134,7 @@ export class ScanPlan {
     this.range = wantedOf(state.descriptor.range, read)
     this.frozen = frozen
     this.lookupsLeft = Math.max(read.limit, LOOKUPS)
+    this.lookupBytesLeft = read.maxBytes + SLACK_BYTES
   }
 
   /**
@@ -180,8 +185,9 @@ export class ScanPlan {
       let version = this.versionOf(head)
       if (version === 'in-engine') {
         if (history.length === 0) {
-          if (this.lookupsLeft === 0) return false
+          if (this.lookupsLeft === 0 || this.lookupBytesLeft <= 0) return false
           history = [...(yield this.nextLookups(heads, index))].reverse()
+          for (const row of history.flat()) this.lookupBytesLeft -= rowBytes(row)
         }
         const [row] = history.pop()!
         version = pastVersionAt(newestAtOrBelow(row?.value, this.at, this.incarnation), this.at)
@@ -197,13 +203,13 @@ export class ScanPlan {
 
   /** The lookups for the heads from index `from` on, as far as they are likely to be needed. */
   private nextLookups(heads: readonly ScanHead[], from: number): ScanRange[] {
-    const wanted = Math.max(this.read.limit - this.rows.length, this.lookupsAtOnce)
+    const wanted = Math.max(this.read.limit - this.rows.length, this.lookAhead)
     const lookups = heads
       .slice(from, from + wanted)
       .filter(({ head, past }) => timestampOf(head) > this.at && past === undefined)
-      .slice(0, this.lookupsLeft)
+      .slice(0, Math.min(this.lookupsLeft, CONCURRENT_LOOKUPS))
     this.lookupsLeft -= lookups.length
-    this.lookupsAtOnce = Math.min(this.lookupsAtOnce * GROWTH, LOOKUPS)
+    this.lookAhead = Math.min(this.lookAhead * GROWTH, LOOKUPS)
     return lookups.map((head) => this.lookup(head))
   }
 

@@ -8,6 +8,7 @@ import {
   commit,
   descriptorOf,
   KEYSPACE,
+  LIMITS,
   operationId,
   ORDERED,
   plain,
@@ -227,6 +228,26 @@ describe('the work of a scan page', () => {
     const at = shard.now - 1
     fill(shard, 1100, (key) => put(key, 'v', inOrder))
     assertPages(shard, at, 2)
+  })
+
+  it('reads few large values from history beyond its byte limit, whatever its row limit', () => {
+    const shard = new TestShard()
+    shard.batchFields = { limits: { ...LIMITS, valueBytes: 50_000 } }
+    const value = 'v'.repeat(40_000)
+    fill(shard, 100, (key) => put(key.replace('m', 'n'), value, inOrder))
+    const at = shard.now - 1
+    fill(shard, 100, (key) => put(key.replace('m', 'n'), 'new', inOrder))
+    // These keys did not exist at the scan's timestamp, so the scan looks further and further ahead.
+    fill(shard, 100, (key) => put(key, 'new', inOrder))
+    const iterate = sinon.spy(shard.replica.engine, 'iterate')
+    for (const parts of [{ limit: 1 }, { limit: 1000 }, { limit: 1000, keysOnly: true }]) {
+      iterate.resetHistory()
+      const read = scanOf({ ...PARTITION, maxBytes: 100_000, ...parts })
+      assert.equal(shard.replica.scan(read, at).rows[0]?.key, 'n00000')
+      const large = iterate.returnValues.flat().filter((row) => row.value.length > value.length)
+      assert(large.length > 0 && large.length <= 32, `${large.length} large values were read`)
+    }
+    assert.equal(all(shard, scanOf({ ...PARTITION, keysOnly: true }), at).length, 100)
   })
 
   it('passes keys outside its range regardless of the limit, across partitions', () => {
