@@ -2,7 +2,12 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
 import { editValue } from '../../src/versions/operations.ts'
-import { CHUNK_BYTES, chunksOf, encodeChunks } from '../../src/versions/types/list-chunks.ts'
+import {
+  CHUNK_BYTES,
+  chunksOf,
+  encodeChunks,
+  type Chunks,
+} from '../../src/versions/types/list-chunks.ts'
 import { diffChunks } from '../../src/versions/types/list-diff.ts'
 import { listLength, sliceList } from '../../src/versions/types/list.ts'
 import { readValue, valueBytes, valuesEqual, writeValue } from '../../src/versions/value-codec.ts'
@@ -108,6 +113,24 @@ describe('the delta between two lists', () => {
       diffChunks(chunksOf(older), chunksOf(newer)),
       diffChunks(encodeChunks(older.value), encodeChunks(newer.value)),
     )
+  })
+
+  it('searches only a bounded distance for the next common run', () => {
+    const kilobytes = (name: string, length: number): Scalar[] =>
+      Array.from({ length }, (_, i) => ({
+        type: 'string',
+        value: `${name}${i}`.padEnd(1000, name),
+      }))
+    const common = kilobytes('c', 600)
+    const one = encodeChunks([...common, ...kilobytes('b', 1)])
+    const copied = (target: Chunks, base: Chunks): number =>
+      diffChunks(target, base).reduce((sum, { copy }) => sum + copy, 0)
+    for (const gap of [1, 3, 60, 300]) {
+      const other = encodeChunks([...kilobytes('a', gap), ...common])
+      for (const bytes of [copied(one, other), copied(other, one)]) {
+        assert(gap < 64 ? bytes > 590_000 : bytes < 1_000, `${bytes} copied behind ${gap} KB`)
+      }
+    }
   })
 
   it('holds only the element that was taken from either end, even if elements repeat', () => {

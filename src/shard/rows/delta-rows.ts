@@ -54,16 +54,21 @@ export function planDelta(
   if (list?.type !== 'list' || nextList?.type !== 'list') return undefined
   if (!isLongList(list) || !isLongList(nextList)) return undefined
   const [target, base] = [chunksOf(list), chunksOf(nextList)]
+  const steps = diffChunks(target, base)
+  const fixedBytes = (previous.chainBytes ?? 0) + ROW_COST_BYTES
+  // Do not encode a row whose literals alone are too large.
+  const literalBytes = steps.reduce((sum, { literal }) => sum + literal.length, 0)
+  if (fixedBytes + literalBytes > valueBytes(list)) return undefined
   writeVersion(startWriter.reset(), { ...previous, value: EMPTY_LIST }, incarnation)
   // Replace the empty list's count, which is the last byte.
   const start = startWriter.asLatin1(0, startWriter.size - 1)
   startWriter.reset().rawLatin1(start).varint(listLength(list))
   writer.reset().varint(next.timestamp).u8(DELTA_MARK).bytes(startWriter.view())
-  for (const { literal, skip, copy } of diffChunks(target, base)) {
+  for (const { literal, skip, copy } of steps) {
     writer.latin1(literal).varint(skip).varint(copy)
   }
   const row = writer.finish()
-  const chainBytes = (previous.chainBytes ?? 0) + ROW_COST_BYTES + row.length
+  const chainBytes = fixedBytes + row.length
   if (chainBytes > valueBytes(list)) return undefined
   return { row: row.toString('latin1'), chainBytes, unsharedBytes: target.bytesNotIn(base) }
 }

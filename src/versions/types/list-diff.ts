@@ -22,6 +22,8 @@ export interface DeltaStep {
  */
 const ANCHOR_BYTES_MIN = 64
 const ANCHOR_BYTES_MAX = 1024
+/** How far the search for an anchor looks ahead. This bounds the work for unrelated lists. */
+const WINDOW_BYTES_MAX = 1 << 17
 const HASH_FACTOR = 0x01000193
 /** Number of bytes that one native comparison covers. */
 const BLOCK_BYTES = 512
@@ -82,15 +84,17 @@ function findAnchor(
   start: Offsets,
   size: number,
 ): Offsets | undefined {
-  const skipMax = (base.length - start.baseFrom - size) >> 1
+  // Stopping halfway in the base lets the last attempts find a run that is later in the target.
+  const skipMax = Math.min(base.length - start.baseFrom - size, WINDOW_BYTES_MAX) >> 1
   if (skipMax < 0) return undefined
-  for (let window = size; ; window *= 2) {
+  for (let window = size; window <= WINDOW_BYTES_MAX; window *= 2) {
     const baseFrom = start.baseFrom + Math.min(window - size, skipMax)
     const end = Math.min(start.from + window + size, target.length)
     const found = search(target.slice(start.from, end), base.slice(baseFrom, baseFrom + size))
     if (found >= 0) return { from: start.from + found, baseFrom }
-    if (end === target.length && window - size >= skipMax) return undefined
+    if (end === target.length && window - size >= skipMax) break
   }
+  return undefined
 }
 
 /**
