@@ -15,6 +15,7 @@ import { tokenOf } from '../../base/token.ts'
 import type { Compare, TransactOperation, WriteOperation } from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { RangeCheck, ReadCheck, WriteResult } from '../../txn/types.ts'
+import { listRange, type ListBounds } from '../../versions/list-access.ts'
 import { isOrdered, valueBytes } from '../../versions/value-codec.ts'
 import {
   decodeBounds,
@@ -334,11 +335,29 @@ export function encodeTransactOutcome(
   }
 }
 
+/** The results, with each list cut down to the part that its `length` or `range` returns. */
+export function returnedResults(
+  outcome: TransactOutcome,
+  request: wire.TransactRequest.$Properties | null | undefined,
+): TransactOutcome['results'] {
+  const branch = outcome.succeeded ? request?.then : request?.otherwise
+  return outcome.results.map((result, i) => {
+    const bounds = listBoundsOf(branch?.[i])
+    if (bounds === undefined || result.value?.type !== 'list') return result
+    return { ...result, value: listRange(result.value, bounds) }
+  })
+}
+
+function listBoundsOf(operation: wire.Operation.$Properties = {}): ListBounds | undefined {
+  if (operation.listLength) return LENGTH_ONLY
+  return operation.listRange ? decodeBounds(operation.listRange) : undefined
+}
+
 function encodeRead(
   row: ReadRow,
-  { listLength, listRange }: wire.Operation.$Properties = {},
+  operation: wire.Operation.$Properties | undefined,
 ): wire.OperationResult.$Properties {
-  const bounds = listLength ? LENGTH_ONLY : listRange && decodeBounds(listRange)
+  const bounds = listBoundsOf(operation)
   const range = bounds && encodeListRange(row, bounds)
   return range ? { listRange: range } : { row: encodeRow(row) }
 }

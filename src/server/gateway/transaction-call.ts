@@ -8,11 +8,10 @@
  */
 import type { RingKvError } from '../../base/errors.ts'
 import type { Timestamp, Token } from '../../base/ids.ts'
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/response-size.ts'
+import { responseTooLarge } from '../../net/wire/response-size.ts'
 import type { TransactOutcome } from '../../net/wire/transaction-codec.ts'
 import type { Participant } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
-import { resultsBytes } from '../calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from './context.ts'
 import { participantsOf } from './shard-fragments.ts'
 import { explainConflicts } from './explain-conflicts.ts'
@@ -65,9 +64,7 @@ export class TransactionCall {
 
   /** Responds with success. Results that exceed the response size limit are omitted. */
   respondCommitted(outcome: TransactOutcome): void {
-    const isTooLarge =
-      outcome.resultsTooLarge === true || resultsBytes(outcome.results) > RESPONSE_BYTES_MAX
-    if (!isTooLarge) {
+    if (outcome.resultsTooLarge !== true && this.caller.fits(outcome)) {
       this.caller.succeed(outcome)
       return
     }

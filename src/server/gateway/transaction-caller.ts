@@ -1,7 +1,13 @@
 /** The client side of a transaction: its deadline and the channel for its single response. */
-import { encodeTransactOutcome, type TransactOutcome } from '../../net/wire/transaction-codec.ts'
+import {
+  encodeTransactOutcome,
+  returnedResults,
+  type TransactOutcome,
+} from '../../net/wire/transaction-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
+import { RESPONSE_BYTES_MAX } from '../../net/wire/response-size.ts'
+import { resultsBytes } from '../calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from './context.ts'
 
 export class TransactionCaller {
@@ -28,6 +34,14 @@ export class TransactionCaller {
     this.request = request
     this.writeIdentity = writeIdentity
     this.deadlineMs = context.deadlineOf(request)
+  }
+
+  /** Whether the results are within the response size limit. Lists are cut only if that matters. */
+  fits(outcome: TransactOutcome): boolean {
+    return (
+      resultsBytes(outcome.results) <= RESPONSE_BYTES_MAX ||
+      resultsBytes(returnedResults(outcome, this.request.transact)) <= RESPONSE_BYTES_MAX
+    )
   }
 
   succeed(outcome: TransactOutcome): void {
