@@ -39,7 +39,7 @@ describe('waiting for an element of a list', () => {
       undefined,
     )
     assert.equal(Math.round((cluster.time.nowMs - sinceMs) / 1000), 35)
-    assert.deepEqual([count('list_pop'), count('list_wait')], [1, 2])
+    assert.deepEqual([count('list_pop'), count('list_wait')], [2, 2])
     assert.equal(await run(kv.listWait('jobs', { waitMs: 0 })), false)
     await run(kv.listAppend('jobs', ['a']))
     for (const node of [1, 2, 3]) {
@@ -98,6 +98,46 @@ describe('waiting for an element of a list', () => {
     await run(kv.listAppend('jobs', ['a']))
     await cluster.time.pass(2_000)
     assert.deepEqual(await run(kv.getList('jobs')), ['a'])
+  })
+
+  it('takes an element at the end of its wait, although another waiter was woken for it', async () => {
+    const silent = cluster.client(cluster.leader(shard()).node.id)
+    void silent.ask({ listWait: { key } })
+    await cluster.time.pass(500)
+    const waiting = kv.listPop('jobs', { waitMs: 200 })
+    await cluster.time.pass(100)
+    await run(kv.listAppend('jobs', ['a']))
+    assert.equal(await run(waiting), 'a')
+  })
+
+  async function abortWait(name: string): Promise<void> {
+    const abort = new AbortController()
+    const reason = new Error('gave up')
+    const waiting = kv.listPop(name, { ...FOREVER, signal: abort.signal })
+    const ended = assert.rejects(waiting, (error) => error === reason)
+    await cluster.time.pass(50)
+    abort.abort(reason)
+    await run(ended)
+  }
+
+  it('uses no wake-up for the earlier waits that its client has aborted', async () => {
+    for (let i = 0; i < 20; i++) await abortWait('jobs')
+    const live = kv.listPop('jobs', FOREVER)
+    await cluster.time.pass(100)
+    await run(kv.listAppend('jobs', ['a']))
+    assert.equal(await run(live), 'a')
+    assert.equal(count('list_wait'), 1)
+  })
+
+  it('continues no aborted wait that is longer, for another list, or over', async () => {
+    await abortWait('jobs')
+    assert.equal(await run(kv.listWait('jobs', { waitMs: 100 }), 1_000), false)
+    await run(kv.listAppend('other', ['a']))
+    assert.equal(await run(kv.listWait('other'), 1_000), true)
+    await run(kv.listAppend('jobs', ['a']))
+    await cluster.time.pass(500)
+    await run(kv.listPop('jobs'))
+    assert.equal(await run(kv.listWait('jobs', { waitMs: 31_000 }), 40_000), false)
   })
 
   it('reaches a live waiter behind many that are woken but never pop', async () => {

@@ -3,7 +3,6 @@
  * waits, and a wait, which takes nothing. An element is therefore removed only on the request of a
  * client that is still there to receive it.
  */
-import { keyBytes, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Pop } from '../../versions/list-access.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
@@ -22,10 +21,8 @@ import {
   type ListRangeOptions,
   type ListWaitOptions,
 } from './list-options.ts'
+import { pollList, type Target } from './list-polls.ts'
 import { anyReplicaOf, readTime, type CallOptions, type ReadOptions } from './options.ts'
-
-/** A node ends one wait request after this many milliseconds. */
-const POLL_MS_MAX = 30_000
 
 const KEYSPACE = { timeoutMs: 1, signal: 1, keyspace: 1 }
 
@@ -47,11 +44,6 @@ export interface ListPart {
   readonly elements: readonly Scalar[]
 }
 
-interface Target {
-  readonly keyspace: string
-  readonly key: Key
-}
-
 /** See `RingKvClient.listPopMany`. */
 export async function popElements(
   core: ClientCore,
@@ -67,7 +59,8 @@ export async function popElements(
   for (;;) {
     const elements = await popOnce(core, target, pop, options)
     if (elements.length > 0 || core.dispatcher.nowMs() >= endMs) return elements
-    if (!(await waitUntil(core, target, endMs, options))) return elements
+    // Pop even if the time runs out: the list may have an element for which another was woken.
+    await waitUntil(core, target, endMs, options)
   }
 }
 
@@ -112,25 +105,9 @@ async function waitUntil(
   endMs: number,
   options: CallOptions,
 ): Promise<boolean> {
-  const { dispatcher } = core
   do {
-    const pollEndMs = Math.min(endMs, dispatcher.nowMs() + POLL_MS_MAX)
-    const listWait = {
-      keyspace: target.keyspace,
-      key: keyBytes(target.key),
-      // Read at every send, so that a request that is resent to another node waits only the rest.
-      get waitMs(): number {
-        return Math.max(1, Math.ceil(pollEndMs - dispatcher.nowMs()))
-      },
-    }
-    const isReady = await core.invoke(
-      { kind: 'read', request: { listWait }, ...target },
-      pollEndMs + core.timeoutMs(options),
-      options.signal,
-      (response) => response.listWait?.ready === true,
-    )
-    if (isReady) return true
-  } while (dispatcher.nowMs() < endMs)
+    if (await pollList(core, target, endMs, options)) return true
+  } while (core.dispatcher.nowMs() < endMs)
   return false
 }
 
