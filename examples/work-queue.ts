@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import {
   isOutcomeUnknown,
   RingKv,
+  RingKvError,
   type RingKvClient,
   type Scalar,
   type Transaction,
@@ -92,7 +93,8 @@ export class WorkQueue {
 
   /**
    * Returns the jobs whose lease has expired to the front of the queue, and counts them. Any number
-   * of processes may call this at any time.
+   * of processes may call this at any time. A job for which there is no room keeps its claim until a
+   * later call.
    */
   async requeueExpired(): Promise<number> {
     const prefix = `${this.tag}:claim:`
@@ -100,20 +102,34 @@ export class WorkQueue {
     for await (const { key, value } of this.kv.scan({ partitionOf: this.tag, prefix })) {
       const lease = `${this.tag}:lease:${key.slice(prefix.length)}`
       if ((await this.kv.get(lease)) !== undefined) continue
-      const { succeeded } = await this.kv.transactOnce({
-        compare: [
-          { key, exists: true },
-          { key: lease, exists: false },
-        ],
-        then: [
-          { op: 'delete', key },
-          { op: 'prepend', key: `${this.tag}:ready`, elements: [value as Scalar], omitValue: true },
-        ],
-      })
-      if (succeeded) count++
+      if (await this.requeue(key, lease, value as Scalar)) count++
     }
     return count
   }
+
+  private async requeue(claim: string, lease: string, job: Scalar): Promise<boolean> {
+    try {
+      const { succeeded } = await this.kv.transactOnce({
+        compare: [
+          { key: claim, exists: true },
+          { key: lease, exists: false },
+        ],
+        then: [
+          { op: 'delete', key: claim },
+          { op: 'prepend', key: `${this.tag}:ready`, elements: [job], omitValue: true },
+        ],
+      })
+      return succeeded
+    } catch (error) {
+      // The caller must go on to take jobs, because that is what makes room.
+      if (isFull(error)) return false
+      throw error
+    }
+  }
+}
+
+function isFull(error: unknown): boolean {
+  return error instanceof RingKvError && ['VALUE_TOO_LARGE', 'QUOTA_EXCEEDED'].includes(error.code)
 }
 
 /** Demonstrates a worker that stalls with a job, which another worker then completes. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { runDemo, WorkQueue } from '../../examples/work-queue.ts'
 import { RingKvError } from '../../src/base/errors.ts'
+import { keyspaceId } from '../../src/base/ids.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 
@@ -44,6 +45,39 @@ describe('the work queue recipe', () => {
     await cluster.time.pass(LEASE_MS + 500)
     assert.equal(await cluster.waitFor(queue.requeueExpired()), 1)
     assert.equal(await cluster.waitFor(queue.renew(claim)), false)
+  })
+
+  it('keeps an expired claim while the list is full, and requeues it once there is room', async () => {
+    const queue = new WorkQueue(await sdk.connect('worker'), 'q', LEASE_MS)
+    const add = (name: string) => cluster.waitFor(queue.add(name.padEnd(400_000)))
+    const take = async () => ((await cluster.waitFor(queue.take(1_000)))!.job as string).trim()
+    await add('a')
+    assert.equal(await take(), 'a')
+    await add('b')
+    await add('c')
+    await cluster.time.pass(LEASE_MS + 500)
+    assert.equal(await cluster.waitFor(queue.requeueExpired()), 0)
+    assert.equal(await take(), 'b')
+    assert.equal(await cluster.waitFor(queue.requeueExpired()), 1)
+    assert.equal(await take(), 'a')
+  })
+
+  it('takes no job in a keyspace over its quota, and continues when the quota is raised', async () => {
+    const queue = new WorkQueue(await sdk.connect('worker'), 'q', LEASE_MS)
+    const setQuota = async (quotaBytes: number): Promise<void> => {
+      const { placement } = cluster.node(1).node.membership
+      const unchanged = { policy: undefined, retentionMs: undefined }
+      const keyspace = { name: 'default', id: keyspaceId(0) }
+      await cluster.waitFor(
+        placement.propose({ kind: 'alter-keyspace', ...keyspace, ...unchanged, quotaBytes }),
+      )
+      await cluster.time.pass(10_000)
+    }
+    await cluster.waitFor(queue.add('job'))
+    await setQuota(1)
+    assert.equal((await sdk.errorOf(queue.take(1_000))).code, 'QUOTA_EXCEEDED')
+    await setQuota(1_000)
+    assert.equal((await cluster.waitFor(queue.take(1_000)))?.job, 'job')
   })
 
   it('completes every job exactly once while leaders crash and workers die with a job', async () => {
