@@ -22,6 +22,7 @@ import { AT, machine, memberOf, NODES, REPLICAS, send, SHARDS } from './large-pl
 const RUNS = 5
 const TARGET_MS = 2000
 const GIVE_UP_MS = 20_000
+const POLL_MS = 10
 const GIB = 2 ** 30
 const SAMPLES = 360
 /** Each page, and an element that exists once it has rendered. Drawing sets a canvas width. */
@@ -104,9 +105,11 @@ async function renderMs(name: string, rendered: string): Promise<number> {
     await kvctl.waitForOutput('Ctrl-C')
     await page.goto(`${consoleUrl(kvctl.stdout)}#/${name}`)
     const ms = await page.evaluate<number>(`(async () => {
-      const frame = () => new Promise(requestAnimationFrame)
-      while (!document.querySelector('${rendered}') && performance.now() < ${GIVE_UP_MS}) await frame()
-      await frame()
+      // Polling in every frame would keep the browser drawing, which takes a core without a GPU.
+      const pause = () => new Promise((resolve) => setTimeout(resolve, ${POLL_MS}))
+      while (!document.querySelector('${rendered}') && performance.now() < ${GIVE_UP_MS}) await pause()
+      await new Promise(requestAnimationFrame)
+      await new Promise(requestAnimationFrame)
       return performance.now()
     })()`)
     if (screenshots !== undefined) await page.screenshot({ path: join(screenshots, `${name}.png`) })

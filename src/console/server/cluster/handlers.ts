@@ -1,4 +1,5 @@
 /** The routes that describe the cluster. Pages poll them, so they are served from caches. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../../../base/clock.ts'
 import { RING_TOKENS, type Overview } from '../../api/cluster.ts'
 import type { Reply, Routes } from '../../api/routes.ts'
@@ -23,6 +24,11 @@ import { TrafficHistory } from './traffic.ts'
  */
 const VIEW_MS = { min: 400, perShard: 0.1 }
 const ALL_NODES_MS = { min: 2500, perNode: 10 }
+/**
+ * A diagnosis blocks this process for about as long, so the pages that wait for the same snapshot
+ * go first.
+ */
+const DIAGNOSIS_DELAY_MS_PER_SHARD = 0.005
 const CHANGES_SHOWN = 30
 
 export function clusterHandlers(source: Source) {
@@ -49,7 +55,9 @@ export function clusterHandlers(source: Source) {
   const conflictedKeys = new Cached(allNodesMs, () => readConflictedKeys(admin))
   const findings = new Cached(allNodesMs, async () => {
     const { data, failure } = await snapshot.get()
-    return data === undefined || failure !== undefined ? [] : source.diagnose(data.map)
+    if (data === undefined || failure !== undefined) return []
+    await sleep(DIAGNOSIS_DELAY_MS_PER_SHARD * data.shards.length)
+    return source.diagnose(data.map)
   })
   // A hung node delays the queries that reach every node, so they must not hold up the map.
   const currentLoads = async (): Promise<Loads> => (await loads.soon()) ?? new Map()
@@ -62,12 +70,20 @@ export function clusterHandlers(source: Source) {
     return known
   }
 
+  const firstStatus = new Cached(viewMs, () => admin.status())
+  /** No page starts to load before it has the status, so the first does not wait for all shards. */
+  const currentStatus = async (): Promise<Snapshot['map']['status'] | undefined> => {
+    const status = last === undefined ? firstStatus.get() : undefined
+    const taken = snapshot.get()
+    return status === undefined ? (await taken).data?.map.status : (await status).data
+  }
+
   const identity = async (): Promise<Reply<Routes['identity']>> => {
     const { data, ...rest } = await user.get()
     if (data === undefined) return rest
     const [mayObserve, mayOperate] = [allows(data, 'observe'), allows(data, 'operate')]
     const known = { user: shortened(data.user), mayObserve, mayOperate, summary: null }
-    const status = mayObserve ? (await snapshot.get()).data?.map.status : undefined
+    const status = mayObserve ? await currentStatus() : undefined
     if (status === undefined) return { ...rest, data: known }
     const health = healthOf(status, source.problems(status))
     const summary = { health, clusterId: shortened(status.clusterId), reportedBy: status.nodeId }

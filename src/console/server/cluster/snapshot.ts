@@ -3,16 +3,40 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Health, Replica, ShardState } from '../../api/cluster.ts'
 import type { AdminReader, ClusterMap } from '../source.ts'
 
-export interface Shard {
-  readonly id: number
-  readonly start: number
-  readonly end: number
-  /** 0 = none, or unknown. */
-  readonly leader: number
-  /** As received: a copy would cost more than everything else that is done with them. */
-  readonly replicas: readonly wire.ReplicaInfo.$Properties[]
-  readonly bytes: number
+/** A view of a shard as it was received. Copying 100,000 would cost more than all other work. */
+export class Shard {
   readonly state: ShardState
+  private readonly info: wire.ShardInfo.$Properties
+
+  constructor(info: wire.ShardInfo.$Properties, state: ShardState) {
+    this.info = info
+    this.state = state
+  }
+
+  get id(): number {
+    return this.info.shard ?? 0
+  }
+
+  get start(): number {
+    return this.info.start ?? 0
+  }
+
+  get end(): number {
+    return this.info.end ?? 0
+  }
+
+  /** 0 = none, or unknown. */
+  get leader(): number {
+    return this.info.leader ?? 0
+  }
+
+  get replicas(): readonly wire.ReplicaInfo.$Properties[] {
+    return this.info.replicas ?? []
+  }
+
+  get bytes(): number {
+    return this.info.approximateBytes ?? 0
+  }
 }
 
 export interface Node {
@@ -74,15 +98,7 @@ function countedShard(
   if (leader === 0) state = info.leaderUnknown === true ? 'unknown' : 'leaderless'
   else if (live < replicasWanted) state = 'under-replicated'
   else if (hasLearner) state = 'moving'
-  return {
-    id: info.shard ?? 0,
-    start: info.start ?? 0,
-    end: info.end ?? 0,
-    leader,
-    replicas,
-    bytes: info.approximateBytes ?? 0,
-    state,
-  }
+  return new Shard(info, state)
 }
 
 export function replicasOf({ replicas }: Shard): Replica[] {

@@ -11,19 +11,23 @@ export function toleranceOf({ map, nodes, shards }: Snapshot): Tolerance {
   const numbered = labels.map((label) => domainNumbers(members, label))
   let spareNodes = Infinity
   const spareDomains = labels.map(() => Infinity)
+  const live: number[] = []
+  // Runs for every shard, so it allocates nothing in the common case.
   const addGroup = (replicas: Shard['replicas']): void => {
-    const live: number[] = []
     let voters = 0
+    let liveCount = 0
     for (const { node, learner } of replicas) {
       if (learner === true) continue
       voters++
-      if (nodes.get(node ?? 0)?.isUp === true) live.push(node ?? 0)
+      if (nodes.get(node ?? 0)?.isUp === true) live[liveCount++] = node ?? 0
     }
-    const spare = live.length - (Math.floor(voters / 2) + 1)
+    if (live.length > liveCount) live.length = liveCount
+    const spare = liveCount - (Math.floor(voters / 2) + 1)
     spareNodes = Math.min(spareNodes, spare)
-    numbered.forEach((domainOf, at) => {
-      spareDomains[at] = Math.min(spareDomains[at]!, domainsToSpare(live, spare, domainOf))
-    })
+    for (let at = 0; at < numbered.length; at++) {
+      if (spareDomains[at] === 0) continue
+      spareDomains[at] = Math.min(spareDomains[at]!, domainsToSpare(live, spare, numbered[at]!))
+    }
   }
   for (const { replicas } of shards) addGroup(replicas)
   const { placementNodes } = map.status
@@ -51,11 +55,19 @@ function domainsToSpare(
   spare: number,
   domainOf: ReadonlyMap<number, number>,
 ): number {
+  if (!sharesDomain(live, domainOf)) return Math.max(0, spare)
   const domains = live.map((id) => domainOf.get(id))
-  if (domains.every((domain, at) => domains.indexOf(domain) === at)) return Math.max(0, spare)
   const sizes = domains.map(() => 0)
   for (const domain of domains) sizes[domains.indexOf(domain)]!++
   let lost = 0
   const fatal = sizes.sort((a, b) => b - a).findIndex((size) => (lost += size) > spare)
   return Math.max(0, fatal)
+}
+
+function sharesDomain(ids: readonly number[], domainOf: ReadonlyMap<number, number>): boolean {
+  for (let at = 1; at < ids.length; at++) {
+    const domain = domainOf.get(ids[at]!)
+    for (let other = 0; other < at; other++) if (domainOf.get(ids[other]!) === domain) return true
+  }
+  return false
 }
