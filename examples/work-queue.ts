@@ -1,7 +1,7 @@
 /**
  * A work queue that survives the loss of nodes and workers. A worker takes a job under a lease, and
- * commits the job's effects together with the end of that lease. The job of a dead worker returns to
- * the queue. docs/guide/queues.md explains each step.
+ * commits the job's effects together with the end of that lease. The job of a dead worker returns
+ * to the queue. docs/guide/queues.md explains each step.
  *
  *   npm start                                              # in one terminal
  *   npx tsx examples/work-queue.ts 127.0.0.1:7401          # in another
@@ -93,8 +93,8 @@ export class WorkQueue {
 
   /**
    * Returns the jobs whose lease has expired to the front of the queue, and counts them. Any number
-   * of processes may call this at any time. A job for which there is no room keeps its claim until a
-   * later call.
+   * of processes may call this at any time. A job for which there is no room keeps its claim until
+   * a later call.
    */
   async requeueExpired(): Promise<number> {
     const prefix = `${this.tag}:claim:`

@@ -16,7 +16,9 @@
  * There are no callbacks. The leader collects finished requests with `takeResult`.
  */
 
-/** Holders of `read` share a key with each other, as do holders of `write`. `update` is exclusive. */
+/**
+ * Holders of `read` share a key with each other, as do holders of `write`. `update` is exclusive.
+ */
 export type ReservationMode = 'read' | 'write' | 'update'
 
 export interface Claim {

@@ -378,12 +378,36 @@ describe('a reservation', () => {
   it('ends at the maximum if its holder never commits', async () => {
     const rig = await Rig.started()
     const lock = [rig.keys[0]]
+    const startMs = rig.cluster.time.nowMs
     void rig.add(lock, { lock }, Infinity)
     await rig.cluster.time.pass(50)
     const impatient = rig.add(lock, { lock, timeoutMs: 1_000 })
-    await assert.rejects(rig.run(impatient), { code: 'RETRY', message: /reserved.*safe to retry/ })
-    const tookMs = 1_050 + (await rig.run(rig.timed(rig.kv.increment(lock[0]!))))
+    await assert.rejects(rig.run(impatient), {
+      code: 'RETRY',
+      message:
+        /^other transactions have kept key "key-\d+" reserved \(1 attempt before the deadline, none took effect\)/,
+    })
+    await rig.run(rig.kv.increment(lock[0]!))
+    const tookMs = rig.cluster.time.nowMs - startMs
     assert(Math.abs(tookMs - DEFAULT_SETTINGS.reservationMaxMs) < TICKS_MS, `${tookMs} ms`)
+  })
+
+  it('that ends before its body is named in the error', async () => {
+    const rig = await Rig.started()
+    const body = async (tx: Transaction) => {
+      await tx.get(rig.keys[0], { forUpdate: true })
+      await rig.kv.increment(rig.keys[0])
+      await rig.sleep(RESERVATION_LEASE_MS)
+    }
+    const starving = rig.kv.transact(body, { timeoutMs: 6_100 })
+    await assert.rejects(rig.run(starving), { code: 'RETRY', message: /reservationMaxMs/ })
+  })
+
+  it('is refused for an operation id that has expired', async () => {
+    const rig = await Rig.started()
+    const reserve = { id: { sequence: 1, expiry: 1_000 }, keys: [{ key: Buffer.from('k') }] }
+    const asked = rig.cluster.client(1).ask({ reserve })
+    await assert.rejects(rig.run(asked), { code: 'RETRY', message: /expired/ })
   })
 
   it('ends at the deadline of a body that never returns, and frees its id', async () => {

@@ -133,17 +133,18 @@ describe('data directory', () => {
   it('is rejected unmodified if its cluster version is unsupported', async () => {
     const path = await made()
     const directory = await open(path)
-    await directory.saveVersion({ number: 7, software: '9.1.0' })
+    const number = RELEASE.supported.newest + 1
+    await directory.saveVersion({ number, software: '9.1.0' })
     await directory.close()
     const file = join(path, 'node.json')
     const before = readFileSync(file, 'utf8')
     assert.equal((JSON.parse(before) as Record<string, unknown>)['formatVersion'], 3)
     await assert.rejects(
       open(path, { openEngine: () => assert.fail('touched') }),
-      fatal('version-refused', 'version 7', 'install RingKV 9.1.0 or newer'),
+      fatal('version-refused', `version ${number}`, 'install RingKV 9.1.0 or newer'),
     )
     assert.equal(readFileSync(file, 'utf8'), before)
-    const steps = Array.from({ length: 7 }, () => ({ software: '9.1.0', evaluation: 1 }))
+    const steps = Array.from({ length: number }, () => ({ software: '9.1.0', evaluation: 1 }))
     await (await open(path, { release: releaseOf(steps) })).close()
   })
 

@@ -78,7 +78,7 @@ describe('the reservation table', () => {
 
   it('admits all waiters that can share a key at once', () => {
     const t = new Table()
-    for (const [age, mode] of [...'uwuwr'].entries()) t.ask(age, `a${mode}`)
+    for (const [age, mode] of ['u', 'w', 'u', 'w', 'r'].entries()) t.ask(age, `a${mode}`)
     assert.deepEqual(t.release(0), ['1 granted', '3 granted'])
     assert.deepEqual([...t.ask(5, 'aw'), ...t.release(1), ...t.release(3)], ['2 granted'])
   })

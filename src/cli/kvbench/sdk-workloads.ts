@@ -123,7 +123,10 @@ function slowTransaction(kv: RingKvClient, plan: BenchPlan, random: Random): Ope
     const key = `bench:slow:${pick()}`
     let isRunning = true
     const increments = async (): Promise<void> => {
-      for (; isRunning; await pause(INCREMENT_PAUSE_MS)) await kv.increment(key)
+      while (isRunning) {
+        await kv.increment(key)
+        await pause(INCREMENT_PAUSE_MS)
+      }
     }
     const slow = transact(kv, plan, [key], observer, async (tx) => {
       await tx.getInt(key)

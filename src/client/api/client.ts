@@ -360,8 +360,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Like `listPop`, but takes up to `count` elements at once, and returns them in the order of their
-   * removal. It waits only for the first.
+   * Like `listPop`, but takes up to `count` elements at once, and returns them in the order of
+   * their removal. It waits only for the first.
    */
   listPopMany(key: KeyInput, count: number, options: ListPopOptions = {}): Promise<Scalar[]> {
     return popElements(this.core, key, count, options)

@@ -5,10 +5,12 @@
  */
 import type { Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import { keyBytes, keyOfBytes } from '../../base/ids.ts'
+import { describeValue } from '../../base/describe-value.ts'
+import { keyBytes, keyOfBytes, keyText } from '../../base/ids.ts'
 import { RESERVATION_LEASE_MS, RESERVED_KEYS_MAX } from '../../base/reservation-limits.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Header } from '../dispatch/call.ts'
+import type { WireResponse } from '../dispatch/session.ts'
 import { decodeRow, type Entry } from '../wire/entries.ts'
 import type { OperationKey } from '../wire/errors.ts'
 import type { ClientCore } from './client-core.ts'
@@ -17,7 +19,7 @@ import { encodeKeyUse, pointId, type KeyName, type KeyUse } from './wanted-keys.
 /** After a node has refused reservations, the client does without for this many milliseconds. */
 const UNSUPPORTED_MS = 10_000
 /** A transaction with less time left, in milliseconds, stops waiting. */
-const WAIT_MS_MIN = 50
+const WAIT_MS_MIN = 150
 /** Renewals per lease, so that one may be late. */
 const RENEWALS_PER_LEASE = 3
 
@@ -58,6 +60,10 @@ export function canReserve(core: ClientCore): boolean {
 }
 
 export class Reservation {
+  /** It has waited until the deadline was near, so another attempt is pointless. */
+  hasGivenUp = false
+  /** A renewal has found that it had ended. */
+  wasLost = false
   private readonly context: TransactionContext
   private readonly header: Header
   /** By `pointId`: the keys that were asked for, and those that were granted. */
@@ -95,7 +101,7 @@ export class Reservation {
     const keys = uses.map(encodeKeyUse)
     const reserve = { id: this.header.id, keys, age, floor, holdsOthers: this.held.size > 0 }
     for (let hasWaited = false; canReserve(core) && !this.hasEnded; hasWaited = true) {
-      if (hasWaited && deadlineMs - core.dispatcher.nowMs() < WAIT_MS_MIN) throw stillReserved()
+      if (hasWaited && deadlineMs - core.dispatcher.nowMs() < WAIT_MS_MIN) throw this.giveUp(uses)
       for (const use of uses) this.requested.set(pointId(use), use)
       try {
         const grant = await this.request(reserve, uses, hasWaited)
@@ -104,7 +110,7 @@ export class Reservation {
         if (!(error instanceof RingKvError)) throw error
         if (error.retry === 'no') this.forgetRequests(uses)
         if (error.code !== 'UNIMPLEMENTED') {
-          throw hasWaited && error.code === 'DEADLINE' ? stillReserved() : error
+          throw hasWaited && error.code === 'DEADLINE' ? this.giveUp(uses) : error
         }
         core.noReservationsUntilMs = core.dispatcher.nowMs() + UNSUPPORTED_MS
       }
@@ -132,6 +138,13 @@ export class Reservation {
     this.renewal?.cancel()
     if (this.requested.size > 0) this.send('release', this.requested)
     if (!this.hasCommit) core.dispatcher.ids.acknowledge(this.header.id)
+  }
+
+  private giveUp(uses: readonly KeyUse[]): RingKvError {
+    const others = uses.length === 1 ? '' : ` or one of ${uses.length - 1} other keys`
+    const key = describeValue(keyText(uses[0]!.key))
+    this.hasGivenUp = true
+    return new RingKvError('RETRY', `other transactions have kept key "${key}"${others} reserved`)
   }
 
   /** A release that names a rejected key would be rejected too. */
@@ -187,10 +200,9 @@ export class Reservation {
     const request = { [kind]: { id: this.header.id, keys } }
     const deadlineMs = core.dispatcher.nowMs() + RESERVATION_LEASE_MS
     const invocation = { kind: 'read', request, keyspace, key, completes: true } as const
-    core.invoke(invocation, deadlineMs, undefined, () => undefined).catch(() => undefined)
+    const accept = ({ reservation }: WireResponse): void => {
+      if (!this.hasCommit && !this.hasEnded && reservation?.held !== true) this.wasLost = true
+    }
+    core.invoke(invocation, deadlineMs, undefined, accept).catch(() => undefined)
   }
-}
-
-function stillReserved(): RingKvError {
-  return new RingKvError('RETRY', 'other transactions have kept a key reserved')
 }

@@ -44,7 +44,8 @@ const ONE_SHOT_KEYS = new KnownKeys<OneShot>('a transaction', { compare: 1, then
 
 /**
  * The result of one operation of a one-shot transaction: `written` for a write, `read` for a `get`.
- * A `length` or `range` is a `read` with `list` instead of `entry`, unless the key holds another type.
+ * A `length` or `range` is a `read` with `list` instead of `entry`, unless the key holds another
+ * type.
  */
 export type OperationResult =
   | ({ readonly kind: 'written' } & WriteResult)

@@ -11,7 +11,13 @@ import { operationKeys } from './operations.ts'
 import type { CallOptions } from './options.ts'
 import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
 import { TransactionReads } from './transaction-reads.ts'
-import { abortedInDoubt, pauseBeforeRetry, resolveDoubt, starvedOr } from './transaction-retries.ts'
+import {
+  abortedInDoubt,
+  pauseBeforeRetry,
+  resolveDoubt,
+  starved,
+  starvedOr,
+} from './transaction-retries.ts'
 import { Transaction } from './transaction.ts'
 import { lockedKeys, merged, type KeyUse, type LockedKey } from './wanted-keys.ts'
 
@@ -32,6 +38,7 @@ const NO_USES: readonly KeyUse[] = []
  * expected to help.
  */
 const LONG_LOSSES_MAX = 2
+const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
 
 /** Runs `body` until an attempt commits; see `RingKvClient.transact`. */
 export async function transact<Result>(
@@ -46,6 +53,7 @@ export async function transact<Result>(
   const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
   let wanted = locked
   let longLosses = 0
+  let hasLapsed = false
   let lost: RingKvError | undefined
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
@@ -66,7 +74,11 @@ export async function transact<Result>(
       if (bodyResult.error !== undefined) throw bodyResult.error.thrown
       return bodyResult.result as Result
     }
-    if (reads.reservation?.hasLastedLong === true) longLosses++
+    const { reservation } = reads
+    if (reservation?.hasGivenUp === true) throw starved(lost, attempt, '')
+    if (reservation?.hasLastedLong === true) longLosses++
+    hasLapsed ||= reservation?.wasLost === true
+    if (hasLapsed) lost = new RingKvError('RETRY', `${lost.message}; ${LAPSED}`)
     wanted = longLosses < LONG_LOSSES_MAX ? merged([...wanted, ...transaction.uses()]) : locked
     // The queue of a reservation does what a backoff would.
     if (attempt > 1 || wanted.length === 0 || !canReserve(core)) {

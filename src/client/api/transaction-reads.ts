@@ -129,7 +129,9 @@ export class TransactionReads {
     ]
   }
 
-  /** Releases what the commit has not. A locking read that the body did not await reserves nothing. */
+  /**
+   * Releases what the commit has not. A locking read that the body did not await reserves nothing.
+   */
   end(): void {
     this.hasEnded = true
     this.reservation?.end()

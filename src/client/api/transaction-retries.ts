@@ -1,8 +1,8 @@
 /**
  * The retry rules that both kinds of transactions share. An attempt that lost to a concurrent
  * transaction is retried under a new id. An in-doubt attempt is resolved first, and retried only if
- * it is certain that it did not and will not commit. A transaction therefore commits exactly once or
- * not at all, or the caller receives `OUTCOME_UNKNOWN`.
+ * it is certain that it did not and will not commit. A transaction therefore commits exactly once
+ * or not at all, or the caller receives `OUTCOME_UNKNOWN`.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { outcomeUnknown, type UnresolvedOperation } from '../wire/errors.ts'
@@ -77,7 +77,7 @@ export function starvedOr(
   return reported
 }
 
-function starved(lost: RingKvError, attempts: number, last: string): RingKvError {
+export function starved(lost: RingKvError, attempts: number, last: string): RingKvError {
   const count = attempts === 1 ? '1 attempt' : `${attempts} attempts`
   return new RingKvError(
     'RETRY',

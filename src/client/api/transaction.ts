@@ -56,8 +56,8 @@ interface KeyspaceOption {
 /** Options of a point read in a transaction. */
 export interface TransactionRead extends KeyspaceOption {
   /**
-   * Wait for a reservation of the key, and read its newest version. Other writers then wait for this
-   * transaction. Needs the `write` permission on the key. Default: false.
+   * Wait for a reservation of the key, and read its newest version. Other writers then wait for
+   * this transaction. Needs the `write` permission on the key. Default: false.
    */
   readonly forUpdate?: boolean
 }

@@ -1,4 +1,6 @@
-/** The keys that a transaction reserves before an attempt: those of `lock`, and those it has used. */
+/**
+ * The keys that a transaction reserves before an attempt: those of `lock`, and those it has used.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { RESERVED_KEYS_MAX } from '../../base/reservation-limits.ts'
@@ -39,7 +41,8 @@ export function forUpdate({ keyspace, key }: KeyName): KeyUse {
 
 /** @throws RingKvError INVALID_ARGUMENT, KEY_INVALID, TXN_TOO_LARGE */
 export function lockedKeys(core: ClientCore, lock: readonly LockedKey[]): KeyUse[] {
-  if (!Array.isArray(lock as unknown)) throw invalid('lock must be an array of keys')
+  const given: unknown = lock
+  if (!Array.isArray(given)) throw invalid('lock must be an array of keys')
   const names = lock.map((locked) => {
     const named = isNamed(locked) ? locked : { key: locked }
     LOCKED_KEY.require(named)

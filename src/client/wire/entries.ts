@@ -59,7 +59,8 @@ export interface WriteResult {
   readonly timestamp: number
   /**
    * The value produced by an increment, a list edit or a merge, or the list of the elements that a
-   * `pop` operation took. `undefined` for other writes, and if the request was retried and the value is no longer stored.
+   * `pop` operation took. `undefined` for other writes, and if the request was retried and the
+   * value is no longer stored.
    */
   readonly value: Value | undefined
 }

@@ -82,7 +82,7 @@ export function useDirectClientFrames(call: Readable | Duplex): void {
     const isWaiting = (): boolean => inner.canPush === true && inner.finalStatus === null
     receiveDirectly(call, stream, inner.decoder, isWaiting)
     if (!('write' in call) || retrying?.getNextBufferIndex === undefined) return
-    const isDrained = (): boolean => attempt?.nextMessageToSend === retrying.getNextBufferIndex?.()
+    const isDrained = (): boolean => attempt.nextMessageToSend === retrying.getNextBufferIndex?.()
     // Like grpc-js, leave the write callback first: https://github.com/nodejs/node/issues/49147
     sendDirectly(call, stream, isDrained, (accepted) => process.nextTick(accepted))
   })

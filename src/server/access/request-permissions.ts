@@ -65,7 +65,8 @@ export const REQUEST_PERMISSIONS: {
     checkOwnKeys(authorizer, body)
     if (body.pop) checkRead(authorizer, body.pop)
   },
-  // The handler leaves out the optional keys that may not be written, and rows that may not be read.
+  // The handler leaves out the optional keys that may not be written, and rows that may not be
+  // read.
   reserve: (authorizer, { keys }) => {
     for (const { keyspace, key, optional } of keys ?? []) {
       if (optional === true) authorizer.readOrWrite(keyspace, key)

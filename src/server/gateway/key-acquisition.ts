@@ -18,6 +18,8 @@ import { isSingleShard, qualifiedKey } from './shard-fragments.ts'
 
 /** Rows that keep changing are not reserved any more, so the request starts over. */
 const REREADS_MAX = 3
+/** A wait ends this many milliseconds before the deadline, because a leader notices at a tick. */
+const MARGIN_MS = 75
 
 /** The keys of a request that one shard owns. */
 export interface ShardKeys {
@@ -96,7 +98,7 @@ export class KeyAcquisition {
     const nowMs = context.options.monotonic.monotonicMs()
     this.context = context
     this.request = request
-    this.waitUntilMs = nowMs + Math.min(RESERVATION_WAIT_MS, (request.deadlineMs - nowMs) / 2)
+    this.waitUntilMs = nowMs + Math.min(RESERVATION_WAIT_MS, request.deadlineMs - nowMs - MARGIN_MS)
     this.done = done
     this.reading = new Set(request.shards.filter(({ keys }) => keys.some(isRead)))
     this.floor = request.floor

@@ -2,9 +2,9 @@
  * The clients of one gateway that wait for an element of one list, in order of arrival.
  *
  * Waiting is only a read: a woken client sends the pop itself, so a client that has disappeared
- * takes nothing. All waiters share one watch of the key. To avoid a thundering herd, the queue wakes
- * one waiter per element, and counts that element as promised until the list shrinks. A promise
- * that is not kept in time lapses, and further waiters are woken.
+ * takes nothing. All waiters share one watch of the key. To avoid a thundering herd, the queue
+ * wakes one waiter per element, and counts that element as promised until the list shrinks. A
+ * promise that is not kept in time lapses, and further waiters are woken.
  */
 import type { Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'

@@ -1,6 +1,6 @@
 /**
- * The gateway's handlers for reservations. The gateway remembers where each session holds keys, only
- * to release them when the session ends. A reservation that it forgets ends with its lease.
+ * The gateway's handlers for reservations. The gateway remembers where each session holds keys,
+ * only to release them when the session ends. A reservation that it forgets ends with its lease.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { operationKey, timestamp, type OperationId, type Token } from '../../base/ids.ts'
@@ -40,6 +40,12 @@ export class GatewayReservations {
   reserve(from: Requester, request: wire.Request, body: wire.ReserveRequest.$Properties): void {
     const { context } = this
     const id = this.idOf(from, body)
+    if (id.expiry <= context.options.clock.peek()) {
+      throw new RingKvError(
+        'RETRY',
+        'the operation id has expired; derive its expiry from cluster time',
+      )
+    }
     const named = decodeReservedKeys(context.cluster, body.keys)
     const floor = timestamp(body.floor ?? 0)
     context.checkReadTime(floor)

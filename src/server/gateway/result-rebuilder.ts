@@ -175,7 +175,9 @@ function mergeOutcomes(
   })
 }
 
-/** The keys to read before the commit: those of gets and pops, and the inputs of computed values. */
+/**
+ * The keys to read before the commit: those of gets and pops, and the inputs of computed values.
+ */
 function keysToReadBefore(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
   const isWrittenLater = laterWrites(operations)
   let write = 0

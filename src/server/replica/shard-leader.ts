@@ -1,7 +1,7 @@
 /**
- * The leader-only state of a replica: proposals, lock waiters, reservations, reads, watches,
- * splits and membership changes. The replica creates this object when it is elected and discards it when it
- * steps down, so nothing here outlives the term.
+ * The leader-only state of a replica: proposals, lock waiters, reservations, reads, watches, splits
+ * and membership changes. The replica creates this object when it is elected and discards it when
+ * it steps down, so nothing here outlives the term.
  *
  * The leader starts serving once an entry of its own term is applied, because everything
  * acknowledged by earlier leaders is then applied too.

@@ -31,7 +31,7 @@ function ownersOn({ node, time }: RigNode): ReservationOwner[] {
     return [...(reservations?.table.owners.keys() ?? [])].map((owner) => ({
       name: owner,
       isHolder: reservations!.table.isHolder(owner),
-      drop: () => time!.arrive(() => reservations!.release(owner)),
+      drop: () => time.arrive(() => reservations!.release(owner)),
     }))
   })
 }

@@ -645,7 +645,15 @@ describe('grpc transport', () => {
     it('carry all their fields', async () => {
       const [one, two] = await pair()
       const read = Buffer.from('read')
-      const sent = { command: undefined, read, log: true, relay: true, trace: true, rangeEpoch: 77 }
+      const sent = {
+        command: undefined,
+        read,
+        log: true,
+        relay: true,
+        trace: true,
+        rangeEpoch: 77,
+        age: 5,
+      }
       await ask(one, two, sent)
       const { timeoutMs, ...received } = two.handlers.requests[0]!
       assert.deepEqual(received, { shard: 1, ...sent })

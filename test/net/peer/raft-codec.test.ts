@@ -174,6 +174,7 @@ describe('forwarded requests on the wire', () => {
       log: fc.boolean(),
       relay: fc.boolean(),
       trace: fc.boolean(),
+      age: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
     })
     fc.assert(
       fc.property(request, (original) => {

@@ -15,14 +15,14 @@ type Reply = readonly [writtenAt: number | undefined, readAt: number]
 /** Reserves `a` and then `b`, on two shards that give these replies in turn. */
 function acquire(replies: Readonly<Record<'a' | 'b', Reply[]>>) {
   const sent: string[] = []
-  const send = ({ read, done }: RoutedRequest): void => {
-    const { keys, at } = read as ReserveRead
+  const send = (routed: RoutedRequest): void => {
+    const { keys, at } = routed.read as ReserveRead
     const { key, withRow } = keys[0]!
     sent.push(withRow ? `${key} from ${at}` : key)
     const [writtenAt, readAt] = withRow ? replies[key as 'a'].shift()! : [undefined, 1]
     const row = { key, value: int(1), expiry: timestamp(0), author: '', context: Buffer.alloc(0) }
     const rows = writtenAt === undefined ? [] : [{ ...row, timestamp: timestamp(writtenAt) }]
-    done({
+    routed.done({
       kind: 'read',
       reply: { kind: 'reserved', isHeld: true, rows, readAt: timestamp(readAt) },
     })

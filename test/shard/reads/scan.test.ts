@@ -237,7 +237,8 @@ describe('the work of a scan page', () => {
     fill(shard, 100, (key) => put(key.replace('m', 'n'), value, inOrder))
     const at = shard.now - 1
     fill(shard, 100, (key) => put(key.replace('m', 'n'), 'new', inOrder))
-    // These keys did not exist at the scan's timestamp, so the scan looks further and further ahead.
+    // These keys did not exist at the scan's timestamp, so the scan looks further and further
+    // ahead.
     fill(shard, 100, (key) => put(key, 'new', inOrder))
     const iterate = sinon.spy(shard.replica.engine, 'iterate')
     for (const parts of [{ limit: 1 }, { limit: 1000 }, { limit: 1000, keysOnly: true }]) {

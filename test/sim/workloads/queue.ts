@@ -35,7 +35,10 @@ export class Queue implements Workload {
   /** The outcome of each element's append. An element is `key process number`. */
   private readonly appends = new Map<string, 'ok' | 'fail' | 'info'>()
   private readonly taken = new Set<string>()
-  /** For each list and producer, the greatest number of an acknowledged element taken from the front. */
+  /**
+   * For each list and producer, the greatest number of an acknowledged element taken from the
+   * front.
+   */
   private readonly fronts = new Map<string, number>()
   /** The number of elements that pops with an unknown result may have taken. */
   private unaccounted = 0
