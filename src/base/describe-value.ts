@@ -1,4 +1,5 @@
 /** Safe formatting of untrusted values in error messages. */
+import { quoted } from './printable.ts'
 import { truncated } from './text.ts'
 
 /**
@@ -19,6 +20,12 @@ export function describeValue(value: unknown): string {
       if (value === null) return 'null'
       return Array.isArray(value) ? 'a list' : 'an object'
   }
+}
+
+/** Like `describeValue`, but tells `2`, `2n` and `"2"` apart. */
+export function describeTyped(value: unknown): string {
+  if (typeof value === 'bigint') return `${value}n`
+  return typeof value === 'string' ? quoted(describeValue(value)) : describeValue(value)
 }
 
 const TEXT_MAX = 80

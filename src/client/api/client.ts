@@ -26,6 +26,8 @@ import type { UnresolvedOperation } from '../wire/errors.ts'
 import { readHistory, type HistoryOptions, type KeyHistory } from './history.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import {
+  checkListOptions,
+  checkPopMany,
   LENGTH_ONLY,
   type ListEditOptions,
   type ListPopOptions,
@@ -162,7 +164,8 @@ export class Client implements AsyncDisposable {
    * @throws `TYPE_MISMATCH` if the value is not a list.
    */
   async listLength(key: KeyInput, options: ReadOptions = {}): Promise<number> {
-    OPTIONS.read.warn(options)
+    checkListOptions('listLength', options)
+    OPTIONS.read.require(options)
     return (await readListPart(this.core, key, LENGTH_ONLY, options)).length
   }
 
@@ -172,7 +175,8 @@ export class Client implements AsyncDisposable {
    * @throws `TYPE_MISMATCH` if the value is not a list.
    */
   async listRange(key: KeyInput, options: ListRangeOptions = {}): Promise<readonly Scalar[]> {
-    LIST_OPTIONS.range.warn(options)
+    checkListOptions('listRange', options)
+    LIST_OPTIONS.range.require(options)
     return (await readListPart(this.core, key, options, options)).elements
   }
 
@@ -356,6 +360,7 @@ export class Client implements AsyncDisposable {
    * @throws `OUTCOME_EXPIRED` if a retry came after the keyspace's retention had passed.
    */
   async listPop(key: KeyInput, options: ListPopOptions = {}): Promise<Scalar | undefined> {
+    checkListOptions('listPop', options)
     return (await popElements(this.core, key, 1, options))[0]
   }
 
@@ -363,7 +368,8 @@ export class Client implements AsyncDisposable {
    * Like `listPop`, but takes up to `count` elements at once, and returns them in the order of
    * their removal. It waits only for the first.
    */
-  listPopMany(key: KeyInput, count: number, options: ListPopOptions = {}): Promise<Scalar[]> {
+  async listPopMany(key: KeyInput, count: number, options: ListPopOptions = {}): Promise<Scalar[]> {
+    checkPopMany(count, options)
     return popElements(this.core, key, count, options)
   }
 

@@ -1,9 +1,9 @@
 /** The options of list operations, with their validation and wire encoding. */
-import { describeValue } from '../../base/describe-value.ts'
+import { describeTyped } from '../../base/describe-value.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ListBounds, Pop } from '../../versions/list-access.ts'
-import { invalid, type KeyspaceOptions, type ReadOptions } from './options.ts'
+import { checkNumber, invalid, type KeyspaceOptions, type ReadOptions } from './options.ts'
 
 /** No list has this many elements, so larger counts and positions are clamped to it. */
 const POSITION_MAX = 2 ** 31 - 1
@@ -53,10 +53,36 @@ export interface ListRangeOptions extends ReadOptions, ListPositions {}
 
 export const LENGTH_ONLY: ListPositions = { start: 0, end: 0 }
 
+/** The call that an error shows for each method, without `kv.` or `tx.`. */
+const EXAMPLES = {
+  listLength: "listLength(key, { keyspace: 'jobs' })",
+  listRange: 'listRange(key, { start: 1, end: 3 })',
+  listWait: 'listWait(key, { waitMs: 500 })',
+  listPop: "listPop(key, { from: 'back' }), or listPopMany(key, 2) for several elements",
+  listPopMany: "listPopMany(key, 2, { from: 'back' })",
+}
+
+/** Rejects a positional argument, such as a count or a position, in place of the options. */
+export function checkListOptions(method: keyof typeof EXAMPLES, options: unknown): void {
+  if (typeof options === 'object' && options !== null && !Array.isArray(options)) return
+  const problem = `the options of ${method} must be an object, not ${describeTyped(options)}`
+  throw invalid(`${problem}; use ${EXAMPLES[method]}`)
+}
+
+/** Checks the types of the arguments of `listPopMany`, whose count has no default. */
+export function checkPopMany(count: unknown, options: unknown): void {
+  if (typeof count !== 'number') {
+    const problem = `the count of listPopMany must be a number, not ${describeTyped(count)}`
+    throw invalid(`${problem}; use ${EXAMPLES.listPopMany}`)
+  }
+  checkListOptions('listPopMany', options)
+}
+
 export function popOf({ from = 'front' }: PopEnd, count = 1): Pop {
   if (!['front', 'back'].includes(from)) {
-    throw invalid(`from must be "front" or "back", not ${describeValue(from)}`)
+    throw invalid(`from must be "front" or "back", not ${describeTyped(from)}`)
   }
+  checkNumber('the count of a pop', count)
   if (!isWhole(count) || count < 1) {
     throw invalid(`the count of a pop must be an integer of at least 1, not ${count}`)
   }
@@ -82,11 +108,12 @@ export function rangeRequest(
 
 export function checkWait(waitMs: number): number {
   if (typeof waitMs === 'number' && waitMs >= 0) return waitMs
-  throw invalid(`waitMs must be a number of at least 0, not ${describeValue(waitMs)}`)
+  throw invalid(`waitMs must be a number of at least 0, not ${describeTyped(waitMs)}`)
 }
 
 function position(name: string, value: number): number {
-  if (!isWhole(value)) throw invalid(`${name} must be an integer, not ${describeValue(value)}`)
+  checkNumber(name, value)
+  if (!isWhole(value)) throw invalid(`${name} must be an integer, not ${value}`)
   return Math.max(-POSITION_MAX, Math.min(value, POSITION_MAX))
 }
 

@@ -11,6 +11,7 @@ import { decodeValue, type Scalar } from '../wire/values.ts'
 import type { ClientCore } from './client-core.ts'
 import { KnownKeys } from './known-keys.ts'
 import {
+  checkListOptions,
   checkWait,
   popOf,
   popRequest,
@@ -93,7 +94,8 @@ export async function waitForElement(
   key: KeyInput,
   options: ListWaitOptions,
 ): Promise<boolean> {
-  LIST_OPTIONS.wait.warn(options)
+  checkListOptions('listWait', options)
+  LIST_OPTIONS.wait.require(options)
   const target = { keyspace: core.keyspaceOf(options), key: toKey(key) }
   const endMs = core.dispatcher.nowMs() + checkWait(options.waitMs ?? Infinity)
   return waitUntil(core, target, endMs, options)

@@ -1,7 +1,7 @@
 /** Options of the client and its calls, with their defaults, validation and wire encoding. */
 import { inspect, types } from 'node:util'
 import { RingKvError } from '../../base/errors.ts'
-import { describeValue } from '../../base/describe-value.ts'
+import { describeTyped, describeValue } from '../../base/describe-value.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { actorProblem } from '../../versions/actor.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
@@ -240,4 +240,10 @@ export function checkUnsigned(what: string, value: number): number {
 export function flagOf(name: string, value: unknown): boolean {
   if (value === undefined || typeof value === 'boolean') return value === true
   throw invalid(`${name} must be true or false, not ${describeValue(value)}`)
+}
+
+/** @throws `INVALID_ARGUMENT` for any other type, including a bigint and a numeric string. */
+export function checkNumber(what: string, value: unknown): void {
+  if (typeof value === 'number') return
+  throw invalid(`${what} must be a number, not ${describeTyped(value)}`)
 }

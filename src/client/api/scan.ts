@@ -3,6 +3,7 @@
  * any number of shards sees one consistent snapshot. Nodes divide the rest of a long scan into
  * parts, several of which are fetched in parallel.
  */
+import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
 import { keyBytes } from '../../base/ids.ts'
@@ -11,7 +12,7 @@ import type { ClientCore, Invocation } from './client-core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../wire/entries.ts'
 import { toKey, toKeyBound, type KeyInput } from '../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
-import { anyReplicaOf, invalid, readTime, type ReadOptions } from './options.ts'
+import { anyReplicaOf, checkNumber, invalid, readTime, type ReadOptions } from './options.ts'
 
 const PAGE_ROWS_DEFAULT = 1000
 const PAGE_ROWS_MAX = 10_000
@@ -79,8 +80,7 @@ async function* rowsOf(
   options: ScanOptions,
   interruption: Interruption,
 ): AsyncGenerator<KeyedEntry, void, undefined> {
-  const limit = options.limit ?? Infinity
-  if (!(limit > 0)) throw invalid(`a scan's limit must be above 0, not ${limit}`)
+  const limit = checkLimit(options.limit ?? Infinity)
   const request = scanRequest(core, options)
   const { signal } = interruption
   const pages = new PagePrefetcher((start) => fetchPage(core, request, start, options, signal), {
@@ -154,12 +154,19 @@ class PagePrefetcher {
   }
 }
 
+/** Accepts fractions and numeric strings, for compatibility with earlier releases. */
+function checkLimit(limit: number): number {
+  if (!['bigint', 'symbol'].includes(typeof limit) && limit > 0) return limit
+  throw invalid(`a scan's limit must be a number above 0, not ${describeTyped(limit)}`)
+}
+
 function scanRequest(core: ClientCore, options: ScanOptions): wire.ScanRequest.$Properties {
   const { prefix, start, end, partitionOf, limit, keysOnly } = options
   if (prefix !== undefined && (start !== undefined || end !== undefined)) {
     throw invalid('a scan takes either a prefix or start and end, not both')
   }
   const pageRows = options.pageRows ?? PAGE_ROWS_DEFAULT
+  checkNumber('pageRows', pageRows)
   if (!(Number.isInteger(pageRows) && pageRows > 0 && pageRows <= PAGE_ROWS_MAX)) {
     throw invalid(`pageRows must be from 1 to ${PAGE_ROWS_MAX}, not ${pageRows}`)
   }

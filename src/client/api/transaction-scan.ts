@@ -9,8 +9,8 @@ import { partitionOf } from '../../base/token.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { decodePartitionRule } from '../dispatch/routes.ts'
 import { decodeKeyedRow, type Entry, type KeyedEntry } from '../wire/entries.ts'
-import { boundsOf } from '../wire/keys.ts'
-import { invalid } from './options.ts'
+import { boundsOf, toKey } from '../wire/keys.ts'
+import { checkNumber, invalid } from './options.ts'
 import { checkOrder, isReverse, type ScanOptions } from './scan.ts'
 
 /** Maximum number of stored rows that one scan may read. */
@@ -38,6 +38,16 @@ interface Range {
   /** Exclusive; empty = unbounded. */
   readonly end: Key
   readonly reverse: boolean
+}
+
+/** @throws `KEY_INVALID` if `partitionOf` is missing or is not a key. */
+export function partitionKeyOf(options: Options | null | undefined): Key {
+  if (options?.partitionOf !== undefined) return toKey(options.partitionOf, 'partitionOf')
+  throw new RingKvError(
+    'KEY_INVALID',
+    'partitionOf is required: a scan in a transaction reads one partition; ' +
+      "pass any key of it, as in tx.scan({ partitionOf: '{user1}' })",
+  )
 }
 
 /** Returns the rows, and the range for the commit to validate. */
@@ -164,6 +174,7 @@ function encodeRange({
 
 function limitOf({ limit }: Options): number {
   if (limit === undefined) return Infinity
+  checkNumber('the limit of a scan in a transaction', limit)
   if (Number.isInteger(limit) && limit > 0 && limit <= ROWS_MAX) return limit
   throw invalid(`the limit of a scan in a transaction must be from 1 to ${ROWS_MAX}, not ${limit}`)
 }

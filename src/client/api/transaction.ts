@@ -17,7 +17,7 @@ import {
 } from '../wire/entries.ts'
 import { toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
-import type { ListPositions, PopEnd } from './list-options.ts'
+import { checkListOptions, checkPopMany, type ListPositions, type PopEnd } from './list-options.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type WriteOperation } from './operations.ts'
 import {
@@ -28,7 +28,7 @@ import {
   type PutOptions,
 } from './options.ts'
 import { isBlind, valueAfter } from './overlay.ts'
-import { scanInTransaction } from './transaction-scan.ts'
+import { partitionKeyOf, scanInTransaction } from './transaction-scan.ts'
 import type { TransactionReads } from './transaction-reads.ts'
 import { pointId, type KeyUse } from './wanted-keys.ts'
 import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
@@ -158,15 +158,17 @@ export class Transaction {
   }
 
   /** See `RingKvClient.listLength`. The commit verifies that the list has not changed. */
-  listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
+  async listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
+    checkListOptions('listLength', options)
     return lengthIn(this.listHost(), key, withoutCallOptions(options))
   }
 
   /** See `RingKvClient.listRange`. The commit verifies that the list has not changed. */
-  listRange(
+  async listRange(
     key: KeyInput,
     options: KeyspaceOption & ListPositions = {},
   ): Promise<readonly Scalar[]> {
+    checkListOptions('listRange', options)
     return rangeIn(this.listHost(), key, withoutCallOptions(options))
   }
 
@@ -175,15 +177,17 @@ export class Transaction {
    * `RingKvClient.listPop`. It does not wait. The commit verifies that the list has not changed.
    */
   async listPop(key: KeyInput, options: KeyspaceOption & PopEnd = {}): Promise<Scalar | undefined> {
+    checkListOptions('listPop', options)
     return (await this.listPopMany(key, 1, options))[0]
   }
 
   /** Like `listPop`, but takes up to `count` elements. */
-  listPopMany(
+  async listPopMany(
     key: KeyInput,
     count: number,
     options: KeyspaceOption & PopEnd = {},
   ): Promise<Scalar[]> {
+    checkPopMany(count, options)
     return popIn(this.listHost(), key, count, withoutCallOptions(options))
   }
 
@@ -202,9 +206,10 @@ export class Transaction {
    */
   async scan(options: TransactionScan): Promise<KeyedEntry[]> {
     this.assertOpen()
-    SCAN_KEYS.require(withoutCallOptions(options))
+    // The copy is an object even if a JavaScript caller passes no options.
+    SCAN_KEYS.require(withoutCallOptions({ ...options }))
+    const key = partitionKeyOf(options)
     const keyspace = this.core.keyspaceOf(options)
-    const key = toKey(options.partitionOf, 'partitionOf')
     const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
       scanInTransaction(key, options, {
         readPage,
