@@ -25,6 +25,8 @@ export function addHotCommand(program: Command, run: RunCommand): void {
 Rates are per second, over the last 10 to 20 seconds, as counted by the shard leaders. A key's
 requests are estimated from a sample. Keys that you may not read are hidden.
 
+--by conflicts counts version conflicts. Contended transactions appear under --by lock-waits.
+
 Examples:
   kvctl hot
   kvctl hot --by lock-waits --watch`,
