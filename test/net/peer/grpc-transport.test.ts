@@ -657,7 +657,8 @@ describe('grpc transport', () => {
       await ask(one, two, sent)
       const { timeoutMs, ...received } = two.handlers.requests[0]!
       assert.deepEqual(received, { shard: 1, ...sent })
-      assert.equal(timeoutMs, 10_000)
+      // The peer gets the time that is left by the real clock.
+      assert.ok(timeoutMs > 1 && timeoutMs <= 10_000, `${timeoutMs} ms`)
     })
 
     it('return rejections intact', async () => {
