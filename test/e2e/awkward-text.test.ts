@@ -57,7 +57,8 @@ describe('requests with awkward text', () => {
 })
 
 function bodyOf(method: string): string {
-  return method === 'ScanPage' ? 'scan' : method[0]!.toLowerCase() + method.slice(1)
+  const name = method.replace(/(Page|Reservation)$/, '')
+  return name[0]!.toLowerCase() + name.slice(1)
 }
 
 function sendEverything(nodes: number, isSecure: boolean): void {

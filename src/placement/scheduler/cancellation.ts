@@ -29,6 +29,8 @@ export function cancellationReason(
   const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === 'voter')
   // An older placement leader started the operator, or labels or settings have changed since.
   const staying = voters.filter(({ replica }) => replica !== remove).map(({ node }) => node)
+  // The other voters have left since the operator was created, so the replica needs a successor.
+  if (add === 0 && voters.length > 0 && staying.length === 0) return 'no other voter is left'
   const shared = add === 0 ? undefined : hosts.rule?.conflict(staying, add)
   if (shared !== undefined) return `node ${add} would share a ${shared.label} with another replica`
   const lost = voters.filter(({ node }) => hosts.hasLost(node))

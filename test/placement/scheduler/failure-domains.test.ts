@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { nodeId, timestamp } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
+import { cancellationReason } from '../../../src/placement/scheduler/cancellation.ts'
 import { blockedRepairs, sharedDomains } from '../../../src/placement/scheduler/domain-report.ts'
 import { leaderMoves } from '../../../src/placement/scheduler/leader-balance.ts'
 import { NOTHING_OBSERVED } from '../../../src/placement/scheduler/observations.ts'
@@ -207,6 +208,24 @@ describe('the scheduler under the failure-domain rule', function () {
     setReplicas(model, 5)
     run(model, 10)
     assert.deepEqual(model.changes, [])
+  })
+
+  it('cancels the removal of a replica whose shard has no other voter left', () => {
+    const model = modelOf('a b c', { shards: 1 })
+    setReplicas(model, 1)
+    const [descriptor] = model.descriptors as [Descriptor]
+    const { shard, replicas } = descriptor
+    const last = replicas[0]!
+    const request = { kind: 'replace', add: 0, remove: last.replica } as const
+    const at = timestamp(1)
+    model.send({ kind: 'operator-add', at, shard, request, reason: 'asked', timeoutMs: 0 })
+    const [operator] = model.machine.operators()
+    const alone = { ...descriptor, replicas: [last] }
+    const hosts = new ReplicaHosts(model.machine.view.nodes(), NOTHING_OBSERVED, 1)
+    const reasons = [descriptor, alone].map((each) =>
+      cancellationReason(operator!, each, hosts, 1, undefined),
+    )
+    assert.deepEqual(reasons, [undefined, 'no other voter is left'])
   })
 
   it('never shares a host, whatever fails and however the replication factor changes', () => {
