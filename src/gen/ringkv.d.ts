@@ -10283,6 +10283,9 @@ export namespace ringkv {
             /** ListRangeRequest end. */
             end?: (number|null);
 
+            /** ListRangeRequest bound. */
+            bound?: "end";
+
             /**
              * Encodes the specified ListRangeRequest message. Does not implicitly {@link ringkv.v1.ListRangeRequest.verify|verify} messages.
              * @param message ListRangeRequest message or plain object to encode
@@ -10331,10 +10334,24 @@ export namespace ringkv {
                 /** ListRangeRequest end */
                 end?: (number|null);
 
+                /** ListRangeRequest bound */
+                bound?: "end";
+
             }
 
-            /** Shape of a ListRangeRequest. */
-            type $Shape = ringkv.v1.ListRangeRequest.$Properties;
+            /** Narrowed shape of a ListRangeRequest. */
+            type $Shape = {
+              keyspace?: string|null;
+              key?: Uint8Array|null;
+              at?: number|null;
+              consistency?: ringkv.v1.Consistency|null;
+              maxStalenessMs?: number|null;
+              floor?: number|null;
+              start?: number|null;
+              end?: number|null;
+            } & (
+              ({ bound?: undefined; end?: null }|{ bound?: "end"; end: number })
+            );
         }
 
         /**

@@ -14400,14 +14400,13 @@ export const ringkv = $root.ringkv = (() => {
                 this.floor = 0;
                 this.start = 0;
                 this.end = null;
-                this._end = $undefined;
+                this.bound = $undefined;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
                             this[keys[i]] = properties[keys[i]];
             };
 
-            // Virtual OneOf for proto3 optional field
             ListRangeRequest.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -14506,10 +14505,10 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.end = reader.sint32();
-                            if (message._end !== "end") {
-                                if (message._end !== $undefined)
-                                    message[message._end] = null;
-                                message._end = "end";
+                            if (message.bound !== "end") {
+                                if (message.bound !== $undefined)
+                                    message[message.bound] = null;
+                                message.bound = "end";
                             }
                             continue;
                         }
