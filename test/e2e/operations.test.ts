@@ -32,8 +32,9 @@ const SCENES: readonly Scene[] = [
   { command: /^keyspace alter users/, before: ['keyspace create users'] },
   // A balanced cluster would have an empty plan.
   { command: /^rebalance --plan/, joined: true },
-  // New replicas would make the remaining moves of the rebalancing task obsolete.
-  { command: /^cluster replicas 5 --plan/, before: ['task wait 3'] },
+  // With this setting the nodes without a label count as a second zone. Spreading the shards over
+  // both would make the remaining moves of the rebalancing task obsolete.
+  { command: /^config set allowSharedDomains/, before: ['task wait 3'] },
   // The shard is healthy. shard-recovery.test.ts covers one that has lost its quorum.
   { command: /^shard recover/, exit: 4 },
 ]
