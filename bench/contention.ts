@@ -38,12 +38,14 @@ const UNCOUNTED_MS = 1000
 /** The cold start: length of its two measured windows, and of the load between them, in ms. */
 const WINDOW_MS = 5000
 const WARM_UP_MS = 4 * BLOCK_MS
+/** The client needs as long as a node to reach its rate; less would slow the first cluster. */
+const CLIENT_WARM_UP_MS = 20_000
 const SPREAD_TRANSFERS: Measure = { workload: 'transfer', keys: 10_000, inFlight: 64 }
 
 /** Warms up the client in this process, so that the cold start measures only the nodes. */
 async function warmUpClient(): Promise<void> {
   const system = await startRingKv()
-  await runBlock(system, SPREAD_TRANSFERS, 3000, 0).finally(() => system.stop())
+  await runBlock(system, SPREAD_TRANSFERS, CLIENT_WARM_UP_MS, 0).finally(() => system.stop())
 }
 
 async function coldStart(system: RingKvSystem): Promise<Findings['start']> {
