@@ -18,6 +18,8 @@ export interface Counts {
 const DELETED = { keys: 5000 }
 const SLOW_RUNS = 10
 const SLOW_TIMEOUT_MS = 5000
+/** How a transaction ends when its time runs out: between attempts, in a read, or in a commit. */
+const TIMEOUT_CODES = ['RETRY', 'DEADLINE', 'OUTCOME_UNKNOWN']
 const LIST_LENGTH = 5000
 const ELEMENT_BYTES = 100
 /** Enough appends to include occasional full copies. A slow build stops at the time limit. */
@@ -68,8 +70,7 @@ async function slowAttempts(kv: RingKvClient): Promise<number> {
     try {
       await operation({ retried: () => attempts++, missed: () => undefined })
     } catch (error) {
-      if (error instanceof RingKvError && ['RETRY', 'DEADLINE'].includes(error.code))
-        return Infinity
+      if (error instanceof RingKvError && TIMEOUT_CODES.includes(error.code)) return Infinity
       throw error
     }
     most = Math.max(most, attempts)
