@@ -79,6 +79,11 @@ export function keysByShard(context: GatewayContext, keys: readonly ReservedKey[
   return [...bySlot.values()].sort((one, other) => one.tokens[0]! - other.tokens[0]!)
 }
 
+/** How long a request may still wait for its keys, in milliseconds. Not positive = not at all. */
+export function waitLeftMs(context: GatewayContext, deadlineMs: number): number {
+  return deadlineMs - MARGIN_MS - context.options.monotonic.monotonicMs()
+}
+
 export class KeyAcquisition {
   private readonly context: GatewayContext
   private readonly request: AcquisitionRequest
@@ -98,7 +103,8 @@ export class KeyAcquisition {
     const nowMs = context.options.monotonic.monotonicMs()
     this.context = context
     this.request = request
-    this.waitUntilMs = nowMs + Math.min(RESERVATION_WAIT_MS, request.deadlineMs - nowMs - MARGIN_MS)
+    this.waitUntilMs =
+      nowMs + Math.min(RESERVATION_WAIT_MS, waitLeftMs(context, request.deadlineMs))
     this.done = done
     this.reading = new Set(request.shards.filter(({ keys }) => keys.some(isRead)))
     this.floor = request.floor

@@ -9,7 +9,7 @@ import { RESERVED_KEYS_MAX } from '../../base/reservation-limits.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { ReservedKey } from '../../shard/messages/request.ts'
 import type { GatewayContext } from './context.ts'
-import { KeyAcquisition, keysByShard, type ShardKeys } from './key-acquisition.ts'
+import { KeyAcquisition, keysByShard, waitLeftMs, type ShardKeys } from './key-acquisition.ts'
 import { releaseKeys, reservationProblem } from './reservation-steps.ts'
 import { isSingleShard, qualifiedKey, type KeyRef } from './shard-fragments.ts'
 import type { TransactionCall } from './transaction-call.ts'
@@ -89,7 +89,8 @@ export class OneShotReservations {
     const acquire = (): void => {
       new KeyAcquisition(context, acquisition, ({ kind }) => {
         const isCurrent = shards.every((shard) => isSingleShard(context.shards, shard.tokens))
-        if (kind === 'waiting' && isCurrent && this.nowMs < deadlineMs) acquire()
+        // Without time to wait, a local leader responds at once, and repeating would never yield.
+        if (kind === 'waiting' && isCurrent && waitLeftMs(context, deadlineMs) > 0) acquire()
         else runOrFail(call, run)
       }).start()
     }

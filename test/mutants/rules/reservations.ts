@@ -81,6 +81,14 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       caughtBy: { tests: ['test/server/gateway/key-acquisition.test.ts'] },
     },
     {
+      name: 'reservation-repeated-without-waiting',
+      rule: 'a gateway does not block its event loop by repeating a request that cannot wait',
+      where: 'src/server/gateway/one-shot-reservations.ts',
+      find: 'waitLeftMs(context, deadlineMs) > 0',
+      put: 'this.nowMs < deadlineMs',
+      caughtBy: { tests: ['test/server/gateway/one-shot-reservations.test.ts'] },
+    },
+    {
       name: 'logged-commit-turned-away',
       rule: 'a reservation does not reject a commit that may already be in the log',
       where: 'src/server/replica/shard-reservations.ts',

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict'
+import { keyOfText } from '../../../src/base/ids.ts'
+import { RESERVATIONS_SINCE } from '../../../src/placement/commands/feature-gates.ts'
+import { DEFAULT_SETTINGS } from '../../../src/placement/state/settings.ts'
+import { OneShotReservations } from '../../../src/server/gateway/one-shot-reservations.ts'
+import { reservedReply } from '../../../src/server/replica/reservation-grants.ts'
+import { KEYSPACE, operationId } from '../../shard/replica.ts'
+
+/**
+ * Starts a transaction on two shards, at a leader that never grants its keys. Like a real one, the
+ * leader responds when the request's wait is over, so no time passes for a request that cannot wait.
+ */
+function startWithin(timeoutMs: number) {
+  let nowMs = 0
+  const waits: number[] = []
+  const runs: number[] = []
+  const send = ({ read, done }: any) => {
+    assert.ok(waits.push(read.waitMs) < 100, 'the gateway keeps asking')
+    nowMs += read.waitMs
+    done(reservedReply(false))
+  }
+  const context: any = {
+    router: { send },
+    shards: { slotOf: (token: number) => token },
+    tokenOf: (_keyspace: number, key: string) => (key === 'a' ? 0 : 1),
+    cluster: {
+      limits: { transactionParticipants: 2 },
+      view: { settings: DEFAULT_SETTINGS, clusterVersion: { number: RESERVATIONS_SINCE } },
+    },
+    options: { access: { isSecure: false }, monotonic: { monotonicMs: () => nowMs } },
+  }
+  const then = ['a', 'b'].map((key) => ({ kind: 'get', keyspace: KEYSPACE, key: keyOfText(key) }))
+  const call: any = {
+    caller: { deadlineMs: timeoutMs },
+    request: { transaction: { compares: [], then, otherwise: [] }, tokens: [0, 1], age: 1 },
+    writeIdentity: { id: operationId(1), resent: false },
+  }
+  new OneShotReservations(context).start({} as never, call, true, () => runs.push(nowMs))
+  return { waits, runs }
+}
+
+describe('a one-shot transaction whose keys stay reserved', () => {
+  it('runs without them when its time to wait is over', () => {
+    assert.deepEqual(startWithin(1000), { waits: [400, 275], runs: [675] })
+  })
+
+  it('asks only once if it has no time to wait', () => {
+    assert.deepEqual(startWithin(80), { waits: [0], runs: [0] })
+  })
+})
