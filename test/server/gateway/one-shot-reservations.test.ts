@@ -4,22 +4,25 @@ import { RESERVATIONS_SINCE } from '../../../src/placement/commands/feature-gate
 import { DEFAULT_SETTINGS } from '../../../src/placement/state/settings.ts'
 import { OneShotReservations } from '../../../src/server/gateway/one-shot-reservations.ts'
 import { reservedReply } from '../../../src/server/replica/reservation-grants.ts'
+import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
+import type { ReserveRead } from '../../../src/shard/messages/request.ts'
 import { KEYSPACE, operationId } from '../../shard/replica.ts'
 
 /**
  * Starts a transaction on two shards, at a leader that never grants its keys. Like a real one, the
- * leader responds when the request's wait is over, so no time passes for a request that cannot wait.
+ * leader responds when the request's wait is over, which may be at once.
  */
 function startWithin(timeoutMs: number) {
   let nowMs = 0
   const waits: number[] = []
   const runs: number[] = []
-  const send = ({ read, done }: any) => {
-    assert.ok(waits.push(read.waitMs) < 100, 'the gateway keeps asking')
-    nowMs += read.waitMs
-    done(reservedReply(false))
+  const send = (request: RoutedRequest) => {
+    const { waitMs } = request.read as ReserveRead
+    assert.ok(waits.push(waitMs) < 100, 'the gateway keeps asking')
+    nowMs += waitMs
+    request.done(reservedReply(false) as never)
   }
-  const context: any = {
+  const context = {
     router: { send },
     shards: { slotOf: (token: number) => token },
     tokenOf: (_keyspace: number, key: string) => (key === 'a' ? 0 : 1),
@@ -30,12 +33,14 @@ function startWithin(timeoutMs: number) {
     options: { access: { isSecure: false }, monotonic: { monotonicMs: () => nowMs } },
   }
   const then = ['a', 'b'].map((key) => ({ kind: 'get', keyspace: KEYSPACE, key: keyOfText(key) }))
-  const call: any = {
+  const call = {
     caller: { deadlineMs: timeoutMs },
     request: { transaction: { compares: [], then, otherwise: [] }, tokens: [0, 1], age: 1 },
     writeIdentity: { id: operationId(1), resent: false },
   }
-  new OneShotReservations(context).start({} as never, call, true, () => runs.push(nowMs))
+  new OneShotReservations(context as never).start({} as never, call as never, true, () =>
+    runs.push(nowMs),
+  )
   return { waits, runs }
 }
 
