@@ -222,6 +222,12 @@ async function prepareCluster(
   await identity.issueBackupCertificate(certificates, isExposed)
   if (isExposed) await revokePrevious(session, admin)
   await identity.ensureBackupUser(admin)
+  await Promise.all(
+    session.endpoints.map(async (address) => {
+      const node = session.admin([address])
+      await identity.awaitBackupUser(node, session).finally(() => node.close())
+    }),
+  )
   return true
 }
 

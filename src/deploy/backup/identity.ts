@@ -13,11 +13,15 @@ import {
   type HostCertificate,
 } from '../certificates/folder.ts'
 import { withRetries } from '../cluster/admin.ts'
+import { until, type Waiter } from '../cluster/waiting.ts'
 import { PlanError } from '../plan/deploy-plan.ts'
 
 /** The name of the cluster's user, of its role, and of the system user on the host. */
 export const BACKUP_USER = 'ringkv-backup'
 export const BACKUP_CERTIFICATE = fileOf({ user: BACKUP_USER })
+
+/** Time for a new user to reach every node, which normally takes a few seconds at most. */
+const PROPAGATION_TIMEOUT_MS = 20_000
 
 export type AccessAdmin = Pick<
   AdminClient,
@@ -97,6 +101,27 @@ export function ensureBackupUser(admin: AccessAdmin): Promise<void> {
       await admin.addUser({ name, roles: [name] }).catch(unless('ALREADY_EXISTS'))
     else if (!user.roles?.length) await admin.changeUser({ name, grant: [name] })
   })
+}
+
+/**
+ * Waits until one node knows the user and its role, because it would reject the service before.
+ * Gives up on a node that does not respond or stays behind, since systemd restarts the service.
+ */
+export async function awaitBackupUser(
+  node: Pick<AccessAdmin, 'listUsers'>,
+  waiter: Waiter,
+): Promise<void> {
+  const giveUpAt = systemClock.monotonicMs() + PROPAGATION_TIMEOUT_MS
+  try {
+    await until(waiter, async () => {
+      const user = (await node.listUsers()).find(({ name }) => name === BACKUP_USER)
+      const isKnown = user?.roles?.includes(BACKUP_USER) ?? false
+      if (isKnown || systemClock.monotonicMs() > giveUpAt) return ''
+      return `waiting for the user ${BACKUP_USER} to reach every node`
+    })
+  } catch (error) {
+    if (!(error instanceof RingKvError)) throw error
+  }
 }
 
 /** Keeps the role if an administrator has granted it to other users. */
