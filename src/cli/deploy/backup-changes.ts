@@ -223,10 +223,9 @@ async function prepareCluster(
   if (isExposed) await revokePrevious(session, admin)
   await identity.ensureBackupUser(admin)
   await Promise.all(
-    session.endpoints.map(async (address) => {
-      const node = session.admin([address])
-      await identity.awaitBackupUser(node, session).finally(() => node.close())
-    }),
+    session.endpoints.map((address) =>
+      withAdmin(session, (node) => identity.awaitBackupUser(node, session), [address]),
+    ),
   )
   return true
 }

@@ -49,8 +49,9 @@ export async function endUpgrade(session: DeploySession, finalize: boolean): Pro
 export async function withAdmin<Result>(
   session: DeploySession,
   work: (admin: AdminClient) => Promise<Result>,
+  addresses = session.endpoints,
 ): Promise<Result> {
-  const admin = session.admin()
+  const admin = session.admin(addresses)
   try {
     return await work(admin)
   } finally {

@@ -104,7 +104,7 @@ export function ensureBackupUser(admin: AccessAdmin): Promise<void> {
 }
 
 /**
- * Waits until one node knows the user and its role, because it would reject the service before.
+ * Waits until the given node knows the user and its role; before that, it rejects the service.
  * Gives up on a node that does not respond or stays behind, since systemd restarts the service.
  */
 export async function awaitBackupUser(
