@@ -65,6 +65,8 @@ export const RELEASE: Release = releaseOf([
   { software: '0.6.0', evaluation: 2, largeBytes: 65_536, listsChanges: true },
   // Evaluation version 3 pops list elements, and list versions may be stored as deltas.
   { software: '0.7.0', evaluation: 3, largeBytes: 65_536, listsChanges: true },
+  // Evaluation version 4 counts a TTL from its write, and corrects list merges and offline replays.
+  { software: '0.8.0', evaluation: 4, largeBytes: 65_536, listsChanges: true },
 ])
 
 /**
