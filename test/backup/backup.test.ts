@@ -22,8 +22,7 @@ import {
 
 const DATA = /^snapshots.*rows$/
 
-describe('backup and restore', function () {
-  this.timeout(60_000)
+describe('backup and restore', () => {
   let rig: BackupRig
   /** A keyspace with 200 keys that belongs to the current test. */
   let keyspace: string
@@ -524,9 +523,7 @@ describe('backup and restore', function () {
   })
 })
 
-describe('a backup of a cluster that loses a quorum', function () {
-  this.timeout(60_000)
-
+describe('a backup of a cluster that loses a quorum', () => {
   it('ends its interval at the shard recovery, and starts a new one', async () => {
     const rig = await BackupRig.start({
       nodes: 5,

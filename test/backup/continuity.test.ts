@@ -5,8 +5,7 @@ import { nodeId } from '../../src/base/ids.ts'
 import { BackupRig } from './backup-rig.ts'
 import { assertError, catalogOf } from './support.ts'
 
-describe('backup and restore', function () {
-  this.timeout(60_000)
+describe('backup and restore', () => {
   const only = { keyspaces: ['orders'] }
   let rig: BackupRig
 

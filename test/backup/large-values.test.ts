@@ -3,9 +3,7 @@ import { BackupRig } from './backup-rig.ts'
 
 const MIB = 2 ** 20
 
-describe('a backup of a list that has outgrown a request', function () {
-  this.timeout(60_000)
-
+describe('a backup of a list that has outgrown a request', () => {
   it('fails and names the key, and succeeds once the key is deleted', async () => {
     const rig = await BackupRig.start({ nodes: 1, settings: { initialShards: 1 } })
     const changes = { valueBytes: 32 * MIB, transactionBytes: 64 * MIB }

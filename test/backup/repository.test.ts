@@ -12,6 +12,7 @@ import { RateLimit } from '../../src/backup/runtime.ts'
 import { NodeTime, RigTime } from '../cluster/rig/rig-time.ts'
 import { MemoryStore } from './memory-store.ts'
 import { assertError, failsWith, hastyRuntime } from './support.ts'
+import { runs } from '../properties.ts'
 
 const KEY = new EncryptionKey('ab'.repeat(32))
 const OTHER_KEY = new EncryptionKey('cd'.repeat(32))
@@ -218,7 +219,7 @@ describe('the change index of a restore', () => {
           }
           index.close()
         }),
-        { numRuns: 10 },
+        runs(10),
       )
     })
   }

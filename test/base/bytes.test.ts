@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { AssertionError } from '../../src/base/assert.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
+import { runs } from '../properties.ts'
 
 const anyNatural = fc.oneof(
   fc.maxSafeNat(),
@@ -56,7 +57,7 @@ describe('ByteWriter and ByteReader', () => {
         assert.ok(reader.done)
         reader.expectEnd()
       }),
-      { numRuns: 500 },
+      runs(500),
     )
   })
 
@@ -139,7 +140,7 @@ describe('ByteReader on damaged bytes', () => {
           assert.ok(error instanceof MalformedBytes, String(error))
         }
       }),
-      { numRuns: 1000 },
+      runs(1000),
     )
   })
 

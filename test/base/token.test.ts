@@ -5,6 +5,7 @@ import type { Key } from '../../src/base/ids.ts'
 import { keyBytes, keyOfBytes, keyOfText, keyspaceId, TOKEN_END } from '../../src/base/ids.ts'
 import type { PartitionRule } from '../../src/base/token.ts'
 import { partitionOf, tokenOf } from '../../src/base/token.ts'
+import { runs } from '../properties.ts'
 
 const WHOLE: PartitionRule = { kind: 'key' }
 const FIRST_TWO: PartitionRule = { kind: 'first', parts: 2, separator: ':' }
@@ -41,7 +42,7 @@ describe('tokenOf', () => {
         assert.equal(tokenOf(keyspace, key, rule), expected)
         assert.ok(expected >= 0 && expected < TOKEN_END)
       }),
-      { numRuns: 1000 },
+      runs(1000),
     )
   })
 

@@ -3,13 +3,7 @@ import fc from 'fast-check'
 import type { Element, ListStep, ListTransaction, Operation, Process } from './history.ts'
 import type { Model } from './model.ts'
 
-/**
- * Runs a property with a fixed seed, so that the tests are reproducible. fast-check prints the seed
- * on failure.
- */
-export function holds<Input>(property: fc.IProperty<Input>, numRuns = 500): void {
-  fc.assert(property, { seed: 20_261_123, numRuns })
-}
+export { holds } from '../properties.ts'
 
 // ---- explicit transactions ----------------------------------------------------------------------
 

@@ -13,8 +13,7 @@ import { RigOperator } from './rig/rig-operator.ts'
 const hostOf = (node: number): string => 'aabbcc'[node - 1]!
 const DOWN_AFTER_MS = 10_000
 
-describe('a cluster of three hosts with two nodes each', function () {
-  this.timeout(120_000)
+describe('a cluster of three hosts with two nodes each', () => {
   let cluster: RigCluster
   let admin: RigOperator
 

@@ -31,8 +31,7 @@ interface HostRow {
   readonly replicas: number
 }
 
-describe('commands on all nodes of a host', function () {
-  this.timeout(60_000)
+describe('commands on all nodes of a host', () => {
   let cluster: RigCluster
   /** The number of listings that still come from an outdated copy of the cluster map. */
   let outdated: { count: number; readonly nodes: wire.NodeInfo.$Properties[] } | undefined

@@ -14,8 +14,7 @@ import { RigCluster, type RigOptions } from './rig/rig-cluster.ts'
 import { RigOperator } from './rig/rig-operator.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 
-describe('kvctl doctor in a simulated cluster', function () {
-  this.timeout(120_000)
+describe('kvctl doctor in a simulated cluster', () => {
   let cluster: RigCluster
   let kv: Client
   /** Cluster time at which the incident began, in milliseconds. */

@@ -8,8 +8,7 @@ import { RigCluster, type RigOptions } from './rig/rig-cluster.ts'
 import { RigOperator } from './rig/rig-operator.ts'
 import { beginSplit } from './rig/split-shard.ts'
 
-describe('the replication factor', function () {
-  this.timeout(120_000)
+describe('the replication factor', () => {
   let cluster: RigCluster
   let admin: RigOperator
 

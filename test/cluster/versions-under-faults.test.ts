@@ -157,9 +157,7 @@ function newestOf({ supported }: Release): number {
   return supported.newest
 }
 
-describe('a cluster that is upgraded while nodes fail and users change', function () {
-  this.timeout(120_000)
-
+describe('a cluster that is upgraded while nodes fail and users change', () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     it(`keeps every acknowledged change (seed ${seed})`, () => new Upgrades(seed).run())
   }

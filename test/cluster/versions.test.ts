@@ -98,9 +98,7 @@ describe('a new cluster', () => {
   })
 })
 
-describe('a rolling upgrade', function () {
-  this.timeout(120_000)
-
+describe('a rolling upgrade', () => {
   it('loses nothing under load, and switches the new rules on after the last node', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 11 })
     const load = new CheckedLoad(cluster, 11)
@@ -224,7 +222,7 @@ describe('a release that does not support the cluster version', () => {
     assert.equal(kind, 'version-refused')
     assert.match(
       message,
-      /has version 8, but this software supports 1 to 7: install RingKV 7\.0\.0/,
+      /has version 9, but this software supports 1 to 8: install RingKV 7\.0\.0/,
     )
     await cluster.install(2, NEXT)
     await cluster.ready()
@@ -270,8 +268,8 @@ describe('a release that does not support the cluster version', () => {
     for (const error of [old, far]) {
       assert(error instanceof FatalError && error.kind === 'version-refused', String(error))
     }
-    assert.match(String(old), /install RingKV 0\.7\.0 or newer/)
-    assert.match(String(far), /supports 8 to 9: install RingKV 0\.7\.0, and upgrade further after/)
+    assert.match(String(old), /install RingKV 0\.8\.0 or newer/)
+    assert.match(String(far), /supports 9 to 10: install RingKV 0\.8\.0, and upgrade further after/)
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 3)
     cluster.assertHealthy()
   })

@@ -13,8 +13,7 @@ import { Watching } from './watching.ts'
 const DEFAULT_LIMITS = { ...SOURCE_LIMITS }
 const SHARDS = 4
 
-describe('many watches at one gateway', function () {
-  this.timeout(120_000)
+describe('many watches at one gateway', () => {
   let cluster: RigCluster
 
   async function start(

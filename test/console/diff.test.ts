@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { diffSides } from '../../src/console/server/keys/diff.ts'
 import { shownValue } from '../../src/console/server/keys/values.ts'
+import { runs } from '../properties.ts'
 
 const SIDES = ['base', 'theirs', 'mine'] as const
 
@@ -38,7 +39,7 @@ describe('console diff', () => {
           texts.map((it) => (it === '' ? '' : `${it}\n`)),
         )
       }),
-      { numRuns: 200 },
+      runs(200),
     )
   })
 

@@ -17,6 +17,7 @@ import {
   machineAfter,
 } from './sample-commands.ts'
 import { dropKeyspace, send, started } from './sample-commands.ts'
+import { runs } from '../properties.ts'
 
 const overTheWire = (command: PlacementCommand) => decodeCommand(encodeCommand(command))
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
@@ -32,7 +33,7 @@ describe('the placement state machine', () => {
         })
         assert.deepEqual(second.toSnapshot(), first.toSnapshot())
       }),
-      { numRuns: 200 },
+      runs(200),
     )
   })
 
@@ -50,7 +51,7 @@ describe('the placement state machine', () => {
         }
         assert.deepEqual(restored.toSnapshot(), whole.toSnapshot())
       }),
-      { numRuns: 200 },
+      runs(200),
     )
   })
 
@@ -70,7 +71,7 @@ describe('the placement state machine', () => {
           before.toString(),
         )
       }),
-      { numRuns: 300 },
+      runs(300),
     )
   })
 
@@ -117,7 +118,7 @@ describe('the placement state machine', () => {
           PlacementMachine.fromSnapshot(machine.toSnapshot())
         },
       ),
-      { numRuns: 500 },
+      runs(500),
     )
   })
 
@@ -158,7 +159,7 @@ describe('deltas', () => {
         // JSON drops fields that are undefined.
         assert.deepEqual(asJson(late.toDelta()), asJson(full))
       }),
-      { numRuns: 300 },
+      runs(300),
     )
   })
 
@@ -179,7 +180,7 @@ describe('deltas', () => {
         assert.ok(follower.apply(machine.deltaSince(follower.version)))
         assert.deepEqual(follower.toDelta(), machine.view.toDelta())
       }),
-      { numRuns: 200 },
+      runs(200),
     )
   })
 

@@ -35,6 +35,7 @@ import {
   TestShard,
   text,
 } from './replica.ts'
+import { runs } from '../properties.ts'
 
 const KEYS = ['a', 'b', 'c']
 
@@ -350,7 +351,6 @@ function say(reply: CommandReply): string {
 
 describe('a shard of three replicas', function () {
   // CPU-bound, and CI runs the checks at the same time.
-  this.timeout(60_000)
 
   it('matches the reference model regardless of caching, flushing and restarts', () => {
     fc.assert(
@@ -359,7 +359,7 @@ describe('a shard of three replicas', function () {
         for (const each of turns) history.run(each)
         history.finish()
       }),
-      { numRuns: 300 },
+      runs(300),
     )
   })
 })

@@ -42,6 +42,7 @@ import {
   TestShard,
   write,
 } from './replica.ts'
+import { runs } from '../properties.ts'
 
 const MIDDLE = TOKEN_END / 2
 
@@ -447,7 +448,7 @@ describe('replicas that apply a split', () => {
           }
         },
       ),
-      { numRuns: 60 },
+      runs(60),
     )
   })
 

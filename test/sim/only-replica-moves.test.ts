@@ -37,8 +37,7 @@ describe("the simulator's exemption for two voters on one host", () => {
     assert.equal(explains([[1], [1, 2], [1, 2]], [1, 2]), true)
   })
 
-  it("holds while a cluster moves a shard's only replica within its host", async function () {
-    this.timeout(60_000)
+  it("holds while a cluster moves a shard's only replica within its host", async () => {
     const settings = { replicas: 1, initialShards: 1 }
     const labels = (node: number): string => hostLabels(node, 3)
     const cluster = await RigCluster.started({ nodes: 6, settings, labels })

@@ -23,9 +23,7 @@ async function simulateAndAssert(options: SimulationOptions): Promise<Simulation
   throw new Error(lines.join('\n'), { cause: violation })
 }
 
-describe('a simulated cluster', function () {
-  this.timeout(120_000)
-
+describe('a simulated cluster', () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     it(`keeps its guarantees under the faults of seed ${seed}`, async () => {
       const { requestsCompleted } = await simulateAndAssert({ seed, durationMs: DURATION_MS })
@@ -85,9 +83,7 @@ describe('a simulated cluster', function () {
   })
 })
 
-describe('a bug that the simulator found', function () {
-  this.timeout(120_000)
-
+describe('a bug that the simulator found', () => {
   for (const { name, options } of REGRESSIONS) {
     it(`does not recur: ${name}`, async () => {
       await simulateAndAssert(options)

@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { RingKvError } from '../../src/base/errors.ts'
 import { type Engine, scanPages } from '../../src/storage/engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
+import { runs } from '../properties.ts'
 
 export const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 
@@ -277,7 +278,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
             )
           },
         ),
-        { numRuns: 150 },
+        runs(150),
       )
     })
   })

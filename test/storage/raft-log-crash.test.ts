@@ -385,9 +385,7 @@ async function runOnce(
   return { operations: armed.operations, crashed }
 }
 
-describe('Raft log under power failures', function () {
-  this.timeout(60_000)
-
+describe('Raft log under power failures', () => {
   for (const seed of [1]) {
     it(`keeps every acknowledged append when the power fails at any operation (seed ${seed})`, async () => {
       const { operations } = await runOnce(seed, 80, Number.POSITIVE_INFINITY)

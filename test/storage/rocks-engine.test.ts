@@ -71,7 +71,7 @@ describe('rocks engine', () => {
     const perGet = (bytesRead() - before) / 100
     await engine.close()
     assert(perGet < 32_768, `a get read ${perGet} bytes`)
-  }).timeout(60_000)
+  })
 
   it('compacts a range only if its live rows fit in the free space', async () => {
     const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })

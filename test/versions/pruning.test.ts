@@ -106,8 +106,7 @@ function nameOf(evaluation: Evaluation): string {
 }
 
 describe('pruned clocks', () => {
-  it('may cause a false conflict, but never hide a real one', function () {
-    this.timeout(60_000)
+  it('may cause a false conflict, but never hide a real one', () => {
     const total: Record<string, number> = {}
     holds(
       fc.property(fc.integer({ min: 1, max: 2 ** 31 }), (seed) => {

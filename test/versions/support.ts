@@ -12,13 +12,7 @@ import { StoreEvent } from '../../src/versions/store-event.ts'
 import { readVersion, writeVersion } from '../../src/versions/version-codec.ts'
 import type { Context, Policy, VectorClock, Version } from '../../src/versions/version.ts'
 
-/**
- * Runs a property with a fixed seed, so that test runs are reproducible. fast-check prints the seed
- * on failure.
- */
-export function holds<Input>(property: fc.IProperty<Input>, numRuns = 500): void {
-  fc.assert(property, { seed: 20_260_704, numRuns })
-}
+export { holds } from '../properties.ts'
 
 /** Compares clocks and dots by content, regardless of their representation. */
 export function assertSame(actual: unknown, expected: unknown): void {

@@ -20,6 +20,13 @@ export interface ChildOptions {
   readonly wrapper?: readonly string[]
 }
 
+const ENVIRONMENT = {
+  PATH: process.env['PATH'] ?? '',
+  NO_COLOR: '1',
+  // A node zero-fills its log files, which takes 128 MiB of writes at the default size. Benchmarks,
+  // which run without Mocha, keep the default.
+  ...('describe' in globalThis ? { RINGKV_LOG_FILE_SIZE: '4MiB' } : {}),
+}
 const OUTPUT_CHARS_MAX = 1 << 26
 const liveChildren = new Set<Child>()
 
@@ -42,7 +49,7 @@ export class Child {
     ]
     const child = spawn(command!, rest, {
       stdio: ['pipe', 'pipe', 'pipe'],
-      env: { PATH: process.env['PATH'] ?? '', NO_COLOR: '1', ...options.environment },
+      env: { ...ENVIRONMENT, ...options.environment },
       detached: options.ownGroup === true,
       ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
     })

@@ -10,6 +10,7 @@ import {
 } from '../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import type { Value } from '../../../src/versions/value.ts'
+import { runs } from '../../properties.ts'
 
 const CODES = Object.keys(ERROR_TABLE) as ErrorCode[]
 
@@ -177,7 +178,7 @@ describe('errors on the wire', () => {
         assert.ok(text.startsWith(cut))
         assert.ok(Buffer.byteLength(cut) <= 4096 && Buffer.byteLength(cut) > 4092)
       }),
-      { numRuns: 30 },
+      runs(30),
     )
   })
 })

@@ -8,6 +8,7 @@ import {
 } from '../../../src/placement/balance/domain-rule.ts'
 import { initialPlacement } from '../../../src/placement/balance/initial-placement.ts'
 import { anyNodes, equalStarts } from '../samples.ts'
+import { runs } from '../../properties.ts'
 
 /** Nodes 1, 2, … from words such as `a/1`, for zone a and host 1. Either part may be empty. */
 function nodesOf(words: string): LabeledNode[] {
@@ -80,7 +81,7 @@ describe('the failure-domain rule', () => {
           isBlocked,
         )
       }),
-      { numRuns: 500 },
+      runs(500),
     )
   })
 })

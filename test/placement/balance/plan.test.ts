@@ -19,6 +19,7 @@ import {
   repaired,
   sumOf,
 } from '../samples.ts'
+import { runs } from '../../properties.ts'
 
 const MOVEMENT_BOUND = 1.25
 /**
@@ -118,7 +119,7 @@ describe('a plan', () => {
         assert.ok(had + leaving.length <= Math.ceil(had * bound), `${leaving.length} after ${had}`)
         assertShares(afterMoves(whole, leaving), remaining, 3)
       }),
-      { numRuns: 10 },
+      runs(10),
     )
   })
 

@@ -6,6 +6,7 @@ import { nodeId, replicaId, shardId, token, TOKEN_END } from '../../../src/base/
 import { ShardMap } from '../../../src/placement/map/shard-map.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
 import { epochSupersedes, rangesOverlap } from '../../../src/shard/descriptor.ts'
+import { runs } from '../../properties.ts'
 
 function descriptor(
   shard: number,
@@ -124,7 +125,7 @@ describe('ShardMap', () => {
           )
         }
       }),
-      { numRuns: 300 },
+      runs(300),
     )
   })
 

@@ -12,6 +12,7 @@ import { ReplicaHosts } from '../../../src/placement/scheduler/replica-hosts.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
 import { profile, registerCommand, send, type CommandOf } from '../sample-commands.ts'
 import { Model, type ModelOptions } from './model.ts'
+import { runs } from '../../properties.ts'
 
 /** One node per word: `a` is on host a, and `x/a` on host a of zone x. */
 function labelsOf(word: string): Record<string, string> {
@@ -74,9 +75,7 @@ function sharingMove(model: Model): CommandOf<'operator-add'> {
 
 const ALLOW = { kind: 'set-settings', changes: { allowSharedDomains: 1 } } as const
 
-describe('the scheduler under the failure-domain rule', function () {
-  this.timeout(120_000)
-
+describe('the scheduler under the failure-domain rule', () => {
   it('waits while a host is down, and repairs as soon as another one joins', () => {
     const model = modelOf('a a b b c c')
     stop(model, 5, 6)
@@ -254,7 +253,7 @@ describe('the scheduler under the failure-domain rule', function () {
           [],
         )
       }),
-      { numRuns: 8 },
+      runs(8),
     )
   })
 

@@ -4,6 +4,7 @@ import { nodeId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { ModelOptions } from './model.ts'
 import { Model } from './model.ts'
+import { runs } from '../../properties.ts'
 
 /** Time allowed after the last fault: the longest backoff, plus time to copy data. */
 const CONVERGENCE_SECONDS = 3000
@@ -85,7 +86,7 @@ describe('the scheduler under random faults', () => {
           else assert.ok(!left.has(place), `${place} is back`)
         }
       }),
-      { numRuns: 8 },
+      runs(8),
     )
   })
 })

@@ -24,6 +24,7 @@ import type { GatewayContext } from '../../../src/server/gateway/context.ts'
 import { ScanCoordinator } from '../../../src/server/gateway/scan-coordinator.ts'
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import type { Read, ReadReply } from '../../../src/shard/messages/request.ts'
+import { runs } from '../../properties.ts'
 
 type ScanRead = Extract<Read, { kind: 'scan' }>
 type Place = { readonly token: number; readonly key: Key }
@@ -211,7 +212,7 @@ describe('a scan over many shards', () => {
         assert.deepEqual(found, ring.names)
         assert(ring.mostAtOnce <= 16, `${ring.mostAtOnce} shards at once`)
       }),
-      { numRuns: 300 },
+      runs(300),
     )
   })
 
@@ -242,7 +243,7 @@ describe('a scan over many shards', () => {
         }
         assert.deepEqual(namesFrom(undefined), ring.names)
       }),
-      { numRuns: 200 },
+      runs(200),
     )
     assert(divided > 100, `only ${divided} pages returned segments`)
   })

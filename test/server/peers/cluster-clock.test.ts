@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { nodeId, type NodeId } from '../../../src/base/ids.ts'
 import { ClusterClock } from '../../../src/server/peers/cluster-clock.ts'
+import { runs } from '../../properties.ts'
 
 const BOUND = 500_000
 const SECOND = 1_000_000
@@ -288,7 +289,7 @@ describe('cluster time', () => {
           }
         }
       }),
-      { numRuns: 30 },
+      runs(30),
     )
   })
 })

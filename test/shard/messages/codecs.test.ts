@@ -21,6 +21,7 @@ import { decodeConflict, encodeConflict } from '../../../src/shard/rows/conflict
 import { conflictKey } from '../../../src/shard/rows/keys.ts'
 import { KEYSPACE, SHARD } from '../replica.ts'
 import { aBatch, aCommand, aLoggedConflict, aRead, aReadReply, aReply } from '../arbitraries.ts'
+import { runs } from '../../properties.ts'
 
 const encodeWholeBatch = ({ commands, ...header }: Batch): Buffer =>
   encodeBatch(header, commands.map(encodeCommand))
@@ -80,12 +81,12 @@ function checkCodec<T>(
           bytes[at % bytes.length] = byte
           onlyMalformed(bytes)
         }),
-        { numRuns: 500 },
+        runs(500),
       )
     })
 
     it('throws only MalformedBytes on random bytes', () => {
-      fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), onlyMalformed), { numRuns: 500 })
+      fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), onlyMalformed), runs(500))
     })
   })
 }

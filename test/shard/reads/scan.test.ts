@@ -21,6 +21,7 @@ import {
   TestShard,
   write,
 } from '../replica.ts'
+import { runs } from '../../properties.ts'
 
 const inOrder = { keyspace: ORDERED }
 const ORDERED_TOKEN = tokenOf(ORDERED, keyOfText('any'), { kind: 'all' })
@@ -167,7 +168,7 @@ describe('scan', () => {
           assert.deepEqual(found, order === 'reverse' ? expected.reverse() : expected)
         },
       ),
-      { numRuns: 120 },
+      runs(120),
     )
   })
 })

@@ -33,6 +33,7 @@ import {
   type KeyBounds,
 } from '../../../src/shard/rows/keys.ts'
 import { operationId } from '../replica.ts'
+import { runs } from '../../properties.ts'
 
 const SEGMENT = segment(9)
 const KEYSPACE = keyspaceId(3)
@@ -57,7 +58,7 @@ describe('engine keys', () => {
         const order = a[0] - b[0] || a[1] - b[1] || (a[2] === b[2] ? 0 : a[2] < b[2] ? -1 : 1)
         assert.equal(Math.sign(keyA!.compare(keyB!)), Math.sign(order))
       }),
-      { numRuns: 1000 },
+      runs(1000),
     )
   })
 
@@ -71,7 +72,7 @@ describe('engine keys', () => {
         const order = a[0] - b[0] || (a[1] === b[1] ? b[2] - a[2] : a[1] < b[1] ? -1 : 1)
         assert.equal(Math.sign(keyA!.compare(keyB!)), Math.sign(order))
       }),
-      { numRuns: 1000 },
+      runs(1000),
     )
   })
 
@@ -141,7 +142,7 @@ describe('engine keys', () => {
         const row = historyKey(SEGMENT, KEYSPACE, 1, other, time)
         assert.equal(inside(row, bounds), other === key && time <= upTo)
       }),
-      { numRuns: 1000 },
+      runs(1000),
     )
   })
 
@@ -152,7 +153,7 @@ describe('engine keys', () => {
         const expected = other === at && key >= start && (end === '' || key < end)
         assert.equal(inside(headKey(SEGMENT, KEYSPACE, other, key), bounds), expected)
       }),
-      { numRuns: 1000 },
+      runs(1000),
     )
   })
 

@@ -6,6 +6,7 @@ import type { Outcome } from '../../../src/shard/state/outcome-rows.ts'
 import { OutcomeTable } from '../../../src/shard/state/outcomes.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { operationId, PARTICIPANTS, SECOND, SHARD, SyncEngine, T0 } from '../replica.ts'
+import { runs } from '../../properties.ts'
 
 const SEGMENT = segment(3)
 const at = timestamp(T0)
@@ -245,7 +246,7 @@ describe('outcome table', () => {
           assert.deepEqual(loading.table.marks(shardTime), running.table.marks(shardTime))
         }
       }),
-      { numRuns: 500 },
+      runs(500),
     )
   })
 })

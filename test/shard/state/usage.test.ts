@@ -25,6 +25,7 @@ import {
   text,
   write,
 } from '../replica.ts'
+import { runs } from '../../properties.ts'
 
 const MINUTE = 60 * SECOND
 const at = timestamp
@@ -84,7 +85,7 @@ describe('timed counts', () => {
         counts.collect(at(T0 + 2000 * MINUTE))
         assert.deepEqual([counts.count, counts.bytes], [0, 0])
       }),
-      { numRuns: 300 },
+      runs(300),
     )
   })
 })
@@ -199,7 +200,7 @@ describe('the usage of a keyspace in a shard', () => {
         assert.deepEqual(usageOf(shard.replica), recount(shard.replica))
         assert.equal(stateDigest(follower.machine), stateDigest(shard.machine))
       }),
-      { numRuns: 100 },
+      runs(100),
     )
   })
 })

@@ -1,0 +1,18 @@
+/** The messages between the test runner and its workers. */
+
+export interface Job {
+  /** A test file, relative to the project's root. */
+  readonly file: string
+  /** The limit of each test that sets none itself; 0 = unlimited. */
+  readonly testTimeoutMs: number
+  /** Whether the file needs a process in which no other file runs. */
+  readonly isolated: boolean
+}
+
+export interface Result {
+  passed: number
+  /** The full titles of the skipped tests. */
+  readonly skipped: string[]
+  /** The title and error of each failure. */
+  readonly failures: string[]
+}

@@ -1,0 +1,83 @@
+/** Runs test files in worker processes, each of which takes the next file when it is free. */
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import type { Job, Result } from './job.ts'
+import type { Report } from './report.ts'
+
+/** A worker that is still alive this long after its last file has leaked a handle. */
+const EXIT_LIMIT_MS = 60_000
+const EXEC_ARGV = [
+  ...['--import', new URL('typescript.mjs', import.meta.url).href],
+  // Simulated clusters allocate many short-lived objects.
+  '--max-semi-space-size=64',
+]
+
+const failure = (text: string): Result => ({ passed: 0, skipped: [], failures: [text] })
+
+class Worker {
+  private readonly child = fork(join(import.meta.dirname, 'worker.ts'), {
+    execArgv: EXEC_ARGV,
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+  })
+  private readonly exited = once(this.child, 'exit').then(([code, signal]) => `${code ?? signal}`)
+  private readonly kill = () => this.child.kill()
+  /** What the current file has printed. */
+  output = ''
+
+  constructor() {
+    for (const stream of [this.child.stdout!, this.child.stderr!]) {
+      stream.setEncoding('utf8').on('data', (text: string) => (this.output += text))
+    }
+    process.on('exit', this.kill)
+  }
+
+  run(job: Job): Promise<Result> {
+    this.output = ''
+    // A failed send means that the worker has exited, which is reported below.
+    this.child.send(job, () => undefined)
+    return Promise.race([
+      once(this.child, 'message').then(([result]) => result as Result),
+      this.exited.then((status) => failure(`the worker exited with ${status}`)),
+    ])
+  }
+
+  /** Resolves with whether the worker exited by itself, and successfully. */
+  async stop(limitMs: number): Promise<boolean> {
+    if (this.child.connected) this.child.disconnect()
+    const timer = setTimeout(this.kill, limitMs)
+    const status = await this.exited
+    clearTimeout(timer)
+    process.off('exit', this.kill)
+    return status === '0'
+  }
+}
+
+/** Starts the jobs in their order, `workers` at a time. */
+export async function runJobs(
+  jobs: readonly Job[],
+  workers: number,
+  report: Report,
+): Promise<void> {
+  const queue = [...jobs]
+  const work = async () => {
+    let worker: Worker | undefined
+    for (let job = queue.shift(); job !== undefined;) {
+      const current = (worker ??= new Worker())
+      report.started(job.file)
+      const result = await current.run(job)
+      const next = queue.shift()
+      // A failed test may leave state behind that would fail later files.
+      const failed = result.failures.length > 0
+      if (failed || job.isolated || next?.isolated !== false) {
+        worker = undefined
+        if (!(await current.stop(failed ? 0 : EXIT_LIMIT_MS)) && !failed) {
+          result.failures.push('this or an earlier file kept the worker from exiting cleanly')
+        }
+      }
+      report.finished(job.file, result, current.output)
+      job = next
+    }
+  }
+  await Promise.all(Array.from({ length: workers }, work))
+}
