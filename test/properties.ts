@@ -6,6 +6,9 @@ import fc from 'fast-check'
 
 const SEED = Number(process.env['PROPERTY_SEED'] ?? 20_260_704)
 const SCALE = Number(process.env['PROPERTY_SCALE'] ?? 1)
+if (!Number.isInteger(SEED) || !Number.isInteger(SCALE) || SCALE < 1) {
+  throw new Error('PROPERTY_SEED needs an integer, and PROPERTY_SCALE a positive integer')
+}
 
 /** The parameters of a property that normally checks `count` cases. */
 export function runs(count: number): { numRuns: number } {

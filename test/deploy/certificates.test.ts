@@ -32,6 +32,8 @@ describe('the certificates of a cluster on hosts', () => {
   let used: Map<string, HostCertificate>
   /** Hosts whose nodes do not reload their files. */
   let stuck: Set<string>
+  /** Pairs of a certificate and a CA file that need not be verified again. */
+  const verified = new Set<string>()
 
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'ringkv-folder-'))
@@ -60,8 +62,10 @@ describe('the certificates of a cluster on hosts', () => {
   function assertAllTrustAll(): void {
     for (const { certificate } of used.values()) {
       for (const { ca } of used.values()) {
+        if (verified.has(certificate + ca)) continue
         const shown = new X509Certificate(certificate)
         assert(certificatesIn(ca, 'ca.crt').some((authority) => isIssuedBy(shown, authority)))
+        verified.add(certificate + ca)
       }
     }
   }

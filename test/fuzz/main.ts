@@ -1,8 +1,10 @@
 /**
- * `npm run fuzz -- --minutes N --seed S`: a mutation fuzzer that feeds corrupted input to every
+ * `npm run fuzz`: runs the property tests with a fresh seed, then feeds corrupted input to every
  * decoder until the time is up. Decoding runs in a worker thread, so that an infinite loop is
  * detected too. Exits with 1 if it finds a fault.
  */
+import { spawnSync } from 'node:child_process'
+import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -10,11 +12,13 @@ import { isMainThread, Worker, workerData } from 'node:worker_threads'
 import { runCase, textOf } from './run.ts'
 import { TARGETS } from './targets/index.ts'
 
-const USAGE = `npm run fuzz -- --minutes N: feeds corrupted input to every decoder. Exit code 1 when one fails.
+const USAGE = `npm run fuzz: explores the property tests and the decoders. Exit code 1 when one fails.
 
-  --minutes N       duration (default 1)
-  --seed N          first seed (default 1)
-  --cases N         stop after N seeds
+  --seed N          the seed (default: a fresh one)
+  --only PART       "properties" or "decoders"
+  --times N         properties: N times the usual number of cases (default 1)
+  --minutes N       decoders: duration (default 1)
+  --cases N         decoders: stop after N seeds
   --target NAME     only this decoder
 `
 const STUCK_MS = 30_000
@@ -31,12 +35,14 @@ interface Job {
   readonly progress: Int32Array
 }
 
-function jobOf(): Job {
+function main(): void {
   const { values } = parseArgs({
     options: {
       help: { type: 'boolean', default: false },
       minutes: { type: 'string', default: '1' },
-      seed: { type: 'string', default: '1' },
+      seed: { type: 'string', default: String(randomInt(2 ** 30)) },
+      only: { type: 'string' },
+      times: { type: 'string', default: '1' },
       cases: { type: 'string', default: 'Infinity' },
       target: { type: 'string' },
     },
@@ -45,13 +51,22 @@ function jobOf(): Job {
     console.log(USAGE)
     process.exit(0)
   }
-  return {
+  const only = values.target === undefined ? values.only : 'decoders'
+  if (![undefined, 'properties', 'decoders'].includes(only)) throw new Error(USAGE)
+  console.log(`seed ${values.seed}`)
+  if (only !== 'decoders') {
+    const env = { ...process.env, PROPERTY_SEED: values.seed, PROPERTY_SCALE: values.times }
+    const args = ['test', '--', '--properties', 'unit']
+    if (spawnSync('npm', args, { env, stdio: 'inherit' }).status !== 0) process.exitCode = 1
+  }
+  if (only === 'properties') return
+  runWithWatchdog({
     endsInMs: 60_000 * Number(values.minutes),
     seed: Number(values.seed),
     cases: Number(values.cases),
     target: values.target,
     progress: new Int32Array(new SharedArrayBuffer(8)),
-  }
+  })
 }
 
 /** Returns the number of faults. */
@@ -112,9 +127,9 @@ function runWithWatchdog(job: Job): void {
   }, 1000)
   worker.on('exit', (code) => {
     clearInterval(timer)
-    process.exitCode = code
+    if (code !== 0) process.exitCode = code
   })
 }
 
-if (isMainThread) runWithWatchdog(jobOf())
+if (isMainThread) main()
 else process.exitCode = (await run(workerData as Job)) === 0 ? 0 : 1

@@ -3,33 +3,32 @@
  * is not caught.
  *
  *   --only a,b   run only these mutants
- *   --list       list the mutants without running them
- *   --write      write the results to docs/internals/mutants.md
+ *   --slice KEY  run only a few mutants, chosen by KEY, such as a commit's hash
+ *   --list       print each mutant, its rule and what should catch it, without running any
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { killAll } from './child.ts'
-import { document, recordedTests } from './document.ts'
+import { sliceOf, type Mutant } from './mutant.ts'
 import { GROUPS, WITHOUT_MUTANT } from './rules/index.ts'
 import { Trials, type Verdict } from './trial.ts'
 import { Workspace } from './workspace.ts'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
-const DOCUMENT = join(PROJECT, 'docs', 'internals', 'mutants.md')
 const INTERRUPTED = 130
 
 const { values } = parseArgs({
   options: {
     only: { type: 'string' },
     list: { type: 'boolean', default: false },
-    write: { type: 'boolean', default: false },
+    slice: { type: 'string' },
   },
 })
 
 const ALL = GROUPS.flatMap(({ mutants }) => mutants)
 
 function chosen(): typeof ALL {
+  if (values.slice !== undefined) return sliceOf(ALL, values.slice)
   if (values.only === undefined) return ALL
   return values.only.split(',').map((name) => {
     const mutant = ALL.find((one) => one.name === name)
@@ -41,7 +40,7 @@ function chosen(): typeof ALL {
 async function main(): Promise<number> {
   const mutants = chosen()
   if (values.list) {
-    for (const { name, rule } of mutants) console.log(`${name.padEnd(44)} ${rule}`)
+    list(mutants)
     return 0
   }
   const workspace = new Workspace(PROJECT)
@@ -53,29 +52,30 @@ async function main(): Promise<number> {
     process.on(signal, () => process.exit(INTERRUPTED))
   }
   const trials = new Trials(workspace)
-  const recorded = recordedTests(readDocument())
   const verdicts = new Map<string, Verdict>()
   for (const [position, mutant] of mutants.entries()) {
     const startedMs = performance.now()
-    const verdict = await trials.of(mutant, recorded.get(mutant.name))
+    const verdict = await trials.of(mutant)
     verdicts.set(mutant.name, verdict)
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(0)
     const place = `${position + 1}/${mutants.length}`
     console.log(`${place} ${verdict.kind.padEnd(8)} ${mutant.name} (${seconds} s): ${verdict.how}`)
-    if (values.write) await writeDocument(verdicts)
   }
   const missed = [...verdicts.values()].filter(({ kind }) => kind !== 'caught').length
   console.log(`${verdicts.size} mutants, ${missed} not caught`)
   return missed === 0 ? 0 : 1
 }
 
-function readDocument(): string {
-  return existsSync(DOCUMENT) ? readFileSync(DOCUMENT, 'utf8') : ''
-}
-
-async function writeDocument(verdicts: ReadonlyMap<string, Verdict>): Promise<void> {
-  const previous = readDocument()
-  writeFileSync(DOCUMENT, await document(DOCUMENT, previous, GROUPS, verdicts, WITHOUT_MUTANT))
+function list(mutants: readonly Mutant[]): void {
+  for (const group of GROUPS) {
+    const shown = group.mutants.filter((mutant) => mutants.includes(mutant))
+    if (shown.length > 0) console.log(`\n${group.title}`)
+    for (const { name, rule, caughtBy } of shown) {
+      const checks = [...(caughtBy.sim ? ['the simulator'] : []), ...(caughtBy.tests ?? [])]
+      console.log(`  ${name.padEnd(44)} ${rule} (${checks.join(', ')})`)
+    }
+  }
+  if (mutants === ALL) console.log(['\nRules without a mutant', ...WITHOUT_MUTANT].join('\n  '))
 }
 
 process.exitCode = await main()

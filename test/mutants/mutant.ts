@@ -3,6 +3,10 @@
  * production code has no hooks for it. If a test or the simulator fails with the patch and passes
  * without it, the rule is covered.
  */
+import { createHash } from 'node:crypto'
+
+/** The number of mutants in a slice. */
+const SLICE = 8
 
 /** Options for `test/sim/main.ts`. Seeds are tried in order until one fails. */
 export interface SimOptions {
@@ -38,7 +42,7 @@ export interface Mutant {
   readonly caughtBy: Catchers
 }
 
-/** The mutants of one subject, in the order in which they are run and documented. */
+/** The mutants of one subject, in the order in which they are run and listed. */
 export interface MutantGroup {
   readonly title: string
   readonly mutants: readonly Mutant[]
@@ -49,4 +53,13 @@ export function mutated({ find, put }: Mutant, source: string): string | undefin
   const at = source.indexOf(find)
   if (at < 0 || source.includes(find, at + 1)) return undefined
   return source.slice(0, at) + put + source.slice(at + find.length)
+}
+
+/** A sample that depends only on `key`. It omits simulator mutants, which can take minutes each. */
+export function sliceOf(mutants: readonly Mutant[], key: string): Mutant[] {
+  const rank = ({ name }: Mutant) => createHash('sha256').update(`${key} ${name}`).digest()
+  return mutants
+    .filter(({ caughtBy }) => caughtBy.sim === undefined)
+    .sort((a, b) => rank(a).compare(rank(b)))
+    .slice(0, SLICE)
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import typescript from 'typescript'
-import { mutated } from './mutant.ts'
+import { mutated, sliceOf } from './mutant.ts'
 import { GROUPS } from './rules/index.ts'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
@@ -15,6 +15,11 @@ describe('mutants', () => {
       names.filter((name, i) => names.indexOf(name) !== i),
       [],
     )
+  })
+
+  it('are sliced alike for one commit, and differently for another', () => {
+    assert.deepEqual(sliceOf(MUTANTS, 'a'), sliceOf(MUTANTS.toReversed(), 'a'))
+    assert.notDeepEqual(sliceOf(MUTANTS, 'a'), sliceOf(MUTANTS, 'b'))
   })
 
   for (const mutant of MUTANTS) {

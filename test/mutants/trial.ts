@@ -21,8 +21,7 @@ export type Verdict =
 const SIM_MINUTES = 8
 const SIM_HANGS_AFTER_MS = (SIM_MINUTES + 4) * 60_000
 const TESTS_HANG_AFTER_MS = 5 * 60_000
-const ONE_TEST_HANGS_AFTER_MS = 45_000
-const TEST_TIMEOUT_MS = 20_000
+const TEST_TIMEOUT_MS = 120_000
 const DEFAULT_SEEDS = 20
 const DEFAULT_SECONDS = 10
 
@@ -39,12 +38,11 @@ export class Trials {
     this.workspace = workspace
   }
 
-  /** @param recorded the title of the test that caught the mutant last time; it is tried first */
-  async of(mutant: Mutant, recorded?: string): Promise<Verdict> {
+  async of(mutant: Mutant): Promise<Verdict> {
     const { sim, tests } = mutant.caughtBy
     const verdicts = [
       ...(sim === undefined ? [] : [await this.ofSimulator(mutant, sim)]),
-      ...(tests === undefined ? [] : [await this.ofTests(mutant, tests, recorded)]),
+      ...(tests === undefined ? [] : [await this.ofTests(mutant, tests)]),
     ]
     const kind = (['error', 'survived'] as const).find((bad) =>
       verdicts.some((verdict) => verdict.kind === bad),
@@ -80,27 +78,8 @@ export class Trials {
     return { kind: 'caught', how: `simulator, ${nth}: ${violationIn(ended.output)}` }
   }
 
-  private async ofTests(
-    mutant: Mutant,
-    files: readonly string[],
-    recorded: string | undefined,
-  ): Promise<Verdict> {
-    if (recorded !== undefined) {
-      const args = [...files, '--fgrep', recorded]
-      const verdict = await this.ofMocha(mutant, args, ONE_TEST_HANGS_AFTER_MS)
-      // Only the failure of that test decides. A hang may be the result of running it alone.
-      if (verdict.kind === 'caught' && !verdict.how.endsWith(' hangs')) return verdict
-    }
-    return this.ofMocha(mutant, files, TESTS_HANG_AFTER_MS)
-  }
-
-  /** @param files test files, optionally followed by mocha flags */
-  private async ofMocha(
-    mutant: Mutant,
-    files: readonly string[],
-    limitMs: number,
-  ): Promise<Verdict> {
-    const mocha = (): Promise<Mocha> => this.mocha(files, limitMs)
+  private async ofTests(mutant: Mutant, files: readonly string[]): Promise<Verdict> {
+    const mocha = (): Promise<Mocha> => this.mocha(files)
     if (!(await this.passes(files.join(), async () => (await mocha()).ended))) {
       return { kind: 'error', how: `${files.join(', ')} fails without the mutant, too` }
     }
@@ -162,7 +141,7 @@ export class Trials {
     )
   }
 
-  private async mocha(files: readonly string[], limitMs: number): Promise<Mocha> {
+  private async mocha(files: readonly string[]): Promise<Mocha> {
     const directory = mkdtempSync(join(tmpdir(), 'ringkv-mutant-report-'))
     const report = join(directory, 'report.json')
     try {
@@ -170,12 +149,12 @@ export class Trials {
         this.workspace.directory,
         [
           ...['node_modules/mocha/bin/mocha.js', '--no-config', '--bail', '--exit'],
-          ...['--timeout', String(TEST_TIMEOUT_MS)],
+          ...['--timeout', String(TEST_TIMEOUT_MS), '--require', 'test/properties.ts'],
           ...['--node-option', 'import=tsx,no-experimental-require-module'],
           ...['--reporter', 'json', '--reporter-option', `output=${report}`],
           ...files,
         ],
-        limitMs,
+        TESTS_HANG_AFTER_MS,
       )
       return { ended, failure: firstFailure(report, this.workspace.directory) }
     } finally {

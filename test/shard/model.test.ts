@@ -349,9 +349,7 @@ function say(reply: CommandReply): string {
   }
 }
 
-describe('a shard of three replicas', function () {
-  // CPU-bound, and CI runs the checks at the same time.
-
+describe('a shard of three replicas', () => {
   it('matches the reference model regardless of caching, flushing and restarts', () => {
     fc.assert(
       fc.property(fc.array(turn, { minLength: 1, maxLength: 40 }), (turns) => {
