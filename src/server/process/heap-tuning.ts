@@ -6,12 +6,10 @@
  * V8 reads the growth flag on each use, so it can be set at run time.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { measureMemory } from 'node:vm'
 import type { Scheduler } from '../../base/clock.ts'
 import type { Config } from '../../config/config.ts'
 import { heapLimitFor, heapOption, partsWithinHeap } from '../../config/heap.ts'
 import type { NodeLog } from '../../base/node-log.ts'
-import { IdleHeapShrinker } from './idle-heap-shrinker.ts'
 
 /**
  * Approximate fraction of the node's memory that old-generation garbage may take before a
@@ -36,36 +34,10 @@ export function fitToHeap(config: Config, log: NodeLog): Config {
   return Object.freeze({ ...config, ...parts })
 }
 
-/**
- * Periodically adjusts the heap growth factor and shrinks an idle heap, until the process exits.
- */
+/** Periodically adjusts the heap growth factor, until the process exits. */
 export function startHeapTuning(scheduler: Scheduler, memoryBytes: number): void {
-  const shrinker = new IdleHeapShrinker({ bytes: heapBytes, collect: collectIncrementally })
-  let last = performance.eventLoopUtilization()
   updateHeapGrowth(memoryBytes)
-  scheduler.every(CHECK_INTERVAL_MS, () => {
-    updateHeapGrowth(memoryBytes)
-    void shrinker.check(performance.eventLoopUtilization(last).utilization)
-    last = performance.eventLoopUtilization()
-  })
-}
-
-function heapBytes(): number {
-  const { total_physical_size: pages, external_memory: buffers } = getHeapStatistics()
-  return pages + buffers
-}
-
-/**
- * Triggers an incremental full collection: `measureMemory` makes V8 start one within 20 s. No other
- * API does, and `gc()` pauses a large node for 200 ms. The experimental-feature warning is
- * suppressed, because it is not JSON and would break log parsers.
- */
-export async function collectIncrementally(): Promise<void> {
-  const emitWarning = Reflect.get(process, 'emitWarning')
-  process.emitWarning = () => undefined
-  const measured = measureMemory()
-  process.emitWarning = emitWarning
-  await measured
+  scheduler.every(CHECK_INTERVAL_MS, () => updateHeapGrowth(memoryBytes))
 }
 
 /** V8 takes the growth as a percentage of the heap, so it must be updated as the heap changes. */
