@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { basename } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 
 const PAGE_KEYS = 2
@@ -17,6 +18,8 @@ export class MockS3 {
   /** Each is used for one request. */
   faults: Fault[] = []
   isConditional = true
+  /** The objects of the class GLACIER, by file name. On some servers it is only a `label`. */
+  readonly glacier = new Map<string, 'archived' | 'retrieved' | 'label'>()
   private readonly objects = new Map<string, Buffer>()
   private readonly server = createServer((request, response) => {
     void buffer(request).then((body) => {
@@ -44,6 +47,7 @@ export class MockS3 {
     this.faults = []
     this.isConditional = true
     this.objects.clear()
+    this.glacier.clear()
   }
 
   close(): void {
@@ -58,7 +62,10 @@ export class MockS3 {
     const { pathname, searchParams } = new URL(url!, this.endpoint)
     const key = decodeURIComponent(pathname.slice('/bucket/'.length))
     const stored = this.objects.get(key)
-    if (key === '') return [200, this.page(searchParams)]
+    if (key === '') return [200, this.page(searchParams, headers)]
+    if (method === 'GET' && this.glacier.get(basename(key)) === 'archived') {
+      return [403, errorOf('InvalidObjectState')]
+    }
     if (method === 'GET') return stored ? [200, stored] : [404, errorOf('NoSuchKey')]
     if (method === 'DELETE') this.objects.delete(key)
     else if (stored && this.isConditional && headers['if-none-match'] === '*') {
@@ -67,7 +74,7 @@ export class MockS3 {
     return [200, '']
   }
 
-  private page(query: URLSearchParams): string {
+  private page(query: URLSearchParams, headers: IncomingMessage['headers']): string {
     const after = query.get('continuation-token') ?? ''
     const rest = [...this.objects.keys()]
       .filter((key) => key.startsWith(query.get('prefix')!) && key > after)
@@ -75,10 +82,21 @@ export class MockS3 {
     const keys = rest.slice(0, PAGE_KEYS)
     const element = (name: string, content: unknown) => `<${name}>${String(content)}</${name}>`
     const escaped = (text = '') => text.replaceAll('&', '&amp;')
+    const storageOf = (key: string) => {
+      const state = this.glacier.get(basename(key))
+      const isAsked = headers['x-amz-optional-object-attributes'] === 'RestoreStatus'
+      const status = element('RestoreStatus', element('RestoreExpiryDate', '2100-01-01T00:00:00Z'))
+      return (
+        element('StorageClass', state === undefined ? 'STANDARD' : 'GLACIER') +
+        (isAsked && state === 'retrieved' ? status : '')
+      )
+    }
     const contents = keys.map((key) =>
       element(
         'Contents',
-        element('Key', escaped(key)) + element('Size', this.objects.get(key)!.length),
+        element('Key', escaped(key)) +
+          element('Size', this.objects.get(key)!.length) +
+          storageOf(key),
       ),
     )
     return element(

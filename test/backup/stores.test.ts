@@ -140,6 +140,20 @@ describe('backup stores', () => {
       }
     })
 
+    it('marks the files that are archived, and explains why they cannot be read', async () => {
+      for (const path of 'abcde') await store.create(path, ONE)
+      server.glacier
+        .set('a', 'label')
+        .set('b', 'archived')
+        .set('c', 'retrieved')
+        .set('e', 'archived')
+      const marked: string[] = []
+      for await (const { path, archived } of store.list(''))
+        if (archived === true) marked.push(path)
+      assert.deepEqual(marked, ['b', 'e'])
+      await failsWith(store.read('b'), 'rejected', /b: it is archived.*restore-object/)
+    })
+
     it('holds no repository on a server that ignores If-None-Match', async () => {
       server.isConditional = false
       const created = Repository.create(store, undefined, { clusterId: 'c', keyspaces: null })

@@ -1,5 +1,6 @@
 /** A store under a prefix of an S3 bucket. Files are small enough to need no multipart upload. */
 import { createHash } from 'node:crypto'
+import type { XmlElement } from '@rgrove/parse-xml'
 import { backoffMs } from '../../base/backoff.ts'
 import { printable, quoted } from '../../base/printable.ts'
 import { randomJitter } from '../../client/dispatch/random.ts'
@@ -21,6 +22,8 @@ const TRANSIENT_CODES = [
   ...['ConditionalRequestConflict', 'OperationAborted'],
 ]
 const FULL_CODES = /QuotaExceeded|StorageFull|InsufficientCapacity/
+const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE']
+const ARCHIVED_CODE = 'InvalidObjectState'
 
 export class S3Store implements Store {
   readonly location: string
@@ -57,23 +60,34 @@ export class S3Store implements Store {
 
   async read(path: string): Promise<Buffer | undefined> {
     const request = { method: 'GET', target: this.keyOf(path) } as const
-    const { status, body } = await this.send('read', path, request, 'NoSuchKey')
-    return status === 404 ? undefined : body
+    const response = await this.send('read', path, request, 'NoSuchKey', ARCHIVED_CODE)
+    if (isArchivedError(response)) {
+      const why = `it is archived (${ARCHIVED_CODE}); retrieve it with "aws s3api restore-object", and exempt the repository from archiving`
+      throw this.failure('rejected', 'read', path, why)
+    }
+    return response.status === 404 ? undefined : response.body
   }
 
   async *list(directory: string): AsyncIterable<StoredFile> {
     const prefix = this.prefix + directory
+    const headers = { 'x-amz-optional-object-attributes': 'RestoreStatus' }
+    let isArchiveConfirmed = false
     for (let token = ''; ;) {
       const next = token === '' ? '' : `&continuation-token=${encodeURIComponent(token)}`
       const target = `?list-type=2&prefix=${encodeURIComponent(prefix)}${next}`
-      const { body } = await this.send('list', directory, { method: 'GET', target })
+      const { body } = await this.send('list', directory, { method: 'GET', target, headers })
       const page = rootOf(body, 'ListBucketResult')
       if (page === undefined) throw this.failure('unavailable', 'list', directory, 'invalid XML')
       for (const entry of childrenOf(page, 'Contents')) {
         const key = textOf(entry, 'Key')
         // Consoles and some servers represent a directory as an empty object.
         if (!key.startsWith(prefix) || key.endsWith('/')) continue
-        yield { path: key.slice(this.prefix.length), bytes: Number(textOf(entry, 'Size')) }
+        const path = key.slice(this.prefix.length)
+        const bytes = Number(textOf(entry, 'Size'))
+        const mayBeArchived = bytes > 0 && isListedAsArchived(entry)
+        // On some servers the storage class is only a label, so one refused read must confirm it.
+        if (mayBeArchived) isArchiveConfirmed ||= await this.isArchived(path)
+        yield { path, bytes, archived: mayBeArchived && isArchiveConfirmed }
       }
       if (textOf(page, 'IsTruncated') !== 'true') return
       const previous = token
@@ -88,16 +102,22 @@ export class S3Store implements Store {
     await this.send('delete', path, { method: 'DELETE', target: this.keyOf(path) }, 'NoSuchKey')
   }
 
+  private async isArchived(path: string): Promise<boolean> {
+    const headers = { range: 'bytes=0-0' }
+    const request = { method: 'GET', target: this.keyOf(path), headers } as const
+    return isArchivedError(await this.send('read', path, request, 'NoSuchKey', ARCHIVED_CODE))
+  }
+
   private keyOf(path: string): string {
     return (this.prefix + path).split('/').map(encodeURIComponent).join('/')
   }
 
-  /** Returns a successful response, or one with the `expected` error code. */
+  /** Returns a successful response, or one with an `expected` error code. */
   private async send(
     verb: string,
     path: string,
     request: S3Request,
-    expected?: string,
+    ...expected: string[]
   ): Promise<S3Response> {
     for (let attempt = 1; ; attempt++) {
       // Read for each request, so that a long-running process picks up rotated credentials.
@@ -110,7 +130,7 @@ export class S3Store implements Store {
         const { status, headers } = response
         if (status >= 200 && status < 300) return response
         const { code, text } = errorOf(response)
-        if (code === expected) return response
+        if (expected.includes(code)) return response
         if (status === 507 || FULL_CODES.test(code)) throw this.failure('full', verb, path, text)
         if (!TRANSIENT_STATUSES.includes(status) && !TRANSIENT_CODES.includes(code)) {
           throw this.failure('rejected', verb, path, text)
@@ -129,6 +149,19 @@ export class S3Store implements Store {
   private failure(kind: BackupError['kind'], verb: string, path: string, why: string): BackupError {
     return new BackupError(kind, `cannot ${verb} ${this.location}/${path}: ${why}`)
   }
+}
+
+/** A retrieved file keeps its storage class, and has a date until which it can be read. */
+function isListedAsArchived(entry: XmlElement): boolean {
+  const [retrieval] = childrenOf(entry, 'RestoreStatus')
+  return (
+    ARCHIVE_CLASSES.includes(textOf(entry, 'StorageClass')) &&
+    textOf(retrieval, 'RestoreExpiryDate') === ''
+  )
+}
+
+function isArchivedError(response: S3Response): boolean {
+  return response.status >= 400 && errorOf(response).code === ARCHIVED_CODE
 }
 
 function hostOf({ bucketUrl }: S3Settings): string {

@@ -3,6 +3,8 @@
 export interface StoredFile {
   readonly path: string
   readonly bytes: number
+  /** True if it is in archival storage, where `read` fails as `rejected` until it is retrieved. */
+  readonly archived?: boolean
 }
 
 /** Methods throw `BackupError` of kind `full`, `rejected` or `unavailable`. */
