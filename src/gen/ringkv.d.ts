@@ -1010,6 +1010,9 @@ export namespace ringkv {
             /** ShardInfo approximateBytes. */
             approximateBytes: number;
 
+            /** ShardInfo sizeUnknown. */
+            sizeUnknown: boolean;
+
             /**
              * Encodes the specified ShardInfo message. Does not implicitly {@link ringkv.v1.ShardInfo.verify|verify} messages.
              * @param message ShardInfo message or plain object to encode
@@ -1063,6 +1066,9 @@ export namespace ringkv {
 
                 /** ShardInfo approximateBytes */
                 approximateBytes?: (number|null);
+
+                /** ShardInfo sizeUnknown */
+                sizeUnknown?: (boolean|null);
 
             }
 
@@ -1171,6 +1177,9 @@ export namespace ringkv {
             /** ShardSummaries leaderUnknown. */
             leaderUnknown: number[];
 
+            /** ShardSummaries sizeUnknown. */
+            sizeUnknown: number[];
+
             /**
              * Encodes the specified ShardSummaries message. Does not implicitly {@link ringkv.v1.ShardSummaries.verify|verify} messages.
              * @param message ShardSummaries message or plain object to encode
@@ -1221,6 +1230,9 @@ export namespace ringkv {
 
                 /** ShardSummaries leaderUnknown */
                 leaderUnknown?: (number[]|null);
+
+                /** ShardSummaries sizeUnknown */
+                sizeUnknown?: (number[]|null);
 
             }
 
@@ -2495,6 +2507,9 @@ export namespace ringkv {
             /** KeyspaceInfo writtenSeconds. */
             writtenSeconds: number;
 
+            /** KeyspaceInfo usageUnknown. */
+            usageUnknown: boolean;
+
             /**
              * Encodes the specified KeyspaceInfo message. Does not implicitly {@link ringkv.v1.KeyspaceInfo.verify|verify} messages.
              * @param message KeyspaceInfo message or plain object to encode
@@ -2560,6 +2575,9 @@ export namespace ringkv {
 
                 /** KeyspaceInfo writtenSeconds */
                 writtenSeconds?: (number|null);
+
+                /** KeyspaceInfo usageUnknown */
+                usageUnknown?: (boolean|null);
 
             }
 

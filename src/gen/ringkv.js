@@ -1432,6 +1432,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.replicas = $util.emptyArray;
                 this.appliedIndex = 0;
                 this.approximateBytes = 0;
+                this.sizeUnknown = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1466,6 +1467,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.approximateBytes);
                 if (message.leaderUnknown != null && message.leaderUnknown !== false)
                     writer.uint32(/* id 30, wireType 0 =*/240).bool(message.leaderUnknown);
+                if (message.sizeUnknown != null && message.sizeUnknown !== false)
+                    writer.uint32(/* id 31, wireType 0 =*/248).bool(message.sizeUnknown);
                 return writer;
             };
 
@@ -1555,6 +1558,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.approximateBytes = reader.uint64();
+                            continue;
+                        }
+                    case 31: {
+                            if (wireType !== 0)
+                                break;
+                            message.sizeUnknown = reader.bool();
                             continue;
                         }
                     }
@@ -1670,6 +1679,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.nodes = $util.emptyArray;
                 this.learners = $util.emptyArray;
                 this.leaderUnknown = $util.emptyArray;
+                this.sizeUnknown = $util.emptyArray;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1701,6 +1711,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 8, wireType 2 =*/66).uint32s(message.learners);
                 if (message.leaderUnknown != null && message.leaderUnknown.length)
                     writer.uint32(/* id 9, wireType 2 =*/74).uint32s(message.leaderUnknown);
+                if (message.sizeUnknown != null && message.sizeUnknown.length)
+                    writer.uint32(/* id 10, wireType 2 =*/82).uint32s(message.sizeUnknown);
                 return writer;
             };
 
@@ -1854,6 +1866,20 @@ export const ringkv = $root.ringkv = (() => {
                             if (!(message.leaderUnknown && message.leaderUnknown.length))
                                 message.leaderUnknown = [];
                             message.leaderUnknown.push(reader.uint32());
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType === 2) {
+                                if (!(message.sizeUnknown && message.sizeUnknown.length))
+                                    message.sizeUnknown = [];
+                                reader.uint32s(message.sizeUnknown);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.sizeUnknown && message.sizeUnknown.length))
+                                message.sizeUnknown = [];
+                            message.sizeUnknown.push(reader.uint32());
                             continue;
                         }
                     }
@@ -3605,6 +3631,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.full = false;
                 this.writtenBytes = 0;
                 this.writtenSeconds = 0;
+                this.usageUnknown = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3646,6 +3673,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 13, wireType 0 =*/104).uint64(message.writtenBytes);
                 if (message.writtenSeconds != null && message.writtenSeconds !== 0)
                     writer.uint32(/* id 14, wireType 0 =*/112).uint64(message.writtenSeconds);
+                if (message.usageUnknown != null && message.usageUnknown !== false)
+                    writer.uint32(/* id 30, wireType 0 =*/240).bool(message.usageUnknown);
                 return writer;
             };
 
@@ -3757,6 +3786,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.writtenSeconds = reader.uint64();
+                            continue;
+                        }
+                    case 30: {
+                            if (wireType !== 0)
+                                break;
+                            message.usageUnknown = reader.bool();
                             continue;
                         }
                     }
