@@ -18,6 +18,8 @@ import { kvctlProgram, kvdProgram } from './program.ts'
 export interface ClusterOptions {
   readonly nodes?: number
   readonly shards?: number
+  /** How long the cluster may take to become healthy. Default: a minute. */
+  readonly startTimeoutMs?: number
   /** Additional flags for every node. */
   readonly flags?: readonly string[]
   /** Whether the nodes serve their metrics, at `metricsPorts`. */
@@ -162,7 +164,7 @@ export class Cluster {
     for (const node of cluster.nodes) node.program = options.program
     try {
       for (const node of cluster.nodes) node.start()
-      await cluster.waitUntilHealthy()
+      await cluster.waitUntilHealthy(options.startTimeoutMs)
       return cluster
     } catch (error) {
       cluster.showLogs()
