@@ -2252,6 +2252,9 @@ export namespace ringkv {
             /** SplitShardResponse approximateBytes. */
             approximateBytes: number;
 
+            /** SplitShardResponse sizeUnknown. */
+            sizeUnknown: boolean;
+
             /** SplitShardResponse replicas. */
             replicas: ringkv.v1.ReplicaInfo.$Properties[];
 
@@ -2296,6 +2299,9 @@ export namespace ringkv {
 
                 /** SplitShardResponse approximateBytes */
                 approximateBytes?: (number|null);
+
+                /** SplitShardResponse sizeUnknown */
+                sizeUnknown?: (boolean|null);
 
                 /** SplitShardResponse replicas */
                 replicas?: (ringkv.v1.ReplicaInfo.$Properties[]|null);

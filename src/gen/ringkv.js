@@ -3304,6 +3304,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.token = 0;
                 this.end = 0;
                 this.approximateBytes = 0;
+                this.sizeUnknown = false;
                 this.replicas = $util.emptyArray;
                 this.operator = null;
                 if (properties)
@@ -3334,6 +3335,8 @@ export const ringkv = $root.ringkv = (() => {
                         $root.ringkv.v1.ReplicaInfo.encode(message.replicas[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.operator != null)
                     $root.ringkv.v1.OperatorInfo.encode(message.operator, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.sizeUnknown != null && message.sizeUnknown !== false)
+                    writer.uint32(/* id 30, wireType 0 =*/240).bool(message.sizeUnknown);
                 return writer;
             };
 
@@ -3391,6 +3394,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.approximateBytes = reader.uint64();
+                            continue;
+                        }
+                    case 30: {
+                            if (wireType !== 0)
+                                break;
+                            message.sizeUnknown = reader.bool();
                             continue;
                         }
                     case 6: {
