@@ -11300,6 +11300,12 @@ export namespace ringkv {
             /** PutRequest expiry. */
             expiry: number;
 
+            /** PutRequest ttlMicros. */
+            ttlMicros: number;
+
+            /** PutRequest keepExpiry. */
+            keepExpiry: boolean;
+
             /** PutRequest context. */
             context: Uint8Array;
 
@@ -11354,6 +11360,12 @@ export namespace ringkv {
                 /** PutRequest expiry */
                 expiry?: (number|null);
 
+                /** PutRequest ttlMicros */
+                ttlMicros?: (number|null);
+
+                /** PutRequest keepExpiry */
+                keepExpiry?: (boolean|null);
+
                 /** PutRequest context */
                 context?: (Uint8Array|null);
 
@@ -11378,6 +11390,8 @@ export namespace ringkv {
               key?: Uint8Array|null;
               value?: ringkv.v1.Value.$Shape|null;
               expiry?: number|null;
+              ttlMicros?: number|null;
+              keepExpiry?: boolean|null;
               context?: Uint8Array|null;
               ownDots?: number[]|null;
               onConflict?: ringkv.v1.ConflictPolicy|null;

@@ -15812,6 +15812,8 @@ export const ringkv = $root.ringkv = (() => {
                 this.key = $emptyBytes;
                 this.value = null;
                 this.expiry = 0;
+                this.ttlMicros = 0;
+                this.keepExpiry = false;
                 this.context = $emptyBytes;
                 this.ownDots = $util.emptyArray;
                 this.onConflict = 0;
@@ -15850,6 +15852,10 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 9, wireType 0 =*/72).bool(message.ifAbsent);
                 if (message.actor != null && message.actor !== "")
                     writer.uint32(/* id 10, wireType 2 =*/82).string(message.actor);
+                if (message.ttlMicros != null && message.ttlMicros !== 0)
+                    writer.uint32(/* id 13, wireType 0 =*/104).uint64(message.ttlMicros);
+                if (message.keepExpiry != null && message.keepExpiry !== false)
+                    writer.uint32(/* id 14, wireType 0 =*/112).bool(message.keepExpiry);
                 return writer;
             };
 
@@ -15907,6 +15913,18 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.expiry = reader.uint64();
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 0)
+                                break;
+                            message.ttlMicros = reader.uint64();
+                            continue;
+                        }
+                    case 14: {
+                            if (wireType !== 0)
+                                break;
+                            message.keepExpiry = reader.bool();
                             continue;
                         }
                     case 6: {

@@ -7,7 +7,7 @@ export const MESSAGES = {
  ],
  "WatchRequest": [ [ 1, "keyspace", "keyspace", "string" ], [ 2, "key", "key", "bytes" ], [ 3, "prefix", "prefix", "bytes" ], [ 4, "start", "start", "bytes" ], [ 5, "end", "end", "bytes" ], [ 6, "token", "token", "bytes" ], [ 7, "from", "from", "uint64" ], [ 8, "watch", "watch", "uint64" ], [ 9, "partition_of", "partitionOf", "bytes" ], [ 10, "progress_interval_ms", "progressIntervalMs", "uint32" ]
  ],
- "PutRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "value", "value", "message Value" ], [ 5, "expiry", "expiry", "uint64" ], [ 6, "context", "context", "bytes" ], [ 7, "own_dots", "ownDots", "uint64" ], [ 8, "on_conflict", "onConflict", "enum ConflictPolicy" ], [ 9, "if_absent", "ifAbsent", "bool" ], [ 10, "actor", "actor", "string" ]
+ "PutRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "value", "value", "message Value" ], [ 5, "expiry", "expiry", "uint64" ], [ 13, "ttl_micros", "ttlMicros", "uint64" ], [ 14, "keep_expiry", "keepExpiry", "bool" ], [ 6, "context", "context", "bytes" ], [ 7, "own_dots", "ownDots", "uint64" ], [ 8, "on_conflict", "onConflict", "enum ConflictPolicy" ], [ 9, "if_absent", "ifAbsent", "bool" ], [ 10, "actor", "actor", "string" ]
  ],
  "WriteHeader": [ [ 1, "id", "id", "message OperationId" ], [ 2, "low_water", "lowWater", "uint64" ], [ 3, "resent", "resent", "bool" ]
  ],
