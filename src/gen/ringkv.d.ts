@@ -2516,6 +2516,9 @@ export namespace ringkv {
             /** KeyspaceInfo usageUnknown. */
             usageUnknown: boolean;
 
+            /** KeyspaceInfo formerHolders. */
+            formerHolders: ringkv.v1.FormerHolder.$Properties[];
+
             /**
              * Encodes the specified KeyspaceInfo message. Does not implicitly {@link ringkv.v1.KeyspaceInfo.verify|verify} messages.
              * @param message KeyspaceInfo message or plain object to encode
@@ -2585,10 +2588,71 @@ export namespace ringkv {
                 /** KeyspaceInfo usageUnknown */
                 usageUnknown?: (boolean|null);
 
+                /** KeyspaceInfo formerHolders */
+                formerHolders?: (ringkv.v1.FormerHolder.$Properties[]|null);
+
             }
 
             /** Shape of a KeyspaceInfo. */
             type $Shape = ringkv.v1.KeyspaceInfo.$Properties;
+        }
+
+        /**
+         * Properties of a FormerHolder.
+         * @deprecated Use ringkv.v1.FormerHolder.$Properties instead.
+         */
+        interface IFormerHolder extends ringkv.v1.FormerHolder.$Properties {
+        }
+
+        /** Represents a FormerHolder. */
+        class FormerHolder {
+
+            /**
+             * Constructs a new FormerHolder.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: ringkv.v1.FormerHolder.$Properties);
+
+            /** FormerHolder id. */
+            id: number;
+
+            /** FormerHolder until. */
+            until: number;
+
+            /**
+             * Encodes the specified FormerHolder message. Does not implicitly {@link ringkv.v1.FormerHolder.verify|verify} messages.
+             * @param message FormerHolder message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: ringkv.v1.FormerHolder.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a FormerHolder message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {ringkv.v1.FormerHolder & ringkv.v1.FormerHolder.$Shape} FormerHolder
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): ringkv.v1.FormerHolder & ringkv.v1.FormerHolder.$Shape;
+        }
+
+        namespace FormerHolder {
+
+            /** Properties of a FormerHolder. */
+            interface $Properties {
+
+                /** FormerHolder id */
+                id?: (number|null);
+
+                /** FormerHolder until */
+                until?: (number|null);
+
+            }
+
+            /** Shape of a FormerHolder. */
+            type $Shape = ringkv.v1.FormerHolder.$Properties;
         }
 
         /**
@@ -9957,6 +10021,9 @@ export namespace ringkv {
             /** WriteHeader resent. */
             resent: boolean;
 
+            /** WriteHeader keyspaceId. */
+            keyspaceId: number;
+
             /**
              * Encodes the specified WriteHeader message. Does not implicitly {@link ringkv.v1.WriteHeader.verify|verify} messages.
              * @param message WriteHeader message or plain object to encode
@@ -9989,6 +10056,9 @@ export namespace ringkv {
 
                 /** WriteHeader resent */
                 resent?: (boolean|null);
+
+                /** WriteHeader keyspaceId */
+                keyspaceId?: (number|null);
 
             }
 

@@ -3641,6 +3641,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.writtenBytes = 0;
                 this.writtenSeconds = 0;
                 this.usageUnknown = false;
+                this.formerHolders = $util.emptyArray;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3684,6 +3685,9 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 14, wireType 0 =*/112).uint64(message.writtenSeconds);
                 if (message.usageUnknown != null && message.usageUnknown !== false)
                     writer.uint32(/* id 30, wireType 0 =*/240).bool(message.usageUnknown);
+                if (message.formerHolders != null && message.formerHolders.length)
+                    for (let i = 0; i < message.formerHolders.length; ++i)
+                        $root.ringkv.v1.FormerHolder.encode(message.formerHolders[i], writer.uint32(/* id 31, wireType 2 =*/250).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -3803,6 +3807,14 @@ export const ringkv = $root.ringkv = (() => {
                             message.usageUnknown = reader.bool();
                             continue;
                         }
+                    case 31: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.formerHolders && message.formerHolders.length))
+                                message.formerHolders = [];
+                            message.formerHolders.push($root.ringkv.v1.FormerHolder.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -3817,6 +3829,85 @@ export const ringkv = $root.ringkv = (() => {
             };
 
             return KeyspaceInfo;
+        })();
+
+        v1.FormerHolder = (function() {
+
+            const FormerHolder = function (properties) {
+                this.id = 0;
+                this.until = 0;
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            FormerHolder.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.id != null && message.id !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.id);
+                if (message.until != null && message.until !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.until);
+                return writer;
+            };
+
+            FormerHolder.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.ringkv.v1.FormerHolder();
+                while (reader.pos < end) {
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.id = reader.uint32();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.until = reader.uint64();
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return FormerHolder;
         })();
 
         v1.ListKeyspacesResponse = (function() {
@@ -14015,6 +14106,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.id = null;
                 this.lowWater = 0;
                 this.resent = false;
+                this.keyspaceId = 0;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -14034,6 +14126,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.lowWater);
                 if (message.resent != null && message.resent !== false)
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.resent);
+                if (message.keyspaceId != null && message.keyspaceId !== 0)
+                    writer.uint32(/* id 4, wireType 0 =*/32).uint32(message.keyspaceId);
                 return writer;
             };
 
@@ -14079,6 +14173,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.resent = reader.bool();
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.keyspaceId = reader.uint32();
                             continue;
                         }
                     }

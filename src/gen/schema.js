@@ -9,7 +9,7 @@ export const MESSAGES = {
  ],
  "PutRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "keyspace", "keyspace", "string" ], [ 3, "key", "key", "bytes" ], [ 4, "value", "value", "message Value" ], [ 5, "expiry", "expiry", "uint64" ], [ 13, "ttl_micros", "ttlMicros", "uint64" ], [ 14, "keep_expiry", "keepExpiry", "bool" ], [ 6, "context", "context", "bytes" ], [ 7, "own_dots", "ownDots", "uint64" ], [ 8, "on_conflict", "onConflict", "enum ConflictPolicy" ], [ 9, "if_absent", "ifAbsent", "bool" ], [ 10, "actor", "actor", "string" ]
  ],
- "WriteHeader": [ [ 1, "id", "id", "message OperationId" ], [ 2, "low_water", "lowWater", "uint64" ], [ 3, "resent", "resent", "bool" ]
+ "WriteHeader": [ [ 1, "id", "id", "message OperationId" ], [ 2, "low_water", "lowWater", "uint64" ], [ 3, "resent", "resent", "bool" ], [ 4, "keyspace_id", "keyspaceId", "uint32" ]
  ],
  "OperationId": [ [ 1, "client", "client", "bytes" ], [ 2, "sequence", "sequence", "uint64" ], [ 3, "expiry", "expiry", "uint64" ]
  ],
