@@ -5,12 +5,14 @@
  *
  * Each peer heartbeat carries a clock sample: the sender's wall clock, and an echo from which the
  * receiver computes the round trip, as in NTP. A node thus knows each peer's clock offset, with an
- * error bound. The clocks within the maximum offset of the median are correct if they form a
- * majority of *all* nodes. The local clock counts like any other.
+ * error bound. A majority agrees with a time if the clocks of more than half of *all* nodes are
+ * within the maximum offset of it. The local clock counts like any other. Any two majorities share
+ * a clock, which bounds the skew between nodes even if they reach different peers
+ * (base/clock-skew.ts).
  *
- * - If the local clock is in that majority, the node uses it.
- * - If a majority agrees on another time, the node uses that time, and its own clock counts as
- *   skewed.
+ * - If a majority agrees with the local clock, the node uses it.
+ * - Otherwise, if a majority agrees with the median clock, the node uses that. Its own clock counts
+ *   as skewed if it is further from that time than the maximum offset.
  * - If the majority is lost, time advances by the monotonic clock from the last agreement.
  * - If the node has never seen a majority, it adopts the time of peers that have. Without such
  *   peers it eventually uses the earliest of all clocks, because a timestamp that is too early does
@@ -29,7 +31,7 @@ export interface ClusterClockOptions {
   readonly self: NodeId
   /** All other nodes of the cluster, including those that are down. */
   readonly others: () => Iterable<NodeId>
-  /** The maximum offset between two correct clocks: the `clockMaxAheadMs` setting. */
+  /** The maximum offset of a correct clock from a majority: the `clockMaxAheadMs` setting. */
   readonly maxOffsetMicros: () => number
   /** How far an administrator has moved cluster time ahead of real time. */
   readonly shiftMicros: () => number
@@ -275,17 +277,14 @@ export class ClusterClock implements Clock {
       }
     }
     if (samples.length * 2 > nodes) this.uncheckedMicros = 0
-    const agreeing = majorityOf(samples, nodes, this.options.maxOffsetMicros())
-    if (agreeing !== undefined) {
-      const median = medianOf(agreeing)
-      this.adopt(this.agreesWith(local, median) ? local : median.base, 'agreed')
-    } else if (!this.confirmed) this.guess(samples, peerTimes)
-  }
-
-  /** Whether the local clock agrees with the median, with the same hysteresis as in `update`. */
-  private agreesWith(local: number, { base, errorMicros }: Reading): boolean {
     const maxOffset = this.options.maxOffsetMicros()
-    return Math.abs(local - base) - errorMicros <= (this.isSkewed ? maxOffset / 2 : maxOffset)
+    // The same hysteresis as in `update`.
+    const localOffset = this.isSkewed ? maxOffset / 2 : maxOffset
+    const median = medianOf(samples).base
+    // Being close to the median is not enough: while samples are missing, it may be a wrong clock.
+    if (majorityAgrees(samples, nodes, local, localOffset)) this.adopt(local, 'agreed')
+    else if (majorityAgrees(samples, nodes, median, maxOffset)) this.adopt(median, 'agreed')
+    else if (!this.confirmed) this.guess(samples, peerTimes)
   }
 
   /** Chooses a time for a node that has never seen a majority. */
@@ -333,18 +332,17 @@ export class ClusterClock implements Clock {
   }
 }
 
-/** The readings that agree, if they are from more than half of all nodes. */
-function majorityOf(
+/** Whether the clocks of more than half of all nodes are within the offset of `candidate`. */
+function majorityAgrees(
   readings: readonly Reading[],
   nodes: number,
+  candidate: number,
   maxOffsetMicros: number,
-): Reading[] | undefined {
-  // If a majority agrees, the median of all readings belongs to it.
-  const median = medianOf(readings).base
+): boolean {
   const agreeing = readings.filter(
-    ({ base, errorMicros }) => Math.abs(base - median) - errorMicros <= maxOffsetMicros,
+    ({ base, errorMicros }) => Math.abs(base - candidate) - errorMicros <= maxOffsetMicros,
   )
-  return agreeing.length * 2 > nodes ? agreeing : undefined
+  return agreeing.length * 2 > nodes
 }
 
 /** The median reading; the lower one if the count is even. */

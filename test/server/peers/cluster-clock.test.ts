@@ -264,6 +264,23 @@ describe('cluster time', () => {
     assert.equal(machines.changes, 4)
   })
 
+  it('does not use a clock that is close to the median of a partial sample only', () => {
+    const machines = started([0, 300_000, 0, 0, 0])
+    machines.stop(4)
+    machines.stop(5)
+    machines.start(1, 600_000)
+    machines.pass(1_000)
+    near(machines.off(1))
+  })
+
+  it('differs by at most twice the maximum offset between nodes that reach different peers', () => {
+    const machines = new Machines(5)
+    machines.delayMs = (from, to) => (Math.abs(from - to) > 2 ? Infinity : 1)
+    for (const id of [1, 2, 3, 4, 5]) machines.start(id, (id - 3) * BOUND)
+    machines.pass(1_000)
+    for (const id of [1, 2, 3, 4, 5]) near(machines.off(id))
+  })
+
   it('stays within the maximum offset while most clocks are correct, whatever the others do', () => {
     const step = fc.record({
       pick: fc.integer({ min: 0, max: 1 }),
