@@ -37,6 +37,7 @@ import { rangeChanged, type ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
 import { WATCHER_BYTES_MAX } from './watched-shards.ts'
 import { ShardWatcher } from './shard-watcher.ts'
+import { droppedMessage } from '../../shard/evaluation/entry-context.ts'
 
 export type ChangesRead = Extract<Read, { kind: 'changes' }>
 
@@ -288,6 +289,11 @@ export class ShardWatches {
     watched.searches.reserve(watcher, SEARCH_BYTES, Infinity)
     const untilMs = monotonic.monotonicMs() + SEARCH_PROGRESS_MS
     for (;;) {
+      // The search would find no rows, and report progress past the changes that were purged.
+      if (machine.wasDropped(watcher.filter.keyspace)) {
+        this.remove(watcher, rejected('KEYSPACE_UNKNOWN', droppedMessage(watcher.filter.keyspace)))
+        return
+      }
       const plan = machine.planChanges(watcher.filter, watcher.resolved, watcher.position)
       if (plan.kind === 'too-old') {
         this.remove(watcher, tooOld(watcher.resolved, plan.gcPoint))

@@ -304,10 +304,11 @@ export class Store extends Replicas implements ReplicaOwner {
   async installSnapshot(replica: Replica, snapshot: Snapshot): Promise<Replica> {
     const { shard, raft } = replica
     const before = replica instanceof KvReplica ? replica.machine : undefined
+    // Activation deletes the old rows, so reads must end first, including those in flight.
+    replica.close()
     const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)
     if (before !== undefined) this.lifecycle.releaseLists(before)
     this.options.raftLog.clearSnapshotMark(shard, snapshot.index)
-    replica.close()
     if (before !== undefined) return this.lifecycle.install(raft, meta)
     return this.placementLifecycle.install(raft, decodePlacementRow(meta))
   }
