@@ -54,6 +54,28 @@ describe('a simulated cluster', () => {
     for (const kind of FAULT_KINDS) assert.equal(struck.get(kind), 1, kind)
   })
 
+  it('serves complete reads from a follower that needs a snapshot', async () => {
+    const victims = [{ node: 1 }, { node: 2 }]
+    await simulateAndAssert({
+      ...{ seed: 1, nodes: 3, pace: 1, durationMs: 9_000, workloads: ['constant', 'bulk'] },
+      settings: {
+        initialShards: 1,
+        logFileSize: 2 ** 16,
+        logMax: 2 ** 17,
+        checkpointInterval: 300,
+      },
+      plan: victims.map((victim, i) => {
+        return {
+          kind: 'isolate',
+          victims: [victim],
+          clients: 'outside',
+          atMs: 1_000 + 4_000 * i,
+          forMs: 3_500,
+        }
+      }),
+    })
+  })
+
   it('writes histories that pass the history checkers', async () => {
     const workloads = ['keys', 'lists', 'counters'] as const
     const options = {

@@ -49,6 +49,11 @@ export interface SimulationOptions {
   readonly pace?: number | undefined
   /** Whether most values are stored like large ones. Default: for every third seed. */
   readonly largeValues?: boolean | undefined
+  /**
+   * Whether the nodes' clocks are at both edges of the tolerance, in place of other clock faults.
+   * Default: for every fifth seed, unless `kinds` or `plan` is given.
+   */
+  readonly clockEdges?: boolean | undefined
   /** Fault kinds that may be drawn. Default: a random selection of all. */
   readonly kinds?: readonly FaultKind[] | undefined
   /** A fault plan to use instead of one drawn from the seed. */
@@ -94,6 +99,7 @@ const DRAIN_MS = 3_000
 const DIGEST_EVERY = 32
 /** A large-value threshold low enough for the workloads' small values. */
 const MOSTLY_LARGE = withLargeFrom(4)
+const CLOCK_FAULTS: readonly FaultKind[] = ['clock-jump', 'clock-drift', 'blackout', 'suspend']
 const CHECK_EVERY_MS = 100
 /** Time allowed to quiesce after healing, including the longest request deadline. */
 const QUIET_WITHIN_MS = 60_000
@@ -117,6 +123,7 @@ interface Setup {
   /** Multiplier for the workers' pauses. */
   readonly pace: number
   readonly largeValues: boolean
+  readonly clockEdges: boolean
 }
 
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
@@ -178,6 +185,10 @@ class Simulation implements World {
     return this.setup.pace
   }
 
+  get clockEdges(): boolean {
+    return this.setup.clockEdges
+  }
+
   async newClient(): Promise<Client> {
     const { client } = await this.newClientProcess()
     return client
@@ -226,6 +237,11 @@ class Simulation implements World {
     const { cluster, setup } = this
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
+    if (setup.clockEdges) {
+      for (const { id, time, node } of cluster.all) {
+        time.wallOffsetMicros = [0, 1, -1][id % 3]! * node.cluster.limits.clockMaxAheadMicros
+      }
+    }
     const injector = this.makeInjector()
     for (const fault of setup.plan) {
       cluster.time.after(fault.atMs, () => {
@@ -472,7 +488,7 @@ class Simulation implements World {
       requestsCompleted: trace.countOf('ok'),
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [
-        `${setup.nodes} nodes${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards} shards`,
+        `${setup.nodes} nodes${setup.clockEdges ? ' with skewed clocks' : ''}${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards} shards`,
         this.workloads.map(({ name }) => name).join(' and '),
         JSON.stringify(setup.settings),
       ].join(', '),
@@ -532,7 +548,13 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     // With the short timeout, nodes that will return are sometimes replaced.
     nodeDownAfter: choose(forSettings, [15_000, 300_000]),
   }
-  const kinds = options.kinds ?? FAULT_KINDS.filter(() => forKinds.float() < 0.5)
+  const drawsFaults = options.kinds === undefined && options.plan === undefined
+  const clockEdges = options.clockEdges ?? (drawsFaults && options.seed % 5 === 0)
+  const kinds =
+    options.kinds ??
+    FAULT_KINDS.filter(
+      (kind) => forKinds.float() < 0.5 && !(clockEdges && CLOCK_FAULTS.includes(kind)),
+    )
   const plan =
     options.plan ??
     makePlan(forPlan, {
@@ -544,10 +566,10 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
     })
-  // A backup reads the keys of the other workloads, so it runs in addition to them. So does the
-  // queue, which leaves the workloads of the seeds that catch mutants as they are.
+  // A backup reads the keys of the other workloads, so it runs in addition to them. So do `queue`
+  // and `constant`, which leaves the workloads of the seeds that catch mutants as they are.
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
-    (name) => name !== 'backup' && name !== 'queue',
+    (name) => name !== 'backup' && name !== 'queue' && name !== 'constant',
   )
   const workloads: WorkloadName[] = shuffled(forWorkloads, names).slice(
     0,
@@ -555,10 +577,12 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   )
   if (options.seed % 7 === 6) workloads.push('backup')
   if (options.seed % 7 === 3) workloads.push('queue')
+  // `bulk` makes followers need snapshots.
+  if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])
   const largeValues = options.largeValues ?? options.seed % 3 === 2
   const hosts = options.hosts ?? choose(forSize, [0, 0, 3, 3, 5])
-  return { nodes, shards, hosts, settings, plan, workloads, pace, largeValues }
+  return { nodes, shards, hosts, settings, plan, workloads, pace, largeValues, clockEdges }
 }
 
 function showMessages(

@@ -24,6 +24,8 @@ export interface World {
   active: boolean
   /** Multiplier for the workers' pauses. */
   readonly pace: number
+  /** Whether the clocks are at both edges of the tolerance, and never beyond it. */
+  readonly clockEdges?: boolean
   /** Creates an SDK client on the simulated network. Resolves when a node has responded to it. */
   newClient(): Promise<Client>
   /** Like `newClient`, for a client process that faults may crash. */

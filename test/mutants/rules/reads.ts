@@ -11,6 +11,24 @@ export const READS_GROUP: MutantGroup = {
   title: 'Reads',
   mutants: [
     {
+      name: 'watch-searches-purged-keyspace',
+      rule: 'a watch that catches up fails once the rows of its keyspace are purged',
+      where: 'src/server/replica/shard-watches.ts',
+      find: 'machine.wasDropped(watcher.filter.keyspace)',
+      put: 'machine.wasDropped(watcher.filter.keyspace) && watcher.live',
+      caughtBy: { tests: ['test/server/replica/shard-watches.test.ts'] },
+    },
+    {
+      name: 'reads-served-during-install',
+      rule: 'a replica stops serving reads before a snapshot deletes its rows',
+      where: 'src/server/store/store.ts',
+      find: '    replica.close()\n    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)\n',
+      put: '    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)\n    replica.close()\n',
+      caughtBy: {
+        sim: { faults: ['isolate'], nodes: 3, shards: 1, workloads: ['constant', 'bulk'] },
+      },
+    },
+    {
       name: 'lease-checked-before-the-read',
       rule: 'the lease is checked after the value has been read',
       where: 'src/server/replica/shard-read.ts',

@@ -6,6 +6,7 @@ import { Bank } from './bank.ts'
 import { Brief } from './brief.ts'
 import { Bulk } from './bulk.ts'
 import { Conflicts } from './conflicts.ts'
+import { Constant } from './constant.ts'
 import { Counters } from './counters.ts'
 import { Fresh } from './fresh.ts'
 import { Keys } from './keys.ts'
@@ -43,6 +44,7 @@ export const WORKLOADS = {
   queue: (world) => new Queue(world),
   reserved: (world) => new Reserved(world),
   backup: (world) => new Backup(world),
+  constant: (world) => new Constant(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

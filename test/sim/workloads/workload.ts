@@ -108,6 +108,9 @@ export class Worker {
       if (!(error instanceof RingKvError)) throw error
       trace.record('not', this.process, 0, 0, `${error.code} ${error.message}`)
       assert(error.code !== 'INTERNAL', `${what}: ${error.message}`)
+      // An offline edit is dated by its device; every other timestamp comes from a node.
+      const blamesNode = error.code === 'CLOCK_AHEAD' && !error.message.includes('edit is dated')
+      assert(!(blamesNode && this.world.clockEdges === true), `${what}: ${error.message}`)
       if (outcomeOfError(error) === 'fail') return { type: 'fail', error }
       const operations = isOutcomeUnknown(error) ? [error.details!] : []
       return { type: 'info', error, operations }
