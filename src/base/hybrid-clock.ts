@@ -71,12 +71,13 @@ export class HybridClock {
   }
 
   /**
-   * Whether a timestamp is at most `maxAheadMicros` ahead of the wall clock, or only slightly ahead
-   * of the log. Timestamps merged by `mergeNear` do not move this bound; otherwise many small steps
-   * could advance the clock without limit.
+   * Whether a timestamp has been reached already, is at most `maxAheadMicros` ahead of the wall
+   * clock, or is only slightly ahead of the log. No tolerance is added to timestamps merged by
+   * `mergeNear`; otherwise many small steps could advance the clock without limit.
    */
   isNear(reading: Timestamp, maxAheadMicros: number): boolean {
     return (
+      reading <= this.last ||
       reading <= this.clock.wallMicros() + maxAheadMicros ||
       reading <= this.logged + COUNTED_AHEAD_MICROS
     )

@@ -1,9 +1,13 @@
 /**
  * A leader whose wall clock is far from its peers' transfers leadership until the clock is
- * corrected.
+ * corrected. Clocks within the tolerance cause no errors.
  */
 import assert from 'node:assert/strict'
-import type { ShardId } from '../../src/base/ids.ts'
+import { timestamp, type ShardId } from '../../src/base/ids.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
+import { pastTimestamp } from '../../src/server/admin/backups.ts'
+import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
+import { protectTimestamp } from '../../src/server/admin/protected-timestamps.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 const SECOND_MICROS = 1_000_000
@@ -102,4 +106,55 @@ describe('a node with a skewed wall clock', () => {
     assert.equal(leadsOf(cluster, 2), 2)
     cluster.assertHealthy()
   })
+})
+
+describe('a cluster with clocks at both edges of the tolerance', () => {
+  const [FAST, SLOW] = [1, 3]
+  let cluster: RigCluster
+  const fastNow = () => cluster.node(FAST).node.clock.now()
+
+  beforeEach(async () => {
+    cluster = await spreadCluster(8)
+    cluster.node(FAST).time.wallOffsetMicros = 0.5 * SECOND_MICROS
+    cluster.node(SLOW).time.wallOffsetMicros = -0.5 * SECOND_MICROS
+    await cluster.time.pass(3_000)
+    assert(fastNow() - cluster.node(SLOW).node.peers.time.wallMicros() > 0.99 * SECOND_MICROS)
+  })
+
+  afterEach(() => cluster.assertHealthy())
+
+  it("serves reads at the fast node's time through the slow node", async () => {
+    for (const key of keysOfShards(cluster).values()) {
+      await cluster.waitFor(cluster.client(FAST).put(key, 'value'))
+      assert.equal(await cluster.waitFor(cluster.client(SLOW).get(key, fastNow())), 'value')
+    }
+  })
+
+  it("begins a transaction on the slow node above the fast node's time", async () => {
+    const floor = fastNow()
+    const { begin } = await cluster.waitFor(cluster.client(SLOW).ask({ begin: { floor } }))
+    assert(begin!.timestamp! > floor)
+  })
+
+  it("protects and backs up the fast node's time on the slow node", async () => {
+    const { node } = cluster.node(SLOW)
+    const request = new wire.TakeHoldRequest({ readAt: fastNow(), purpose: 'test', lifeMs: 60_000 })
+    const hold = await cluster.waitFor(protectTimestamp(node, request))
+    assert(hold.takenAt! > request.readAt)
+    const at = fastNow()
+    assert.equal(pastTimestamp(node, at), at)
+  })
+
+  for (const aheadSeconds of [0, 10]) {
+    it(`issues timestamps above a keyspace's creation by a node whose log is ${aheadSeconds} s ahead`, async () => {
+      const { node } = cluster.node(FAST)
+      node.clock.merge(timestamp(fastNow() + aheadSeconds * SECOND_MICROS))
+      const request = new wire.CreateKeyspaceRequest({ name: 'new' })
+      const created = createKeyspace(node, request)
+      const slow = cluster.node(SLOW).node
+      await cluster.time.until(() => slow.cluster.keyspace('new') !== undefined, 'the keyspace')
+      const first = slow.clock.now()
+      assert(first > (await cluster.waitFor(created)).createdAt!)
+    })
+  }
 })

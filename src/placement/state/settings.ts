@@ -21,7 +21,10 @@ export interface Settings {
   readonly transactionParticipants: number
   /** How long after the creation of its id a transaction may still commit, in milliseconds. */
   readonly transactionLifetimeMs: number
-  /** How far a client's timestamps may be ahead of the node's clock, in milliseconds. */
+  /**
+   * How far a node's clock may be from those of a majority, and an offline edit ahead of cluster
+   * time, in milliseconds. Two nodes can differ by twice as much.
+   */
   readonly clockMaxAheadMs: number
   /**
    * Offset of cluster time from real time, in milliseconds. Timestamps cannot go backwards, so if

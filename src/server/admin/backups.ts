@@ -14,6 +14,7 @@ import type { PlacementReply } from '../../placement/commands/command.ts'
 import type { ProtectedTimestamp } from '../../placement/state/protected-timestamps.ts'
 import type { Node } from '../node/node.ts'
 import { proposeWithRetry } from './propose.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type Info = wire.BackupInfo.$Properties
 
@@ -74,7 +75,7 @@ export async function exportMetadata(
  */
 export function pastTimestamp({ clock, cluster }: Node, at: number): Timestamp {
   if (at === 0) return clock.now()
-  if (clock.mergeNear(timestamp(at), cluster.limits.clockMaxAheadMicros)) return timestamp(at)
+  if (clock.mergeNear(timestamp(at), maxSkewMicros(cluster.limits))) return timestamp(at)
   const aheadSeconds = Math.ceil((at - clock.peek()) / 1_000_000)
   throw new RingKvError(
     'CLOCK_AHEAD',

@@ -8,6 +8,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterClock } from '../peers/cluster-clock.ts'
 import type { Node } from '../node/node.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 export function skewedClocks(time: ClusterClock): wire.ClockFinding.$Properties[] {
   return [...time.skewedNodes()].map((node) => ({
@@ -37,7 +38,7 @@ export function furthestLogAhead(node: Node): {
   readonly shardAheadMs: number
 } {
   const furthest = node.stats.replicaFurthestAhead()
-  const tolerated = 2 * node.cluster.limits.clockMaxAheadMicros + READ_BOUND_LEAD_MICROS
+  const tolerated = maxSkewMicros(node.cluster.limits) + READ_BOUND_LEAD_MICROS
   if (furthest === undefined || furthest.aheadMicros <= tolerated)
     return { shardAhead: 0, shardAheadMs: 0 }
   return { shardAhead: furthest.shard, shardAheadMs: microsToMs(furthest.aheadMicros) }

@@ -9,6 +9,7 @@ import { unknownKeyspace } from '../../net/wire/request-context.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import type { ProtectedTimestamp } from '../../placement/state/protected-timestamps.ts'
 import type { Node } from '../node/node.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 /**
  * @throws RingKvError KEYSPACE_UNKNOWN, INVALID_ARGUMENT, SNAPSHOT_TOO_OLD, CLOCK_AHEAD, OVERLOADED
@@ -19,6 +20,8 @@ export async function protectTimestamp(
 ): Promise<wire.HoldInfo.$Properties> {
   const keyspace = name === '' ? undefined : node.cluster.view.keyspaceNamed(name)
   if (name !== '' && keyspace === undefined) throw unknownKeyspace(node.cluster, name)
+  // Placement compares the two timestamps, and a node with a faster clock may have issued this one.
+  node.clock.mergeNear(timestamp(readAt), maxSkewMicros(node.cluster.limits))
   const at = node.clock.now()
   return proposeChange(node, {
     kind: 'take-hold',

@@ -29,6 +29,7 @@ import { boundId } from '../access/bound-ids.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { UnaryWriter } from './unary-writer.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 /** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */
 const TIMEOUT_MS_MAX = 24 * 86_400_000
@@ -187,9 +188,9 @@ export class GatewayContext {
   /** @throws RingKvError CLOCK_AHEAD, NO_QUORUM if the read timestamp is too far in the future */
   checkReadTime(at: Timestamp): void {
     const { clock, cluster } = this.options
-    if (!clock.isNear(at, cluster.limits.clockMaxAheadMicros)) {
+    if (!clock.isNear(at, maxSkewMicros(cluster.limits))) {
       throw this.futureTimestampError(
-        `timestamp ${at} is more than ${cluster.limits.clockMaxAheadMicros / 1000} ms ahead of this node's clock; use a timestamp issued by the cluster`,
+        `timestamp ${at} is more than ${maxSkewMicros(cluster.limits) / 1000} ms ahead of this node's clock; use a timestamp issued by the cluster`,
       )
     }
   }

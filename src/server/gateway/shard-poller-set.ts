@@ -13,6 +13,7 @@ import type { ReadRow } from '../../shard/messages/request.ts'
 import type { GatewayContext } from './context.ts'
 import { ShardPoller, type PollerOwner } from './shard-poller.ts'
 import type { SourceListener, WatchSource } from './watch-source.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 /**
  * Bytes of events that a watch requests at a time. They are divided among its pollers, within the
@@ -209,11 +210,8 @@ function rangeOf({ start, end, takenUpTo }: ShardPoller): ResolvedRange {
   return { start, end, resolved: takenUpTo }
 }
 
-/**
- * Every node's wall clock is within `clockMaxAheadMs` of cluster time, in either direction, and a
- * leader never assigns a timestamp below its wall clock.
- */
+/** No leader assigns a timestamp below its own time, which trails this node's by a bounded skew. */
 function fallbackStartOf({ options, cluster }: GatewayContext): Timestamp {
-  const maxSkew = 2 * cluster.limits.clockMaxAheadMicros
+  const maxSkew = maxSkewMicros(cluster.limits)
   return timestamp(Math.max(NOTHING_WRITTEN, options.monotonic.wallMicros() - maxSkew))
 }

@@ -28,6 +28,7 @@ import { unknownOutcome } from './transaction-results.ts'
 import { TransactionCall, type TransactionExecutor } from './transaction-call.ts'
 import { TransactionCaller } from './transaction-caller.ts'
 import { planValidation, planTransaction, type TransactionPlan } from './transaction-plan.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 export class GatewayTransactions implements TransactionExecutor {
   private readonly context: GatewayContext
@@ -71,7 +72,7 @@ export class GatewayTransactions implements TransactionExecutor {
     const { clock, commitBacklog, monotonic, router } = this.context.options
     const minTimestamp = timestamp(body.floor ?? 0)
     this.context.checkReadTime(minTimestamp)
-    clock.mergeNear(minTimestamp, this.context.cluster.limits.clockMaxAheadMicros)
+    clock.mergeNear(minTimestamp, maxSkewMicros(this.context.cluster.limits))
     const respond = (): void => from.respond(request.id, { begin: { timestamp: clock.now() } })
     if (body.behindCommits !== true || !commitBacklog.isQueueing) {
       respond()

@@ -97,11 +97,9 @@ export class ComposedNode implements Subsystems {
     const { router } = requests
     const maintenance = new Maintenance(context, { peers, driver, store, router })
 
-    // A backup looks for a keyspace's versions only above its creation timestamp.
-    cluster.onChange(({ keyspaces }) => {
-      if (keyspaces.length === 0 || !peers.time.known) return
-      peers.clock.mergeNear(timestamp(cluster.lastCreatedAt), cluster.limits.clockMaxAheadMicros)
-    })
+    // A backup looks for a keyspace's versions only above its creation timestamp. That comes from
+    // placement's log, so it is merged however far ahead it is.
+    cluster.onChange(() => peers.clock.merge(timestamp(cluster.lastCreatedAt)))
 
     driver.onElection((election) => logElection(environment.log, election))
     logMembership(environment.log, cluster)

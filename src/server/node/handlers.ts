@@ -9,6 +9,7 @@ import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 import type { RequestPath } from './request-path.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 export interface Subsystems {
   readonly cluster: ClusterState
@@ -26,7 +27,7 @@ export interface Subsystems {
 export function nodeHandlers(node: Subsystems): NodeHandlers {
   return {
     clockReading: (reading) => {
-      node.peers.clock.mergeNear(reading, node.cluster.limits.clockMaxAheadMicros)
+      node.peers.clock.mergeNear(reading, maxSkewMicros(node.cluster.limits))
     },
     raft: (from, envelopes) => node.driver.receive(from, envelopes),
     peerHeartbeat: (from, heartbeat) => {

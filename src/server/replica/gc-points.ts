@@ -23,6 +23,7 @@ import type { Command } from '../../shard/messages/command.ts'
 import { internalCall } from '../calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 /**
  * A GC point advances by at least 1/`STEPS_PER_RETENTION` of the retention, clamped to the bounds
@@ -31,11 +32,8 @@ import type { ShardSettings } from '../cluster/shard-settings.ts'
 const STEPS_PER_RETENTION = 8
 const STEP_MICROS_MIN = 1_000_000
 const STEP_MICROS_MAX = 600_000_000
-/**
- * Safety margin for the age of the known protected timestamps, in microseconds. A deposed placement
- * leader may still respond briefly, and clocks differ.
- */
-const SAFETY_MARGIN_MICROS = 5_000_000
+/** How long a deposed placement leader may still respond, in microseconds. */
+const DEPOSED_LEADER_MICROS = 3_750_000
 /** Outcomes are removed when shard time is this far past their expiry, in microseconds. */
 const OUTCOME_GRACE_MICROS = 1_000_000
 
@@ -63,7 +61,7 @@ export class GcPoints {
    * a jump of one clock cannot cause history to be collected.
    */
   protectedTimestampsReceived(ageMs: number, wallMicros: number): void {
-    const known = Math.min(this.now() - Math.ceil(ageMs * 1000), wallMicros) - SAFETY_MARGIN_MICROS
+    const known = Math.min(this.now() - Math.ceil(ageMs * 1000), wallMicros) - this.marginMicros
     this.knownUpTo = Math.max(this.knownUpTo, known)
   }
 
@@ -105,6 +103,11 @@ export class GcPoints {
     return Math.min(clock.peek(), monotonic.wallMicros())
   }
 
+  /** Safety margin for the age and the expiry of the known protected timestamps. */
+  private get marginMicros(): number {
+    return DEPOSED_LEADER_MICROS + maxSkewMicros(this.options.settings().limits)
+  }
+
   /** The timestamp up to which history may be collected. */
   private maxGcPoint(keyspace: KeyspaceId, now: number): Timestamp {
     const rules = this.options.settings().keyspaces.get(keyspace)
@@ -113,7 +116,7 @@ export class GcPoints {
     let point = Math.min(now, this.knownUpTo) - rules.retentionMicros
     for (const protection of this.options.protectedTimestamps()) {
       const applies = protects(protection, keyspace)
-      if (applies && protection.expiresAt + SAFETY_MARGIN_MICROS > now)
+      if (applies && protection.expiresAt + this.marginMicros > now)
         point = Math.min(point, protection.readAt)
     }
     return timestamp(Math.max(point, 0))

@@ -37,6 +37,7 @@ import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
 import { scanPage } from './scan-page.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
 type ScanRead = Extract<Read, { kind: 'scan' }>
@@ -209,9 +210,10 @@ export class ShardRead {
   /** Continues the read once the rows as of its timestamp can no longer change. */
   private awaitStable(): void {
     const { machine, raft, environment } = this.host.replica
-    const { clockMaxAheadMicros } = environment.conditions.settings.limits
-    if (!environment.clock.mergeNear(this.at, clockMaxAheadMicros)) {
-      this.awaitTime(2 * clockMaxAheadMicros)
+    const { limits } = environment.conditions.settings
+    // A caller can choose any timestamp, so a read moves the clock by less than a peer may.
+    if (!environment.clock.mergeNear(this.at, limits.clockMaxAheadMicros)) {
+      this.awaitTime(maxSkewMicros(limits))
       return
     }
     if (machine.readBound < this.at) {
@@ -226,9 +228,8 @@ export class ShardRead {
   }
 
   /**
-   * Handles a read timestamp in the future. Two correct clocks can differ by twice the maximum
-   * offset, so a timestamp within that distance is waited for, and a later one is rejected. A node
-   * that only estimates cluster time always waits.
+   * Handles a read timestamp in the future. One that another node may have issued is waited for,
+   * and a later one is rejected. A node that only estimates cluster time always waits.
    */
   private awaitTime(maxWaitMicros: number): void {
     const { clock, conditions } = this.host.replica.environment

@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const RULES = 'test/server/peers/cluster-clock.test.ts'
 const CLUSTER = 'test/cluster/wrong-clock.test.ts'
+const SKEW = 'test/cluster/clock-skew.test.ts'
 const RECOVERY = 'test/cluster/recovery-procedures.test.ts'
 
 export const CLOCKS: MutantGroup = {
@@ -12,7 +13,7 @@ export const CLOCKS: MutantGroup = {
       name: 'far-ahead-peer-clock-merged',
       rule: 'a timestamp that is too far ahead is merged only from the log',
       where: 'src/server/node/handlers.ts',
-      find: 'node.peers.clock.mergeNear(reading, node.cluster.limits.clockMaxAheadMicros)',
+      find: 'node.peers.clock.mergeNear(reading, maxSkewMicros(node.cluster.limits))',
       put: 'node.peers.clock.merge(reading)',
       caughtBy: { tests: [CLUSTER] },
     },
@@ -28,9 +29,28 @@ export const CLOCKS: MutantGroup = {
       name: 'future-read-advances-clock',
       rule: 'a read never advances the clock by more than clockMaxAheadMs',
       where: 'src/server/replica/shard-read.ts',
-      find: 'mergeNear(this.at, clockMaxAheadMicros)',
+      find: 'mergeNear(this.at, limits.clockMaxAheadMicros)',
       put: 'mergeNear(this.at, Infinity)',
       caughtBy: { tests: ['test/server/replica/leader-reads.test.ts'] },
+    },
+    {
+      name: 'write-dated-before-its-keyspace',
+      rule: "every write is dated after its keyspace's creation, whatever the clocks show",
+      where: 'src/server/node/compose.ts',
+      find: 'peers.clock.merge(timestamp(cluster.lastCreatedAt))',
+      put: 'void peers.clock.mergeNear(timestamp(cluster.lastCreatedAt), 1_250_000)',
+      caughtBy: { tests: [SKEW] },
+    },
+    {
+      name: 'clock-offset-allowed-once',
+      rule: 'two correct clocks may differ by twice the maximum offset',
+      where: 'src/base/clock-skew.ts',
+      find: '2 * limits.clockMaxAheadMicros',
+      put: 'limits.clockMaxAheadMicros',
+      caughtBy: {
+        tests: [SKEW],
+        sim: { from: 5, seeds: 6, seconds: 4, workloads: ['stale', 'bank'] },
+      },
     },
     {
       name: 'minority-sets-cluster-time',

@@ -126,7 +126,7 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'protected-timestamps-ignored',
       rule: 'the GC point never passes a protected timestamp',
       where: 'src/server/replica/gc-points.ts',
-      find: `      if (applies && protection.expiresAt + SAFETY_MARGIN_MICROS > now)
+      find: `      if (applies && protection.expiresAt + this.marginMicros > now)
         point = Math.min(point, protection.readAt)
 `,
       put: '',
