@@ -64,7 +64,41 @@ inspect() {
   fi
 }
 
-# Creates the repository's directory, or hands an existing repository over to the service's user.
+as_user() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$@"; }
+
+# On a mount with root_squash, root has fewer rights than the service's user.
+as_either() { as_user "$@" 2>/dev/null || "$@"; }
+
+is_usable() {
+  as_user test -r "$real" -a -w "$real" -a -x "$real" &&
+    as_user test ! -e "$real/repository.json" -o -r "$real/repository.json"
+}
+
+refuse_access() {
+  refuse "$user cannot write to $DIRECTORY, and root cannot change that, as on a mount with root_squash; on the file server, create the directory and give it and its files to uid $(id -u "$user") and gid $(id -g "$user")"
+}
+
+# Creates directory $real, or hands an existing repository over to the service's user.
+own_directory() {
+  parent=$(dirname "$real")
+  as_either test -d "$parent" ||
+    refuse "$parent does not exist or is closed to $user (uid $(id -u "$user")); create or mount it"
+  created=
+  if ! as_either test -e "$real"; then
+    as_either mkdir -m 700 "$real" || refuse_access
+    created=yes
+  fi
+  [ "$(as_either stat -c %U "$real")" != "$user" ] || return 0
+  if ! as_either test -f "$real/repository.json" && [ -n "$(as_either ls -A "$real")" ]; then
+    refuse "$DIRECTORY is not a backup repository and is not empty; use a subdirectory"
+  fi
+  # This changes the directory itself last, so an interrupted run is repeated. A mount that refuses
+  # it may still grant access by group, or map all users to one.
+  if chown -R "$user:" "$real" 2>/dev/null || is_usable; then return; fi
+  [ -z "$created" ] || as_either rmdir "$real"
+  refuse_access
+}
+
 prepare_directory() {
   real=$(realpath -m "$DIRECTORY")
   case $real/ in
@@ -77,17 +111,15 @@ prepare_directory() {
       "$target"/*) mountpoint -q "$target" || refuse "$target is in /etc/fstab but is not mounted; mount it" ;;
     esac
   done
-  [ -d "$(dirname "$real")" ] || refuse "$(dirname "$real") does not exist; create or mount it"
-  [ -e "$real" ] || mkdir -m 700 "$real"
-  if [ "$(stat -c %U "$real")" != "$user" ]; then
-    if [ ! -f "$real/repository.json" ] && [ -n "$(ls -A "$real")" ]; then
-      refuse "$DIRECTORY is not a backup repository and is not empty; use a subdirectory"
-    fi
-    # This changes the directory itself last, so an interrupted run is repeated.
-    chown -R "$user:" "$real"
-  fi
+  own_directory
+  # systemd builds the sandbox as root, so it needs a path that root can reach.
+  inside=$DIRECTORY
+  while [ ! -e "$real" ]; do
+    real=$(dirname "$real")
+    inside=$(dirname "$inside")
+  done
   case $DIRECTORY:$real in
-    /home/* | /root/*) sandbox=BindPaths=$real:$DIRECTORY ;;
+    /home/* | /root/*) sandbox=BindPaths=$real:$inside ;;
     *:/home/* | *:/root/*) sandbox=BindPaths=$real ;;
     *) sandbox=ReadWritePaths=$real ;;
   esac
