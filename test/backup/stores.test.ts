@@ -1,11 +1,15 @@
 /** The directory and S3 stores. test/operations/s3-store.test.ts uses a real S3 server. */
 import assert from 'node:assert/strict'
+import dns from 'node:dns'
 import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { mock } from 'node:test'
 import { Repository } from '../../src/backup/repository/repository.ts'
 import { DirectoryStore } from '../../src/backup/store/directory-store.ts'
 import { openStore } from '../../src/backup/store/open-store.ts'
+import { RotatingSettings } from '../../src/backup/store/rotating-settings.ts'
+import { sendS3Request } from '../../src/backup/store/s3-request.ts'
 import { findS3Settings } from '../../src/backup/store/s3-settings.ts'
 import { S3Store } from '../../src/backup/store/s3-store.ts'
 import { MockS3, s3Error } from './mock-s3.ts'
@@ -154,6 +158,70 @@ describe('backup stores', () => {
       await failsWith(store.read('b'), 'rejected', /b: it is archived.*restore-object/)
     })
 
+    it('gives the reason for each address of a host that cannot be reached', async () => {
+      const closed = await MockS3.start()
+      const AWS_ENDPOINT_URL = closed.endpoint.replace('127.0.0.1', 'localhost')
+      closed.close()
+      const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }))
+      const lookup = mock.method(
+        dns,
+        'lookup',
+        (_host: string, _options: object, done: () => void) => {
+          process.nextTick(done, null, addresses)
+        },
+      )
+      const read = new S3Store('s3://bucket', { ...KEYS, AWS_ENDPOINT_URL }, hastyRuntime()).read(
+        'a',
+      )
+      await failsWith(read, 'unavailable', /ECONNREFUSED 127.0.0.1.*127.0.0.2/).finally(() =>
+        lookup.mock.restore(),
+      )
+    })
+
+    it('abandons a silent server when it is interrupted', async () => {
+      const controller = new AbortController()
+      const runtime = { ...hastyRuntime(waits), signal: controller.signal }
+      store = new S3Store('s3://bucket', { ...KEYS, AWS_ENDPOINT_URL: server.endpoint }, runtime)
+      server.faults.push(() => controller.abort())
+      await failsWith(store.read('a'), 'interrupted', /interrupted/)
+      assert.deepEqual(waits.map(Math.round), [5000])
+    })
+
+    it('extends the timeout as an upload moves, and ends one that gets no response', async () => {
+      const timers = new Set<() => void>()
+      const after = (ms: number, run: () => void) => {
+        waits.push(ms)
+        timers.add(run)
+        return { cancel: () => void timers.delete(run) }
+      }
+      server.faults.push(() => timers.forEach((run) => run()))
+      const settings = findS3Settings('bucket', { ...KEYS, AWS_ENDPOINT_URL: server.endpoint })
+      const request = { method: 'PUT', target: 'a', body: Buffer.alloc(200_000) } as const
+      await assert.rejects(
+        sendS3Request(settings, request, undefined, { after }),
+        /no response for 33 s/,
+      )
+      assert.deepEqual(waits, [30_000, 31_000, 32_000, 33_000])
+      assert.equal(timers.size, 0)
+    })
+
+    it('outlasts a credentials file that is empty, and then half written', async () => {
+      const file = join(directory, 'credentials')
+      const text = '[default]\naws_access_key_id = id\naws_secret_access_key = secret'
+      const variables = { AWS_SHARED_CREDENTIALS_FILE: file, AWS_ENDPOINT_URL: server.endpoint }
+      store = new S3Store('s3://bucket', variables, hastyRuntime())
+      writeFileSync(file, text)
+      await store.create('a', ONE)
+      writeFileSync(file, '')
+      assert.deepEqual(await store.read('a'), ONE)
+      writeFileSync(file, text.slice(0, -2))
+      server.faults.push((response, serve) => {
+        writeFileSync(file, text)
+        s3Error(403, 'SignatureDoesNotMatch')(response, serve)
+      })
+      assert.deepEqual(await store.read('a'), ONE)
+    })
+
     it('holds no repository on a server that ignores If-None-Match', async () => {
       server.isConditional = false
       const created = Repository.create(store, undefined, { clusterId: 'c', keyspaces: null })
@@ -183,6 +251,56 @@ describe('backup stores', () => {
         ...{ bucketUrl: 'http://127.0.0.1:8/b/', region: 'eu-west-1', ca: undefined },
         credentials: { accessKeyId: 'eu.prod', secretAccessKey: 'a/b+c=' },
       })
+    })
+
+    function settingsOf(config: string, variables = {}) {
+      writeFileSync(join(directory, 'config'), config)
+      return findS3Settings('b', { HOME: directory, AWS_CONFIG_FILE: '~/config', ...variables })
+    }
+
+    it('keep # and ; within a secret, and drop comments and quotes', () => {
+      for (const secret of ['a#b;c', 'a#b;c # note', '"a#b;c"', "'a#b;c'", 'a\\#b\\;c']) {
+        const config = `\uFEFF[profile  "default"] ; note\r\n  AWS_ACCESS_KEY_ID: id\r\n  aws_secret_access_key=${secret}`
+        assert.deepEqual(settingsOf(config).credentials, {
+          accessKeyId: 'id',
+          secretAccessKey: 'a#b;c',
+        })
+      }
+    })
+
+    it('take the endpoint for S3 before the general one, and none of another service', () => {
+      const at = (port: number) => `endpoint_url = http://127.0.0.1:${port}\n`
+      const services = `[services own]\ns3 =\n  ${at(1)}sqs =\n  ${at(2)}`
+      const portOf = (profile: string, variables = {}) =>
+        new URL(settingsOf(`${services}[default]\n${profile}`, { ...KEYS, ...variables }).bucketUrl)
+          .port
+      assert.equal(portOf(`services = own\n${at(3)}`), '1')
+      assert.equal(portOf('services = own', endpoint), '9')
+      assert.equal(portOf(`${at(3)}sqs =\n  ${at(4)}`), '3')
+      assert.equal(portOf(`s3 =\n  ${at(5)}`), '5')
+      assert.throws(() => portOf('services = absent'), /"absent", which does not exist/)
+    })
+
+    it('name a source of credentials that is not supported', () => {
+      assert.throws(() => settingsOf('[default]\nsso_session = a'), /sso_session is not supported/)
+    })
+
+    it('keep their endpoint at every stage of a rewrite, and take the new credentials', () => {
+      const textOf = (id: string) =>
+        `[default]\naws_access_key_id=${id}\naws_secret_access_key=s\nendpoint_url=http://127.0.0.1:9`
+      let text = textOf('old')
+      const notices: string[] = []
+      const settings = new RotatingSettings(
+        () => settingsOf(text),
+        (notice) => notices.push(notice),
+      )
+      const { bucketUrl } = settings.current()
+      for (let length = 0; text !== textOf('new'); length++) {
+        text = textOf('new').slice(0, length)
+        assert.equal(settings.current().bucketUrl, bucketUrl)
+      }
+      assert.equal(settings.current().credentials.accessKeyId, 'new')
+      assert.match(notices[0]!, /keeping the previous S3 settings: no S3 credentials/)
     })
 
     it('address AWS by region if there is no endpoint', () => {

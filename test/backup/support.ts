@@ -1,5 +1,6 @@
 /** What the backup tests share. */
 import assert from 'node:assert/strict'
+import { setMaxListeners } from 'node:events'
 import { BackupError, type BackupErrorKind } from '../../src/backup/errors.ts'
 import { Catalog } from '../../src/backup/repository/catalog.ts'
 import type { EncryptionKey } from '../../src/backup/repository/encryption-key.ts'
@@ -18,6 +19,7 @@ export function hastyRuntime(waits: number[] = []): Runtime {
     return { cancel: () => clearImmediate(immediate) }
   }
   const { signal } = new AbortController()
+  setMaxListeners(0, signal)
   return { clock: systemClock, scheduler: { after }, signal, notify: () => undefined }
 }
 

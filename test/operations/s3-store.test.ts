@@ -1,5 +1,6 @@
 /** The S3 store against a real server. The restore drill is a chapter of hosts.test.ts. */
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { inParallel } from '../../src/backup/runtime.ts'
 import { S3Store } from '../../src/backup/store/s3-store.ts'
 import { behavesLikeAStore, listed } from '../backup/store-contract.ts'
@@ -27,6 +28,14 @@ describe('the store on a real S3 server', () => {
       await store.create(path, Buffer.alloc(0))
     })
     assert.deepEqual(await listed(store, ''), paths.map((path) => `${path} 0`).sort())
+  })
+
+  it('uploads a large file once, and refuses to overwrite it', async () => {
+    const store = storeWith()
+    const content = randomBytes(9_000_001)
+    assert.equal(await store.create('large', content), true)
+    assert.equal(await store.create('large', content.subarray(1)), false)
+    assert.equal((await store.read('large'))?.equals(content), true)
   })
 
   it('reports a wrong secret and a missing bucket', async () => {

@@ -4,10 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parse } from 'ini'
-import { isRecord } from '../../base/is-record.ts'
 import { quoted } from '../../base/printable.ts'
 import { BackupError, messageOf } from '../errors.ts'
+import { parseProfiles, type Section } from './aws-profile.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
@@ -26,25 +25,46 @@ export interface S3Settings {
 
 type Lookup = (name: string) => string | undefined
 
+/** Profile settings that select a source of credentials other than the profile itself. */
+const UNSUPPORTED = ['role_arn', 'credential_process', 'sso_session', 'sso_start_url']
+
 export function findS3Settings(bucket: string, variables: Variables): S3Settings {
   const variable: Lookup = (name) => variables[name] || undefined
-  const profile = readProfile(variable)
+  const { profile, config } = readProfile(variable)
   const region =
     variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION') ?? profile('region') ?? 'us-east-1'
   if (!/^[\w-]+$/.test(region)) throw invalid(`${quoted(region)} is not an S3 region`)
-  const endpoint =
-    variable('AWS_ENDPOINT_URL_S3') ?? variable('AWS_ENDPOINT_URL') ?? profile('endpoint_url')
+  const endpoint = endpointOf(variable, profile, config)
   const caFile = variable('AWS_CA_BUNDLE') ?? profile('ca_bundle')
   const ca = caFile === undefined ? undefined : readIfPresent(caFile)
   if (caFile !== undefined && ca === undefined) throw invalid(`${caFile} does not exist`)
   const credentials =
     credentialsOf((name) => variable(name.toUpperCase())) ?? credentialsOf(profile)
   if (credentials === undefined) {
+    const source = UNSUPPORTED.find((name) => profile(name) !== undefined)
+    const note = source === undefined ? '' : `; the profile's ${source} is not supported`
     throw invalid(
-      'no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them in a profile of ~/.aws/credentials',
+      `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them in a profile of ~/.aws/credentials${note}`,
     )
   }
   return { bucketUrl: bucketUrlOf(bucket, region, endpoint), region, credentials, ca }
+}
+
+function endpointOf(
+  variable: Lookup,
+  profile: Lookup,
+  config: ReadonlyMap<string, Section>,
+): string | undefined {
+  const name = profile('services')
+  const services = name === undefined ? undefined : config.get(`services ${name}`)
+  const endpoint =
+    variable('AWS_ENDPOINT_URL_S3') ??
+    variable('AWS_ENDPOINT_URL') ??
+    (services?.get('s3.endpoint_url') || profile('endpoint_url'))
+  if (endpoint === undefined && name !== undefined && services === undefined) {
+    throw invalid(`the profile names the services section ${quoted(name)}, which does not exist`)
+  }
+  return endpoint
 }
 
 function credentialsOf(lookup: Lookup): S3Settings['credentials'] | undefined {
@@ -75,31 +95,25 @@ function bucketUrlOf(bucket: string, region: string, endpoint: string | undefine
 }
 
 /** The settings of the selected profile. The credentials file overrides the configuration file. */
-function readProfile(variable: Lookup): Lookup {
+function readProfile(variable: Lookup): { profile: Lookup; config: ReadonlyMap<string, Section> } {
   const home = variable('HOME')
-  const inHome = (name: string) => (home === undefined ? undefined : join(home, '.aws', name))
+  const read = (path: string) => {
+    const expanded = path.startsWith('~/') ? home && join(home, path.slice(2)) : path
+    return parseProfiles((expanded && readIfPresent(expanded)) ?? '')
+  }
+  const config = read(variable('AWS_CONFIG_FILE') ?? '~/.aws/config')
   const name = variable('AWS_PROFILE') ?? 'default'
   const sections = [
-    readSection(variable('AWS_SHARED_CREDENTIALS_FILE') ?? inHome('credentials'), name),
-    readSection(
-      variable('AWS_CONFIG_FILE') ?? inHome('config'),
-      name === 'default' ? name : `profile ${name}`,
-    ),
+    read(variable('AWS_SHARED_CREDENTIALS_FILE') ?? '~/.aws/credentials').get(name),
+    config.get(`profile ${name}`),
+    name === 'default' ? config.get(name) : undefined,
   ].filter((section) => section !== undefined)
   if (sections.length === 0 && name !== 'default') {
     throw invalid(`AWS_PROFILE names the profile ${quoted(name)}, which does not exist`)
   }
-  return (key) =>
-    sections
-      .map((section) => section[key])
-      .find((value): value is string => typeof value === 'string' && value !== '')
-}
-
-function readSection(path: string | undefined, name: string): Record<string, unknown> | undefined {
-  let section: unknown = parse((path === undefined ? undefined : readIfPresent(path)) ?? '')
-  // The parser nests sections whose names contain dots.
-  for (const part of name.split('.')) section = isRecord(section) ? section[part] : undefined
-  return isRecord(section) ? section : undefined
+  const find: Lookup = (key) => sections.map((section) => section.get(key)).find(Boolean)
+  // The endpoint plugin of the AWS CLI nests its settings in the profile.
+  return { profile: (key) => find(key) ?? find(`s3.${key}`) ?? find(`s3api.${key}`), config }
 }
 
 function readIfPresent(path: string): string | undefined {

@@ -2,10 +2,12 @@
 import { createHash } from 'node:crypto'
 import type { XmlElement } from '@rgrove/parse-xml'
 import { backoffMs } from '../../base/backoff.ts'
+import type { Timer } from '../../base/clock.ts'
 import { printable, quoted } from '../../base/printable.ts'
 import { randomJitter } from '../../client/dispatch/random.ts'
 import { BackupError, messageOf } from '../errors.ts'
-import { sleep, type Runtime } from '../runtime.ts'
+import { checkInterrupted, sleep, type Runtime } from '../runtime.ts'
+import { RotatingSettings } from './rotating-settings.ts'
 import { childrenOf, rootOf, sendS3Request, textOf } from './s3-request.ts'
 import type { S3Request, S3Response } from './s3-request.ts'
 import { findS3Settings, type S3Settings, type Variables } from './s3-settings.ts'
@@ -15,6 +17,10 @@ import type { Store, StoredFile } from './store.ts'
 const ATTEMPTS = 9
 const BACKOFF_MS = { first: 100, max: 10_000 }
 const RETRY_AFTER_MS_MAX = 30_000
+/** How long requests may go on after an interruption, to end a step and release the lock. */
+const STOP_GRACE_MS = 5000
+/** The statuses with which servers deny a wrong key, signature or session token. */
+const DENIED_STATUSES = [400, 401, 403]
 const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504]
 /** Errors with a 4xx status that a retry can cure: a slow or corrupted upload, or a write race. */
 const TRANSIENT_CODES = [
@@ -27,12 +33,13 @@ const ARCHIVED_CODE = 'InvalidObjectState'
 
 export class S3Store implements Store {
   readonly location: string
-  private readonly bucket: string
   /** Empty, or ending with `/`. */
   private readonly prefix: string
-  private readonly variables: Variables
+  private readonly settings: RotatingSettings
   private readonly runtime: Runtime
   private readonly jitter = randomJitter()
+  /** Monotonic time at which requests are aborted; undefined until the work is interrupted. */
+  private stopAtMs: number | undefined
 
   /** @param url `s3://bucket/prefix` */
   constructor(url: string, variables: Variables, runtime: Runtime) {
@@ -41,10 +48,9 @@ export class S3Store implements Store {
     if (!/^[A-Za-z0-9][\w.-]{1,254}$/.test(bucket) || !parts.every(isPart)) {
       throw new BackupError('invalid', `${quoted(url)} is not of the form s3://bucket/prefix`)
     }
-    this.bucket = bucket
     this.prefix = parts.map((part) => `${part}/`).join('')
     this.location = ['s3:/', bucket, ...parts].join('/')
-    this.variables = variables
+    this.settings = new RotatingSettings(() => findS3Settings(bucket, variables), runtime.notify)
     this.runtime = runtime
   }
 
@@ -120,29 +126,55 @@ export class S3Store implements Store {
     ...expected: string[]
   ): Promise<S3Response> {
     for (let attempt = 1; ; attempt++) {
-      // Read for each request, so that a long-running process picks up rotated credentials.
-      const settings = findS3Settings(this.bucket, this.variables)
-      const response = await sendS3Request(settings, request).catch(messageOf)
+      const settings = this.settings.current()
+      const response = await this.sendOnce(settings, request).catch(reasonOf)
       let waitMs = backoffMs(attempt, BACKOFF_MS.first, BACKOFF_MS.max, this.jitter)
       let problem: string
+      let kind: BackupError['kind'] = 'unavailable'
       if (typeof response === 'string') problem = `${hostOf(settings)}: ${response}`
       else {
         const { status, headers } = response
-        if (status >= 200 && status < 300) return response
+        if (status >= 200 && status < 300) {
+          this.settings.onAccepted(settings)
+          return response
+        }
         const { code, text } = errorOf(response)
         if (expected.includes(code)) return response
         if (status === 507 || FULL_CODES.test(code)) throw this.failure('full', verb, path, text)
         if (!TRANSIENT_STATUSES.includes(status) && !TRANSIENT_CODES.includes(code)) {
-          throw this.failure('rejected', verb, path, text)
+          kind = 'rejected'
+          const mayPass = DENIED_STATUSES.includes(status) && this.settings.isRotating(settings)
+          if (!mayPass) throw this.failure(kind, verb, path, text)
         }
         const askedMs = Number(headers['retry-after']) * 1000 || 0
         waitMs = Math.max(waitMs, Math.min(askedMs, RETRY_AFTER_MS_MAX))
         problem = text
       }
+      checkInterrupted(this.runtime)
       if (attempt === ATTEMPTS) {
-        throw this.failure('unavailable', verb, path, `${problem} (${ATTEMPTS} attempts)`)
+        throw this.failure(kind, verb, path, `${problem} (${ATTEMPTS} attempts)`)
       }
       await sleep(this.runtime, waitMs)
+    }
+  }
+
+  private async sendOnce(settings: S3Settings, request: S3Request): Promise<S3Response> {
+    const { clock, scheduler, signal } = this.runtime
+    const controller = new AbortController()
+    let timer: Timer | undefined
+    const abortSoon = (): void => {
+      const nowMs = clock.monotonicMs()
+      this.stopAtMs ??= nowMs + STOP_GRACE_MS
+      if (nowMs >= this.stopAtMs) controller.abort()
+      else timer = scheduler.after(this.stopAtMs - nowMs, () => controller.abort())
+    }
+    if (signal.aborted) abortSoon()
+    else signal.addEventListener('abort', abortSoon)
+    try {
+      return await sendS3Request(settings, request, controller.signal)
+    } finally {
+      timer?.cancel()
+      signal.removeEventListener('abort', abortSoon)
     }
   }
 
@@ -162,6 +194,11 @@ function isListedAsArchived(entry: XmlElement): boolean {
 
 function isArchivedError(response: S3Response): boolean {
   return response.status >= 400 && errorOf(response).code === ARCHIVED_CODE
+}
+
+/** If all addresses of a host fail, the error has no message of its own. */
+function reasonOf(error: unknown): string {
+  return error instanceof AggregateError ? error.errors.map(messageOf).join(', ') : messageOf(error)
 }
 
 function hostOf({ bucketUrl }: S3Settings): string {
