@@ -139,10 +139,16 @@ describe("a repository's lock", () => {
     repository = await Repository.create(store, undefined, CONTENT)
   })
 
-  function contend(host: string, isRunning = true) {
+  function contend(host: string, isRunning = true, pidNamespace = 'initial') {
     const clock = new NodeTime(time)
     const runtime = { ...hastyRuntime(), clock, scheduler: clock }
-    const self = { host, pid: 7, command: 'kvctl backup run', isRunning: () => isRunning }
+    const self = {
+      host,
+      pid: 7,
+      pidNamespace,
+      command: 'kvctl backup run',
+      isRunning: () => isRunning,
+    }
     const startMs = time.nowMs
     return time
       .waitFor(WriterLock.acquire(repository, runtime, self), 'the lock')
@@ -168,6 +174,12 @@ describe("a repository's lock", () => {
     assert.equal(second.waitedMs, LEASE_MS)
     second.clock.kill()
     assert.equal((await contend('beta', false)).waitedMs, 0)
+  })
+
+  it('is not taken from a live writer in another container with the same host name', async () => {
+    const { lock } = await contend('alpha')
+    await failsWith(contend('alpha', false, 'container'), 'locked', /on alpha/)
+    lock.check()
   })
 
   it('is not regained by a paused writer, even after its file number was deleted', async () => {

@@ -18,7 +18,13 @@ const RENEW_MS = 4000
 export const LEASE_MS = 15_000
 const POLL_MS = 500
 
-const HOLDER = z.object({ host: z.string(), pid: z.int().min(1), command: z.string() })
+const HOLDER = z.object({
+  host: z.string(),
+  pid: z.int().min(1),
+  /** Where `pid` is valid, since containers and machines can share a host name. Absent before 0.8. */
+  pidNamespace: z.string().optional(),
+  command: z.string(),
+})
 const LOCK = z.object({
   /** Null if the lock was released. */
   holder: HOLDER.extend({ since: z.int().min(0) }).nullable(),
@@ -29,7 +35,7 @@ type LockFile = z.infer<typeof LOCK>
 
 /** The process that wants the lock. */
 export interface Contender extends Holder {
-  /** Whether a process on this host is running. */
+  /** Whether a process in the contender's PID namespace is running. */
   readonly isRunning: (pid: number) => boolean
 }
 
@@ -56,13 +62,16 @@ export class WriterLock {
     runtime: Runtime,
     self: Contender,
   ): Promise<WriterLock> {
-    const { host, pid, command } = self
-    const content = { holder: { host, pid, command, since: runtime.clock.wallMicros() } }
+    const { host, pid, pidNamespace, command } = self
+    const content = {
+      holder: { host, pid, pidNamespace, command, since: runtime.clock.wallMicros() },
+    }
     let watched: { readonly number: number; readonly sinceMs: number } | undefined
     for (;;) {
       const number = Math.max(0, ...(await lockNumbers(repository)))
       const holder = number === 0 ? null : await holderOf(repository, number)
-      const isFree = holder === null || (holder?.host === host && !self.isRunning(holder.pid))
+      const isVisible = holder?.host === host && holder.pidNamespace === pidNamespace
+      const isFree = holder === null || (isVisible && !self.isRunning(holder.pid))
       const nowMs = runtime.clock.monotonicMs()
       if (!isFree && watched !== undefined && watched.number !== number) {
         throw new BackupError(

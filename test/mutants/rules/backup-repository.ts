@@ -25,6 +25,22 @@ export const BACKUP_REPOSITORY: MutantGroup = {
       caughtBy: { tests: [BACKUP] },
     },
     {
+      name: 'lock-ignores-pid-namespace',
+      rule: 'a writer in another container is not taken for dead',
+      where: 'src/backup/repository/lock.ts',
+      find: ' && holder.pidNamespace === pidNamespace',
+      put: '',
+      caughtBy: { tests: [REPOSITORY] },
+    },
+    {
+      name: 's3-endpoint-follows-partial-file',
+      rule: 'a half-written profile does not redirect a backup to another server',
+      where: 'src/backup/store/rotating-settings.ts',
+      find: '{ ...this.known, credentials',
+      put: '{ ...found, credentials',
+      caughtBy: { tests: ['test/backup/stores.test.ts'] },
+    },
+    {
       name: 'paused-writer-regains-lock',
       rule: 'a writer does not renew a lock that another has taken over',
       where: 'src/backup/repository/lock.ts',
