@@ -41,6 +41,7 @@ const sources = join(directory, 'sources')
 mkdirSync(sources, { recursive: true })
 const archive = git('archive', older, 'src', 'proto', 'package.json')
 execFileSync('tar', ['-x', '-C', sources], { input: archive })
+// A package that only older releases import, such as ini, stays a development dependency.
 symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
 // The programs look for these files two or three directories up, depending on the release.
 mkdirSync(join(directory, 'dist'))

@@ -6,6 +6,7 @@ import { withRetries } from '../../../backup/cluster.ts'
 import { BackupError, type BackupErrorKind } from '../../../backup/errors.ts'
 import { EncryptionKey } from '../../../backup/repository/encryption-key.ts'
 import type { Contender } from '../../../backup/repository/lock.ts'
+import { pidNamespace } from '../../../backup/repository/pid-namespace.ts'
 import { Repository } from '../../../backup/repository/repository.ts'
 import type { Progress, Runtime } from '../../../backup/runtime.ts'
 import { openStore } from '../../../backup/store/open-store.ts'
@@ -144,7 +145,7 @@ export class Job {
 }
 
 export function contenderOf(command: string): Contender {
-  return { host: hostname(), pid: process.pid, command, isRunning }
+  return { host: hostname(), pid: process.pid, pidNamespace: pidNamespace(), command, isRunning }
 }
 
 function isRunning(pid: number): boolean {
