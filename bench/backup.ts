@@ -3,8 +3,6 @@
  * rows are 1 KiB of random text. A tenth of them is also backed up, verified and restored alone, to
  * compare kvctl's memory.
  *
- *   npm run bench:backup -- --rows 1000000 --rounds 3 --seconds 10 --rate 200
- *
  * Periods of `--seconds` without and with a backup alternate for `--rounds`, under an open-loop
  * foreground load of `--rate` requests per second, half of them writes.
  */
@@ -12,28 +10,25 @@ import { randomBytes } from 'node:crypto'
 import { appendFileSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { SeededRandom } from '../src/base/random.ts'
 import { parseMoment } from '../src/cli/kvctl/syntax/times.ts'
-import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import { Child } from '../test/e2e/harness/child.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvctlProgram } from '../test/e2e/harness/program.ts'
-import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { cpuSeconds, peakMib } from './process-usage.ts'
+import { pidsOf, startCluster } from './lib/cluster.ts'
+import { parseFlags } from './lib/flags.ts'
+import { runLoad, type Sample } from './lib/load.ts'
+import { cpuSeconds, peakMib } from './lib/process-usage.ts'
+import { shown } from './lib/report.ts'
+import { percentileMs, sum } from './lib/statistics.ts'
 
-const { values } = parseArgs({
-  options: {
-    rows: { type: 'string', default: '1000000' },
-    rounds: { type: 'string', default: '3' },
-    seconds: { type: 'string', default: '10' },
-    rate: { type: 'string', default: '200' },
-  },
+const flags = parseFlags('backup', {
+  rows: [1_000_000, 'rows of 1 KiB'],
+  rounds: [3, 'pairs of periods without and with a backup'],
+  seconds: [10, 'duration of each period'],
+  rate: [200, 'foreground requests per second'],
 })
-const ROWS = Number(values.rows)
-const ROUNDS = Number(values.rounds)
-const PERIOD_MS = Number(values.seconds) * 1000
-const FOREGROUND_RATE = Number(values.rate)
+const ROWS = flags.rows
 /** Time for engine writes and compactions to finish before a measurement, in milliseconds. */
 const SETTLE_MS = Math.min(10_000, ROWS / 20)
 /** The default interval between segments, and how many of them the lag is observed for. */
@@ -41,7 +36,7 @@ const SEGMENT_SECONDS = 10
 const SEGMENTS = 3
 
 const random = new SeededRandom(1)
-const cluster = await Cluster.start({ shards: defaultInitialShards(3) })
+const cluster = await startCluster()
 const client = await cluster.connect()
 
 const keyOf = (row: number): string => `row/${String(row).padStart(9, '0')}`
@@ -73,8 +68,7 @@ interface Cost {
 /** The cost of a kvctl command, and its peak resident memory. */
 type CommandCost = Cost & { readonly mib: number }
 
-const nodesCpu = (): number =>
-  cluster.nodes.reduce((sum, node) => sum + cpuSeconds(node.process!.pid), 0)
+const nodesCpu = (): number => sum(pidsOf(cluster).map(cpuSeconds))
 
 /** Returns a function that gives the cost since this call, from the client's CPU time. */
 function startCost(): (clientCpu: number) => Cost {
@@ -125,32 +119,19 @@ async function scan(keyspace: string, expectedRows: number): Promise<Cost> {
   return cost(cpuSeconds(process.pid) - startCpu)
 }
 
-/** Runs the foreground load until `work` ends, and returns its latencies in milliseconds. */
-async function foreground(work: Promise<unknown>): Promise<number[]> {
-  const latencies: Promise<number>[] = []
-  const startMs = performance.now()
-  const issuer = setInterval(() => {
-    const nowMs = performance.now()
-    while (latencies.length < ((nowMs - startMs) * FOREGROUND_RATE) / 1000) {
-      const [key, options] = [keyOf(random.integer(0, ROWS - 1)), { keyspace: 'large' }]
-      const call =
-        latencies.length % 2 === 0 ? client.get(key, options) : client.put(key, newValue(), options)
-      // A request that times out counts with the time that it took.
-      latencies.push(call.catch(() => undefined).then(() => performance.now() - nowMs))
-    }
-  }, 2)
-  await work.finally(() => clearInterval(issuer))
-  return Promise.all(latencies)
-}
-
-function percentile(latencies: readonly number[], share: number): number {
-  return [...latencies].sort((a, b) => a - b)[Math.floor(latencies.length * share)]!
+/** Runs the foreground load. A request that times out counts with the time that it took. */
+function foreground(until: number | Promise<unknown>): Promise<Sample> {
+  const request = (index: number) => {
+    const [key, options] = [keyOf(random.integer(0, ROWS - 1)), { keyspace: 'large' }]
+    return index % 2 === 0 ? client.get(key, options) : client.put(key, newValue(), options)
+  }
+  return runLoad(request, { rate: flags.rate }, until)
 }
 
 /** Continues a snapshot for one period, or until it is complete. */
 async function snapshotForPeriod(): Promise<void> {
   const child = spawn('backup create busy --keyspace large --no-protection')
-  await Promise.race([child.exited, pause(PERIOD_MS)])
+  await Promise.race([child.exited, pause(flags.seconds * 1000)])
   const wasInterrupted = child.running
   child.signal('SIGTERM')
   const { code } = await child.exited
@@ -175,8 +156,7 @@ async function greatestLagSeconds(): Promise<number> {
 }
 
 function report(title: string, a: number, b: number, unit: string): void {
-  const number = (value: number) => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
-  console.log(`${title.padEnd(44)} ${number(a)} / ${number(b)} ${unit} = ${(a / b).toFixed(2)}`)
+  console.log(`${title.padEnd(44)} ${shown(a)} / ${shown(b)} ${unit} = ${(a / b).toFixed(2)}`)
 }
 
 function reportRates(title: string, rows: number, a: Cost, b: Cost): void {
@@ -186,15 +166,15 @@ function reportRates(title: string, rows: number, a: Cost, b: Cost): void {
 }
 
 async function compareLatencies(idleSnapshot: Cost): Promise<void> {
-  await foreground(pause(PERIOD_MS))
+  await foreground(flags.seconds)
   let seconds = 0
-  for (let round = 1; round <= ROUNDS; round++) {
-    const without = await foreground(pause(PERIOD_MS))
-    const during = await foreground(snapshotForPeriod())
-    seconds += during.length / FOREGROUND_RATE
+  for (let round = 1; round <= flags.rounds; round++) {
+    const { latencies: without } = await foreground(flags.seconds)
+    const { latencies: during } = await foreground(snapshotForPeriod())
+    seconds += during.totalCount / flags.rate
     const title = `p99 during a backup / without, round ${round}`
-    report(title, percentile(during, 0.99), percentile(without, 0.99), 'ms')
-    report('  p50', percentile(during, 0.5), percentile(without, 0.5), 'ms')
+    report(title, percentileMs(during, 99), percentileMs(without, 99), 'ms')
+    report('  p50', percentileMs(during, 50), percentileMs(without, 50), 'ms')
   }
   // A lower bound: an interruption discards the rows of the unfinished file.
   const rows = (ROWS * directoryBytes('busy')) / directoryBytes('large')

@@ -3,73 +3,34 @@
  * machine. The systems take turns of a few seconds, so that background load affects all of them
  * equally. The results are the ratios within each round, reported as median and range.
  *
- *   npm run bench:compare -- --help
+ * Systems that are not installed are skipped: `apt-get install etcd-server redis-server`.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
-import { Command } from 'commander'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { startEtcd } from './compare/etcd.ts'
-import { goalsTable } from './compare/goals.ts'
-import { inTurns, isContended, runBlock, type Block, type Measure } from './compare/measure.ts'
+import { isContended, runBlock, runRounds, titleOf } from './compare/measure.ts'
+import type { Block, Measure, WorkloadResults } from './compare/measure.ts'
 import { startRedis } from './compare/redis.ts'
-import {
-  advantage,
-  htmlPage,
-  latencyFigure,
-  machineText,
-  ratesTable,
-  shownSpread,
-  spreadOf,
-  startFigure,
-  table,
-  timeFigure,
-  titleOf,
-  type WorkloadResults,
-} from './compare/report.ts'
+import { ratesTable, ratiosTable } from './compare/report.ts'
 import { startOtherBuild, startRingKv } from './compare/ringkv.ts'
 import type { System } from './compare/system.ts'
-import { NODE_FLAG, runOnShippedNode } from './shipped-node.ts'
+import { p99Of } from './lib/event-loop-lag.ts'
+import { parseFlags, refuse } from './lib/flags.ts'
+import { machineText, shown, table } from './lib/report.ts'
+import { median } from './lib/statistics.ts'
 
-interface Flags {
-  readonly rounds: string
-  readonly seconds: string
-  readonly only?: readonly string[]
-  readonly node?: string
-  readonly against?: string
-  readonly reads?: string
-  readonly pinLeaders?: true
-  readonly html?: string
-  readonly write?: true
-}
-
-const program = new Command('npm run bench:compare --')
-  .description(
-    'Compares RingKV with etcd and Redis. Systems that are not installed are skipped: ' +
-      'apt-get install etcd-server redis-server',
-  )
-  .option('--rounds <count>', 'number of runs per system and workload', '6')
-  .option('--seconds <count>', 'measured duration of each run', '4')
-  .option(
-    '--only <words...>',
-    'run only workloads with one of these name prefixes, e.g. get or "put, 256"; "contended" ' +
-      'selects rmw and the transfers',
-  )
-  .option('--against <checkout>', 'compare with another built checkout instead of etcd and Redis')
-  .option('--reads <how>', '"read-index" disables lease reads, to match etcd')
-  .option(
-    '--pin-leaders',
-    'gather all RingKV leaders on one node for every workload, not only puts',
-  )
-  .option(...NODE_FLAG)
-  .option('--html <file>', 'also write a report with plots')
-  .option('--write', 'also update the comparison in docs/performance.md')
-const values = program.parse().opts<Flags>()
-const ROUNDS = Number(values.rounds)
-const BLOCK_MS = Number(values.seconds) * 1000
+const flags = parseFlags('compare', {
+  rounds: [6, 'runs per system and workload'],
+  seconds: [4, 'measured duration of each run'],
+  only: [[''], 'prefixes of workloads, such as get or "put, 256"; "contended": rmw and transfers'],
+  against: ['', 'another built checkout to compare with, instead of etcd and Redis'],
+  reads: ['', '"read-index" disables lease reads, to match etcd'],
+  pinLeaders: [false, 'gather all RingKV leaders on one node for every workload, not only puts'],
+  write: [false, 'also update the comparison in docs/performance.md'],
+})
 const COLD_MS = 10_000
 const PAGE = 'docs/performance.md'
-const START_MARKER = '<!-- bench:compare start -->'
-const END_MARKER = '<!-- bench:compare end -->'
+const START_MARKER = '<!-- comparison start -->'
+const END_MARKER = '<!-- comparison end -->'
 const LOAD: Measure = { workload: 'put', inFlight: 256 }
 const TRANSFERS: Measure = { workload: 'transfer', keys: 10_000, inFlight: 64 }
 /** A second cluster, with all leaders on one node as in etcd. It runs only the puts. */
@@ -92,20 +53,18 @@ const ALL: readonly Measure[] = [
   TRANSFERS,
   { workload: 'transfer-once', keys: 10, inFlight: 64 },
 ]
-const { against, only, reads, pinLeaders = false } = values
-const MEASURES = ALL.filter((measure) => only?.some((words) => matches(measure, words)) ?? true)
-if (values.write && (against ?? only ?? reads) !== undefined) {
-  program.error('--write requires a full run, without --against, --only or --reads')
+const { rounds, seconds, against, only, reads, pinLeaders } = flags
+const MEASURES = ALL.filter((measure) => only.some((words) => matches(measure, words)))
+if (flags.write && [against, reads, ...only].some((text) => text !== '')) {
+  refuse('--write requires a full run, without --against, --only or --reads')
 }
-for (const words of only ?? []) {
+for (const words of only) {
   if (ALL.some((measure) => matches(measure, words))) continue
-  program.error(`--only "${words}" matches none of: ${ALL.map(titleOf).join('; ')}`)
+  refuse(`--only "${words}" matches none of: ${ALL.map(titleOf).join('; ')}`)
 }
-if (!(ROUNDS >= 1 && BLOCK_MS > 0)) program.error('--rounds and --seconds must be above 0')
-await runOnShippedNode(program, values.node)
-const FLAGS = reads === undefined ? [] : ['--reads', reads]
+const FLAGS = reads === '' ? [] : ['--reads', reads]
 const OTHERS =
-  against === undefined ? [startEtcd, startRedis] : [() => startOtherBuild(against, pinLeaders)]
+  against === '' ? [startEtcd, startRedis] : [() => startOtherBuild(against, pinLeaders)]
 
 function matches(measure: Measure, words: string): boolean {
   return words === 'contended' ? isContended(measure) : titleOf(measure).startsWith(words)
@@ -113,7 +72,7 @@ function matches(measure: Measure, words: string): boolean {
 
 async function startGathered(): Promise<System | undefined> {
   const hasPuts = MEASURES.some(({ workload }) => workload === 'put')
-  if (pinLeaders || against !== undefined || !hasPuts) return undefined
+  if (pinLeaders || against !== '' || !hasPuts) return undefined
   const system = await startRingKv({ flags: FLAGS }, true)
   const begin: System['begin'] = (workload) =>
     workload === 'put' ? system.begin(workload) : undefined
@@ -123,8 +82,7 @@ async function startGathered(): Promise<System | undefined> {
 /** Warms up the client in this process, so that cold-start figures measure only the server. */
 async function warmUpClient(): Promise<void> {
   const system = await startRingKv()
-  await runBlock(system, LOAD, 3_000)
-  await system.stop()
+  await runBlock(system, LOAD, 3_000).finally(() => system.stop())
 }
 
 async function main(): Promise<void> {
@@ -146,35 +104,11 @@ async function main(): Promise<void> {
       const needsWarmUp = MEASURES.some(isContended) && system.leaders !== undefined
       if (needsWarmUp && system.name !== GATHERED) await runBlock(system, TRANSFERS, COLD_MS, 0)
     }
-    const found = await compare(systems)
+    const found = await runRounds(systems, MEASURES, flags)
     report(systems, cold, found, await layoutOf(systems))
   } finally {
     for (const system of systems) await system.stop()
   }
-}
-
-async function compare(systems: readonly System[]): Promise<readonly WorkloadResults[]> {
-  const found = MEASURES.map((measure) => ({ measure, blocks: new Map<string, Block[]>() }))
-  for (let round = 0; round < ROUNDS; round++) {
-    for (const { measure, blocks } of found) {
-      process.stderr.write(`round ${round + 1} of ${ROUNDS}: ${titleOf(measure)}\n`)
-      for (const system of inTurns(systems, round)) {
-        if (system.begin(measure.workload) === undefined) continue
-        const same = system.ignoresLock && withoutLock(found, measure)?.blocks.get(system.name)
-        const block = same?.[round] ?? (await runBlock(system, measure, BLOCK_MS))
-        const known = blocks.get(system.name)
-        if (known === undefined) blocks.set(system.name, [block])
-        else known.push(block)
-      }
-    }
-  }
-  return found
-}
-
-/** The results of the same workload without `lock`, if `measure` has it. */
-function withoutLock(found: readonly WorkloadResults[], measure: Measure) {
-  const title = titleOf({ ...measure, lock: false })
-  return measure.lock ? found.find((other) => titleOf(other.measure) === title) : undefined
 }
 
 /** The number of shards that each node leads at the end of the run. */
@@ -196,46 +130,24 @@ function report(
     .filter(({ name }) => name !== GATHERED)
     .map(({ name, version }) => `${name} ${version}`)
     .join(', ')
-  const about = `${versions}; ${layout}; ${machineText()}; ${ROUNDS} ${ROUNDS === 1 ? 'round' : 'rounds'} of ${BLOCK_MS / 1000} s each, ${new Date().toISOString().slice(0, 10)}`
-  const others = systems.map(({ name }) => name).filter((name) => !name.startsWith('RingKV'))
-  const pairs = ['RingKV', GATHERED].flatMap((own) => others.map((other) => [own, other] as const))
-  const ratios = table(
-    ['workload', 'stores', 'rate', 'p50', 'p99'],
-    found.flatMap((one) =>
-      pairs
-        .filter((pair) => pair.every((name) => one.blocks.has(name)))
-        .map(([own, other]) => [
-          titleOf(one.measure),
-          `${own} / ${other}`,
-          ...(['rate', 'p50', 'p99'] as const).map((of) =>
-            shownSpread(advantage(one, other, of, own)),
-          ),
-        ]),
-    ),
-  )
+  const date = new Date().toISOString().slice(0, 10)
+  const about = `${versions}; ${layout}; ${machineText()}; ${rounds} × ${seconds} s, ${date}`
   const warm = found.find(({ measure }) => measure === LOAD)
   const starts = table(
     ['store', 'first 10 s, puts/s', 'relative to warm rate'],
     [...cold].map(([name, { rate }]) => {
       const later = warm?.blocks.get(name)
-      const share = later && rate / spreadOf(later.map((block) => block.rate)).median
-      return [name, Math.round(rate).toLocaleString('en'), share?.toFixed(2) ?? '']
+      const share = later && rate / median(later.map((block) => block.rate))
+      return [name, rate, share ?? '']
     }),
   )
-  console.log(
-    `${about}\n\n${ratesTable(found)}\n\nRatios (above 1, RingKV is better):\n\n${ratios}`,
-  )
-  console.log(`\nPuts after a cold start, 256 in flight:\n\n${starts}`)
-  const goals = goalsTable(found, cold.get('RingKV')!.rate)
-  console.log(`\nGoals:\n\n${goals}`)
-  const results = resultsOf(about, found, ratios, starts)
-  if (values.html !== undefined) {
-    const figures = found.flatMap((one) => [latencyFigure(one), timeFigure(one)])
-    const text = `# Benchmarks\n\n${results}\n### Goals\n\n${goals}\n`
-    mkdirSync(dirname(values.html), { recursive: true })
-    writeFileSync(values.html, htmlPage(text, [...figures, startFigure(cold)]))
-  }
-  if (values.write) writeResults(results)
+  const results = resultsOf(about, found, starts)
+  console.log(results)
+  const own = found.flatMap(({ blocks }) => blocks.get('RingKV')!)
+  console.log(`Peak memory per node: ${shown(Math.max(...own.map((block) => block.peakMib)))} MiB`)
+  const lags = warm?.blocks.get('RingKV')!.flatMap(({ lateness }) => lateness)
+  if (lags) console.log(`Event-loop delay with 256 puts in flight: p99 ≤ ${p99Of(lags)} ms`)
+  if (flags.write) writeResults(results)
 }
 
 /** Replaces the text between the two markers of the performance page. */
@@ -248,12 +160,7 @@ function writeResults(results: string): void {
 }
 
 /** Formats the results of a run as Markdown. */
-function resultsOf(
-  about: string,
-  found: readonly WorkloadResults[],
-  ratios: string,
-  starts: string,
-): string {
+function resultsOf(about: string, found: readonly WorkloadResults[], starts: string): string {
   return `${about}.
 
 ${ratesTable(found)}
@@ -267,7 +174,7 @@ in each of two shards. _Attempts_ are per commit.
 A ratio above 1 means that RingKV was better. Each is the median of the per-round ratios, with their
 range in parentheses, so it can differ from the table above.
 
-${ratios}
+${ratiosTable(found)}
 
 ### Cold start
 

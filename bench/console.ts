@@ -1,7 +1,7 @@
 /**
- * Measures how soon the web console renders a cluster of 1,000 nodes and 100,000 shards:
- * `npm run bench:console [-- SCREENSHOT_DIRECTORY]`. A gRPC server responds from placement's state,
- * and each run starts a new `kvctl console`, so nothing is cached. Exits with 1 above the target.
+ * Measures how soon the web console renders a cluster of 1,000 nodes and 100,000 shards. A gRPC
+ * server responds from placement's state, and each run starts a new `kvctl console`, so nothing is
+ * cached. Exits with 1 above the target.
  */
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -17,9 +17,15 @@ import type { Descriptor } from '../src/shard/descriptor.ts'
 import { consoleUrl, launchBrowser } from '../test/e2e/harness/browser.ts'
 import { Child } from '../test/e2e/harness/child.ts'
 import { kvctlProgram } from '../test/e2e/harness/program.ts'
-import { AT, machine, memberOf, NODES, REPLICAS, send, SHARDS } from './large-placement.ts'
+import { AT, machine, memberOf, NODES, REPLICAS, send, SHARDS } from './lib/large-placement.ts'
+import { parseFlags } from './lib/flags.ts'
+import { checkTargets, type Target } from './lib/report.ts'
+import { median } from './lib/statistics.ts'
 
-const RUNS = 5
+const { rounds, screenshots } = parseFlags('console', {
+  rounds: [5, 'runs per page'],
+  screenshots: ['', 'a directory for a screenshot of each page'],
+})
 const TARGET_MS = 2000
 const GIVE_UP_MS = 20_000
 const POLL_MS = 10
@@ -95,7 +101,6 @@ function ListShards(
 }
 server.addService(ADMIN_SERVICE, { ...Object.fromEntries(handlers), ListShards })
 const browser = await launchBrowser()
-const screenshots = process.argv[2]
 
 /** Milliseconds from the navigation to the first frame that shows the page. */
 async function renderMs(name: string, rendered: string): Promise<number> {
@@ -112,7 +117,7 @@ async function renderMs(name: string, rendered: string): Promise<number> {
       await new Promise(requestAnimationFrame)
       return performance.now()
     })()`)
-    if (screenshots !== undefined) await page.screenshot({ path: join(screenshots, `${name}.png`) })
+    if (screenshots !== '') await page.screenshot({ path: join(screenshots, `${name}.png`) })
     return ms
   } finally {
     await page.close()
@@ -120,15 +125,12 @@ async function renderMs(name: string, rendered: string): Promise<number> {
   }
 }
 
+const targets: Target[] = []
 for (const [name, rendered] of Object.entries(PAGES)) {
   const times: number[] = []
-  for (let run = 0; run < RUNS; run++) times.push(Math.round(await renderMs(name, rendered)))
-  const median = times.toSorted((a, b) => a - b)[RUNS >> 1]!
-  const verdict = median <= TARGET_MS ? 'reached' : 'MISSED'
-  console.log(
-    `${name}: median ${median} ms (${times.join(', ')}), at most ${TARGET_MS}: ${verdict}`,
-  )
-  if (median > TARGET_MS) process.exitCode = 1
+  for (let run = 0; run < rounds; run++) times.push(Math.round(await renderMs(name, rendered)))
+  targets.push([`${name}: median of ${times.join(', ')} ms`, median(times), '≤', TARGET_MS])
 }
+checkTargets(...targets)
 await browser.close()
 server.forceShutdown()

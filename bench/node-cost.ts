@@ -4,23 +4,25 @@
  * same work and other programs have little effect. Use it to compare builds, not to predict
  * throughput: there are no context switches, and packets are passed as objects.
  *
- * Run with `node scripts/run-compiled.mjs bench/node-cost.ts WORKLOAD [IN_FLIGHT] [SECONDS]`, where
- * WORKLOAD is a `kvbench` workload. It prints CPU microseconds per operation, for the whole run and
- * for its fastest tenth. It is also a good target for `--cpu-prof`.
+ * It prints CPU microseconds per operation, for the whole run and for its fastest tenth.
  */
 import { WORKLOADS } from '../src/cli/kvbench/plan.ts'
-import { startLoad } from './simulated-load.ts'
+import { parseFlags, refuse } from './lib/flags.ts'
+import { startSimulatedLoad } from './lib/simulated-load.ts'
 
 const WARM_UP_MS = 4_000
 const KEYS = 10_000
 const SLICES = 10
 
-const workload = WORKLOADS.find((name) => name === process.argv[2])
-const inFlight = Number(process.argv[3] ?? 256)
-const seconds = Number(process.argv[4] ?? 10)
-if (workload === undefined) throw new Error(`specify a workload: ${WORKLOADS.join(', ')}`)
+const { inFlight, seconds, ...flags } = parseFlags('node-cost', {
+  workload: ['put', 'a kvbench workload'],
+  inFlight: [256, 'concurrent operations'],
+  seconds: [10, 'simulated duration'],
+})
+const workload = WORKLOADS.find((name) => name === flags.workload)
+if (workload === undefined) refuse(`--workload must be one of: ${WORKLOADS.join(', ')}`)
 
-const pass = await startLoad(workload, inFlight, KEYS)
+const pass = await startSimulatedLoad(workload, inFlight, KEYS)
 await pass(WARM_UP_MS)
 const costs: number[] = []
 let [total, all, lost] = [0, 0, 0]

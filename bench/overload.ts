@@ -5,64 +5,45 @@
  * compared with the mean of the peaks before and after it. It prints the goodput and the error
  * counts, and exits with 1 if the median goodput is below 80% of the peak.
  *
- *   npm run bench:overload -- --times 4 --seconds 10 --rounds 5 --connections 1
- *
  * With `--slow-followers`, the nodes that lead few shards get less CPU. Writes are then accepted
  * faster than they commit, as with a slow disk.
  */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { setPriority, tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { parseArgs } from 'node:util'
+import { execFileSync } from 'node:child_process'
+import { readdirSync } from 'node:fs'
+import { setPriority } from 'node:os'
 import type { Summary } from '../src/cli/kvbench/report.ts'
-import { defaultInitialShards } from '../src/config/initial-shards.ts'
-import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { spreadOf } from './compare/report.ts'
+import { Child } from '../test/e2e/harness/child.ts'
+import { kvbenchProgram } from '../test/e2e/harness/program.ts'
+import { pidsOf, startCluster } from './lib/cluster.ts'
+import { parseFlags } from './lib/flags.ts'
+import { checkTargets, shownSpread } from './lib/report.ts'
+import { median } from './lib/statistics.ts'
 
-const { values } = parseArgs({
-  options: {
-    times: { type: 'string', default: '4' },
-    seconds: { type: 'string', default: '10' },
-    rounds: { type: 'string', default: '5' },
-    'slow-followers': { type: 'boolean', default: false },
-    connections: { type: 'string', default: '1' },
-  },
+const values = parseFlags('overload', {
+  times: [4, 'the offered rate, as a multiple of the peak'],
+  seconds: [10, 'measured duration of each phase'],
+  rounds: [5, 'phases of overload'],
+  slowFollowers: [false, 'give less CPU time to the nodes that lead few shards'],
+  connections: [1, 'connections of the client'],
 })
-const GOAL = 0.8
 const NODES_CORE = '0'
 const CLIENT_CORE = '1'
 /** A nice value that yields a sixth of the CPU time of other processes. */
 const SLOW_NICENESS = 8
 
-const out = mkdtempSync(join(tmpdir(), 'ringkv-overload-'))
-const cluster = await Cluster.start({ shards: defaultInitialShards(3) })
+const cluster = await startCluster()
 const endpoints = cluster.endpoints.join(',')
 
-/**
- * Returns the exit code instead of throwing, because kvbench exits nonzero if any request fails.
- */
-async function run(program: string, args: readonly string[]): Promise<number> {
-  const [code] = (await once(spawn(program, args, { stdio: 'ignore' }), 'exit')) as [number | null]
-  if (code === null) throw new Error(`${program} was killed`)
-  return code
-}
-
-async function pin(pid: number): Promise<void> {
-  const code = await run('taskset', ['-a', '-p', '-c', NODES_CORE, String(pid)])
-  if (code !== 0) throw new Error(`process ${pid} cannot be pinned to core ${NODES_CORE}`)
-}
-
+/** Runs kvbench, and ignores its exit code, which reports failed requests. */
 async function load(...flags: readonly string[]): Promise<Summary> {
-  const kvbench = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'kvbench.js')
-  await run('taskset', [
-    ...['-c', CLIENT_CORE, process.execPath, kvbench, 'put', '--endpoints', endpoints],
-    ...['--duration', `${values.seconds}s`, '--warm-up', '5s'],
-    ...['--connections', values.connections, '--out', join(out, 'load')],
-    ...flags,
-  ])
-  return JSON.parse(readFileSync(join(out, 'load.json'), 'utf8')) as Summary
+  const args = [
+    ...['put', '--endpoints', endpoints, '--connections', String(values.connections)],
+    ...['--duration', `${values.seconds}s`, '--warm-up', '5s', '--output', 'json', ...flags],
+  ]
+  const child = new Child(kvbenchProgram(), args, { wrapper: ['taskset', '-c', CLIENT_CORE] })
+  await child.exited
+  if (child.stdout === '') throw new Error(`kvbench: ${child.stderr}`)
+  return JSON.parse(child.stdout) as Summary
 }
 
 /** The leader of each shard. Leaders change if Raft is starved of CPU. */
@@ -89,16 +70,16 @@ function show(title: string, { operationsPerSecond, latencyMs, errors }: Summary
 }
 
 try {
-  for (const node of cluster.nodes) await pin(node.process!.pid)
+  for (const pid of pidsOf(cluster)) execFileSync('taskset', ['-apc', NODES_CORE, String(pid)])
   // Nodes that share a core warm up slowly, and a cold peak would make the target too easy.
   await load('--in-flight', '1024', '--warm-up', '20s')
-  if (values['slow-followers']) await slowFollowers()
+  if (values.slowFollowers) await slowFollowers()
   let peak = await load('--in-flight', '1024')
   show('peak', peak)
   const shares: number[] = []
   let moved = 0
-  for (let round = 0; round < Number(values.rounds); round++) {
-    const offered = Math.round(peak.operationsPerSecond * Number(values.times))
+  for (let round = 0; round < values.rounds; round++) {
+    const offered = Math.round(peak.operationsPerSecond * values.times)
     const leadersBefore = await leaders()
     const overloaded = await load('--rate', String(offered), '--timeout', '2s')
     show(`${offered.toLocaleString('en')} offered per second`, overloaded)
@@ -109,12 +90,8 @@ try {
     const peakRate = (before.operationsPerSecond + peak.operationsPerSecond) / 2
     shares.push(overloaded.operationsPerSecond / peakRate)
   }
-  const percent = (share: number): string => (share * 100).toFixed(0)
-  const { median } = spreadOf(shares)
-  const all = shares.map(percent).join(', ')
-  console.log(`goodput is ${percent(median)}% of the peak (${all}); ${moved} leaders changed`)
-  if (median < GOAL) process.exitCode = 1
+  console.log(`goodput / peak: ${shownSpread(shares)}; ${moved} leaders changed`)
+  checkTargets(['median goodput / peak', median(shares), '≥', 0.8])
 } finally {
   await cluster.destroy()
-  rmSync(out, { recursive: true })
 }

@@ -1,7 +1,6 @@
 /**
- * Benchmarks placement at its design scale: `npm run sim:placement`. A node joins a cluster of 999
- * nodes with 100,000 shards. It prints the cost and quality of the rebalancing plan against the
- * scale targets, and exits with 1 if one is missed.
+ * Benchmarks placement at its design scale. A node joins a cluster of 999 nodes with 100,000
+ * shards. It prints the cost and quality of the rebalancing plan, and exits with 1 above a limit.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -24,12 +23,24 @@ import { enforcedRule } from '../src/placement/state/enforced-rule.ts'
 import { PlacementController } from '../src/server/control/controller.ts'
 import type { PlacementReplica } from '../src/server/control/placement-replica.ts'
 import { HEALTHY } from '../src/server/peers/peer-health.ts'
-import { AT, HOSTS, machine, memberOf, NODES, REPLICAS, send, SHARDS } from './large-placement.ts'
+import {
+  AT,
+  HOSTS,
+  machine,
+  memberOf,
+  NODES,
+  REPLICAS,
+  send,
+  SHARDS,
+} from './lib/large-placement.ts'
+import { parseFlags } from './lib/flags.ts'
+import { checkTargets } from './lib/report.ts'
+import { sum } from './lib/statistics.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
-const RUNS = 5
+const { rounds: RUNS } = parseFlags('placement', { rounds: [5, 'runs, of which the best counts'] })
 const MIB = 1024 * 1024
 
 /** Cumulative CPU time in milliseconds. Wall-clock time is unreliable on a busy machine. */
@@ -223,19 +234,14 @@ function blockedRoundMs(): number {
 }
 
 const mean = (SHARDS * REPLICAS) / NODES
-const figures: readonly (readonly [what: string, value: number, most: number])[] = [
-  ['plan for one added node, s', slices.reduce((sum, ms) => sum + ms, 0) / 1000, 5],
-  ['longest planning slice, ms', Math.max(...slices), 50],
-  ['scheduling round, ms', Math.min(...rounds), 50],
-  ['round with a zone down, ms', blockedRoundMs(), 500],
-  ['moves / minimum', moves.length / mean, 1.25],
-  ['replicas per node, max / mean', Math.max(...loads.values()) / mean, 1.15],
-  ['memory, MiB', memory, 1024],
-  ['shard map on a gateway, MiB', mapMiB(), 16],
-  ['status reports, cores', statusReportShare(), 0.3],
-]
-for (const [what, value, most] of figures) {
-  const verdict = value <= most ? 'reached' : 'MISSED'
-  console.log(`${what.padEnd(32)}${value.toFixed(2).padStart(9)}  at most ${most}: ${verdict}`)
-}
-process.exitCode = figures.every(([, value, most]) => value <= most) ? 0 : 1
+checkTargets(
+  ['plan for one added node, s', sum(slices) / 1000, '≤', 5],
+  ['longest planning slice, ms', Math.max(...slices), '≤', 50],
+  ['scheduling round, ms', Math.min(...rounds), '≤', 50],
+  ['round with a zone down, ms', blockedRoundMs(), '≤', 500],
+  ['moves / minimum', moves.length / mean, '≤', 1.25],
+  ['replicas per node, max / mean', Math.max(...loads.values()) / mean, '≤', 1.15],
+  ['memory, MiB', memory, '≤', 1024],
+  ['shard map on a gateway, MiB', mapMiB(), '≤', 16],
+  ['status reports, cores', statusReportShare(), '≤', 0.3],
+)

@@ -4,25 +4,26 @@
  * in flight mix the three in different proportions, so a least-squares fit on relative errors can
  * separate them. It also prints the cost of transactions and of idle nodes.
  *
- *   npm run bench:price -- --seconds 8
- *
  * The results are only comparable between builds on the same machine at about the same time.
- * `bench/node-cost.ts` measures the same work without disks and networks.
+ * `node-cost` measures the same work without disks and networks.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { Matrix, solve } from 'ml-matrix'
-import { runBlock, type Measure } from './compare/measure.ts'
-import { machineText, table, titleOf } from './compare/report.ts'
+import { runBlock, titleOf, type Measure } from './compare/measure.ts'
 import { startRingKv, type RingKvSystem } from './compare/ringkv.ts'
-import { meanCpuShare, wakeupCount } from './process-usage.ts'
+import { parseFlags } from './lib/flags.ts'
+import { cpuShares, wakeupCount } from './lib/process-usage.ts'
+import { table } from './lib/report.ts'
+import { sum } from './lib/statistics.ts'
 
-const { values } = parseArgs({ options: { seconds: { type: 'string', default: '8' } } })
-const RUN_MS = Number(values.seconds) * 1000
-const SHARDS = [12, 32, 128]
+const { seconds, shards: SHARDS } = parseFlags('price', {
+  seconds: [8, 'measured duration of each run'],
+  shards: [[12, 32, 128], 'shards of each cluster'],
+})
 const PUTS_IN_FLIGHT = [1, 16, 256, 1024]
 /** Time for startup to finish and shards to hibernate, in milliseconds. */
 const SETTLE_MS = 20_000
+const IDLE_SECONDS = 20
 const WARM_UP_MS = 15_000
 const OTHERS: readonly Measure[] = [
   { workload: 'get', inFlight: 256 },
@@ -40,9 +41,9 @@ interface Run {
 }
 
 async function run(system: RingKvSystem, measure: Measure, shards: number): Promise<Run> {
-  const woken = (): number => system.pids.reduce((sum, pid) => sum + wakeupCount(pid), 0)
+  const woken = (): number => sum(system.pids.map(wakeupCount))
   const [before, wokenBefore] = [await system.entries(), woken()]
-  const { serverMicros, operations } = await runBlock(system, measure, RUN_MS)
+  const { serverMicros, operations } = await runBlock(system, measure, seconds * 1000)
   const entries = ((await system.entries()) - before) / operations
   return {
     measure,
@@ -54,26 +55,17 @@ async function run(system: RingKvSystem, measure: Measure, shards: number): Prom
 }
 
 const runs: Run[] = []
-const rows: string[][] = []
 const idle: string[] = []
 for (const shards of SHARDS) {
   const system = await startRingKv({ shards })
   try {
     await pause(SETTLE_MS)
-    const share = system.pids.length * (await meanCpuShare(system.pids))
+    const share = sum(await cpuShares(system.pids, IDLE_SECONDS))
     idle.push(`${(share * 100).toFixed(1)} % with ${shards} shards`)
     await runBlock(system, { workload: 'put', inFlight: 256 }, WARM_UP_MS)
     const puts = PUTS_IN_FLIGHT.map((inFlight): Measure => ({ workload: 'put', inFlight }))
     for (const measure of [...puts, ...(shards === SHARDS[0] ? OTHERS : [])]) {
-      const one = await run(system, measure, shards)
-      runs.push(one)
-      rows.push([
-        titleOf(measure),
-        String(shards),
-        one.micros.toFixed(1),
-        one.entries.toFixed(2),
-        one.wakes.toFixed(2),
-      ])
+      runs.push(await run(system, measure, shards))
     }
   } finally {
     await system.stop()
@@ -85,7 +77,8 @@ const work = new Matrix(puts.map((one) => [1, one.entries, one.wakes].map((n) =>
 const prices = solve(work, Matrix.ones(puts.length, 1))
 const worst = work.mmul(prices).sub(1).abs().max()
 const [command, entry, wake] = prices.to1DArray().map(Math.round)
-console.log(`${machineText()}; per operation, summed over all nodes\n`)
+const rows = runs.map((it) => [titleOf(it.measure), it.shards, it.micros, it.entries, it.wakes])
+console.log('per operation, summed over all nodes\n')
 console.log(table(['work', 'shards', 'µs', 'entries', 'wakeups'], rows))
 console.log(
   `\n${command} µs per command, ${entry} µs per entry, ${wake} µs per wakeup; ` +

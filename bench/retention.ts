@@ -3,125 +3,66 @@
  * a keyspace with a short retention, and then go idle. Every few seconds it prints each node's disk
  * usage (engine and log) and the usage that `kvctl keyspace show` reports.
  *
- *   npm run bench:retention -- --write 20s --retention 1min --watch 200s
- *
  * Exits with 1 if, at the end, the engine uses more than a quarter of its peak size, or the
  * keyspace still reports history.
  */
-import { spawn, type ChildProcess } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
-import { AdminClient } from '../src/client/api/admin-client.ts'
-import { RingKv, type RingKvClient } from '../src/client/index.ts'
-import { duration } from '../src/config/units.ts'
+import { eventually } from '../test/e2e/harness/eventually.ts'
+import { kvctl, startCluster } from './lib/cluster.ts'
+import { parseFlags } from './lib/flags.ts'
+import { runLoad } from './lib/load.ts'
+import { checkTargets, shown } from './lib/report.ts'
+import { sum } from './lib/statistics.ts'
 
-const { values } = parseArgs({
-  options: {
-    write: { type: 'string', default: '20s' },
-    retention: { type: 'string', default: '1min' },
-    watch: { type: 'string', default: '200s' },
-    every: { type: 'string', default: '5s' },
-    keys: { type: 'string', default: '1000' },
-    'value-bytes': { type: 'string', default: '8000' },
-    'in-flight': { type: 'string', default: '128' },
-    'base-port': { type: 'string', default: '7760' },
-  },
+const { write, retention, watch, keys, valueBytes } = parseFlags('retention', {
+  write: [20, 'seconds of writing'],
+  retention: [60, 'retention of the keyspace, in seconds'],
+  watch: [200, 'seconds of observation after the writes'],
+  keys: [1000, 'distinct keys'],
+  valueBytes: [8000, 'size of a value'],
 })
-const WRITE_MS = duration.parse(values.write)
-const WATCH_MS = duration.parse(values.watch)
-const EVERY_MS = duration.parse(values.every)
-const KEYS = Number(values.keys)
-const VALUE_BYTES = Number(values['value-bytes'])
-const IN_FLIGHT = Number(values['in-flight'])
-const BASE_PORT = Number(values['base-port'])
+const EVERY_SECONDS = 5
 const KEYSPACE = 'overwritten'
-const NODES = [1, 2, 3]
-const ENDPOINTS = NODES.map((id) => `127.0.0.1:${BASE_PORT + id}`)
 const MIB = 2 ** 20
-const LEFT_SHARE_MAX = 1 / 4
 
-const data = mkdtempSync(join(tmpdir(), 'ringkv-retention-'))
-const members = NODES.map((id) => `${id}=127.0.0.1:${BASE_PORT + id}`).join(',')
-
-function start(id: number): ChildProcess {
-  const flags = [
-    ...['--node-id', String(id), '--cluster-id', 'retention', '--members', members],
-    ...['--listen', `127.0.0.1:${BASE_PORT + id}`, '--http', `127.0.0.1:${BASE_PORT + 100 + id}`],
-    ...['--data', join(data, `node-${id}`), '--log-level', 'warn'],
-  ]
-  const program = join(import.meta.dirname, '..', 'dist', 'cli', 'kvd.js')
-  return spawn(process.execPath, [program, '--insecure', ...flags], { stdio: 'inherit' })
+/** The disk space of the files in a directory. Files deleted meanwhile count as 0. */
+function mibOf(directory: string): number {
+  const blocksOf = (name: string): number =>
+    statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0
+  return (sum(readdirSync(directory).map(blocksOf)) * 512) / MIB
 }
 
-async function eventually<Result>(call: () => Promise<Result>): Promise<Result> {
-  for (let tries = 0; ; tries++) {
-    try {
-      return await call()
-    } catch (error) {
-      if (tries === 30) throw error
-      await pause(1000)
-    }
-  }
-}
+const cluster = await startCluster()
+const { admin } = cluster.node(1)
 
-/** The total size of the files in a directory, in bytes. Files deleted meanwhile count as 0. */
-function sizeOf(directory: string): number {
-  let bytes = 0
-  for (const name of readdirSync(directory)) {
-    bytes += statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0
-  }
-  return bytes * 512
-}
-
-let written = 0
-
-async function overwrite(kv: RingKvClient, untilMs: number): Promise<void> {
-  const filler = 'x'.repeat(VALUE_BYTES)
-  while (performance.now() < untilMs) {
-    const number = written++
-    await kv.put(`key-${number % KEYS}`, `${number}${filler}`.slice(0, VALUE_BYTES))
-  }
-}
-
-const children = NODES.map(start)
-const admin = new AdminClient(ENDPOINTS, { timeoutMs: 10_000 })
-try {
-  const retentionMs = duration.parse(values.retention)
-  await eventually(() => admin.createKeyspace({ name: KEYSPACE, retentionMs }))
-  const kv = await eventually(() => RingKv.connect(ENDPOINTS, { keyspace: KEYSPACE }))
-  const startedMs = performance.now()
-  const writing = Promise.all(
-    Array.from({ length: IN_FLIGHT }, () => overwrite(kv, startedMs + WRITE_MS)),
-  )
-  let most = 0
-  let last = 0
-  let historyBytes = 0
+async function observe(): Promise<void> {
+  const sizes: number[] = []
+  let historyMib = 0
   console.log('disk usage per node in MiB (engine+log); usage from `kvctl keyspace show`')
-  while (performance.now() < startedMs + WRITE_MS + WATCH_MS) {
-    await pause(EVERY_MS)
-    const rows = NODES.map((id) => sizeOf(join(data, `node-${id}`, 'kv')) / MIB)
-    const logs = NODES.map((id) => sizeOf(join(data, `node-${id}`, 'raft')) / MIB)
-    last = Math.max(...rows)
-    most = Math.max(most, last)
-    const { keyspace } = await admin.showKeyspace(KEYSPACE)
-    historyBytes = keyspace?.historyBytes ?? 0
-    const seconds = Math.round((performance.now() - startedMs) / 1000)
-    const disks = rows.map((size, i) => `${size.toFixed(0)}+${logs[i]!.toFixed(0)}`.padStart(9))
-    console.log(
-      `${String(seconds).padStart(4)} s ${disks.join('')}  ${keyspace?.keys} keys, ` +
-        `${((keyspace?.bytes ?? 0) / MIB).toFixed(1)} MiB, history ` +
-        `${(historyBytes / MIB).toFixed(1)} MiB, ${written} written`,
-    )
+  while (sizes.length * EVERY_SECONDS < write + watch) {
+    await pause(EVERY_SECONDS * 1000)
+    const disks = cluster.nodes.map(({ data }) => ['kv', 'raft'].map((it) => mibOf(join(data, it))))
+    sizes.push(Math.max(...disks.map(([engine]) => engine!)))
+    const { keyspace } = await eventually('usage is known', () => admin.showKeyspace(KEYSPACE))
+    historyMib = (keyspace?.historyBytes ?? 0) / MIB
+    const disk = disks.map((parts) => parts.map(Math.round).join('+')).join('  ')
+    const usage = `live ${shown((keyspace?.bytes ?? 0) / MIB)}, history ${shown(historyMib)}`
+    console.log(`${sizes.length * EVERY_SECONDS} s: ${disk}; ${usage}`)
   }
-  await writing
-  await kv.close()
-  if (last > most * LEFT_SHARE_MAX || historyBytes > 0) process.exitCode = 1
+  checkTargets(
+    ['engine size at the end / peak', sizes.at(-1)! / Math.max(...sizes), '≤', 0.25],
+    ['history at the end, MiB', historyMib, '≤', 0],
+  )
+}
+
+try {
+  await kvctl(cluster, `keyspace create ${KEYSPACE} --retention ${retention}s`)
+  const kv = await cluster.connect({ keyspace: KEYSPACE })
+  const put = (i: number) =>
+    kv.put(`key-${i % keys}`, String(i).padEnd(valueBytes, 'x').slice(0, valueBytes))
+  await Promise.all([runLoad(put, { inFlight: 128 }, write), observe()])
 } finally {
-  admin.close()
-  for (const child of children) child.kill()
-  await Promise.all(children.map((child) => new Promise((resolve) => child.once('exit', resolve))))
-  rmSync(data, { recursive: true, force: true })
+  await cluster.destroy()
 }

@@ -4,8 +4,6 @@
  * transport's cost for each kind of message that it exchanges with a peer. The peers are real
  * transports in a second process, whose CPU time is not counted.
  *
- *   npm run bench:scale
- *
  * Exits with 1 if an idle node would use more than 10% of a core.
  */
 import { fork } from 'node:child_process'
@@ -24,18 +22,19 @@ import { HeartbeatOutbox } from '../src/server/peers/heartbeat-outbox.ts'
 import { IDLE_HEARTBEATS_MAX } from '../src/server/peers/heartbeat-schedule.ts'
 import { HEALTHY } from '../src/server/peers/peer-health.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { meanCpuShare } from './process-usage.ts'
+import { pidsOf } from './lib/cluster.ts'
+import { parseFlags } from './lib/flags.ts'
+import { cpuShares } from './lib/process-usage.ts'
+import { checkTargets, table } from './lib/report.ts'
+import { mean } from './lib/statistics.ts'
 
 const NODES = 1000
 /** Number of nodes that replicate the placement log and send map updates to the others. */
 const MAP_SOURCES = 5
-const IDLE_MAX = 0.1
 
 const PEERS = 64
 /** The peer heartbeat interval of a real node, in milliseconds. */
 const INTERVAL_MS = 100
-const PHASE_MS = 10_000
-const SETTLE_MS = 20_000
 
 type Phase = 'quiet' | 'beats' | 'reports' | 'maps'
 
@@ -142,12 +141,12 @@ function others(): NodeId[] {
   return Array.from({ length: PEERS }, (_, at) => nodeId(at + 2))
 }
 
-/** The fraction of a core that this process uses during `phase`. */
-async function shareIn(phase: Phase, run: () => void): Promise<number> {
+/** The fraction of a core that this process uses while it calls `run` periodically. */
+async function shareIn(seconds: number, run: () => void): Promise<number> {
   const timer = setInterval(run, INTERVAL_MS)
   await pause(3000)
   const [before, fromMs] = [process.cpuUsage(), performance.now()]
-  await pause(PHASE_MS)
+  await pause(seconds * 1000)
   const { user, system } = process.cpuUsage(before)
   clearInterval(timer)
   return (user + system) / 1000 / (performance.now() - fromMs)
@@ -163,7 +162,7 @@ interface Prices {
   readonly peerBytes: number
 }
 
-async function prices(): Promise<Prices> {
+async function prices(seconds: number): Promise<Prices> {
   const hub = await memberOf(HUB)
   const child = fork(fileURLToPath(import.meta.url), [hub.address])
   const [addresses] = (await once(child, 'message')) as [string[]]
@@ -172,7 +171,7 @@ async function prices(): Promise<Prices> {
   await pause(3000)
   const during = async (phase: Phase, run: () => void): Promise<number> => {
     child.send(phase)
-    return shareIn(phase, run)
+    return shareIn(seconds, run)
   }
   const quiet = await during('quiet', () => undefined)
   const peerBytes = (process.memoryUsage.rss() - before) / PEERS
@@ -193,41 +192,34 @@ async function prices(): Promise<Prices> {
 }
 
 /** The fraction of a core that each node of an idle three-node cluster uses. */
-async function baselineShare(): Promise<number> {
+async function baselineShare(seconds: number): Promise<number> {
   const cluster = await Cluster.start({ shards: 32 })
   try {
-    await pause(SETTLE_MS)
-    return await meanCpuShare(cluster.nodes.map(({ process: child }) => child!.pid))
+    await pause(seconds * 1000)
+    return mean(await cpuShares(pidsOf(cluster), seconds))
   } finally {
     await cluster.destroy()
   }
 }
 
 async function main(): Promise<void> {
-  const own = await baselineShare()
-  const { heartbeat, report, change, peerBytes } = await prices()
-  const micros = (seconds: number): string => (seconds * 1e6).toFixed(0)
-  const percent = (share: number): string => (share * 100).toFixed(1)
-  const shareOf = (peers: number): number => (heartbeat * peers * 1000) / INTERVAL_MS
-  const few = shareOf(IDLE_HEARTBEATS_MAX)
-  console.log('| message | CPU time, µs |')
-  console.log('| --- | --: |')
-  console.log(`| heartbeat, sent and received | ${micros(heartbeat)} |`)
-  console.log(`| status report, on the placement leader | ${micros(report)} |`)
-  console.log(`| map update, per recipient | ${micros(change)} |`)
-  console.log(`\neach peer needs ${(peerBytes / 1024).toFixed(0)} KiB of memory\n`)
-  console.log(`| an idle node of ${NODES} | % of a core |`)
-  console.log('| --- | --: |')
-  console.log(`| baseline | ${percent(own)} |`)
-  console.log(`| ${IDLE_HEARTBEATS_MAX} heartbeats per interval | ${percent(few)} |`)
-  console.log(`| **together** | **${percent(own + few)}** |`)
-  console.log(
-    `| with ${NODES - 1} heartbeats per interval | ${percent(own + shareOf(NODES - 1))} |`,
-  )
-  console.log(`| additional on the placement leader | ${percent(report * (NODES - 1))} |`)
-  const mapUpdateShare = (NODES / MAP_SOURCES) * change
-  console.log(`| one map update per second, on a sender | ${percent(mapUpdateShare)} |`)
-  if (own + few > IDLE_MAX) process.exitCode = 1
+  const { seconds } = parseFlags('scale', { seconds: [10, 'duration of each kind of message'] })
+  const own = await baselineShare(2 * seconds)
+  const { heartbeat, report, change, peerBytes } = await prices(seconds)
+  const percentWith = (peers: number) => 100 * (own + (heartbeat * peers * 1000) / INTERVAL_MS)
+  const rows = [
+    ['heartbeat, sent and received', heartbeat * 1e6, 'µs'],
+    ['status report, on the placement leader', report * 1e6, 'µs'],
+    ['map update, per recipient', change * 1e6, 'µs'],
+    ['memory per peer', peerBytes / 1024, 'KiB'],
+    ['base cost of an idle node', percentWith(0), '% of a core'],
+    [`with ${NODES - 1} heartbeats per interval`, percentWith(NODES - 1), '% of a core'],
+    ['additional cost for the placement leader', 100 * report * (NODES - 1), '% of a core'],
+    ['one map update per second, on a sender', (100 * change * NODES) / MAP_SOURCES, '% of a core'],
+  ]
+  console.log(table(['measurement', 'result', 'unit'], rows))
+  const title = `with ${IDLE_HEARTBEATS_MAX} heartbeats per interval, % of a core`
+  checkTargets([title, percentWith(IDLE_HEARTBEATS_MAX), '≤', 10])
 }
 
 const [hub] = process.argv.slice(2)

@@ -9,8 +9,6 @@
  * and reported by subsystem. The rest counts for the scrape, including the HTTP client and garbage
  * collection. Between scrapes, the rest is the later slices of metrics and diagnostics, and the
  * continuations of other background work, such as the status report to placement.
- *
- *   node scripts/run-compiled.mjs bench/scrape.ts [--shards 10000] [--base-port 29600]
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { get } from 'node:http'
@@ -18,7 +16,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { systemScheduler } from '../src/base/clock.ts'
 import { connect } from '../src/client/api/connect.ts'
 import { resolveConfig, settingsOfFlags } from '../src/config/load.ts'
@@ -28,8 +25,11 @@ import { NodeStats } from '../src/server/node/node-stats.ts'
 import { standardErrorOutput } from '../src/server/process/log-output.ts'
 import { startNode } from '../src/server/process/node-process.ts'
 import { ProcessLog } from '../src/server/process/process-log.ts'
+import { freePorts } from '../test/e2e/harness/ports.ts'
+import { parseFlags } from './lib/flags.ts'
+import { startLoad } from './lib/load.ts'
+import { checkTargets, shown, shownSpread } from './lib/report.ts'
 
-const SCRAPES = 30
 const TARGET_MS = 20
 /** The pause between scrapes, in milliseconds. The runs then span two samples of the history. */
 const BETWEEN_MS = 700
@@ -44,15 +44,11 @@ const SUBSYSTEMS: Record<string, { prototype: { everySecond: () => void } }> = {
   maintenance: Maintenance,
 }
 
-const { values } = parseArgs({
-  options: {
-    shards: { type: 'string', default: '10000' },
-    'base-port': { type: 'string', default: '29600' },
-  },
+const { shards, rounds } = parseFlags('scrape', {
+  shards: [10_000, 'shards of the node'],
+  rounds: [30, 'scrapes'],
 })
-const shards = Number(values.shards)
-const listen = `127.0.0.1:${values['base-port']}`
-const http = `127.0.0.1:${Number(values['base-port']) + 1}`
+const [listen, http] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string]
 const data = mkdtempSync(join(tmpdir(), 'ringkv-scrape-'))
 process.on('exit', () => rmSync(data, { recursive: true, force: true }))
 
@@ -122,8 +118,8 @@ function scrape(): Promise<string> {
 
 async function fill(): Promise<void> {
   const kv = await connect([listen], { timeoutMs: 120_000 })
-  for (let first = 0; first < shards * KEYS_PER_SHARD; first += PUTS_AT_ONCE)
-    await Promise.all(Array.from({ length: PUTS_AT_ONCE }, (_, i) => kv.put(`${first + i}`, 'x')))
+  const pace = { inFlight: PUTS_AT_ONCE, count: shards * KEYS_PER_SHARD }
+  await startLoad((index) => kv.put(String(index), 'x'), pace).finished()
   await kv.close()
 }
 
@@ -132,11 +128,10 @@ function longest(turns: readonly Turn[]): number {
 }
 
 function summary(runs: readonly Turn[][], collections: readonly Span[]): string {
-  const median = runs.map(longest).sort((a, b) => a - b)[runs.length >> 1]!
   const isClear = (turn: Span): boolean =>
     !collections.some(({ startMs, endMs }) => startMs < turn.endMs && endMs > turn.startMs)
-  const [maximum, clear] = [longest(runs.flat()), longest(runs.flat().filter(isClear))]
-  return `median ${median.toFixed(1)} ms, maximum ${maximum.toFixed(1)} ms (${clear.toFixed(1)} ms in turns without a V8 garbage collection)`
+  const clear = shown(longest(runs.flat().filter(isClear)))
+  return `${shownSpread(runs.map(longest))} ms; at most ${clear} ms without a V8 garbage collection`
 }
 
 const config = resolveConfig(
@@ -163,7 +158,7 @@ new PerformanceObserver((list) => {
 }).observe({ entryTypes: ['gc'] })
 const during: Turn[][] = []
 const between: Turn[][] = []
-for (let i = 0; i < SCRAPES; i++) {
+for (let i = 0; i < rounds; i++) {
   during.push(await turnsOf(scrape))
   between.push(await turnsOf(() => pause(BETWEEN_MS)))
 }
@@ -173,14 +168,11 @@ const worstMs = Math.max(
   longestCalls.get('metrics')!,
   longestCalls.get('diagnostics')!,
 )
-console.log(`${shards} shards, ${series} series; the longest turn in each of ${SCRAPES} runs:`)
+console.log(`${shards} shards, ${series} series; the longest turn in each of ${rounds} runs:`)
 console.log(`  of a scrape: ${summary(during, collections)}`)
 console.log(`  between scrapes: ${summary(between, collections)}`)
 console.log('the longest call of periodic work:')
 for (const [name, ms] of longestCalls) console.log(`  ${name}: ${ms.toFixed(1)} ms`)
-const isReached = worstMs <= TARGET_MS
-console.log(
-  `scrape, metrics and diagnostics: ${worstMs.toFixed(1)} ms, at most ${TARGET_MS}: ${isReached ? 'reached' : 'MISSED'}`,
-)
+checkTargets(['scrape, metrics and diagnostics, ms', worstMs, '≤', TARGET_MS])
 await node.stop()
-process.exit(isReached ? 0 : 1)
+process.exit()

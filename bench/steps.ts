@@ -11,7 +11,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
-import { startLoad } from './simulated-load.ts'
+import { startSimulatedLoad } from './lib/simulated-load.ts'
 
 const RECORD = 'bench/steps.json'
 const TOLERANCE = 0.05
@@ -46,7 +46,7 @@ function stepsOf({ ranges }: Profiler.FunctionCoverage): number {
 
 const counted: Record<string, number> = {}
 for (const workload of ['put', 'get', 'txn', 'txn2'] as const) {
-  const pass = await startLoad(workload, IN_FLIGHT, KEYS)
+  const pass = await startSimulatedLoad(workload, IN_FLIGHT, KEYS)
   await pass(PERIOD_MS)
   await takeSteps()
   const { done } = await pass(PERIOD_MS)

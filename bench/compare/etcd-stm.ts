@@ -6,7 +6,7 @@
  */
 import protobuf from 'protobufjs'
 import type { GrpcUnary } from './grpc-unary.ts'
-import type { Done } from './system.ts'
+import type { Done } from '../lib/load.ts'
 
 const { root } = protobuf.parse(`
   syntax = "proto3";

@@ -14,7 +14,8 @@ import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { freePorts } from '../../test/e2e/harness/ports.ts'
 import { addAll } from './etcd-stm.ts'
 import { GrpcUnary } from './grpc-unary.ts'
-import { anyKey, anyValue, KEYS, type StartOperation, type System } from './system.ts'
+import { anyKey, anyValue, KEYS, type System } from './system.ts'
+import type { StartOperation } from '../lib/load.ts'
 
 const { root } = protobuf.parse(`
   syntax = "proto3";

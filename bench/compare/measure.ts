@@ -4,14 +4,25 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
-import { newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
-import { peakMib, cpuSeconds, runQueueSeconds } from '../process-usage.ts'
-import { since, type LagHistogram } from '../event-loop-lag.ts'
 import type { System, Variant, Workload } from './system.ts'
+import { since, type LagHistogram } from '../lib/event-loop-lag.ts'
+import { Load } from '../lib/load.ts'
+import { cpuSeconds, peakMib, runQueueSeconds } from '../lib/process-usage.ts'
+import { latenciesOf, sum } from '../lib/statistics.ts'
 
 export interface Measure extends Variant {
   readonly workload: Workload
   readonly inFlight: number
+}
+
+export function titleOf({ workload, inFlight, keys, listLength, lock }: Measure): string {
+  return [
+    workload,
+    ...(keys === undefined ? [] : [`${keys.toLocaleString('en')} keys`]),
+    ...(listLength === undefined ? [] : [`list of ${listLength.toLocaleString('en')}`]),
+    ...(lock === true ? ['lock'] : []),
+    `${inFlight} in flight`,
+  ].join(', ')
 }
 
 /** Whether the callers of a workload compete for the same keys in transactions. */
@@ -23,21 +34,11 @@ export function isContended({ workload }: Measure): boolean {
  * The order of the systems in a round. A system's results depend on its position and on its
  * predecessor, so both vary.
  */
-export function inTurns<Item>(systems: readonly Item[], round: number): Item[] {
+function inTurns<Item>(systems: readonly Item[], round: number): Item[] {
   const first = Math.floor(round / 2) % systems.length
   const turn = [...systems.slice(first), ...systems.slice(0, first)]
   return round % 2 === 1 ? turn.reverse() : turn
 }
-
-/** The measurements of one interval of a block. */
-export interface Slice {
-  /** Operations per second. */
-  readonly rate: number
-  /** The 99th percentile of latency, in microseconds. */
-  readonly p99: number
-}
-
-export const SLICE_MS = 250
 
 export interface Block {
   /** Operations per second. */
@@ -49,8 +50,6 @@ export interface Block {
   readonly latencies: Histogram
   /** Total number of attempts of the operations in `latencies`. */
   readonly attempts: number
-  /** One slice per `SLICE_MS`. */
-  readonly slices: readonly Slice[]
   /** CPU time per operation in microseconds, of all servers together and of the client. */
   readonly serverMicros: number
   readonly clientMicros: number
@@ -70,9 +69,37 @@ export interface Block {
  */
 const UNCOUNTED_MS = 2500
 
-/**
- * @throws Error if an operation fails, because throughput that includes rejections is meaningless
- */
+/** All blocks of one workload, by system name. Blocks of the same round have the same index. */
+export interface WorkloadResults {
+  readonly measure: Measure
+  readonly blocks: Map<string, Block[]>
+}
+
+/** Runs every workload on each system that has it, in alternating rounds. */
+export async function runRounds(
+  systems: readonly System[],
+  measures: readonly Measure[],
+  { rounds, seconds }: { readonly rounds: number; readonly seconds: number },
+  uncountedMs?: number,
+): Promise<WorkloadResults[]> {
+  const found = measures.map((measure): WorkloadResults => ({ measure, blocks: new Map() }))
+  for (let round = 0; round < rounds; round++) {
+    for (const { measure, blocks } of found) {
+      console.error(`round ${round + 1} of ${rounds}: ${titleOf(measure)}`)
+      const title = titleOf({ ...measure, lock: false })
+      const withoutLock = found.find((other) => titleOf(other.measure) === title)
+      for (const system of inTurns(systems, round)) {
+        if (system.begin(measure.workload) === undefined) continue
+        const same = system.ignoresLock && withoutLock?.blocks.get(system.name)?.[round]
+        const block = same ?? (await runBlock(system, measure, seconds * 1000, uncountedMs))
+        blocks.set(system.name, [...(blocks.get(system.name) ?? []), block])
+      }
+    }
+  }
+  return found
+}
+
+/** @throws Error if an operation fails */
 export async function runBlock(
   system: System,
   measure: Measure,
@@ -83,79 +110,31 @@ export async function runBlock(
   const begin = system.begin(workload, measure)
   if (begin === undefined) throw new Error(`${system.name} has no ${workload}`)
   const lateBefore = (await system.lateness?.()) ?? []
-  const latencies = newHistogram()
-  let isOver = false
-  let failure: Error | undefined
-  let operations = 0
-  let attempts = 0
-  const slots = Array.from(
-    { length: inFlight },
-    () =>
-      new Promise<void>((ended) => {
-        let beganMs = 0
-        const next = (): void => {
-          beganMs = performance.now()
-          begin(done)
-        }
-        const done = (error?: Error, tries = 1): void => {
-          failure ??= error
-          attempts += tries
-          operations++
-          recordMicros(latencies, (performance.now() - beganMs) * 1000)
-          if (isOver || failure !== undefined) ended()
-          else next()
-        }
-        next()
-      }),
-  )
+  const load = new Load(begin, { inFlight })
   await pause(uncountedMs)
-  const startedMs = performance.now()
+  load.take()
   const before = costsOf(system)
-  attempts = 0
-  const { measured, slices } = await watch(latencies, forMs)
-  const { totalCount } = measured
-  const attemptsInTime = attempts
-  latencies.reset()
+  await pause(forMs)
+  const inTime = load.take()
   const after = costsOf(system)
-  const seconds = (performance.now() - startedMs) / 1000
-  isOver = true
-  await Promise.all(slots)
-  if (failure !== undefined) {
-    throw new Error(`${system.name} failed in ${JSON.stringify(measure)}`, { cause: failure })
-  }
+  load.stop()
+  const last = await load.finished().catch((cause: unknown) => {
+    throw new Error(`${system.name} failed in ${titleOf(measure)}`, { cause })
+  })
   const late = (await system.lateness?.()) ?? []
-  if (isContended(measure)) measured.add(latencies)
+  const counted = isContended(measure) ? [inTime, last] : [inTime]
+  const { totalCount } = inTime.latencies
   return {
-    rate: totalCount / seconds,
-    latencies: measured,
-    attempts: isContended(measure) ? attempts : attemptsInTime,
-    slices,
-    operations,
+    rate: inTime.rate,
+    latencies: latenciesOf(counted),
+    attempts: sum(counted.map(({ attempts }) => attempts)),
+    operations: load.started,
     peakMib: Math.max(...system.pids.map(peakMib)),
     lateness: late.map((now, at) => since(lateBefore[at], now)),
     serverMicros: (after.servers - before.servers) / totalCount,
     clientMicros: (after.client - before.client) / totalCount,
     waitedMicros: (after.waited - before.waited) / totalCount,
   }
-}
-
-/** Collects what is recorded in `latencies` from now on, in total and per slice. */
-async function watch(
-  latencies: Histogram,
-  forMs: number,
-): Promise<{ readonly measured: Histogram; readonly slices: Slice[] }> {
-  const measured = newHistogram()
-  const slices: Slice[] = []
-  const startedMs = performance.now()
-  for (let untilMs = SLICE_MS; untilMs < forMs + SLICE_MS; untilMs += SLICE_MS) {
-    const fromMs = performance.now()
-    latencies.reset()
-    await pause(Math.max(0, startedMs + untilMs - fromMs))
-    const rate = (1000 * latencies.totalCount) / (performance.now() - fromMs)
-    slices.push({ rate, p99: latencies.getValueAtPercentile(99) })
-    measured.add(latencies)
-  }
-  return { measured, slices }
 }
 
 interface Costs {
@@ -167,7 +146,6 @@ interface Costs {
 /** Cumulative CPU usage so far, in microseconds. */
 function costsOf({ pids }: System): Costs {
   const { user, system } = process.cpuUsage()
-  const sumOf = (seconds: (pid: number) => number): number =>
-    pids.reduce((sum, pid) => sum + seconds(pid) * 1e6, 0)
+  const sumOf = (seconds: (pid: number) => number): number => sum(pids.map(seconds)) * 1e6
   return { servers: sumOf(cpuSeconds), client: user + system, waited: sumOf(runQueueSeconds) }
 }

@@ -10,7 +10,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { freePorts } from '../../test/e2e/harness/ports.ts'
-import { anyKey, anyValue, type StartOperation, type System } from './system.ts'
+import { anyKey, anyValue, type System } from './system.ts'
+import type { StartOperation } from '../lib/load.ts'
 
 const LINE_END = Buffer.from('\r\n')
 

@@ -4,7 +4,6 @@
 import { resolve } from 'node:path'
 import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
-import { defaultInitialShards } from '../../src/config/initial-shards.ts'
 import { submit } from '../../src/cli/kvbench/runner.ts'
 import { isSdkWorkload, type BenchPlan } from '../../src/cli/kvbench/plan.ts'
 import { sdkOperation, type Operation } from '../../src/cli/kvbench/sdk-workloads.ts'
@@ -12,16 +11,12 @@ import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
 import type { AdminClient } from '../../src/client/api/admin-client.ts'
 import type { RingKvClient } from '../../src/client/index.ts'
 import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
-import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
-import { lagHistogramAt } from '../event-loop-lag.ts'
-import {
-  KEYS,
-  VALUE_BYTES,
-  type StartOperation,
-  type System,
-  type Variant,
-  type Workload,
-} from './system.ts'
+import type { Cluster, ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
+import { KEYS, VALUE_BYTES, type System, type Variant, type Workload } from './system.ts'
+import { pidsOf, startCluster } from '../lib/cluster.ts'
+import { lagHistogramAt } from '../lib/event-loop-lag.ts'
+import type { StartOperation } from '../lib/load.ts'
+import { sum } from '../lib/statistics.ts'
 
 export interface RingKvSystem extends System {
   readonly kv: RingKvClient
@@ -30,8 +25,6 @@ export interface RingKvSystem extends System {
   readonly entries: () => Promise<number>
 }
 
-/** The default number of shards for three nodes. */
-const SHARDS = defaultInitialShards(3)
 /** Longer than a block, so that a transaction that starves shows as latency. */
 const TIMEOUT_MS = 30_000
 
@@ -75,7 +68,7 @@ export async function startRingKv(
   options: ClusterOptions = {},
   pinLeaders = false,
 ): Promise<RingKvSystem> {
-  const cluster = await Cluster.start({ shards: SHARDS, metrics: true, ...options })
+  const cluster = await startCluster(options)
   if (pinLeaders) {
     await pinLeadersOf(cluster).catch(async (error: unknown) => {
       await cluster.destroy()
@@ -119,7 +112,7 @@ export async function startRingKv(
   return {
     name: 'RingKV',
     version: VERSION,
-    pids: cluster.nodes.map((node) => node.process!.pid),
+    pids: pidsOf(cluster),
     begin,
     kv,
     admin,
@@ -129,7 +122,7 @@ export async function startRingKv(
     },
     entries: async () => {
       const infos = await admin.listShards()
-      return infos.reduce((sum, { appliedIndex }) => sum + (appliedIndex ?? 0), 0)
+      return sum(infos.map(({ appliedIndex }) => appliedIndex ?? 0))
     },
     lateness: () => Promise.all(cluster.metricsPorts.map(lagHistogramAt)),
     stop: () => cluster.destroy(),

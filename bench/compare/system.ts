@@ -1,7 +1,8 @@
-/** The interface that `bench:compare` requires of each system under test. */
+/** The interface that the `compare` benchmark requires of each system under test. */
 import { SeededRandom } from '../../src/base/random.ts'
 import type { BenchPlan } from '../../src/cli/kvbench/plan.ts'
-import type { LagHistogram } from '../event-loop-lag.ts'
+import type { LagHistogram } from '../lib/event-loop-lag.ts'
+import type { StartOperation } from '../lib/load.ts'
 
 /** The kvbench workloads used for the comparison. */
 export type Workload =
@@ -9,12 +10,6 @@ export type Workload =
 
 /** The parameters of a workload that differ from the defaults. */
 export type Variant = Partial<Pick<BenchPlan, 'keys' | 'valueBytes' | 'lock' | 'listLength'>>
-
-/** @param attempts the attempts of a transaction; 1 by default */
-export type Done = (error?: Error, attempts?: number) => void
-
-/** Starts one operation, and calls `done` when it completes. */
-export type StartOperation = (done: Done) => void
 
 export interface System {
   readonly name: string

@@ -1,4 +1,4 @@
-/** The results of `bench:contention` that are counts, and do not depend on the machine's speed. */
+/** The results of `contention` that are counts, and do not depend on the machine's speed. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { RingKvError } from '../../src/base/errors.ts'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -6,6 +6,7 @@ import { deletedPartition, fillDeleted, sdkOperation } from '../../src/cli/kvben
 import type { RingKvClient, ScanOptions } from '../../src/client/index.ts'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { PLAN, type RingKvSystem } from '../compare/ringkv.ts'
+import { runLoad } from '../lib/load.ts'
 
 export interface Counts {
   /** The most attempts that a slow transaction needed; `Infinity` if one did not commit. */
@@ -24,7 +25,7 @@ const LIST_LENGTH = 5000
 const ELEMENT_BYTES = 100
 /** Enough appends to include occasional full copies. A slow build stops at the time limit. */
 const APPENDS = 2000
-const APPENDS_MS_MAX = 8000
+const APPEND_SECONDS = 8
 const APPENDERS = 4
 /** Usage comes from status reports, which are sent once a second. In milliseconds. */
 const REPORT_MS = 2500
@@ -85,14 +86,9 @@ async function historyPerAppend({ kv, admin }: RingKvSystem): Promise<Counts['hi
   const element = (index: number): string => String(index).padStart(ELEMENT_BYTES, '0')
   const initial = Array.from({ length: LIST_LENGTH }, (_, i) => element(i))
   await eventually('the list is written', () => kv.put('list', initial, { keyspace }))
-  const endMs = performance.now() + APPENDS_MS_MAX
-  let appends = 0
-  const appender = async (): Promise<void> => {
-    while (appends < APPENDS && performance.now() < endMs) {
-      await kv.listAppend('list', [element(appends++)], { keyspace, omitValue: true })
-    }
-  }
-  await Promise.all(Array.from({ length: APPENDERS }, appender))
+  const append = (i: number) => kv.listAppend('list', [element(i)], { keyspace, omitValue: true })
+  const sample = await runLoad(append, { inFlight: APPENDERS, count: APPENDS }, APPEND_SECONDS)
+  const appends = sample.latencies.totalCount
   await pause(REPORT_MS)
   const bytes = (await admin.listKeyspaces()).find(({ name }) => name === keyspace)?.historyBytes
   if (!bytes) throw new Error('the cluster reports no history for the list')

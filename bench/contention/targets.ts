@@ -1,7 +1,9 @@
-/** The workloads of `bench:contention`, and the targets for their results. */
+/** The workloads of the `contention` benchmark, and the targets for their results. */
 import type { Block, Measure } from '../compare/measure.ts'
-import { attemptsPerCommit, latenciesOf, spreadOf, table } from '../compare/report.ts'
+import { attemptsPerCommit } from '../compare/report.ts'
 import type { Counts } from './counts.ts'
+import type { Target } from '../lib/report.ts'
+import { latenciesOf, median, ratios } from '../lib/statistics.ts'
 
 /** With small elements, a list of 10,000 has room to grow below the value size limit. */
 const APPEND = { workload: 'append', valueBytes: 16, inFlight: 1 } as const
@@ -18,7 +20,6 @@ export const MEASURES = {
 
 /** What was measured on one build. */
 export interface Findings {
-  readonly name: string
   /** Transfers per second right after the start, and later. */
   readonly start: { readonly cold: number; readonly warm: number }
   /** One block per round. */
@@ -26,89 +27,25 @@ export interface Findings {
   readonly counts: Counts
 }
 
-interface Target {
-  readonly title: string
-  readonly kind: 'limit' | 'goal'
-  readonly bound: readonly ['≤' | '≥', number]
-  /** @param other the build of `--against`, if any */
-  readonly value: (own: Findings, other: Findings | undefined) => number | undefined
-  /** The figures behind the value. */
-  readonly detail?: (own: Findings) => string
-}
-
-const { alone, automatic, locked, oneShot, shortList, longList } = MEASURES
-
-const TARGETS: readonly Target[] = [
-  limit('one key, 64 callers: p99 / mean', 2.5, (own) => tailOf(own.blocksOf(automatic))),
-  limit('the same with lock', 2.5, (own) => tailOf(own.blocksOf(locked))),
-  limit('one key, 64 callers: attempts per commit', 2.1, (own) =>
-    attemptsPerCommit(own.blocksOf(automatic)),
-  ),
-  limit('the same with lock', 1.05, (own) => attemptsPerCommit(own.blocksOf(locked))),
-  limit('100 ms transaction beside increments: attempts', 3, ({ counts }) => counts.slowAttempts),
-  {
-    ...limit('history bytes per append to 5,000 × 100 bytes', 2048, ({ counts }) => {
-      return counts.history.bytesPerAppend
-    }),
-    detail: ({ counts }) => `${counts.history.appends} appends`,
-  },
-  {
-    ...limit('requests behind 5,000 deleted keys: limit 1 / none', 1, ({ counts }) => {
-      return counts.scanRequests.limited / counts.scanRequests.unlimited
-    }),
-    detail: ({ counts }) => `${counts.scanRequests.limited} / ${counts.scanRequests.unlimited}`,
-  },
-  goal('rate on one key: 64 callers with lock / one caller', 1.3, (own) =>
-    rateRatio(own.blocksOf(locked), own.blocksOf(alone)),
-  ),
-  goal('one-shot transfers among 10 keys / other build', 2.5, (own, other) =>
-    other === undefined ? undefined : rateRatio(own.blocksOf(oneShot), other.blocksOf(oneShot)),
-  ),
-  goal('append rate: list of 10,000 / list of 10', 0.6, (own) =>
-    rateRatio(own.blocksOf(longList), own.blocksOf(shortList)),
-  ),
-  {
-    ...goal('transfers: first 5 s / warm', 0.5, ({ start }) => start.cold / start.warm),
-    detail: ({ start }) => `${Math.round(start.cold)} / ${Math.round(start.warm)}`,
-  },
-]
-
-/** A Markdown table with a column per build. "Met" refers to the first build. */
-export function targetsTable(builds: readonly Findings[]): string {
-  const [first, other] = builds
-  const rows = TARGETS.map(({ title, kind, bound: [relation, bound], value, detail }) => {
-    const measured = value(first!, other)
-    const isMet =
-      measured !== undefined && (relation === '≤' ? measured <= bound : measured >= bound)
-    const cells = builds.map(
-      (own) => shown(value(own, other)) + (detail ? ` (${detail(own)})` : ''),
-    )
-    const met = measured === undefined ? '' : isMet ? 'yes' : '**no**'
-    return [title, `${kind} ${relation} ${bound}`, ...cells, met]
-  })
-  return table(['metric', 'target', ...builds.map(({ name }) => name), 'met'], rows)
-}
-
-function limit(title: string, most: number, value: Target['value']): Target {
-  return { title, kind: 'limit', bound: ['≤', most], value }
-}
-
-function goal(title: string, least: number, value: Target['value']): Target {
-  return { title, kind: 'goal', bound: ['≥', least], value }
-}
-
-function tailOf(blocks: readonly Block[]): number {
-  const latencies = latenciesOf(blocks)
-  return latencies.getValueAtPercentile(99) / latencies.mean
-}
-
-/** The median of the ratios within each round. */
-function rateRatio(blocks: readonly Block[], baseline: readonly Block[]): number {
-  return spreadOf(blocks.map(({ rate }, round) => rate / baseline[round]!.rate)).median
-}
-
-function shown(value: number | undefined): string {
-  if (value === undefined) return 'needs --against'
-  if (value === Infinity) return 'never'
-  return value < 100 ? value.toFixed(2) : Math.round(value).toLocaleString('en')
+export function targetsOf({ start, blocksOf, counts }: Findings): Target[] {
+  const { alone, automatic, locked, shortList, longList } = MEASURES
+  const tail = (measure: Measure): number => {
+    const latencies = latenciesOf(blocksOf(measure))
+    return latencies.getValueAtPercentile(99) / latencies.mean
+  }
+  const rateRatio = (measure: Measure, baseline: Measure): number =>
+    median(ratios(blocksOf(measure), blocksOf(baseline), ({ rate }) => rate))
+  const { slowAttempts, history, scanRequests } = counts
+  return [
+    ['one key: p99 / mean latency', tail(automatic), '≤', 2.5],
+    ['one key: attempts per commit', attemptsPerCommit(blocksOf(automatic)), '≤', 2.1],
+    ['one key with lock: p99 / mean latency', tail(locked), '≤', 2.5],
+    ['one key with lock: attempts per commit', attemptsPerCommit(blocksOf(locked)), '≤', 1.05],
+    ['one key with lock: rate / rate of one caller', rateRatio(locked, alone), '≥', 1.3],
+    ['slow-txn: attempts', slowAttempts, '≤', 3],
+    [`history bytes per append, of ${history.appends}`, history.bytesPerAppend, '≤', 2048],
+    ['append rate: list of 10,000 / list of 10', rateRatio(longList, shortList), '≥', 0.6],
+    ['scan-deleted: requests', scanRequests.limited, '≤', scanRequests.unlimited],
+    ['cold start: rate in the first 5 s / warm rate', start.cold / start.warm, '≥', 0.5],
+  ]
 }

@@ -1,7 +1,7 @@
 /** Placement at its design scale: 100,000 shards on 999 nodes, before the last one joins. */
-import { nodeId, timestamp } from '../src/base/ids.ts'
-import type { PlacementCommand } from '../src/placement/commands/command.ts'
-import { PlacementMachine } from '../src/placement/machine.ts'
+import { nodeId, timestamp } from '../../src/base/ids.ts'
+import type { PlacementCommand } from '../../src/placement/commands/command.ts'
+import { PlacementMachine } from '../../src/placement/machine.ts'
 
 export const NODES = 1000
 export const SHARDS = 100_000

@@ -43,10 +43,9 @@ export function peakMib(pid: number): number {
   return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
-/** The mean fraction of a core that each process uses over `seconds`. */
-export async function meanCpuShare(pids: readonly number[], seconds = 20): Promise<number> {
+/** The fraction of a core that each process uses over `seconds`. */
+export async function cpuShares(pids: readonly number[], seconds: number): Promise<number[]> {
   const before = pids.map(cpuSeconds)
   await pause(seconds * 1000)
-  const used = pids.map((pid, at) => cpuSeconds(pid) - before[at]!)
-  return used.reduce((sum, each) => sum + each, 0) / pids.length / seconds
+  return pids.map((pid, at) => (cpuSeconds(pid) - before[at]!) / seconds)
 }

@@ -8,15 +8,10 @@
  * head row that the node wrote. They go in random order through ordinary flushes and compactions.
  * A key is *cold* because no operation has used it since the node started; its file may be in the
  * page cache.
- *
- *   npm run bench:keys -- --keys 1000000,10000000 --against ../other-checkout
- *
- * `--against` also measures another build of the same cluster version, on the same files.
  */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { keyOfText, segment } from '../src/base/ids.ts'
 import { tokenOf } from '../src/base/token.ts'
 import { partsOf } from '../src/config/memory.ts'
@@ -25,17 +20,22 @@ import { openRocksEngine } from '../src/storage/rocks-engine.ts'
 import { WriteBatch } from '../src/storage/write-batch.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { cpuSeconds, peakMib } from './process-usage.ts'
+import { parseFlags } from './lib/flags.ts'
+import { startLoad } from './lib/load.ts'
+import { cpuSeconds, peakMib } from './lib/process-usage.ts'
+import { median } from './lib/statistics.ts'
 
-const { values } = parseArgs({
-  options: {
-    keys: { type: 'string', default: '1000000,10000000' },
-    operations: { type: 'string', default: '20000' },
-    rounds: { type: 'string', default: '5' },
-    against: { type: 'string' },
-  },
+const {
+  operations,
+  rounds,
+  against,
+  keys: sizes,
+} = parseFlags('keys', {
+  keys: [[1_000_000, 10_000_000], 'keys of each node'],
+  operations: [20_000, 'operations per round'],
+  rounds: [5, 'rounds per workload'],
+  against: ['', 'another built checkout of the same cluster version, to measure on the same files'],
 })
-const OPERATIONS = Number(values.operations)
 const MIB = 2 ** 20
 const MEMORY_MIB = 512
 const VALUE = Buffer.alloc(32, 'v')
@@ -119,33 +119,30 @@ async function measure(subject: Subject, workload: Workload): Promise<Cost> {
   const pid = subject.cluster.node(1).process!.pid
   const kv = await subject.cluster.connect({ timeoutMs: 120_000 })
   await untilQuiet(pid)
-  const end = subject.used + OPERATIONS
-  const work = async (): Promise<void> => {
-    while (subject.used < end) {
-      const key = keyOf((subject.used++ * KEY_STEP) % subject.keys)
-      if (workload === 'put') await kv.put(key, VALUE)
-      else if ((await kv.get(key)) === undefined) throw new Error(`${key} is missing`)
-    }
+  const operation = async (): Promise<void> => {
+    const key = keyOf((subject.used++ * KEY_STEP) % subject.keys)
+    if (workload === 'put') await kv.put(key, VALUE)
+    else if ((await kv.get(key)) === undefined) throw new Error(`${key} is missing`)
   }
-  const [read, cpu, fromMs] = [bytesRead(pid), cpuSeconds(pid), performance.now()]
-  await Promise.all(Array.from({ length: IN_FLIGHT }, work))
+  const [read, cpu] = [bytesRead(pid), cpuSeconds(pid)]
+  const { rate } = await startLoad(operation, { inFlight: IN_FLIGHT, count: operations }).finished()
   const cost = {
-    perSecond: (OPERATIONS * 1000) / (performance.now() - fromMs),
-    cpuMicros: ((cpuSeconds(pid) - cpu) * 1e6) / OPERATIONS,
-    readKib: (bytesRead(pid) - read) / 1024 / OPERATIONS,
+    perSecond: rate,
+    cpuMicros: ((cpuSeconds(pid) - cpu) * 1e6) / operations,
+    readKib: (bytesRead(pid) - read) / 1024 / operations,
   }
   await kv.close()
   return cost
 }
 
-function median(costs: readonly Cost[], field: keyof Cost): number {
-  return costs.map((cost) => cost[field]).sort((a, b) => a - b)[costs.length >> 1]!
+function medianOf(costs: readonly Cost[], field: keyof Cost): number {
+  return median(costs.map((cost) => cost[field]))
 }
 
 /** Alternates between the nodes. The first round only warms up the code. */
 async function alternate(subjects: readonly Subject[], workload: Workload): Promise<Cost[][]> {
   const costs = subjects.map((): Cost[] => [])
-  for (let round = 0; round <= Number(values.rounds); round++) {
+  for (let round = 0; round <= rounds; round++) {
     for (const [at, subject] of subjects.entries()) {
       const cost = await measure(subject, workload)
       if (round > 0) costs[at]!.push(cost)
@@ -175,9 +172,9 @@ async function report(subjects: readonly Subject[], checkout: string): Promise<b
   for (const workload of WORKLOADS) {
     const costs = await alternate(subjects, workload)
     for (const [at, own] of costs.entries()) {
-      const ratio = (field: keyof Cost): number => median(own, field) / median(costs[0]!, field)
+      const ratio = (field: keyof Cost): number => medianOf(own, field) / medianOf(costs[0]!, field)
       const shown = (field: keyof Cost, unit: string): string =>
-        `${median(own, field).toFixed(1)} ${unit} (${ratio(field).toFixed(2)}×)`
+        `${medianOf(own, field).toFixed(1)} ${unit} (${ratio(field).toFixed(2)}×)`
       const figures = [shown('perSecond', '/s'), shown('cpuMicros', 'µs'), shown('readKib', 'KiB')]
       console.log(`cold ${workload}, ${subjects[at]!.keys} keys: ${figures.join(', ')} read`)
       if (workload === 'get' && ratio('readKib') > READ_GROWTH_MAX) isWithinLimits = false
@@ -194,7 +191,7 @@ async function report(subjects: readonly Subject[], checkout: string): Promise<b
 
 const subjects: Subject[] = []
 try {
-  for (const keys of values.keys.split(',').map(Number)) {
+  for (const keys of sizes) {
     const flags = ['--memory', `${MEMORY_MIB}MiB`]
     const cluster = await Cluster.start({ nodes: 1, shards: 1, flags, program: resolve(KVD) })
     subjects.push({ keys, cluster, used: 0 })
@@ -204,7 +201,7 @@ try {
     console.error('the bytes per get or the memory exceed their limit')
     process.exitCode = 1
   }
-  if (values.against !== undefined) await report(subjects, values.against)
+  if (against !== '') await report(subjects, against)
 } finally {
   for (const { cluster } of subjects) await cluster.destroy()
 }

@@ -2,14 +2,14 @@
  * Runs three nodes and a busy client in one process on simulated time, without gRPC, disk or
  * RocksDB. Every run does the same work.
  */
-import { SeededRandom } from '../src/base/random.ts'
-import { pauseAfterLossMs } from '../src/client/api/transaction-backoff.ts'
-import type { BenchPlan, Workload } from '../src/cli/kvbench/plan.ts'
-import { defaultInitialShards } from '../src/config/initial-shards.ts'
-import { submit } from '../src/cli/kvbench/runner.ts'
-import { TaskSource } from '../src/cli/kvbench/workloads.ts'
-import { RigCluster } from '../test/cluster/rig/rig-cluster.ts'
-import { ClientFactory } from '../test/sim/world.ts'
+import { SeededRandom } from '../../src/base/random.ts'
+import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
+import type { BenchPlan, Workload } from '../../src/cli/kvbench/plan.ts'
+import { defaultInitialShards } from '../../src/config/initial-shards.ts'
+import { submit } from '../../src/cli/kvbench/runner.ts'
+import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
+import { RigCluster } from '../../test/cluster/rig/rig-cluster.ts'
+import { ClientFactory } from '../../test/sim/world.ts'
 
 const NODES = 3
 const FILL_AT_ONCE = 500
@@ -42,7 +42,11 @@ function planOf(workload: Workload, inFlight: number, keys: number): BenchPlan {
   }
 }
 
-export async function startLoad(workload: Workload, inFlight: number, keys: number): Promise<Pass> {
+export async function startSimulatedLoad(
+  workload: Workload,
+  inFlight: number,
+  keys: number,
+): Promise<Pass> {
   const plan = planOf(workload, inFlight, keys)
   const random = new SeededRandom(1)
   const cluster = await RigCluster.started({

@@ -1,0 +1,46 @@
+/** The command line of a benchmark. */
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { BENCHMARKS } from './list.ts'
+import { machineText } from './report.ts'
+
+type Value = boolean | number | string | number[] | string[]
+type Flags<Values> = { [Name in keyof Values]: readonly [fallback: Values[Name], help: string] }
+
+/**
+ * Parses the command line, and prints the machine's description. A flag has the type of its
+ * default. A number must be above 0, unless its default is 0.
+ */
+export function parseFlags<Values extends object>(
+  name: keyof typeof BENCHMARKS,
+  flags: Flags<Values>,
+): Values {
+  const program = new Command(`npm run bench -- ${name}`).description(BENCHMARKS[name])
+  for (const [key, [fallback, help]] of Object.entries(flags as Flags<Record<string, Value>>)) {
+    const flag = `--${key.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+    program.addOption(optionOf(flag, fallback, help).default(fallback))
+  }
+  program.parse()
+  // Unlike the default action, an exit also ends the nodes that the benchmark has started.
+  process.on('SIGTERM', () => process.exit(1))
+  console.log(`${name}: ${machineText()}\n`)
+  return program.opts<Values>()
+}
+
+/** Ends the benchmark because of its command line. */
+export function refuse(message: string): never {
+  console.error(`error: ${message}`)
+  process.exit(1)
+}
+
+function optionOf(flag: string, fallback: Value, help: string): Option {
+  const numberOf = (text: string): number => {
+    const number = Number(text)
+    if (Number.isFinite(number) && (number > 0 || number === fallback)) return number
+    throw new InvalidArgumentError('It must be a number above 0.')
+  }
+  if (typeof fallback === 'boolean') return new Option(flag, help)
+  if (typeof fallback === 'string') return new Option(`${flag} <text>`, help)
+  if (typeof fallback === 'number') return new Option(`${flag} <n>`, help).argParser(numberOf)
+  if (typeof fallback[0] !== 'number') return new Option(`${flag} <text...>`, help)
+  return new Option(`${flag} <n,n>`, help).argParser((text) => text.split(',').map(numberOf))
+}

@@ -1,0 +1,23 @@
+/** The benchmarks. Each is the program `bench/NAME.ts`, whose first comment has the details. */
+export const BENCHMARKS = {
+  backup: 'rate and memory of backup and restore, and their effect on latency',
+  bulk: 'scans and gets of more data than the caches hold, and puts of 1 MiB',
+  compare: 'throughput and latency beside etcd and Redis, or beside another build',
+  console: 'time until the web console shows 1,000 nodes and 100,000 shards',
+  contention: 'hot keys, long lists, and scans behind deleted keys',
+  failover: 'the outage when a node is killed, paused or isolated',
+  grow: 'latency and moved replicas while a cluster grows and shrinks',
+  keys: 'reads, CPU time and memory of a node with millions of small keys',
+  'node-cost': 'CPU time per operation in a simulated cluster, without disk or network',
+  overload: 'useful throughput when several times the peak rate is offered',
+  placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
+  price: 'CPU time per command, log entry and wake-up, fitted over several shard counts',
+  retention: 'disk space while history accumulates and is collected',
+  scale: 'CPU usage of an idle node among 1,000, extrapolated from unit costs',
+  'scale-model': 'throughput per node as a cluster of equally throttled nodes grows',
+  scrape: 'how long a scrape of the metrics blocks the event loop',
+  shards: 'idle cost, restart time and election time with thousands of shards',
+  soak: 'whether memory levels off under a long, steady load',
+  start: 'startup time of the SDK and kvctl',
+  trouble: 'tail latency during splits, moves and restarts',
+}

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict'
+import { readdirSync } from 'node:fs'
+import sinon from 'sinon'
+import { BENCHMARKS } from '../../bench/lib/list.ts'
+import { Load, startLoad, type Done } from '../../bench/lib/load.ts'
+import { median, percentileMs } from '../../bench/lib/statistics.ts'
+
+describe('the benchmarks', () => {
+  afterEach(() => sinon.restore())
+
+  it('are all listed', () => {
+    const files = readdirSync(new URL('../../bench', import.meta.url))
+    const names = [...Object.keys(BENCHMARKS), 'main', 'steps']
+    assert.deepEqual(
+      files.filter((file) => file.endsWith('.ts')).sort(),
+      names.map((name) => `${name}.ts`).sort(),
+    )
+  })
+
+  it('take the median of an odd or even number of values', () => {
+    assert.deepEqual([median([10, 1, 2]), median([10, 1, 2, 4])], [2, 3])
+  })
+
+  it('keep a closed loop full until its count is reached', async () => {
+    const pending: Done[] = []
+    const load = new Load((done) => pending.push(done), { inFlight: 2, count: 4 })
+    const inFlight: number[] = []
+    while (pending.length > 0) {
+      inFlight.push(pending.length)
+      pending.shift()!(undefined, 3)
+    }
+    const { latencies, attempts } = await load.finished()
+    assert.deepEqual([inFlight, latencies.totalCount, attempts], [[2, 2, 2, 1], 4, 12])
+  })
+
+  it('end a closed loop with its first error', async () => {
+    const load = startLoad((index) => Promise.reject(new Error(`failed ${index}`)), { inFlight: 2 })
+    await assert.rejects(load.finished(), /failed 0/)
+    assert.equal(load.started, 2)
+  })
+
+  it('count a stall of the client as latency in an open loop, and collect errors', async () => {
+    const clock = sinon.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] })
+    const load = startLoad(() => Promise.reject(new Error('refused')), { rate: 100 })
+    clock.jump(95)
+    load.stop()
+    const { latencies, errors } = await load.finished()
+    assert.deepEqual([errors.length, Math.round(percentileMs(latencies, 100))], [10, 95])
+  })
+})
