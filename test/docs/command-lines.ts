@@ -5,6 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Command, CommanderError } from 'commander'
+import { BENCHMARKS } from '../../bench/lib/list.ts'
 import { buildProgram as buildKvbench } from '../../src/cli/kvbench/program.ts'
 import { buildProgram as buildKvctl } from '../../src/cli/kvctl/program.ts'
 import { buildProgram as buildKvd } from '../../src/cli/kvd/program.ts'
@@ -76,6 +77,8 @@ function onlyParse(command: Command): void {
 /** Returns why a command line is invalid, or undefined if it is valid. */
 export function problemOf([name = '', ...words]: readonly string[]): string | undefined {
   if (name === 'npm') {
+    const benchmark = (words[1] === 'bench' && words[3]) || ''
+    if (/^[a-z]/.test(benchmark) && !(benchmark in BENCHMARKS)) return `no benchmark ${benchmark}`
     return scripts[words[1]!] === undefined ? `package.json has no script ${words[1]}` : undefined
   }
   if (name === 'tsx') return existsSync(join(PROJECT, words[0]!)) ? undefined : 'no such file'

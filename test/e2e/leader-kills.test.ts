@@ -10,7 +10,7 @@ import { Bank } from './workloads/bank.ts'
 import { Counters } from './workloads/counters.ts'
 import { UniquePuts } from './workloads/unique-puts.ts'
 
-/** `npm run bench:failover` kills more leaders, and the simulator kills thousands. */
+/** `npm run bench -- failover` kills more leaders, and the simulator kills thousands. */
 const KILLS = 8
 const SEED = 20_260_131
 

@@ -1,7 +1,4 @@
-/**
- * Measures unavailability as clients see it, with periodic puts to all shards through one gateway.
- * A put waits until it can be served, so the longest wait is the length of the outage.
- */
+/** Puts through one gateway. Each waits until it can be served, which shows an outage. */
 import { randomBytes } from 'node:crypto'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { RawClient } from './raw-client.ts'
@@ -34,52 +31,5 @@ export class GatewayPuts {
 
   close(): void {
     this.raw.close()
-  }
-}
-
-export class Probes {
-  private readonly put: Put
-  private readonly keys: readonly string[]
-  private readonly timer: NodeJS.Timeout
-  private readonly inFlight = new Map<number, number>()
-  private sent = 0
-  private longestMs = 0
-  private failures: string[] = []
-
-  constructor(put: Put, keys: readonly string[], everyMs: number) {
-    this.put = put
-    this.keys = keys
-    this.timer = setInterval(() => this.send(), everyMs)
-  }
-
-  /**
-   * Returns the longest wait, including puts still in flight, and the failures since the last call.
-   */
-  take(): { readonly longestMs: number; readonly failures: readonly string[] } {
-    const now = performance.now()
-    const { failures } = this
-    const longestMs = Math.max(this.longestMs, ...[...this.inFlight.values()].map((at) => now - at))
-    this.longestMs = 0
-    this.failures = []
-    return { longestMs, failures }
-  }
-
-  /** Stops sending puts. */
-  stop(): void {
-    clearInterval(this.timer)
-  }
-
-  private send(): void {
-    const number = this.sent++
-    const sinceMs = performance.now()
-    this.inFlight.set(number, sinceMs)
-    const end = (): void => {
-      this.inFlight.delete(number)
-      this.longestMs = Math.max(this.longestMs, performance.now() - sinceMs)
-    }
-    this.put(this.keys[number % this.keys.length]!).then(end, (error: unknown) => {
-      end()
-      this.failures.push(error instanceof Error ? error.message : String(error))
-    })
   }
 }
