@@ -81,6 +81,19 @@ describe('client: watches', () => {
     })
   })
 
+  it('report progress once a second during writes, and once more after the last', async () => {
+    fake.behaviour = (arrival) => {
+      if (fake.arrivals.length <= 20) respond(arrival, fake.arrivals.length)
+    }
+    const { events } = await take(Infinity, { progress: true }, 1_500)
+    const progress = events.filter((event) => event.type === 'progress')
+    assert.deepEqual(
+      progress.map(({ resolved, token }) => `${resolved} ${text(token)}`),
+      ['10 t1', '200 t20'],
+    )
+    assert.equal(events.indexOf(progress[1]!), 21)
+  })
+
   it('retry transient errors, and throw permanent ones', async () => {
     fake.behaviour = (arrival) => {
       if (fake.arrivals.length < 3) arrival.reject('OVERLOADED')

@@ -121,6 +121,7 @@ const POLL_TIMEOUT_MS = 20_000
 const OVERLOAD_AT_START_MS = 5_000
 const OVERLOAD_MS = 30_000
 const CANCEL_MS = 2_000
+/** Also the minimum time between two progress events. */
 const PROGRESS_INTERVAL_MS_MIN = 1_000
 const PROGRESS_INTERVAL_MS_MAX = 30_000
 const RETRY_BASE_MS = 50
@@ -148,22 +149,55 @@ async function* eventsOf(
   const poll = new Poll(core, watchRequest(core, options), interruption)
   try {
     interruption.follow(options.signal)
+    const { dispatcher } = core
+    let progressDueMs = -Infinity
+    /** The latest progress, if it came too soon after the last progress event. */
+    let deferred: WatchEvent | undefined
     for (;;) {
       const before = poll.token
-      const { changes, token, resolved, uncovered } = await poll.next()
+      const response = poll.next()
+      // The next response may take a whole long poll, so deferred progress does not wait for it.
+      if (deferred !== undefined && !(await settlesBy(core, response, progressDueMs))) {
+        interruption.check()
+        progressDueMs = dispatcher.nowMs() + PROGRESS_INTERVAL_MS_MIN
+        yield deferred
+      }
+      const { changes, token, resolved, uncovered } = await response
       for (const change of changes) {
         interruption.check()
         yield { ...change, token: before }
       }
       interruption.check()
       if (!(options.progress ?? options.progressIntervalMs !== undefined)) continue
-      yield { type: 'progress', resolved, token, ...(uncovered.length > 0 ? { uncovered } : {}) }
+      const gaps = uncovered.length > 0 ? { uncovered } : {}
+      const event: WatchEvent = { type: 'progress', resolved, token, ...gaps }
+      deferred = dispatcher.nowMs() < progressDueMs ? event : undefined
+      if (deferred !== undefined) continue
+      progressDueMs = dispatcher.nowMs() + PROGRESS_INTERVAL_MS_MIN
+      yield event
     }
   } catch (error) {
     if (!interruption.isClosedByConsumer(error)) throw error
   } finally {
     interruption.end()
   }
+}
+
+/** Waits until `promise` settles or the deadline passes, and returns whether it has settled. */
+function settlesBy(
+  { dispatcher }: ClientCore,
+  promise: Promise<unknown>,
+  deadlineMs: number,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const delayMs = Math.max(0, deadlineMs - dispatcher.nowMs())
+    const timer = dispatcher.scheduler.after(delayMs, () => resolve(false))
+    const settled = (): void => {
+      timer.cancel()
+      resolve(true)
+    }
+    promise.then(settled, settled)
+  })
 }
 
 /** The long-poll loop of one watch. */
