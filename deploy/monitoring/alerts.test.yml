@@ -35,9 +35,45 @@ tests:
         eval_time: 2m
         exp_samples: [{ labels: '{alertname="RingKVClusterNotScraped", cluster="c"}', value: 1 }]
 
+  - name: there are no targets at first, and later they vanish
+    interval: 1m
+    input_series:
+      - series: up{job="ringkv", cluster="c", instance="a"}
+        values: _x5 1x4 stale
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="RingKVNoTargets"}', value: 1 }]
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 13m
+        exp_samples: [{ labels: '{alertname="RingKVNoTargets"}', value: 1 }]
+
+  - name: a removed node raises nothing, and a cluster that loses all targets does
+    interval: 1m
+    input_series:
+      - &scraped
+        series: up{job="ringkv", cluster="c", instance="a"}
+        values: 1x90
+      - series: up{job="ringkv", cluster="c", instance="b"}
+        values: 1 stale
+      - series: up{job="ringkv", cluster="d", instance="e"}
+        values: 1x5 stale
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 7m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 60m
+        exp_samples:
+          [{ labels: '{alertname="RingKVClusterTargetsMissing", cluster="d"}', value: 1 }]
+
   - name: a suspect node raises nothing, and one that is down does at once
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_cluster_nodes{cluster="c", instance="a", state="suspect"}
         values: 1x4 0
       - series: ringkv_cluster_nodes{cluster="c", instance="a", state="down"}
@@ -53,6 +89,7 @@ tests:
   - name: a node stays unready
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_ready{cluster="c", instance="a"}
         values: 0x10
     promql_expr_test:
@@ -66,6 +103,7 @@ tests:
   - name: three restarts raise nothing, and a fourth does
     interval: 1m
     input_series:
+      - *scraped
       - series: process_start_time_seconds{job="ringkv", cluster="c", instance="a"}
         values: 1 2 3 4 4 4 5
     promql_expr_test:
@@ -79,6 +117,7 @@ tests:
   - name: shards without a leader count only if most nodes see them
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_map_shards_without_leader{cluster="c", instance="a"}
         values: 8x10
       - series: ringkv_map_shards_without_leader{cluster="c", instance="b"}
@@ -96,6 +135,7 @@ tests:
   - name: under-replication counts only once a rolling restart has ended
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_map_shards_under_replicated{cluster="c", instance="a"}
         values: 4x50
       - series: process_start_time_seconds{job="ringkv", cluster="c", instance="a"}
@@ -124,6 +164,7 @@ tests:
   - name: a running task raises nothing, and a blocked one does
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_tasks{cluster="c", instance="a", state="running"}
         values: 1x40
       - series: ringkv_tasks{cluster="c", instance="a", state="blocked"}
@@ -139,6 +180,7 @@ tests:
   - name: conflicts raise nothing, and failures do
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_requests_total{cluster="c", instance="a", code="CONFLICT"}
         values: 0+100x30
       - series: ringkv_requests_total{cluster="c", instance="a", code="OK"}
@@ -156,6 +198,7 @@ tests:
   - name: a few failures under light load raise nothing
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_requests_total{cluster="c", instance="a", code="OK"}
         values: 0+20x10
       - series: ringkv_request_failures_total{cluster="c", instance="a"}
@@ -168,6 +211,7 @@ tests:
   - name: slow scans raise nothing, and slow puts do
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_request_duration_seconds_bucket{cluster="c", instance="a", le="0.01", kind="scan"}
         values: 0x40
       - series: ringkv_request_duration_seconds_bucket{cluster="c", instance="a", le="1", kind="scan"}
@@ -191,6 +235,7 @@ tests:
   - name: a burst of rejections raises nothing, and lasting overload does
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_overload_rejections_total{cluster="c", instance="a"}
         values: 0 500x9 510+10x10
     promql_expr_test:
@@ -204,6 +249,7 @@ tests:
   - name: transfers and one failover raise nothing, and repeated timeouts do
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_elections_total{cluster="c", instance="a", cause="transfer"}
         values: 0+50x50
       - series: ringkv_elections_total{cluster="c", instance="a", cause="timeout"}
@@ -219,6 +265,7 @@ tests:
   - name: a watcher that pauses raises nothing, and one that stops reading does
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_watch_lag_seconds{cluster="c", instance="a"}
         values: 30 90 150 0x6 30+60x10
     promql_expr_test:
@@ -232,6 +279,7 @@ tests:
   - name: free space falls below a tenth
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_disk_free_bytes{cluster="c", instance="a"}
         values: 101x40 99x10
       - series: ringkv_disk_size_bytes{cluster="c", instance="a"}
@@ -247,6 +295,7 @@ tests:
   - name: a disk that fills quickly counts once it is more than 60% full
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_disk_free_bytes{cluster="c", instance="a"}
         values: 900-10x70
       - series: ringkv_disk_size_bytes{cluster="c", instance="a"}
@@ -262,6 +311,7 @@ tests:
   - name: log writes become slow
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_log_sync_seconds_bucket{cluster="c", instance="a", le="0.01"}
         values: 0+60x20 1200x19
       - series: ringkv_log_sync_seconds_bucket{cluster="c", instance="a", le="1"}
@@ -279,6 +329,7 @@ tests:
   - name: memory stays above the limit
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_memory_bytes{cluster="c", instance="a"}
         values: 99x19 101x20
       - series: ringkv_memory_limit_bytes{cluster="c", instance="a"}
@@ -294,6 +345,7 @@ tests:
   - name: the event loop becomes slow
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_event_loop_late_seconds_bucket{cluster="c", instance="a", le="0.01"}
         values: 0+60x20 1200x19
       - series: ringkv_event_loop_late_seconds_bucket{cluster="c", instance="a", le="1"}
@@ -311,6 +363,7 @@ tests:
   - name: a clock falls behind
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_clock_offset_seconds{cluster="c", instance="a"}
         values: 0.1x4 -2x5
     promql_expr_test:
@@ -324,6 +377,7 @@ tests:
   - name: a cluster without backups raises nothing, nor does its first snapshot
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_backup_age_seconds{cluster="c", instance="a"}
         values: 0x20 60+60x40
     promql_expr_test:
@@ -337,6 +391,7 @@ tests:
   - name: a continuous backup stops
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_backup_age_seconds{cluster="c", instance="a"}
         values: 10x60 70+60x30
     promql_expr_test:
@@ -350,6 +405,7 @@ tests:
   - name: a nightly backup is missed
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_backup_age_seconds{cluster="c", instance="a"}
         values: 90000+60x70
     promql_expr_test:
@@ -363,6 +419,7 @@ tests:
   - name: a protected timestamp passes half of its maximum age
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_backup_protection_age_ratio{cluster="c", instance="a"}
         values: 0.4x9 0.6x10
     promql_expr_test:
@@ -377,6 +434,7 @@ tests:
   - name: a certificate has less than two weeks left
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_certificate_left_seconds{cluster="c", instance="a", certificate="node"}
         values: 1210200-60x20
     promql_expr_test:
@@ -390,6 +448,7 @@ tests:
   - name: a mistyped password raises nothing, and guessing does
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_login_failures_total{cluster="c", instance="a"}
         values: 0 3x14 30+30x20
     promql_expr_test:
@@ -403,6 +462,7 @@ tests:
   - name: an audit entry is dropped
     interval: 1m
     input_series:
+      - *scraped
       - series: ringkv_audit_dropped_lines_total{cluster="c", instance="a"}
         values: 0x4 1
     promql_expr_test:

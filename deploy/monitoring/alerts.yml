@@ -19,6 +19,26 @@ groups:
           summary: 'No node of {{ $labels.cluster }} responds to Prometheus.'
           runbook: docs/operations/monitoring.md#ringkvclusternotscraped
 
+      # "up" exists only for discovered targets, so the rules above cannot see missing ones.
+      - alert: RingKVNoTargets
+        expr: absent(up{job="ringkv"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus has no RingKV targets.'
+          runbook: docs/operations/monitoring.md#ringkvnotargets
+
+      - alert: RingKVClusterTargetsMissing
+        expr: |
+          group by (cluster) (last_over_time(up{job="ringkv"}[1d]))
+          unless on (cluster) up{job="ringkv"}
+          and on () up{job="ringkv"}
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus has lost all targets of {{ $labels.cluster }}.'
+          runbook: docs/operations/monitoring.md#ringkvclustertargetsmissing
+
       # The cluster has already waited for nodeDownAfter.
       - alert: RingKVNodeDown
         expr: max by (cluster) (ringkv_cluster_nodes{state="down"}) > 0

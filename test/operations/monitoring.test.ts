@@ -16,8 +16,8 @@ const KEYSPACE = 'payroll'
 
 /** Alerts on the speed and the disk of the machine that runs the test. */
 const OF_THE_MACHINE = 'RingKV(Disk.*|EventLoopSlow|RequestsSlow|FrequentElections)'
-/** Alerts whose conditions hold while a node is away, or stalls for longer than a scrape. */
-const OF_AN_ABSENCE = 'RingKV(.*NotScraped|NodeNotReady|Shards.*)'
+/** Alerts whose conditions hold before the first scrape, or while a node is away or stalls. */
+const OF_AN_ABSENCE = 'RingKVNoTargets|RingKV(.*NotScraped|NodeNotReady|Shards.*)'
 
 const run = promisify(execFile)
 
