@@ -7,6 +7,7 @@ import { changeSettings } from '../../src/server/admin/settings.ts'
 import { listTasks } from '../../src/server/admin/tasks.ts'
 import { replicaOn } from '../../src/shard/descriptor.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
+import { callAdmin } from './rig/rig-admin.ts'
 
 describe('a rebalancing plan', () => {
   let cluster: RigCluster
@@ -62,6 +63,53 @@ describe('a rebalancing plan', () => {
     assert.match((await ask(at(2))).planned?.nothing ?? '', /already balanced/)
     assert.equal((await tasks()).length, 1)
   })
+
+  for (const silentMs of [2_500, 15_000]) {
+    it(`has only moves that finish when a node has been dead for ${silentMs} ms`, async () => {
+      cluster.crash(3)
+      await cluster.time.pass(silentMs)
+      const { plan, moves, warnings } = (await ask(at(1))).planned!
+      assert.deepEqual([...new Set(moves!.map(({ from }) => from))], [3])
+      assert.match(warnings!.join(), /^node 3 is not responding/)
+      await ask(at(1), plan!)
+      await cluster.time.pass(30_000)
+      assert.equal((await tasks())[0]?.state, 'done')
+    })
+  }
+
+  it('does not call replicas balanced when the empty node is dead', async () => {
+    cluster.crash(4)
+    await cluster.time.pass(15_000)
+    assert.equal((await ask(at(1))).planned?.nothing, 'no replicas can be moved now')
+  })
+
+  const dryRun = (name: Parameters<typeof callAdmin>[2], request: object) => {
+    const node = cluster.node(1)
+    return cluster.waitFor(
+      callAdmin<wire.PlannedTask>(node, node.time, name, { ...request, plan: true }),
+    )
+  }
+
+  for (const dead of [3, 4]) {
+    it(`of a drain, move or higher factor has no duration if it needs dead node ${dead}`, async () => {
+      assert.ok((await dryRun('DrainNode', { node: 2 })).seconds > 0)
+      cluster.crash(dead)
+      await cluster.time.pass(15_000)
+      const plans = [
+        await dryRun('DrainNode', { node: 2 }),
+        await dryRun('SetReplicas', { replicas: 4 }),
+      ]
+      if (dead === 3) {
+        plans.push(await dryRun('MoveReplica', { shard: 1, from: 2, to: 4 }))
+        assert.ok((await dryRun('DrainNode', { node: 3 })).seconds > 0)
+        await assert.rejects(dryRun('TransferLeader', { shard: 1, to: 3 }), /not responding/)
+      }
+      for (const { seconds, warnings } of plans) {
+        assert.equal(seconds, 0)
+        assert.match(warnings.join(), new RegExp(`^node ${dead} is not responding, so shard`))
+      }
+    })
+  }
 
   it('does nothing when the cluster has changed, and shows the difference', async () => {
     const gateway = at(1)

@@ -13,6 +13,7 @@ import type { Slices } from '../balance/slices.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 import type { Observations } from './observations.ts'
 import { isCrowded } from './scan-shards.ts'
+import { awaitedVoters } from './awaited-nodes.ts'
 
 const SHARDS_PER_SLICE = 5000
 /**
@@ -101,7 +102,7 @@ export class BalanceScheduler {
   }
 }
 
-/** Computes the moves that balance replicas, and no others. */
+/** Computes the moves that balance replicas, except those that an unresponsive node holds up. */
 export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[]> {
   const { hosts, replicas } = input
   const { list, rule } = hosts
@@ -109,7 +110,21 @@ export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[
   const shards = (yield* planShards(input)).filter(({ nodes }) => {
     return nodes.length === count && isWellPlaced(nodes, hosts)
   })
-  return yield* planSlices(shards, list, replicas, (node) => hosts.acceptsReplicas(node), rule)
+  const moves = yield* planSlices(
+    shards,
+    list,
+    replicas,
+    (node) => hosts.acceptsReplicas(node),
+    rule,
+  )
+  if (list.every(({ id }) => hosts.isLive(id))) return moves
+  const waiting = moves.filter(({ shard, from }) => {
+    const descriptor = input.shards.byShard(shard)
+    return descriptor !== undefined && awaitedVoters(descriptor, from, hosts).length > 0
+  })
+  // The moves of a shard depend on each other, so they are left out together.
+  const held = new Set(waiting.map(({ shard }) => shard))
+  return moves.filter(({ shard }) => !held.has(shard))
 }
 
 /**

@@ -11,7 +11,13 @@ import { enforcedRule } from '../../placement/state/enforced-rule.ts'
 import { moveProblem, moveState, type TaskMove } from '../../placement/state/task.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
-import { requireNode, estimateMoves, loadPlanningInput, requireShard } from './preflight.ts'
+import {
+  requireNode,
+  estimateMoves,
+  loadPlanningInput,
+  requireShard,
+  silentText,
+} from './preflight.ts'
 import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
@@ -91,7 +97,7 @@ export async function transferLeader(
   { shard: id, to, plan }: wire.TransferLeaderRequest,
 ): Promise<wire.TransferLeaderResponse.$Properties> {
   const [shard, transferee] = [shardId(id), nodeId(to)]
-  requireNode(node.cluster, transferee)
+  const { liveness } = requireNode(node.cluster, transferee)
   const from = node.requests.router.leaderOf(shard)?.node ?? 0
   const deadlineMs = node.peers.time.monotonicMs() + TRANSFER_TIMEOUT_MS
   let mayHaveStarted = false
@@ -99,6 +105,12 @@ export async function transferLeader(
     const descriptor = requireShard(node.cluster, shard)
     if (replicaOn(descriptor, transferee)?.role !== 'voter') {
       throw new RingKvError('CONFLICT', `node ${to} has no voting replica of shard ${shard}`)
+    }
+    if (plan && (liveness !== 'up' || node.peers.isUnresponsive(transferee))) {
+      throw new RingKvError(
+        'NO_QUORUM',
+        `${silentText([transferee])}, so it cannot lead shard ${shard}`,
+      )
     }
     if (plan) return { from }
     const result = await requestTransfer(node, shard, descriptor, transferee)

@@ -61,7 +61,7 @@ export async function drainNode(
     from: target,
     to: 0 as const,
   }))
-  const planned = { ...estimateMoves(moves, input), warnings }
+  const planned = estimateMoves(moves, input, warnings)
   if (plan) return planned
   if (lost && liveness !== 'down') {
     const markDown = {

@@ -13,17 +13,22 @@ import {
   type Observations,
 } from '../../placement/scheduler/observations.ts'
 import type { RemovalInput, RemovalProblem } from '../../placement/scheduler/removal.ts'
-import { mayHoldReplicas, type NodeRecord } from '../../placement/state/nodes.ts'
+import type { NodeRecord } from '../../placement/state/nodes.ts'
 import { faultTolerance } from '../../placement/balance/fault-tolerance.ts'
 import type { TaskMove } from '../../placement/state/task.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 import { shardsText } from '../../placement/state/shard-name.ts'
+import { awaitedTargets, awaitedVoters } from '../../placement/scheduler/awaited-nodes.ts'
+import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
+import { enforcedRule } from '../../placement/state/enforced-rule.ts'
 
 export interface PlanningInput extends RemovalInput {
   /** A node's snapshot rate limit in bytes per second, assumed to be the same on all nodes. */
   readonly snapshotRate: number
+  /** Unlike `view`, this already counts a node as suspect if it is unresponsive from here. */
+  readonly hosts: ReplicaHosts
 }
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
@@ -38,7 +43,13 @@ export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
   const { view } = node.cluster
   const observations = observationsOf(reports, view)
   const { snapshotRate } = node.config
-  return { view, replicas: reports.replicasWanted, observations, snapshotRate }
+  const replicas = reports.replicasWanted
+  const records = view.nodes().map((record): NodeRecord => {
+    const hasJustFailed = record.liveness === 'up' && node.peers.isUnresponsive(record.id)
+    return hasJustFailed ? { ...record, liveness: 'suspect' } : record
+  })
+  const hosts = new ReplicaHosts(records, observations, replicas, enforcedRule(view, replicas))
+  return { view, replicas, observations, snapshotRate, hosts }
 }
 
 /** @throws RingKvError NOT_FOUND */
@@ -55,13 +66,19 @@ export function requireShard({ view }: Node['cluster'], id: ShardId): Descriptor
   return descriptor
 }
 
+/** `to` is 0 if the scheduler chooses the destination later. */
+type Move = Omit<TaskMove, 'to'> & { readonly to: NodeId | 0 }
+
 /**
  * The estimated size and duration of these moves, and the shards' fault tolerance while they run.
+ * Moves that must wait for an unresponsive node get a warning instead of a duration.
  */
 export function estimateMoves(
-  moves: readonly (Omit<TaskMove, 'to'> & { readonly to: NodeId | 0 })[],
-  { view, observations, snapshotRate }: Omit<PlanningInput, 'replicas'>,
+  moves: readonly Move[],
+  input: PlanningInput,
+  warnings: readonly string[] = [],
 ): wire.PlannedTask.$Properties {
+  const { view, observations, snapshotRate, hosts } = input
   const planned = moves.map(({ shard, from, to }) => {
     return { shard, from, to, bytes: observations.shards.get(shard)?.bytes ?? 0 }
   })
@@ -69,16 +86,47 @@ export function estimateMoves(
     const descriptor = view.descriptorOf(shard)
     return descriptor === undefined ? [] : [{ from, descriptor }]
   })
-  const failures = faultTolerance(changes, (id) => view.node(id)?.liveness === 'up')
-  const receivers = view.nodes().filter((node) => mayHoldReplicas(node)).length
+  const failures = faultTolerance(changes, (id) => hosts.isLive(id))
+  const receivers = hosts.list.filter(({ id }) => hosts.acceptsReplicas(id)).length
+  const delays = delayWarnings(moves, input)
   return {
     moves: planned,
-    seconds: moveSeconds(planned, receivers, snapshotRate),
+    seconds: delays.length > 0 ? 0 : moveSeconds(planned, receivers, snapshotRate),
+    warnings: [...delays, ...warnings],
     bytes: planned.reduce((sum, { bytes }) => sum + bytes, 0),
     failuresBefore: failures.before,
     failuresDuring: failures.during,
     failuresAfter: failures.after,
   }
+}
+
+function delayWarnings(moves: readonly Move[], { view, hosts }: PlanningInput): string[] {
+  const awaited = new Set<NodeId>()
+  const delayed = new Set<ShardId>()
+  const counts = new Map<ShardId, number>()
+  for (const { shard, from, to } of moves) {
+    const descriptor = view.descriptorOf(shard)
+    if (descriptor === undefined) continue
+    const count = (counts.get(shard) ?? 0) + 1
+    counts.set(shard, count)
+    const targets =
+      to === 0
+        ? awaitedTargets(descriptor, from, count, hosts)
+        : [to].filter((id) => !hosts.isLive(id))
+    for (const id of [...awaitedVoters(descriptor, from, hosts), ...targets]) {
+      awaited.add(id)
+      delayed.add(shard)
+    }
+  }
+  if (delayed.size === 0) return []
+  const shards = shardsText([...delayed])
+  return [`${silentText([...awaited])}, so ${shards} must wait and the duration is unknown`]
+}
+
+/** For example `nodes 2, 3 are not responding`. */
+export function silentText(nodes: readonly NodeId[]): string {
+  const ids = nodes.toSorted((a, b) => a - b).join(', ')
+  return `${nodes.length === 1 ? `node ${ids} is` : `nodes ${ids} are`} not responding`
 }
 
 /** A one-line summary, with one sentence for all shards that have the same problem. */

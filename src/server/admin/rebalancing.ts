@@ -5,16 +5,14 @@
  */
 import type { wire } from '../../net/wire/protobuf.ts'
 import { balanceMoves } from '../../placement/scheduler/balance-scheduler.ts'
-import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
 import { planDifference, planId } from '../../placement/scheduler/plan-id.ts'
-import type { RemovalInput } from '../../placement/scheduler/removal.ts'
-import { enforcedRule } from '../../placement/state/enforced-rule.ts'
 import { TASK_MOVES_MAX, type TaskMove } from '../../placement/state/task.ts'
 import type { PlacementWork } from '../../placement/scheduler/placement-work.ts'
 import type { Node } from '../node/node.ts'
-import { estimateMoves, loadPlanningInput } from './preflight.ts'
+import { estimateMoves, loadPlanningInput, silentText, type PlanningInput } from './preflight.ts'
 import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
+import { replicasOn } from '../../placement/scheduler/task-progress.ts'
 
 /** Number of recent plans that are cached, only to show how a newer plan differs. */
 const RECENT_PLANS_MAX = 16
@@ -40,12 +38,13 @@ export class Rebalancing {
     }
     const moves = await this.plan(input, work)
     const plan = moves.length === 0 ? '' : planId(moves)
-    const planned = { ...estimateMoves(moves, input), plan }
+    const warnings = outageWarnings(input)
+    const planned = { ...estimateMoves(moves, input, warnings), plan }
     if (apply === '') {
       this.remember(plan, moves)
-      return {
-        planned: { ...planned, nothing: plan === '' ? 'replicas are already balanced' : '' },
-      }
+      const why =
+        warnings.length > 0 ? 'no replicas can be moved now' : 'replicas are already balanced'
+      return { planned: { ...planned, nothing: plan === '' ? why : '' } }
     }
     if (plan !== apply) {
       if (earlier?.state === 'done') {
@@ -65,13 +64,13 @@ export class Rebalancing {
 
   /** Yields to the event loop between slices, because planning a large cluster takes seconds. */
   private async plan(
-    { view, replicas, observations }: RemovalInput,
+    { view, replicas, observations, hosts }: PlanningInput,
     { operators }: PlacementWork,
   ): Promise<readonly TaskMove[]> {
     const slices = balanceMoves({
       shards: view.shards,
       running: operators.filter(({ state }) => state === 'running'),
-      hosts: new ReplicaHosts(view.nodes(), observations, replicas, enforcedRule(view, replicas)),
+      hosts,
       replicas,
       observed: observations.shards,
       version: view.version,
@@ -90,4 +89,18 @@ export class Rebalancing {
     const [oldest] = this.recentPlans.keys()
     if (this.recentPlans.size > RECENT_PLANS_MAX) this.recentPlans.delete(oldest!)
   }
+}
+
+function outageWarnings({ view, hosts }: PlanningInput): string[] {
+  const silent = view
+    .nodes()
+    .map(({ id }) => id)
+    .filter((id) => {
+      if (hosts.isLive(id) || hosts.isRemoved(id)) return false
+      return !hosts.isDraining(id) || replicasOn(view.shards, id) > 0
+    })
+  if (silent.length === 0) return []
+  return [
+    `${silentText(silent)}, so moves that would have to wait are left out; plan again after the outage`,
+  ]
 }

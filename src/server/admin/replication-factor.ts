@@ -82,7 +82,7 @@ function planOf(
     input,
   )
   const moves = [...(added.moves ?? []), ...steps.filter(({ removes }) => removes)]
-  const failures = resizeTolerance(descriptors, to, (id) => view.node(id)?.liveness === 'up')
+  const failures = resizeTolerance(descriptors, to, (id) => input.hosts.isLive(id))
   const unlisted = moves.length - LISTED_MAX
   return {
     ...added,
@@ -91,6 +91,7 @@ function planOf(
     failuresDuring: failures.during,
     failuresAfter: failures.after,
     warnings: [
+      ...(added.warnings ?? []),
       ...warnings,
       ...factorWarnings(to),
       ...(unlisted > 0 ? [`${unlisted} more replicas are not listed`] : []),

@@ -21,7 +21,11 @@ export async function finishPlanned(
   const { output } = session
   const id = planned.task?.id
   const waits = wait && id != null
-  if (waits) await waitForTask(session, id)
+  if (waits) {
+    // A warning may explain why the wait is long.
+    if (!output.structured && output.format !== 'name') printWarnings(output, planned)
+    await waitForTask(session, id)
+  }
   printPlanned(output, planned, plan, waits)
 }
 
@@ -45,6 +49,7 @@ export function printPlanned(
   }
   if (nothing) {
     output.line(`${output.paint('green', 'OK')} ${nothing}`)
+    printWarnings(output, planned)
     return
   }
   if (plan) output.list({ ...MOVES, rows: moves ?? [] })
@@ -53,12 +58,16 @@ export function printPlanned(
     const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
     output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
   }
-  for (const warning of planned.warnings ?? []) {
-    output.line(`${output.paint('yellow', 'warning')} ${output.hints.within(warning)}`)
-  }
+  if (!isDone) printWarnings(output, planned)
   if (plan) output.line(nextText(planned, output))
   else if (task != null)
     output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone, output)}`)
+}
+
+function printWarnings(output: Output, planned: Planned): void {
+  for (const warning of planned.warnings ?? []) {
+    output.line(`${output.paint('yellow', 'warning')} ${output.hints.within(warning)}`)
+  }
 }
 
 function nextText({ plan }: Planned, { hints }: Output): string {

@@ -36,7 +36,10 @@ export function Rebalance({ mayOperate }: { readonly mayOperate: boolean }): VNo
 }
 
 function Plan({ nothing, moves, moveCount, warnings, command, ...plan }: RebalancePlan): VNode {
-  if (moveCount === 0) return <Empty icon="good">{capitalized(nothing)}.</Empty>
+  if (moveCount === 0) {
+    const text = [nothing, ...warnings].map(capitalized).join('. ')
+    return <Empty icon={warnings.length > 0 ? 'warning' : 'good'}>{text}.</Empty>
+  }
   return (
     <>
       <Facts
