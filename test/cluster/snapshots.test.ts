@@ -8,6 +8,7 @@ import type { Settings } from '../../src/config/load.ts'
 import { SEGMENT_OFFSET, TABLE } from '../../src/shard/rows/keys.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
+import { RigAdmin } from './rig/rig-admin.ts'
 
 /** Small enough that a second of writes exceeds the log's budget. */
 const SMALL_LOG = {
@@ -114,6 +115,26 @@ describe('a follower far behind', () => {
     cluster.network.latencyMs = ({ kind }) => (kind === 'snapshot-chunk' ? 300 : 1)
     await cluster.start(follower.id)
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard, 8_000)
+    cluster.assertHealthy()
+  })
+
+  it('is a problem in the status from its return until it has the snapshot', async () => {
+    const { cluster, shard, leader, follower } = await laggingCluster(9, { snapshotRate: 2 ** 16 })
+    const admin = new RigAdmin(cluster, leader)
+    const status = () => cluster.waitFor(admin.status())
+    const lagging = async () =>
+      (await status()).problems.filter(({ kind }) => kind === 'catching-up').map(({ node }) => node)
+    await cluster.time.pass(10_000)
+    assert.deepEqual(await lagging(), [])
+    await cluster.start(follower.id)
+    while ((await status()).nodesUp < 3) await cluster.time.pass(50)
+    assert.deepEqual(await lagging(), [follower.id])
+    await cluster.time.pass(3_000)
+    assert.deepEqual(await lagging(), [follower.id])
+    assert.deepEqual(await cluster.waitFor(admin.listOperators()), [])
+    await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+    await cluster.time.pass(2_000)
+    assert.deepEqual(await lagging(), [])
     cluster.assertHealthy()
   })
 

@@ -3,6 +3,14 @@ import assert from 'node:assert/strict'
 import type { wire } from '../../src/net/wire/protobuf.ts'
 import { adminService } from '../../src/server/admin/admin-service.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
+import { KEYSPACES } from '../../src/cli/kvctl/layouts/keyspace.ts'
+import { LOADS, loadsOf } from '../../src/cli/kvctl/layouts/load.ts'
+import { SHARDS } from '../../src/cli/kvctl/layouts/shard.ts'
+import type { Layout } from '../../src/cli/kvctl/output/output.ts'
+import { nodeRowsOf } from '../../src/console/server/cluster/nodes.ts'
+import { overviewOf } from '../../src/console/server/cluster/overview.ts'
+import { readMap, snapshotOf } from '../../src/console/server/cluster/snapshot.ts'
+import { RigAdmin } from './rig/rig-admin.ts'
 
 describe('the status of a cluster', () => {
   it('counts only responsive nodes if placement has no leader', async () => {
@@ -29,6 +37,40 @@ describe('the status of a cluster', () => {
     })
     assert.equal((await cluster.waitFor(status)).nodesUp, 1)
     cluster.assertHealthy()
+  })
+
+  it('shows sizes as unknown without placement, and as 0 in an empty cluster', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
+    const admin = new RigAdmin(cluster, cluster.node(3))
+    const sizeIn = <Row>({ columns }: Layout<Row>, rows: readonly Row[]) =>
+      columns.find(({ title }) => title === 'size')!.text(rows[0]!)
+    const shown = async () => {
+      await cluster.time.pass(10_000)
+      const map = await cluster.waitFor(readMap(admin))
+      const snapshot = snapshotOf(map)
+      const { bytes, replicationFactor } = overviewOf(snapshot, [])
+      return {
+        kvctl: [
+          sizeIn(SHARDS, map.shards),
+          sizeIn(LOADS, loadsOf(map.nodes, map.shards)),
+          sizeIn(KEYSPACES, await cluster.waitFor(admin.listKeyspaces())),
+        ],
+        console: [bytes, replicationFactor],
+        knowsDisk: nodeRowsOf(snapshot, [])[2]!.diskFreeBytes !== null,
+      }
+    }
+    assert.deepEqual(await shown(), {
+      kvctl: ['0 B', '0 B', '0 B'],
+      console: [0, 3],
+      knowsDisk: true,
+    })
+    cluster.crash(1)
+    cluster.crash(2)
+    assert.deepEqual(await shown(), {
+      kvctl: ['?', '?', '?'],
+      console: [null, null],
+      knowsDisk: false,
+    })
   })
 
   it('does not report a node as up after two seconds of silence, through any node', async () => {

@@ -61,9 +61,10 @@ export interface Overview {
   readonly shards: number
   readonly shardsWithLeader: number
   readonly underReplicated: number
-  readonly replicationFactor: number
-  readonly bytes: number
-  readonly tolerance: Tolerance
+  /** These three are null if unknown. */
+  readonly replicationFactor: number | null
+  readonly bytes: number | null
+  readonly tolerance: Tolerance | null
 }
 
 /** A running change to one shard: a replica move or a split. */
@@ -128,7 +129,8 @@ export interface Arc {
   readonly state: ShardState
   /** Requests per second. */
   readonly load: number
-  readonly bytes: number
+  /** Null = unknown. */
+  readonly bytes: number | null
 }
 
 export interface RingNode {
@@ -186,13 +188,13 @@ export interface NodeRow {
   readonly isUp: boolean
   readonly isPlacementLeader: boolean
   readonly version: string
-  readonly uptimeSeconds: number
   readonly leaders: number
   readonly replicas: number
-  readonly diskFreeBytes: number
-  readonly diskTotalBytes: number
-  readonly memoryBytes: number
   /** This and the following figures are null if unknown. */
+  readonly uptimeSeconds: number | null
+  readonly diskFreeBytes: number | null
+  readonly diskTotalBytes: number | null
+  readonly memoryBytes: number | null
   readonly memoryLimitBytes: number | null
   readonly cpuCores: number | null
   readonly requestsPerSecond: number | null

@@ -9,8 +9,9 @@ export interface KeyspaceRow {
   readonly readable: readonly string[]
   /** Null without the permission `observe`. */
   readonly usage: {
-    readonly keys: number
-    readonly bytes: number
+    /** This and `bytes` are null if unknown. */
+    readonly keys: number | null
+    readonly bytes: number | null
     readonly quotaBytes: number
     readonly policy: string
     readonly retentionMs: number

@@ -73,15 +73,23 @@ export interface ReplicaAlarm {
   readonly node: NodeId | 0
   /** Human-readable description. */
   readonly text: string
-  /** Absent = `replicas-differ`. Other kinds are about the node's process, and name no shard. */
+  /** Absent = `replicas-differ`. Other kinds are about the node as a whole, and name no shard. */
   readonly kind?: AlarmKind
 }
 
 /**
  * `certificate`: it expires soon, or a new one cannot be used. `audit`, `log`: writes fail.
  * `open-files`: the node is short of file descriptors. `unreachable`: it cannot be dialed.
+ * `catching-up`: some of its voters need a snapshot.
  */
-const ALARM_KINDS = ['certificate', 'audit', 'log', 'open-files', 'unreachable'] as const
+const ALARM_KINDS = [
+  'certificate',
+  'audit',
+  'log',
+  'open-files',
+  'unreachable',
+  'catching-up',
+] as const
 export type AlarmKind = (typeof ALARM_KINDS)[number]
 
 export function encodeDigestRequest(request: DigestRequest): wire.DigestRequest.$Properties {

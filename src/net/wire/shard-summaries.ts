@@ -23,6 +23,7 @@ export function summarizeShards(shards: readonly Shard[]): Summaries {
     replicaCounts: shards.map(({ replicas }) => replicas?.length ?? 0),
     nodes,
     learners,
+    sizeUnknown: shards.filter((each) => each.sizeUnknown).map(({ shard }) => shard ?? 0),
     leaderUnknown: shards.filter((each) => each.leaderUnknown).map(({ shard }) => shard ?? 0),
   }
 }
@@ -37,6 +38,7 @@ export function summarizedShards(all: readonly Summaries[]): Shard[] {
     const replicas = (columns.nodes ?? []).map(voterOn)
     for (const at of columns.learners ?? []) replicas[at] = { ...replicas[at], learner: true }
     const unknown = new Set(columns.leaderUnknown)
+    const unmeasured = new Set(columns.sizeUnknown)
     let next = 0
     columns.shards?.forEach((shard, at) => {
       const first = next
@@ -49,6 +51,7 @@ export function summarizedShards(all: readonly Summaries[]): Shard[] {
         leaderUnknown: unknown.has(shard),
         replicas: replicas.slice(first, next),
         approximateBytes: columns.approximateBytes?.[at] ?? 0,
+        ...(unmeasured.has(shard) && { sizeUnknown: true }),
       })
     })
   }

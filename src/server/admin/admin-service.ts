@@ -288,6 +288,7 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     rejection: node.membership.registration.rejection,
     knowsMap: view.shards.size > 0,
     reports,
+    up: isUp,
   })
   return {
     clusterId: node.config.clusterId,

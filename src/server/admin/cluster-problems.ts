@@ -39,6 +39,8 @@ export interface LocalStatus {
   readonly rejection: string | undefined
   readonly knowsMap: boolean
   readonly reports: ClusterReports
+  /** The nodes that are up; by default, all. */
+  readonly up?: ReadonlySet<number>
 }
 
 export function clusterProblems({
@@ -46,6 +48,7 @@ export function clusterProblems({
   rejection,
   knowsMap,
   reports,
+  up,
 }: LocalStatus): ClusterProblem[] {
   const problems: ClusterProblem[] = []
   const add = (kind: ProblemKind, node: NodeId | 0, text: string): void => {
@@ -76,6 +79,9 @@ export function clusterProblems({
       add('memory', node, `node ${node} uses ${sizes}`)
     }
     for (const alarm of report.alarms) {
+      // A dead leader's report is outdated, and a dead follower is already counted.
+      const isOfDeadNode = up !== undefined && !(up.has(node) && up.has(alarm.node))
+      if (alarm.kind === 'catching-up' && isOfDeadNode) continue
       add(alarm.kind ?? 'replicas-differ', alarm.node, alarm.text)
     }
     if (healthFlags.stopping) add('stopping', node, `node ${node} is stopping`)

@@ -28,10 +28,12 @@ const PROPAGATION_TIMEOUT_MS = 1000
 type Info = wire.KeyspaceInfo.$Properties
 
 export async function listKeyspaces(node: Node): Promise<Info[]> {
-  const totals = totalsOf(await node.membership.placement.reports())
+  const reports = await node.membership.placement.reports()
+  const totals = totalsOf(reports)
+  const usageUnknown = lacksShards(node, reports)
   return node.cluster.view
     .keyspaces()
-    .map((keyspace) => ({ ...keyspaceInfo(keyspace), ...totals.get(keyspace.id) }))
+    .map((keyspace) => ({ ...keyspaceInfo(keyspace), ...totals.get(keyspace.id), usageUnknown }))
 }
 
 /** @throws RingKvError KEYSPACE_UNKNOWN */
@@ -53,11 +55,18 @@ export async function showKeyspace(
     keyspace: {
       ...keyspaceInfo(keyspace),
       ...totalsOf(reports).get(keyspace.id),
+      usageUnknown: lacksShards(node, reports),
       writtenBytes: written?.bytes ?? 0,
       writtenSeconds: written?.seconds ?? 0,
     },
     shards,
   }
+}
+
+/** A new placement leader has no report on a shard until that shard has a leader. */
+function lacksShards({ cluster: { view } }: Node, { notLeader, shards }: ClusterReports): boolean {
+  const reported = new Set(shards.map(({ shard }) => shard))
+  return notLeader || view.shards.slots().some((slot) => !reported.has(view.shards.shardAt(slot)))
 }
 
 /** Each keyspace's key and byte counts, summed over all shards. */

@@ -71,5 +71,6 @@ function shardInfo(
     })),
     appliedIndex: node.store.replica(shard)?.appliedIndex ?? 0,
     approximateBytes: sizes.get(shard) ?? 0,
+    sizeUnknown: !sizes.has(shard),
   }
 }

@@ -64,12 +64,14 @@ async function planOf(
   token: number,
 ): Promise<wire.SplitShardResponse.$Properties> {
   const { shards } = await node.membership.placement.reports()
+  const size = shards.find((each) => each.shard === shard)
   return {
     shard,
     start: range.start,
     token,
     end: range.end,
-    approximateBytes: shards.find((size) => size.shard === shard)?.approximateBytes ?? 0,
+    approximateBytes: size?.approximateBytes ?? 0,
+    sizeUnknown: size === undefined,
     replicas: replicas.map((place) => ({
       replica: place.replica,
       node: place.node,

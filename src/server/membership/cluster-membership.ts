@@ -26,6 +26,7 @@ import { Registration } from './registration.ts'
 import { StatusReporter } from './status-reporter.ts'
 import { ShardLoads } from './shard-loads.ts'
 import { VersionGuard } from './version-guard.ts'
+import { catchUpAlarms } from './catch-up-alarms.ts'
 
 export interface MembershipDependencies {
   readonly peers: Peers
@@ -221,6 +222,11 @@ export class ClusterMembership {
       alarms: () => [
         ...maintenance.checks.alarms(),
         ...store.alarms(),
+        ...catchUpAlarms(
+          store.replicas(),
+          (shard) => environment.raftLog.shard(shard).firstIndex(),
+          cluster.view.clusterVersion.number,
+        ),
         ...processAlarms(environment, self),
       ],
     })

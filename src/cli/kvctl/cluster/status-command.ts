@@ -8,8 +8,16 @@ import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
 import { problemsOf } from './status-problems.ts'
 import { addView } from '../output/view.ts'
+import { healthOf } from '../../../console/server/cluster/snapshot.ts'
 
 type Status = wire.StatusResponse.$Properties
+
+const HEALTH_COLORS = {
+  healthy: 'green',
+  degraded: 'yellow',
+  unavailable: 'red',
+  unknown: 'red',
+} as const
 
 export function addStatusCommand(program: Command, run: RunCommand): void {
   const status = program
@@ -18,9 +26,11 @@ export function addStatusCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-Exits with code ${EXIT_UNHEALTHY} if the cluster is degraded: a node is down, rejected by the cluster, slow, low on
-disk space or memory, or has a wrong clock; or a shard has no leader or is under-replicated, or
-has too many replicas in one host, rack or zone. Run "kvctl doctor" for remedies.
+Exits with code ${EXIT_UNHEALTHY} unless the cluster is healthy. It is "unavailable" if a shard has no leader, and
+"unknown" if the responding node cannot tell. It is "degraded" if a node is down, rejected by the
+cluster, slow, low on disk space or memory, waits for a snapshot or has a wrong clock; or if a shard
+is under-replicated, or has too many replicas in one host, rack or zone. Run "kvctl doctor" for
+remedies.
 
 Examples:
   kvctl status
@@ -48,22 +58,25 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
     return
   }
   const problems = problemsOf(status).map((text) => printable(output.hints.within(text)))
-  // Scripts search the output for "healthy", so the other word must not contain it.
-  const health =
-    problems.length === 0 ? output.paint('green', 'healthy') : output.paint('yellow', 'degraded')
+  // Scripts search the output for "healthy", so the other words must not contain it.
+  const word = healthOf(status, problems)
+  const health = output.paint(HEALTH_COLORS[word], word)
+  const unknown = status.shardsLeaderUnknown ? `, ${status.shardsLeaderUnknown} unknown` : ''
   const replicas = status.replicasWanted ? ` (${status.replicasWanted} replicas each)` : ''
   const rows: [string, string][] = [
     ['cluster', `${status.clusterId ?? ''}  ${health}`],
     ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up${hostsText(nodes)}`],
     [
       'shards',
-      `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader, ${status.underReplicated ?? 0} under-replicated${replicas}`,
+      `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader${unknown}, ${status.underReplicated ?? 0} under-replicated${replicas}`,
     ],
     ...sharingRows(status),
     ['placement', status.placementLeader ? `led by node ${status.placementLeader}` : 'no leader'],
     [
       'stale reads',
-      `at most ${status.closedLagMs ?? 0} ms behind on this node, for shards with active writes`,
+      word === 'unavailable' || word === 'unknown'
+        ? 'lag unknown: shards without a reachable leader keep falling behind'
+        : `at most ${status.closedLagMs ?? 0} ms behind on this node, for shards with active writes`,
     ],
     ['reported by', `node ${status.nodeId ?? 0}, version ${status.version ?? ''}`],
   ]
@@ -100,6 +113,7 @@ function statusData(status: Status): object {
   return {
     cluster: status.clusterId,
     healthy: problemsOf(status).length === 0,
+    health: healthOf(status, problemsOf(status)),
     problems: problemsOf(status),
     causes: (status.problems ?? []).map(({ kind, node, text }) => ({ kind, node, text })),
     nodesUp: status.nodesUp,

@@ -73,6 +73,11 @@ const REPORTED: Readonly<Record<string, Explanation>> = {
     'Its replicas can neither vote nor acknowledge writes.',
     'Correct its --advertise and restart it, or open the firewall for connections to that address.',
   ],
+  'catching-up': [
+    'warning',
+    'These replicas cannot acknowledge writes yet, so their shards tolerate one failure fewer.',
+    'Wait before you stop another node. The setting snapshotRate limits the transfer.',
+  ],
   stopping: [
     'warning',
     'Its shards will have one replica fewer.',

@@ -14,10 +14,10 @@ export const KEYSPACES: Layout<Keyspace> = {
     { title: 'partition', text: partitionText },
     { title: 'policy', text: policyText },
     { title: 'retention', text: retentionText },
-    { title: 'keys', text: ({ keys }) => String(keys ?? 0), right: true },
-    { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },
+    { title: 'keys', text: (row) => ifKnown(row, String(row.keys ?? 0)), right: true },
+    { title: 'size', text: (row) => ifKnown(row, formatBytes(row.bytes ?? 0)), right: true },
     { title: 'quota', text: quotaText, right: true },
-    { title: 'history', text: historyText, right: true, wide: true },
+    { title: 'history', text: (row) => ifKnown(row, historyText(row)), right: true, wide: true },
     { title: 'id', text: ({ id }) => String(id), right: true, wide: true },
   ],
   data: keyspaceData,
@@ -54,14 +54,19 @@ export function printKeyspace(
       ['partition', partitionText(keyspace)],
       ['policy', policyText(keyspace)],
       ['retention', retentionText(keyspace)],
-      ['keys', String(keyspace.keys ?? 0)],
-      ['size', `${formatBytes(keyspace.bytes ?? 0)} of keys and values`],
-      ['history', historyText(keyspace)],
-      ['growth', growthText(keyspace)],
+      ['keys', ifKnown(keyspace, String(keyspace.keys ?? 0))],
+      ['size', ifKnown(keyspace, `${formatBytes(keyspace.bytes ?? 0)} of keys and values`)],
+      ['history', ifKnown(keyspace, historyText(keyspace))],
+      ['growth', ifKnown(keyspace, growthText(keyspace))],
       ['quota', quotaText(keyspace)],
     ])
-    if (output.format === 'wide') output.list({ ...SHARDS_OF_KEYSPACE, rows: shards ?? [] })
+    const empty = keyspace.usageUnknown === true ? 'the usage is unknown' : SHARDS_OF_KEYSPACE.empty
+    if (output.format === 'wide') output.list({ ...SHARDS_OF_KEYSPACE, empty, rows: shards ?? [] })
   }
+}
+
+function ifKnown({ usageUnknown }: Keyspace, text: string): string {
+  return usageUnknown === true ? '?' : text
 }
 
 function partitionText(keyspace: Keyspace): string {
@@ -121,6 +126,7 @@ function keyspaceData(keyspace: Keyspace): object {
     keys: keyspace.keys ?? 0,
     bytes: keyspace.bytes ?? 0,
     historyBytes: keyspace.historyBytes ?? 0,
+    ...(keyspace.usageUnknown === true ? { usageUnknown: true } : {}),
     ...(keyspace.existed === true ? { existed: true } : {}),
   }
 }

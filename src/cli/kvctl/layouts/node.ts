@@ -15,7 +15,7 @@ export const NODES: Layout<Node> = {
     { title: 'node', text: (node) => String(node.id), right: true },
     { title: 'address', text: (node) => node.address ?? '' },
     { title: 'state', text: stateText },
-    { title: 'leaders', text: (node) => String(node.leaders ?? 0), right: true },
+    { title: 'leaders', text: (node) => leadersText(node, node.leaders ?? 0), right: true },
     { title: 'replicas', text: (node) => String(node.replicas ?? 0), right: true },
     { title: 'clock', text: clockText },
     { title: 'memory', text: (node) => known(node.memoryBytes, formatBytes), right: true },
@@ -32,6 +32,11 @@ export const NODES: Layout<Node> = {
 /** A node that is down reports no values. */
 function known(value: number | null | undefined, format: (value: number) => string): string {
   return value ? format(value) : '?'
+}
+
+/** A node that the responding one cannot reach may lead shards on the other side of a partition. */
+export function leadersText({ liveness }: Node, leaders: number): string {
+  return liveness === 'unknown' && leaders === 0 ? '?' : String(leaders)
 }
 
 export function byId(left: Node, right: Node): number {

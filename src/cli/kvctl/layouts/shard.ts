@@ -12,7 +12,7 @@ export const SHARDS: Layout<Shard> = {
     { title: 'leader', text: leaderText, right: true },
     { title: 'nodes', text: nodesText },
     { title: 'applied', text: (shard) => String(shard.appliedIndex || '–'), right: true },
-    { title: 'size', text: (shard) => formatBytes(shard.approximateBytes ?? 0), right: true },
+    { title: 'size', text: sizeText, right: true },
     { title: 'epoch', text: epochText, right: true, wide: true },
   ],
   data: shardData,
@@ -26,6 +26,10 @@ export function byStart(left: Shard, right: Shard): number {
 
 function token(value: number | null | undefined): string {
   return (value ?? 0).toString(16).padStart(8, '0')
+}
+
+function sizeText({ approximateBytes, sizeUnknown }: Shard): string {
+  return sizeUnknown === true ? '?' : formatBytes(approximateBytes ?? 0)
 }
 
 function leaderText({ leader, leaderUnknown }: Shard): string {
@@ -59,5 +63,6 @@ function shardData(shard: Shard): object {
     })),
     appliedIndex: shard.appliedIndex,
     approximateBytes: shard.approximateBytes,
+    ...(shard.sizeUnknown === true ? { sizeUnknown: true } : {}),
   }
 }

@@ -100,7 +100,8 @@ function printSplit(output: Output, split: Split, { plan = false, wait }: SplitF
   const approximateBytes = split.approximateBytes ?? 0
   const nodes = (split.replicas ?? []).map(({ node }) => node ?? 0)
   if (output.structured) {
-    const planned = { shard, start, token, end, approximateBytes, nodes }
+    const unknown = split.sizeUnknown === true ? { sizeUnknown: true } : {}
+    const planned = { shard, start, token, end, approximateBytes, ...unknown, nodes }
     output.data(
       operator == null
         ? planned
@@ -115,8 +116,8 @@ function printSplit(output: Output, split: Split, { plan = false, wait }: SplitF
   const child = operator == null ? 'a new shard' : `shard ${operator.child ?? 0}`
   output.line(`shard ${shard ?? 0}  ${hex(start)}–${hex(token - 1)}`)
   output.line(`${child}  ${hex(token)}–${hex(end - 1)}`)
-  const size = formatBytes(approximateBytes)
-  output.line(`both on nodes ${nodes.join(' ')}; no data is copied (about ${size} stays in place)`)
+  const size = split.sizeUnknown === true ? 'all of it' : `about ${formatBytes(approximateBytes)}`
+  output.line(`both on nodes ${nodes.join(' ')}; no data is copied (${size} stays in place)`)
   if (plan) return
   const state = wait ? `split shard ${shard ?? 0}` : `operator ${operator?.id ?? 0} is running`
   output.line(`${output.paint('green', 'OK')} ${state}`)

@@ -15,6 +15,8 @@ export function nodeRowsOf(
   const valuesByNode = new Map(metrics.map(({ node, values }) => [node, values]))
   return [...nodes.values()].map(({ id, info, isUp, leaders, replicas }) => {
     const { zone = '', host = '', ...labels } = info.labels ?? {}
+    // Without a report from placement, all of its figures are 0.
+    const hasReport = isUp && Boolean(info.memoryBytes)
     const figure = (name: string): number | null => {
       const value = isUp ? valuesByNode.get(id)?.[name] : undefined
       return value !== undefined && Number.isFinite(value) ? value : null
@@ -26,10 +28,10 @@ export function nodeRowsOf(
       state: shortened(info.state || (info.liveness ?? '')),
       isPlacementLeader: id === map.status.placementLeader,
       version: shortened(info.version ?? ''),
-      uptimeSeconds: info.uptimeSeconds ?? 0,
-      diskFreeBytes: info.diskFreeBytes ?? 0,
-      diskTotalBytes: info.diskTotalBytes ?? 0,
-      memoryBytes: info.memoryBytes ?? 0,
+      uptimeSeconds: hasReport ? (info.uptimeSeconds ?? 0) : null,
+      diskFreeBytes: hasReport ? (info.diskFreeBytes ?? 0) : null,
+      diskTotalBytes: hasReport ? (info.diskTotalBytes ?? 0) : null,
+      memoryBytes: hasReport ? (info.memoryBytes ?? 0) : null,
       memoryLimitBytes: figure('memoryLimitBytes'),
       cpuCores: figure('cpu'),
       requestsPerSecond: figure('requests'),

@@ -36,13 +36,20 @@ export function overviewOf(snapshot: Snapshot, problems: readonly string[]): Ove
   const { nodes, nodesUp, shards, shardsWithLeader, underReplicated } = status
   const shown = problems.slice(0, PROBLEMS_SHOWN).map((text) => shortened(text, TEXT_LENGTH_MAX))
   if (problems.length > shown.length) shown.push(`${problems.length - shown.length} more problems`)
-  const bytes = snapshot.shards.reduce((sum, shard) => sum + shard.bytes, 0)
+  const replicationFactor = status.replicasWanted || null
+  const isMeasured =
+    replicationFactor !== null && snapshot.shards.every((shard) => shard.bytes !== null)
+  const bytes = isMeasured ? snapshot.shards.reduce((sum, shard) => sum + shard.bytes!, 0) : null
+  const tolerance = toleranceOf(snapshot)
+  // The tolerance counts every voter on a live node, including one that waits for a snapshot.
+  const isOverstated =
+    tolerance.nodes > 0 && status.problems.some(({ kind }) => kind === 'catching-up')
   return {
     ...{ nodes, nodesUp, shards, shardsWithLeader, underReplicated, bytes },
     health: healthOf(status, problems),
     problems: shown,
-    replicationFactor: status.replicasWanted,
-    tolerance: toleranceOf(snapshot),
+    replicationFactor,
+    tolerance: isOverstated ? null : tolerance,
   }
 }
 

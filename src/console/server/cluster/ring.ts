@@ -47,6 +47,7 @@ export function ringOf(
 
 function arcOf(run: readonly Shard[], loads: Loads): Arc {
   const loadOf = ({ id }: Shard): number => loads.get(id) ?? 0
+  const sizes = run.map(({ bytes }) => bytes)
   const shown = run.reduce((worst, shard) =>
     STATES.indexOf(shard.state) > STATES.indexOf(worst.state) ? shard : worst,
   )
@@ -54,7 +55,7 @@ function arcOf(run: readonly Shard[], loads: Loads): Arc {
     ...{ start: run[0]!.start, end: run.at(-1)!.end, count: run.length },
     ...{ shard: shown.id, leader: shown.leader, replicas: replicasOf(shown), state: shown.state },
     load: Math.max(...run.map(loadOf)),
-    bytes: Math.max(...run.map(({ bytes }) => bytes)),
+    bytes: sizes.every((size) => size !== null) ? Math.max(...sizes) : null,
   }
 }
 

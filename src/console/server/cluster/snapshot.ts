@@ -34,8 +34,9 @@ export class Shard {
     return this.info.replicas ?? []
   }
 
-  get bytes(): number {
-    return this.info.approximateBytes ?? 0
+  /** Null = unknown. */
+  get bytes(): number | null {
+    return this.info.sizeUnknown === true ? null : (this.info.approximateBytes ?? 0)
   }
 }
 
@@ -85,19 +86,21 @@ function countedShard(
   const leader = info.leader ?? 0
   const replicas = info.replicas ?? []
   let live = 0
-  let hasLearner = false
+  let learners = 0
   for (const { node: id, learner } of replicas) {
     const node = nodes.get(id ?? 0)
-    if (learner === true) hasLearner = true
+    if (learner === true) learners++
     else if (node?.isUp === true) live++
     if (node === undefined) continue
     node.replicas++
     if (id === leader) node.leaders++
   }
+  // Without placement the replication factor is unknown.
+  const wanted = replicasWanted || replicas.length - learners
   let state: ShardState = 'healthy'
   if (leader === 0) state = info.leaderUnknown === true ? 'unknown' : 'leaderless'
-  else if (live < replicasWanted) state = 'under-replicated'
-  else if (hasLearner) state = 'moving'
+  else if (live < wanted) state = 'under-replicated'
+  else if (learners > 0) state = 'moving'
   return new Shard(info, state)
 }
 
@@ -105,8 +108,12 @@ export function replicasOf({ replicas }: Shard): Replica[] {
   return replicas.map(({ node, learner }) => ({ node: node ?? 0, isLearner: learner === true }))
 }
 
-export function healthOf(status: wire.StatusResponse, problems: readonly string[]): Health {
-  if (status.shardsWithLeader + status.shardsLeaderUnknown < status.shards) return 'unavailable'
-  if (status.shardsLeaderUnknown > 0) return 'unknown'
+export function healthOf(
+  status: wire.StatusResponse.$Properties,
+  problems: readonly string[],
+): Health {
+  const unknown = status.shardsLeaderUnknown ?? 0
+  if ((status.shardsWithLeader ?? 0) + unknown < (status.shards ?? 0)) return 'unavailable'
+  if (unknown > 0) return 'unknown'
   return problems.length > 0 ? 'degraded' : 'healthy'
 }

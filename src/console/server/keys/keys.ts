@@ -44,7 +44,9 @@ export async function readKeyspaces(
   return (await admin.listKeyspaces()).map((info) => ({
     ...rowOf(info.name ?? ''),
     usage: {
-      ...{ keys: info.keys ?? 0, bytes: info.bytes ?? 0, quotaBytes: info.quotaBytes ?? 0 },
+      keys: info.usageUnknown === true ? null : (info.keys ?? 0),
+      bytes: info.usageUnknown === true ? null : (info.bytes ?? 0),
+      quotaBytes: info.quotaBytes ?? 0,
       policy: POLICIES[(info.policy ?? 0) - 1] ?? 'auto',
       retentionMs: info.retentionMs ?? 0,
     },

@@ -69,7 +69,9 @@ function Keyspaces(props: {
           {usage && (
             <>
               <span>
-                {counted(usage.keys, 'key')} · {bytes(usage.bytes)}
+                {usage.keys === null
+                  ? 'unknown usage'
+                  : `${counted(usage.keys, 'key')} · ${bytes(usage.bytes)}`}
                 {usage.quotaBytes > 0 && ` of ${bytes(usage.quotaBytes)}`}
               </span>
               <small>

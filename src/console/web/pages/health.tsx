@@ -42,7 +42,9 @@ export function Health(props: {
   const headline = isWarned
     ? `The cluster is available, with ${counted(warnings, 'warning')}`
     : HEADLINES[health]
-  const allWell = `Every node is up, and every shard has a leader and ${counted(replicationFactor, 'replica')}.`
+  const replicas =
+    replicationFactor === null ? 'its replicas' : counted(replicationFactor, 'replica')
+  const allWell = `Every node is up, and every shard has a leader and ${replicas}.`
   return (
     <section class={`card health ${tone}`}>
       <Icon name={tone} />
@@ -58,7 +60,7 @@ export function Health(props: {
           </ul>
         )}
       </div>
-      {health !== 'unknown' && <Survival tolerance={tolerance} />}
+      {health !== 'unknown' && tolerance !== null && <Survival tolerance={tolerance} />}
     </section>
   )
 }

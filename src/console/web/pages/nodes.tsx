@@ -140,6 +140,7 @@ function Row({ node, most }: { readonly node: NodeRow; readonly most: Most }): V
   const { id, isUp, leaders, replicas, diskFreeBytes, diskTotalBytes, memoryBytes } = node
   const { memoryLimitBytes: limit, cpuCores, clockAheadMs } = node
   const color = isUp ? nodeColor(id) : 'var(--faint)'
+  const uptime = node.uptimeSeconds === null ? '' : `${duration(node.uptimeSeconds)} · `
   const memory = `${bytes(memoryBytes)}${limit ? ` of ${bytes(limit)}` : ''}`
   return (
     <tr>
@@ -150,17 +151,19 @@ function Row({ node, most }: { readonly node: NodeRow; readonly most: Most }): V
       </td>
       <td>
         <Badge tone={STATE_TONES[node.state] ?? 'warning'}>{node.state}</Badge>
-        <small>
-          {isUp ? `${duration(node.uptimeSeconds)} · ${node.version}` : 'not responding'}
-        </small>
+        <small>{isUp ? `${uptime}${node.version}` : 'not responding'}</small>
       </td>
-      <Gauge text={count(leaders)} share={leaders / most.leaders} color={color} />
+      <Gauge
+        text={(node.state !== 'unknown' || leaders > 0) && count(leaders)}
+        share={leaders / most.leaders}
+        color={color}
+      />
       <Gauge text={count(replicas)} share={replicas / most.replicas} color={color} />
       <Gauge
-        text={isUp && `${bytes(diskFreeBytes)} free`}
-        share={1 - diskFreeBytes / diskTotalBytes}
+        text={diskFreeBytes !== null && `${bytes(diskFreeBytes)} free`}
+        share={diskTotalBytes ? 1 - (diskFreeBytes ?? 0) / diskTotalBytes : 0}
       />
-      <Gauge text={isUp && memory} share={limit ? memoryBytes / limit : 0} />
+      <Gauge text={memoryBytes !== null && memory} share={limit ? (memoryBytes ?? 0) / limit : 0} />
       <Gauge text={cpuCores !== null && `${Math.round(100 * cpuCores)}%`} share={cpuCores ?? 0} />
       <td class="number">{rate(node.requestsPerSecond)}</td>
       <td class={node.isClockWrong ? 'number alarming' : 'number'}>

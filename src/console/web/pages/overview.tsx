@@ -78,7 +78,9 @@ function Figures(props: {
     [
       'Data',
       bytes(rest.bytes),
-      `${counted(rest.replicationFactor, 'replica')} of each shard`,
+      rest.replicationFactor === null
+        ? 'unknown without placement'
+        : `${counted(rest.replicationFactor, 'replica')} of each shard`,
       false,
     ],
     [

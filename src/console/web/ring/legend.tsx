@@ -4,7 +4,7 @@ import type { Ring } from '../../api/cluster.ts'
 import { bytes, count, rate } from '../lib/format.ts'
 import { nodeColor } from '../lib/theme.ts'
 import { Badge, Card, Meter, NodeName, Table } from '../parts/basics.tsx'
-import { HEAT, peakOf, type Coloring } from './colors.ts'
+import { HEAT, peakOf, UNKNOWN_COLOR, type Coloring } from './colors.ts'
 import { NODE_TRACKS_MAX } from './draw.ts'
 
 export function Legend({
@@ -15,11 +15,17 @@ export function Legend({
   readonly coloring: Coloring
 }): VNode {
   const peak = peakOf(ring, coloring)
+  const unknown = coloring === 'size' ? ring.arcs.filter((arc) => arc.bytes === null).length : 0
   const tracks =
     ring.nodes.length <= NODE_TRACKS_MAX ? 'One inner track per node:' : 'Inner tracks:'
   return (
     <ul class="legend ring-legend">
-      {coloring !== 'leader' && (
+      {unknown > 0 && (
+        <li>
+          <i style={{ background: UNKNOWN_COLOR }} /> unknown size
+        </li>
+      )}
+      {coloring !== 'leader' && unknown < ring.arcs.length && (
         <li class="scale">
           0
           {HEAT.map((color) => (
