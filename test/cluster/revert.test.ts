@@ -1,8 +1,9 @@
 /** The plan and the conditional writes of `kvctl revert`, through the SDK. */
 import assert from 'node:assert/strict'
-import { DEFAULT_KEYSPACE } from '../../src/base/ids.ts'
+import { DEFAULT_KEYSPACE, keyspaceId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import {
+  checkSameKeyspace,
   currentTimestamp,
   planRevert,
   type RevertScope,
@@ -11,6 +12,8 @@ import { RevertWriter } from '../../src/cli/kvctl/revert/revert-writer.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
+import { alterKeyspace } from '../../src/server/admin/keyspaces.ts'
 
 const PREFIX = Buffer.from('p:')
 const text = (key: Uint8Array): string => Buffer.from(key).toString()
@@ -50,8 +53,10 @@ describe('a revert', () => {
     const writer = new RevertWriter(kv, scope)
     const steps: string[] = []
     await run(() =>
-      writer.apply(planRevert(kv, scope), ({ action, key }, isSkipped) =>
-        steps.push(`${isSkipped ? 'skipped' : action} ${text(key)}`),
+      writer.apply(
+        () => planRevert(kv, scope),
+        ({ action, key }, isSkipped) =>
+          steps.push(`${isSkipped ? 'skipped' : action} ${text(key)}`),
       ),
     )
     return { steps: steps.sort(), written: writer.written }
@@ -72,6 +77,100 @@ describe('a revert', () => {
         }),
       ),
     )
+
+  async function setQuota(quotaBytes: number): Promise<void> {
+    const request = new wire.AlterKeyspaceRequest({ name: 'default', quotaBytes })
+    await run(() => alterKeyspace(cluster.node(1).node, request))
+    await cluster.time.pass(10_000)
+  }
+
+  const fill = (prefix: string, bytes: number): Promise<unknown> =>
+    run(() =>
+      kv.batchPut(
+        Array.from({ length: 150 }, (_, i) => ({
+          key: `p:${prefix}${i}`,
+          value: 'x'.repeat(bytes),
+        })),
+      ),
+    )
+
+  async function scopeWithQuota(to: number): Promise<RevertScope> {
+    const scope = scopeOf(to, await now())
+    return { ...scope, keyspace: { ...scope.keyspace, hasQuota: true } }
+  }
+
+  it('frees space first in a full keyspace, and waits until that is noticed', async () => {
+    await fill('shrunk', 100)
+    await fill('grown', 1)
+    const [to, good] = [await now(), await contents()]
+    await fill('shrunk', 1)
+    await fill('grown', 1000)
+    await fill('junk', 1000)
+    await setQuota(30_000)
+    await assert.rejects(
+      run(() => kv.put('more', 'x')),
+      { code: 'QUOTA_EXCEEDED' },
+    )
+    assert.equal((await revert(await scopeWithQuota(to))).steps.length, 450)
+    assert.deepEqual(await contents(), good)
+  })
+
+  it('fails if the keyspace stays full', async () => {
+    await run(() => kv.put('p:a', 'good'))
+    const to = await now()
+    await run(() => Promise.all([kv.delete('p:a'), kv.put('outside', 'x'.repeat(40_000))]))
+    await setQuota(30_000)
+    await assert.rejects(revert(await scopeWithQuota(to)), { code: 'QUOTA_EXCEEDED' })
+  })
+
+  it('reverts the other keys if some values exceed a lowered limit', async () => {
+    await fill('large', 2000)
+    const to = await now()
+    await fill('large', 1)
+    const expected = await contents()
+    await fill('junk', 1)
+    const changes = { valueBytes: 1024 }
+    await run(() =>
+      cluster.node(1).node.membership.placement.propose({ kind: 'set-settings', changes }),
+    )
+    await cluster.time.pass(1000)
+    await assert.rejects(revert(scopeOf(to, await now())), { code: 'VALUE_TOO_LARGE' })
+    assert.deepEqual(await contents(), expected)
+  })
+
+  it('neither plans nor writes in a keyspace that has taken over the name', async () => {
+    const to = await now()
+    await run(() => kv.put('p:a', 'kept'))
+    const scope = scopeOf(to, await now())
+    const replaced = { ...scope, keyspace: { ...scope.keyspace, id: keyspaceId(9) } }
+    const code = 'KEYSPACE_UNKNOWN'
+    await assert.rejects(
+      run(() => planRevert(kv, replaced).next()),
+      { code },
+    )
+    const writer = new RevertWriter(kv, replaced)
+    await assert.rejects(
+      run(() =>
+        writer.apply(
+          () => planRevert(kv, scope),
+          () => undefined,
+        ),
+      ),
+      { code },
+    )
+    assert.deepEqual(await contents(), { 'p:a': ['kept', 0] })
+  })
+
+  it('refuses a time at which the name did not mean this keyspace', () => {
+    const formerHolders = [
+      { id: 3, until: 200 },
+      { id: 2, until: 300 },
+    ]
+    const info = { id: 3, name: 'prices', createdAt: 100, formerHolders }
+    assert.throws(() => checkSameKeyspace(info, 99), /created or restored/)
+    assert.throws(() => checkSameKeyspace(info, 250), /another keyspace \(id 2\)/)
+    for (const to of [100, 199, 300]) checkSameKeyspace(info, to)
+  })
 
   it('brings back values of every type with their expiry, and can be undone', async () => {
     const random = new SeededRandom(1)
@@ -139,9 +238,12 @@ describe('a revert', () => {
     const scope = scopeOf(to, await now())
     const skipped: boolean[] = []
     await run(() =>
-      new RevertWriter(kv, scope).apply(planRevert(kv, scope), (_, isSkipped) => {
-        if (skipped.push(isSkipped) === 5) cluster.crash(2)
-      }),
+      new RevertWriter(kv, scope).apply(
+        () => planRevert(kv, scope),
+        (_, isSkipped) => {
+          if (skipped.push(isSkipped) === 5) cluster.crash(2)
+        },
+      ),
     )
     assert.deepEqual([skipped.includes(true), await contents()], [false, good])
   })

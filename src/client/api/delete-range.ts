@@ -39,9 +39,10 @@ export async function deleteRange(
   let total: number | undefined = 0
   let batchKeys = BATCH_KEYS
   let bound = end
+  let keyspaceId: number | undefined
   for (;;) {
     try {
-      const { deleted, timestamp } = await deleteBatch(core, options, start, bound)
+      const { deleted, timestamp } = await deleteBatch(core, options, start, bound, keyspaceId)
       total = total === undefined || deleted === undefined ? undefined : total + deleted
       if (bound === end) return { deleted: total, timestamp }
       start = bound
@@ -50,8 +51,28 @@ export async function deleteRange(
       // Other clients have written into the range, or the server's limit is lower.
       if (bound !== end) batchKeys = Math.max(1, Math.floor(batchKeys / 2))
     }
+    // The remaining batches must not follow the name to another keyspace, such as a restored one.
+    keyspaceId ??= await keyspaceIdOf(core, options, start, end)
     bound = (await boundAfter(core, options, start, end, batchKeys)) ?? end
   }
+}
+
+function keyspaceIdOf(
+  core: ClientCore,
+  options: DeleteRangeOptions,
+  start: Key,
+  end: Key,
+): Promise<number> {
+  const key = toKey(options.partitionOf, 'partitionOf')
+  const keyspace = core.keyspaceOf(options)
+  const range = { partitionOf: keyBytes(key), start: keyBytes(start), end: keyBytes(end) }
+  const request = { scan: { keyspace, ...range, limit: 1, keysOnly: true } }
+  return core.invoke(
+    { kind: 'read', request, keyspace, key },
+    core.deadline(options),
+    options.signal,
+    (response) => response.scan?.keyspaceId ?? 0,
+  )
 }
 
 /** The exclusive bound after the first `count` keys; undefined if there are fewer. */
@@ -88,11 +109,13 @@ function deleteBatch(
   options: DeleteRangeOptions,
   start: Key,
   end: Key,
+  keyspaceId: number | undefined,
 ): Promise<DeleteRangeResult> {
   const key = toKey(options.partitionOf, 'partitionOf')
   const keyspace = core.keyspaceOf(options)
   const deadlineMs = core.deadline(options)
   const header = core.newHeader(deadlineMs)
+  if (keyspaceId !== undefined) header.keyspaceId = keyspaceId
   const request: wire.DeleteRangeRequest.$Properties = {
     header,
     keyspace,

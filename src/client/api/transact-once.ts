@@ -65,11 +65,15 @@ export interface OneShotResult {
   readonly timestamp: number
 }
 
-/** See `RingKvClient.transactOnce`. */
+/**
+ * See `RingKvClient.transactOnce`.
+ * @param keyspaceId the id that the keyspace of every key must have
+ */
 export async function transactOnce(
   core: ClientCore,
   oneShot: OneShot,
   options: OneShotOptions,
+  keyspaceId?: number,
 ): Promise<OneShotResult> {
   const deadlineMs = core.deadline(options)
   ONE_SHOT_KEYS.require(oneShot)
@@ -88,7 +92,7 @@ export async function transactOnce(
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
     try {
-      return await attemptOnce(core, request, deadlineMs, options.signal)
+      return await attemptOnce(core, request, deadlineMs, options.signal, keyspaceId)
     } catch (error) {
       if (!(error instanceof RingKvError) || error.retry !== 'new-id') {
         throw starvedOr(error, lost, attempt)
@@ -105,8 +109,10 @@ async function attemptOnce(
   request: wire.TransactRequest.$Properties,
   deadlineMs: number,
   signal: AbortSignal | undefined,
+  keyspaceId: number | undefined,
 ): Promise<OneShotResult> {
   const header = core.newHeader(deadlineMs)
+  if (keyspaceId !== undefined) header.keyspaceId = keyspaceId
   const keys = transactKeys(request)
   const first = keys[0]
   const invocation = {

@@ -29,6 +29,8 @@ export interface Header {
   readonly id: SentId
   lowWater: number
   resent: boolean
+  /** If set, the write fails unless its keyspace has this id. */
+  keyspaceId?: number
 }
 
 /** Callbacks from a call to its dispatcher. `attempt` identifies the session. */

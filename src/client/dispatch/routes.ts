@@ -97,6 +97,11 @@ export class Routes {
     return known === undefined ? undefined : this.shardAt(tokenOf(known.id, key, known.rule))?.id
   }
 
+  /** The id of a keyspace, as last reported; `undefined` = unknown. */
+  keyspaceIdOf(name: string): number | undefined {
+    return this.keyspace(name)?.id
+  }
+
   /** Addresses of all nodes. */
   addresses(): Iterable<string> {
     return this.nodes.values()

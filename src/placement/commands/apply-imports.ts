@@ -13,6 +13,7 @@ import {
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { newKeyspace } from './apply-keyspaces.ts'
 import type { BackupCommandOf, Publication } from './backup-command.ts'
+import { renamedRecord } from '../map/name-history.ts'
 
 const HIDDEN_KEYSPACES_MAX = 1024
 
@@ -82,7 +83,8 @@ export function publishImports(
     const rejection = nameRejection(view, publication)
     if (rejection !== undefined) return rejection
     const replaced = view.keyspaceNamed(publication.name)
-    if (replaced !== undefined) keyspaces.push({ ...replaced, name: publication.replacedName })
+    if (replaced !== undefined)
+      keyspaces.push(renamedRecord(view, replaced, publication.replacedName, at))
     const { id, partition, policy, retentionMs, quotaBytes } = known
     const rules = { partition, policy, retentionMs, quotaBytes, fullBytes: 0 }
     keyspaces.push({ id, name: publication.name, ...rules, createdAt: at, restored: true })

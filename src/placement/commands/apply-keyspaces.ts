@@ -16,6 +16,7 @@ import {
 } from '../state/keyspaces.ts'
 import type { Outcome, PlacementState } from '../state/placement-state.ts'
 import { DONE, reject } from '../state/placement-state.ts'
+import { droppedRecord, renamedRecord } from '../map/name-history.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
@@ -69,13 +70,13 @@ export function alterKeyspace(state: PlacementState, command: Command<'alter-key
 export function dropKeyspace(state: PlacementState, command: Command<'drop-keyspace'>): Outcome {
   const known = findKeyspace(state, command)
   if ('reply' in known) return known
-  const { id, name } = known
+  const { name } = known
   if (name === DEFAULT_KEYSPACE_SPEC.name) {
     return reject('INVALID_ARGUMENT', `the keyspace "${name}" cannot be dropped`)
   }
   return {
     reply: { kind: 'keyspace', keyspace: known, existed: true },
-    changes: { droppedKeyspaces: [{ id, name, droppedAt: command.at }] },
+    changes: { droppedKeyspaces: [droppedRecord(state.view, known, command.at)] },
   }
 }
 
@@ -97,7 +98,7 @@ export function renameKeyspace(
   const problem = keyspaceNameProblem(name)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   if (holder !== undefined) return reject('ALREADY_EXISTS', `keyspace "${name}" already exists`)
-  const keyspace = { ...known, name }
+  const keyspace = renamedRecord(state.view, known, name, command.at)
   return {
     reply: { kind: 'keyspace', keyspace, existed: true },
     changes: { keyspaces: [keyspace] },

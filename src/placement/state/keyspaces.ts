@@ -42,10 +42,12 @@ export interface Keyspace {
   }
   /** Set once a restore has published the keyspace. */
   readonly restored?: true
+  /** Its latest former names, oldest first. Recorded from cluster version 8. */
+  readonly formerNames?: readonly { readonly name: string; readonly until: Timestamp }[]
 }
 
-/** The record that remains of a dropped keyspace. */
-export interface DroppedKeyspace {
+/** The record that remains of a dropped keyspace. It has `partition` from cluster version 8. */
+export interface DroppedKeyspace extends Partial<Pick<Keyspace, 'partition' | 'formerNames'>> {
   readonly id: KeyspaceId
   readonly name: string
   readonly droppedAt: Timestamp
@@ -53,7 +55,10 @@ export interface DroppedKeyspace {
 }
 
 /** The options that are chosen when a keyspace is created. */
-export type KeyspaceSpec = Omit<Keyspace, 'id' | 'createdAt' | 'fullBytes' | 'hidden' | 'restored'>
+export type KeyspaceSpec = Omit<
+  Keyspace,
+  'id' | 'createdAt' | 'fullBytes' | 'hidden' | 'restored' | 'formerNames'
+>
 
 export const DEFAULT_KEYSPACE_SPEC: KeyspaceSpec = Object.freeze({
   name: 'default',

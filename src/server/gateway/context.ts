@@ -27,12 +27,15 @@ import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import { boundId } from '../access/bound-ids.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
+import type { KeyRef } from './shard-fragments.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { UnaryWriter } from './unary-writer.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
+import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspaces.ts'
 
 /** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */
 const TIMEOUT_MS_MAX = 24 * 86_400_000
+const NO_LOCATIONS: readonly KeyLocation[] = []
 const EXPIRY_ADVICE =
   'expired values stop counting toward the quota automatically, usually within a minute or two'
 
@@ -85,15 +88,19 @@ export interface WriteIdentity {
   readonly author: string
   /** Set if the gateway minted the id; the response must then include it. */
   readonly minted: OperationId | undefined
+  /** The keys in keyspaces that have lost their names, but that an earlier attempt may have used. */
+  readonly former: readonly KeyLocation[]
 }
 
 export class GatewayContext {
   readonly options: GatewayOptions
+  readonly formerKeyspaces: FormerKeyspaces
   /** Mints operation ids for unary calls that supply none. */
   private readonly ids: OperationIds
 
   constructor(options: GatewayOptions) {
     this.options = options
+    this.formerKeyspaces = new FormerKeyspaces(options.cluster.view)
     const { clientId, monotonic, clock } = options
     this.ids = new OperationIds(Buffer.from(clientId, 'hex'), monotonic, () => clock.peek())
   }
@@ -140,24 +147,55 @@ export class GatewayContext {
   /**
    * Determines the operation id and author of a write, and mints an id if the request has none.
    * @param from the result of `writerOf`
-   * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM
+   * @param keys every key that the request uses, and a key of each range's partition
+   * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM, KEYSPACE_UNKNOWN
    */
   identify(
     from: Requester,
     header: wire.WriteHeader.$Properties | null | undefined,
     actor: string | null | undefined,
+    keys: readonly KeyRef[],
   ): WriteIdentity {
+    const expected = header?.keyspaceId ?? 0
+    if (expected !== 0 && keys.some(({ keyspace }) => keyspace !== expected)) {
+      const message = `the keyspace was replaced: its name does not belong to keyspace ${expected}`
+      throw new RingKvError('KEYSPACE_UNKNOWN', message)
+    }
     const decoded: WriteHeader = decodeHeader(header, from.client)
     const author = from.client === '' ? actorOf(actor) : from.actor
     const { lowWater, resent } = decoded
     if (decoded.id !== undefined) {
-      return { id: this.storedId(from, decoded.id), lowWater, resent, author, minted: undefined }
+      // A gRPC library may repeat a unary call without marking it.
+      const mayBeRetry = resent || from.client === ''
+      const former = mayBeRetry ? this.formerLocations(decoded.id, keys) : NO_LOCATIONS
+      return {
+        id: this.storedId(from, decoded.id),
+        lowWater,
+        resent,
+        author,
+        minted: undefined,
+        former,
+      }
     }
     assert(from instanceof UnaryWriter, 'a write on a session has no operation id')
     const sent = from.mint()
     const minted = this.ids.operationId(sent)
     const id = this.storedId(from, minted)
-    return { id, lowWater: this.ids.lowWater(sent), resent: false, author, minted }
+    return {
+      id,
+      lowWater: this.ids.lowWater(sent),
+      resent: false,
+      author,
+      minted,
+      former: NO_LOCATIONS,
+    }
+  }
+
+  private formerLocations(id: OperationId, keys: readonly KeyRef[]): KeyLocation[] {
+    return keys.flatMap(({ keyspace, key }) => {
+      const { name } = this.cluster.view.keyspace(keyspace)!
+      return locationsIn(this.formerKeyspaces.named(name, id), key)
+    })
   }
 
   /**

@@ -30,6 +30,8 @@ export interface ListWaiter {
 
 export interface WaitedList {
   readonly keyspace: KeyspaceId
+  /** The name by which the waiters asked for the keyspace. */
+  readonly keyspaceName: string
   readonly key: Key
   readonly token: Token
 }
@@ -37,7 +39,7 @@ export interface WaitedList {
 export class ListWaitQueue implements SourceListener {
   readonly waiters = new Set<ListWaiter>()
   private readonly pool: PollerPool
-  private readonly list: WaitedList
+  readonly list: WaitedList
   /** Timestamp of the newest version seen; undefined = none has been read yet. */
   private version: number | undefined
   private length = 0

@@ -5,7 +5,12 @@ import { REQUEST_BYTES } from '../../net/session/open-requests.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import { requireQueues } from '../../net/wire/list-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { keyOf, keyspaceOf } from '../../net/wire/request-context.ts'
+import {
+  DEFAULT_KEYSPACE_NAME,
+  keyOf,
+  keyspaceOf,
+  unknownKeyspace,
+} from '../../net/wire/request-context.ts'
 import type { GatewayContext } from './context.ts'
 import { ListWaitQueue, type ListWaiter } from './list-wait-queue.ts'
 import { qualifiedKey } from './shard-fragments.ts'
@@ -31,6 +36,9 @@ export class ListWaits {
     this.context = context
     this.pool = new PollerPool(context, 'lists/')
     this.bytesMax = context.options.requestBytesMax * REQUESTS_SHARE
+    context.cluster.onChange(({ keyspaces, droppedKeyspaces }) => {
+      if (keyspaces.length + droppedKeyspaces.length > 0) this.checkNames()
+    })
   }
 
   /** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, OVERLOADED, SHUTTING_DOWN, UNIMPLEMENTED */
@@ -40,7 +48,8 @@ export class ListWaits {
     requireQueues(context.cluster, 'a wait for a list')
     const keyspace = keyspaceOf(context.cluster, body.keyspace).id
     const key = keyOf(context.cluster, body.key)
-    const list = { keyspace, key, token: context.tokenOf(keyspace, key) }
+    const keyspaceName = body.keyspace || DEFAULT_KEYSPACE_NAME
+    const list = { keyspace, keyspaceName, key, token: context.tokenOf(keyspace, key) }
     const bytes = REQUEST_BYTES + key.length
     if (this.bytes + bytes > this.bytesMax) throw this.overloaded()
     this.bytes += bytes
@@ -84,6 +93,17 @@ export class ListWaits {
   drain(): void {
     this.isDraining = true
     for (const waiter of this.senders.keys()) waiter.finish(shuttingDownError())
+  }
+
+  /** Ends the waits in keyspaces that have lost their names. A client's next wait finds the new one. */
+  private checkNames(): void {
+    const { cluster } = this.context
+    for (const { list, waiters } of this.queues.values()) {
+      const holder = cluster.keyspace(list.keyspaceName)
+      if (holder?.id === list.keyspace) continue
+      const result = holder === undefined ? unknownKeyspace(cluster, list.keyspaceName) : false
+      for (const waiter of waiters) waiter.finish(result)
+    }
   }
 
   /**

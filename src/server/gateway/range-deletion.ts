@@ -17,6 +17,7 @@ import type { Command } from '../../shard/messages/command.ts'
 import type { GatewayContext, WriteIdentity } from './context.ts'
 import { errorOfRejection, expectReply } from './replies.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
+import { findEarlierAttempt } from './earlier-attempt.ts'
 
 const PAGE_BYTES = 1 << 20
 
@@ -45,7 +46,13 @@ export class RangeDeletion {
   }
 
   start(): void {
-    this.countRows(undefined)
+    const { id, former } = this.writeIdentity
+    const retry = { id, tokens: [this.range.token], former, deadlineMs: this.deadlineMs }
+    findEarlierAttempt(this.context, retry, (attempt) => {
+      if (attempt === undefined) this.countRows(undefined)
+      else if (attempt instanceof RingKvError) this.fail(attempt)
+      else this.respond(attempt.at, undefined)
+    })
   }
 
   private countRows(after: { readonly token: number; readonly key: Key } | undefined): void {

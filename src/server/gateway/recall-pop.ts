@@ -6,31 +6,57 @@
  * conclude that the list was empty.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { timestamp, type Timestamp, type Token } from '../../base/ids.ts'
+import { timestamp, type Timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { PopOperation } from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import { asList, popList } from '../../versions/list-access.ts'
 import type { ListValue, Value } from '../../versions/value.ts'
 import type { GatewayContext } from './context.ts'
+import type { KeyLocation } from './former-keyspaces.ts'
 import { typeMismatch } from './list-reads.ts'
 import { expectReply } from './replies.ts'
+import { findWrittenVersion, type RecordedWrite } from './earlier-attempt.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 
-export interface RecordedPop {
+export interface RecordedPop extends Omit<RecordedWrite, 'key'> {
   readonly pop: PopOperation
-  readonly token: Token
-  readonly at: Timestamp
-  readonly deadlineMs: number
 }
 
-export function recallPop(
+type Done = (taken: ListValue | RingKvError) => void
+
+export function recallPop(context: GatewayContext, recorded: RecordedPop, done: Done): void {
+  const { pop, at, deadlineMs } = recorded
+  if (recorded.locations.length === 1) {
+    repeatPop(context, recorded, recorded.locations[0]!, done)
+    return
+  }
+  const locations = recorded.locations.filter(({ keyspace }) => existedAt(context, keyspace, at))
+  findWrittenVersion(context, { key: pop.key, locations, at, deadlineMs }, (found) => {
+    // Only a pop of an empty list writes no version.
+    if (found === undefined) done(asList(undefined)!)
+    else if (found instanceof RingKvError) done(unreadable(at, found))
+    else repeatPop(context, recorded, found, done)
+  })
+}
+
+/** False only if no difference between two accepted clocks can explain it. */
+function existedAt({ cluster }: GatewayContext, keyspace: KeyspaceId, at: Timestamp): boolean {
+  const skew = maxSkewMicros(cluster.limits)
+  const createdAt = cluster.view.keyspace(keyspace)?.createdAt ?? 0
+  const droppedAt = cluster.view.dropped(keyspace)?.droppedAt ?? Infinity
+  return createdAt - skew <= at && at <= droppedAt + skew
+}
+
+function repeatPop(
   context: GatewayContext,
-  { pop, token, at, deadlineMs }: RecordedPop,
-  done: (taken: ListValue | RingKvError) => void,
+  { pop, at, deadlineMs }: RecordedPop,
+  { keyspace, token }: KeyLocation,
+  done: Done,
 ): void {
   context.router.send({
     token,
     command: undefined,
-    read: { kind: 'get', keyspace: pop.keyspace, keys: [pop.key], at: timestamp(at - 1) },
+    read: { kind: 'get', keyspace, keys: [pop.key], at: timestamp(at - 1) },
     deadlineMs,
     resent: false,
     isCommitStep: false,

@@ -18,7 +18,13 @@ import { explainConflicts } from './explain-conflicts.ts'
 import { ResultRebuilder } from './result-rebuilder.ts'
 import { errorOfOutcome, isWrite } from './transaction-results.ts'
 import type { TransactionCaller } from './transaction-caller.ts'
-import type { ResolvePlan, Transaction, TransactionPlan } from './transaction-plan.ts'
+import {
+  isReadOnly,
+  type ResolvePlan,
+  type Transaction,
+  type TransactionPlan,
+} from './transaction-plan.ts'
+import { findEarlierAttempt } from './earlier-attempt.ts'
 
 /** A decoded transaction request. */
 export interface TransactionRequest {
@@ -62,6 +68,25 @@ export class TransactionCall {
     this.request = request
   }
 
+  /** Calls `run` unless an earlier attempt may have committed in a keyspace that lost its name. */
+  unlessAttempted(run: () => void): void {
+    const { id, former } = this.writeIdentity
+    const { transaction, tokens } = this.request
+    if (former.length === 0 || isReadOnly(transaction)) {
+      run()
+      return
+    }
+    const { deadlineMs } = this.caller
+    findEarlierAttempt(this.context, { id, tokens, former, deadlineMs }, (attempt) => {
+      try {
+        if (attempt === undefined) run()
+        else this.recoverOutcome()
+      } catch (error) {
+        this.caller.fail(error)
+      }
+    })
+  }
+
   /** Responds with success. Results that exceed the response size limit are omitted. */
   respondCommitted(outcome: TransactOutcome): void {
     if (outcome.resultsTooLarge !== true && this.caller.fits(outcome)) {
@@ -88,8 +113,9 @@ export class TransactionCall {
    * ran, becomes the response. The client may start over only if no attempt has committed.
    */
   recoverOutcome({ fallbackError }: Omit<ResolvePlan, 'kind'> = {}): void {
-    const { id } = this.writeIdentity
-    const participants = participantsOf(this.context.shards, this.request.tokens)
+    const { id, former } = this.writeIdentity
+    const tokens = [...this.request.tokens, ...former.map(({ token }) => token)]
+    const participants = participantsOf(this.context.shards, tokens)
     const { transactions } = this.context.options
     transactions.recover(id, participants, 'keys', this.caller.deadlineMs, (outcome) => {
       if (outcome.kind === 'committed') this.respondFromRecord(outcome)
@@ -106,6 +132,11 @@ export class TransactionCall {
    */
   respondFromRecord(committed: CommitRecord, outcomes?: readonly WriteOutcome[]): void {
     const { at, succeeded, participants } = committed
+    if (this.writeIdentity.former.length > 0) {
+      // The record does not say which keyspace's history has the results.
+      this.respondCommitted({ succeeded, timestamp: at, results: [], resultsForgotten: true })
+      return
+    }
     const operations = this.operationsOf(committed)
     const { deadlineMs } = this.caller
     const transaction = { id: this.writeIdentity.id, at, participants, operations, deadlineMs }

@@ -4,11 +4,16 @@
  * `TwoPhaseCommit` and `ReadOnlyValidation`. Their shared state is in `TransactionCall`.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { timestamp } from '../../base/ids.ts'
+import { keyOfBytes, timestamp, type OperationId } from '../../base/ids.ts'
 import { decodePop } from '../../net/wire/list-codec.ts'
 import { decodeOperationId } from '../../net/wire/operation-id-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
+import {
+  bytesOf,
+  DEFAULT_KEYSPACE_NAME,
+  invalid,
+  type KeyspaceRef,
+} from '../../net/wire/request-context.ts'
 import {
   decodeCommit,
   decodeResolveKeys,
@@ -29,6 +34,7 @@ import { TransactionCall, type TransactionExecutor } from './transaction-call.ts
 import { TransactionCaller } from './transaction-caller.ts'
 import { planValidation, planTransaction, type TransactionPlan } from './transaction-plan.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
+import { locationsIn } from './former-keyspaces.ts'
 
 export class GatewayTransactions implements TransactionExecutor {
   private readonly context: GatewayContext
@@ -97,12 +103,14 @@ export class GatewayTransactions implements TransactionExecutor {
     const otherwise = compares.length > 0 ? decoded.otherwise : []
     const refs = [...compares, ...then, ...otherwise]
     if (refs.length === 0) throw invalid('a transaction needs at least one operation')
-    const writeIdentity = context.identify(from, body.header, body.actor)
+    const writeIdentity = context.identify(from, body.header, body.actor, refs)
     const caller = new TransactionCaller(context, from, request, writeIdentity)
     const transaction = { reads: [], ranges: [], compares, then, otherwise }
     const tokens = tokensOf(context, refs)
     const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
-    this.reservations.start(from, call, body.reserve === true, () => this.start(call))
+    call.unlessAttempted(() =>
+      this.reservations.start(from, call, body.reserve === true, () => this.start(call)),
+    )
   }
 
   commit(from: Requester, request: wire.Request, body: wire.CommitRequest.$Properties): void {
@@ -118,13 +126,18 @@ export class GatewayTransactions implements TransactionExecutor {
       new ReadOnlyValidation(context, new TransactionCaller(context, from, request), plan).start()
       return
     }
-    const writeIdentity = context.identify(from, body.header, body.actor)
+    const partitions = ranges.map(({ keyspace }, i) => ({
+      keyspace,
+      key: keyOfBytes(bytesOf(body.ranges![i]!.partitionOf)),
+    }))
+    const refs = [...reads, ...writes, ...partitions]
+    const writeIdentity = context.identify(from, body.header, body.actor, refs)
     const caller = new TransactionCaller(context, from, request, writeIdentity)
     const transaction = { reads, ranges, compares: [], then: writes, otherwise: [] }
     const tokens = tokensOf(context, [...reads, ...writes])
     for (const { token } of ranges) tokens.push(token)
     const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
-    if (outdated === undefined) this.start(call)
+    if (outdated === undefined) call.unlessAttempted(() => this.start(call))
     else this.run(call, { kind: 'resolve', fallbackError: outdated })
   }
 
@@ -132,13 +145,9 @@ export class GatewayTransactions implements TransactionExecutor {
   resolve(from: Requester, request: wire.Request, body: wire.ResolveRequest.$Properties): void {
     const { context } = this
     const id = context.storedId(from, decodeOperationId(body.id, from.client))
-    const keys = decodeResolveKeys(context.cluster, body)
-    const participants = participantsOf(context.shards, tokensOf(context, keys))
+    const { tokens, pop, locations } = locateOperation(context, id, body)
+    const participants = participantsOf(context.shards, tokens)
     const { transactions } = context.options
-    const pop = body.pop && decodePop(context.cluster, body.pop)
-    const token = pop && context.tokenOf(pop.keyspace, pop.key)
-    if (pop && !keys.some(({ keyspace, key }) => keyspace === pop.keyspace && key === pop.key))
-      throw invalid('the keys of a resolve must include the key of its pop')
     const deadlineMs = context.deadlineOf(request)
     transactions.recover(id, participants, 'keys', deadlineMs, (outcome) => {
       if (outcome.kind === 'unknown') {
@@ -157,10 +166,40 @@ export class GatewayTransactions implements TransactionExecutor {
         from.respond(request.id, { resolve })
         return
       }
-      recallPop(context, { pop, token: token!, at, deadlineMs }, (taken) => {
+      recallPop(context, { pop, locations, at, deadlineMs }, (taken) => {
         if (taken instanceof RingKvError) context.respondError(from, request.id, taken, id)
         else from.respond(request.id, { resolve: { ...resolve, popped: encodeValue(taken).list! } })
       })
     })
   }
+}
+
+/**
+ * Locates the keys of a `Resolve` in every keyspace that the operation may have reached, even if no
+ * keyspace has the name now. `locations` are those of the pop's key.
+ */
+function locateOperation(
+  { cluster, formerKeyspaces }: GatewayContext,
+  id: OperationId,
+  body: wire.ResolveRequest.$Properties,
+) {
+  const holdersOf = (given: string | null | undefined): KeyspaceRef[] => {
+    const name = given || DEFAULT_KEYSPACE_NAME
+    const current = cluster.keyspace(name)
+    return [...(current ? [current] : []), ...formerKeyspaces.named(name, id)]
+  }
+  const decoding = {
+    keyspace: (name: string) => holdersOf(name)[0],
+    wasDropped: (name: string) => cluster.wasDropped(name),
+    limits: cluster.limits,
+    view: cluster.view,
+  }
+  const keys = decodeResolveKeys(decoding, body)
+  const pop = body.pop && decodePop(decoding, body.pop)
+  if (pop && !keys.some(({ keyspace, key }) => keyspace === pop.keyspace && key === pop.key))
+    throw invalid('the keys of a resolve must include the key of its pop')
+  const tokens = keys
+    .flatMap(({ key }, i) => locationsIn(holdersOf(body.keys![i]!.keyspace), key))
+    .map(({ token }) => token)
+  return { tokens, pop, locations: pop ? locationsIn(holdersOf(body.pop!.keyspace), pop.key) : [] }
 }

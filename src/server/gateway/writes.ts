@@ -3,9 +3,9 @@
  * deletes.
  */
 import { decodeDeleteRange } from '../../net/wire/delete-range-codec.ts'
-import type { Token } from '../../base/ids.ts'
+import { keyOfBytes, type Token } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
+import { bytesOf, invalid } from '../../net/wire/request-context.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import { decodePut, encodeWriteResult } from '../../net/wire/write-codec.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -13,11 +13,13 @@ import type { Command, WriteOperation } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { Rejection, WriteResult } from '../../txn/types.ts'
 import { RangeDeletion } from './range-deletion.ts'
+import type { KeyLocation } from './former-keyspaces.ts'
 import { recallPop } from './recall-pop.ts'
 import type { GatewayContext, WriteIdentity } from './context.ts'
 import { errorOfRejection, expectReply } from './replies.ts'
 import { explainConflicts } from './explain-conflicts.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
+import { findEarlierAttempt, findWrittenVersion } from './earlier-attempt.ts'
 
 /** Maximum number of puts in one `BatchPut`. */
 const BATCH_PUTS_MAX = 10_000
@@ -37,17 +39,15 @@ export class GatewayWrites {
 
   write(from: Requester, request: wire.Request, body: WriteBody, operation: WriteOperation): void {
     const { context } = this
-    const writeIdentity = context.identify(from, body.header, body.actor)
+    const writeIdentity = context.identify(from, body.header, body.actor, [operation])
     const token = context.tokenOf(operation.keyspace, operation.key)
     const deadlineMs = context.deadlineOf(request)
     const { id } = request
-    context.router.send(
-      new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
-        if (result instanceof RingKvError) {
-          context.respondError(from, id, result, writeIdentity.id)
-        } else from.respond(id, { written: encodeWriteResult(result, writeIdentity.minted) })
-      }),
-    )
+    new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
+      if (result instanceof RingKvError) {
+        context.respondError(from, id, result, writeIdentity.id)
+      } else from.respond(id, { written: encodeWriteResult(result, writeIdentity.minted) })
+    }).start()
   }
 
   /** Deletes all keys in a range within one partition. */
@@ -58,7 +58,8 @@ export class GatewayWrites {
   ): void {
     const { context } = this
     const range = decodeDeleteRange(context.cluster, body)
-    const writeIdentity = context.identify(from, body.header, body.actor)
+    const partition = { keyspace: range.keyspace, key: keyOfBytes(bytesOf(body.partitionOf)) }
+    const writeIdentity = context.identify(from, body.header, body.actor, [partition])
     new RangeDeletion(context, from, request, range, writeIdentity).start()
   }
 
@@ -85,19 +86,17 @@ export class GatewayWrites {
       }
       try {
         const operation = decodePut(context.cluster, put)
-        const writeIdentity = context.identify(from, put.header, put.actor)
+        const writeIdentity = context.identify(from, put.header, put.actor, [operation])
         const token = context.tokenOf(operation.keyspace, operation.key)
         queues.add(operation, (done) => {
           if (done instanceof RingKvError) {
             finish(writeIdentity.resent ? notResentError() : done, writeIdentity)
             return
           }
-          context.router.send(
-            new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
-              finish(result, writeIdentity)
-              done(result)
-            }),
-          )
+          new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
+            finish(result, writeIdentity)
+            done(result)
+          }).start()
         })
       } catch (error) {
         if (!(error instanceof RingKvError)) throw error
@@ -174,6 +173,7 @@ class WriteRequest implements RoutedRequest {
   readonly deadlineMs: number
   private readonly context: GatewayContext
   private readonly write: WriteOperation
+  private readonly former: readonly KeyLocation[]
   private readonly finish: (result: WriteResult | RingKvError) => void
 
   constructor(
@@ -191,7 +191,22 @@ class WriteRequest implements RoutedRequest {
     this.command = { kind: 'write', id, lowWater, author, write }
     this.resent = writeIdentity.resent
     this.deadlineMs = deadlineMs
+    this.former = writeIdentity.former
     this.finish = finish
+  }
+
+  start(): void {
+    const { context, former, deadlineMs } = this
+    if (former.length === 0) {
+      context.router.send(this)
+      return
+    }
+    const retry = { id: this.command.id, tokens: [this.token], former, deadlineMs }
+    findEarlierAttempt(context, retry, (attempt) => {
+      if (attempt === undefined) context.router.send(this)
+      else if (attempt instanceof RingKvError) this.finish(attempt)
+      else this.onDuplicate(attempt)
+    })
   }
 
   done(result: RoutedResult): void {
@@ -212,7 +227,9 @@ class WriteRequest implements RoutedRequest {
    * Handles a deduplicated write. The outcome record has no value, so a computed value is read back
    * at the original write timestamp.
    */
-  private onDuplicate(reply: Extract<CommandReply, { kind: 'recorded' }>): void {
+  private onDuplicate(
+    reply: Pick<Extract<CommandReply, { kind: 'recorded' }>, 'at' | 'outcomes'>,
+  ): void {
     const outcome = reply.outcomes[0] ?? 'APPLIED'
     const at = reply.at
     const withoutValue: WriteResult = { outcome, timestamp: at, value: undefined }
@@ -221,27 +238,18 @@ class WriteRequest implements RoutedRequest {
       this.finish(withoutValue)
       return
     }
-    if (this.write.op === 'pop') {
-      const { write: pop, token, deadlineMs } = this
-      recallPop(this.context, { pop, token, at, deadlineMs }, (value) =>
+    const { write, token, deadlineMs } = this
+    const locations = [{ keyspace: write.keyspace, token }, ...this.former]
+    if (write.op === 'pop') {
+      recallPop(this.context, { pop: write, locations, at, deadlineMs }, (value) =>
         this.finish(value instanceof RingKvError ? value : { ...withoutValue, value }),
       )
       return
     }
-    const { keyspace, key } = this.write
-    this.context.router.send({
-      token: this.token,
-      command: undefined,
-      read: { kind: 'get', keyspace, keys: [key], at },
-      deadlineMs: this.deadlineMs,
-      resent: false,
-      isCommitStep: false,
-      done: (result) => {
-        const found = expectReply(result, 'rows')
-        const row = found instanceof RingKvError ? undefined : found.rows[0]
-        // If that version has been garbage collected, the response has no value.
-        this.finish(row?.timestamp === at ? { ...withoutValue, value: row.value } : withoutValue)
-      },
+    findWrittenVersion(this.context, { key: write.key, locations, at, deadlineMs }, (found) => {
+      // If that version has been garbage collected, the response has no value.
+      const value = found instanceof RingKvError ? undefined : found?.row.value
+      this.finish({ ...withoutValue, value })
     })
   }
 }

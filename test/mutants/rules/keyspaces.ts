@@ -3,12 +3,45 @@ import type { MutantGroup } from '../mutant.ts'
 
 const DELETE_RANGE = 'test/shard/delete-range.test.ts'
 const DROPPED = 'test/shard/state/dropped-keyspaces.test.ts'
+const NAMES = 'test/cluster/keyspace-names.test.ts'
 const QUOTA = 'test/shard/quota.test.ts'
 const USAGE = 'test/shard/state/usage.test.ts'
 
 export const KEYSPACES: MutantGroup = {
   title: 'Keyspaces',
   mutants: [
+    {
+      name: 'retry-ignores-former-keyspace',
+      rule: 'a retry and a resolve consult the keyspaces that had the name before',
+      where: 'src/server/gateway/former-keyspaces.ts',
+      find: 'this.byName = formerHolders(view)',
+      put: 'this.byName = new Map()',
+      caughtBy: { tests: [NAMES] },
+    },
+    {
+      name: 'former-names-before-version-8',
+      rule: 'former names are recorded only from cluster version 8',
+      where: 'src/placement/map/name-history.ts',
+      find: 'HISTORY_VERSION = 8',
+      put: 'HISTORY_VERSION = 7',
+      caughtBy: { tests: [NAMES] },
+    },
+    {
+      name: 'write-ignores-keyspace-id',
+      rule: 'a series of writes does not follow a name to another keyspace',
+      where: 'src/server/gateway/context.ts',
+      find: 'header?.keyspaceId ?? 0',
+      put: '0',
+      caughtBy: { tests: [NAMES] },
+    },
+    {
+      name: 'waiter-stays-in-replaced-keyspace',
+      rule: 'a list wait ends when its keyspace loses the name',
+      where: 'src/server/gateway/list-waits.ts',
+      find: 'holder?.id === list.keyspace',
+      put: 'holder !== undefined',
+      caughtBy: { tests: [NAMES] },
+    },
     {
       name: 'dropped-keyspace-written',
       rule: 'a shard rejects writes to a keyspace that it has dropped, even if the proposing leader did not know of the drop',

@@ -10,9 +10,8 @@ import { bytesOfName } from '../syntax/key-names.ts'
 import { formatTimestamp, parseTime } from '../syntax/times.ts'
 import { formatSeconds } from '../syntax/units.ts'
 import { withProtectedHistory } from './protected-history.ts'
-import { currentTimestamp, planRevert, type RevertScope } from './revert-plan.ts'
+import { checkSameKeyspace, currentTimestamp, planRevert, type RevertScope } from './revert-plan.ts'
 import { NOT_ATOMIC, RevertReport, stepLine } from './revert-report.ts'
-import { RevertWriter } from './revert-writer.ts'
 
 /** Number of keys that the confirmation prompt lists. */
 const KEYS_SHOWN = 20
@@ -96,8 +95,15 @@ async function scopeOf(
       `cannot revert to ${formatTimestamp(to)}: keyspace "${name}" retains ${formatSeconds(retentionMs / 1000)} of history, back to ${formatTimestamp(oldest)}; restore a backup instead`,
     )
   }
+  checkSameKeyspace(info, to)
+  const hasQuota = (info.quotaBytes ?? 0) > 0
   const partition = decodePartitionRule(info.partition)
-  return { keyspace: { name, id: keyspaceId(info.id!), partition }, prefix, to, plannedAt }
+  return {
+    keyspace: { name, id: keyspaceId(info.id!), partition, hasQuota },
+    prefix,
+    to,
+    plannedAt,
+  }
 }
 
 async function printPlan(
@@ -146,18 +152,22 @@ async function apply(
   signal: AbortSignal,
 ): Promise<void> {
   const report = new RevertReport(output, scope)
-  const writer = new RevertWriter(kv, scope)
+  const { RevertWriter } = await import('./revert-writer.ts')
+  const writer = new RevertWriter(kv, scope, signal)
   const progress = new ProgressLine(process.stderr, (elapsedMs) =>
     renderProgress({ rows: report.total, fraction: undefined }, elapsedMs),
   )
   let isComplete = false
   try {
-    await writer.apply(planRevert(kv, scope, signal), (step, isSkipped) => {
-      // Lines on the same terminal take the place of the progress line.
-      if (output.isTerminal && (isSkipped || output.structured || output.format === 'name'))
-        progress.end()
-      report.step(step, isSkipped ? 'skipped' : 'applied')
-    })
+    await writer.apply(
+      () => planRevert(kv, scope, signal),
+      (step, isSkipped) => {
+        // Lines on the same terminal take the place of the progress line.
+        if (output.isTerminal && (isSkipped || output.structured || output.format === 'name'))
+          progress.end()
+        report.step(step, isSkipped ? 'skipped' : 'applied')
+      },
+    )
     isComplete = true
   } finally {
     progress.end()

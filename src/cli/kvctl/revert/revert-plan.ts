@@ -5,15 +5,18 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { RingKvError } from '../../../base/errors.ts'
-import { keyOfBytes, type Key, type KeyspaceId } from '../../../base/ids.ts'
+import { DEFAULT_KEYSPACE, keyOfBytes, type Key, type KeyspaceId } from '../../../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../../../base/token.ts'
 import type { KeyedEntry, RingKvClient } from '../../../client/index.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { formatTimestamp } from '../syntax/times.ts'
 
 export interface RevertScope {
   readonly keyspace: {
     readonly name: string
     readonly id: KeyspaceId
     readonly partition: PartitionRule
+    readonly hasQuota?: boolean
   }
   /** Empty = all keys. */
   readonly prefix: Uint8Array
@@ -31,21 +34,52 @@ export interface RevertStep {
   readonly key: Uint8Array
   /** The version to bring back; undefined = the key is deleted. */
   readonly target: KeyedEntry | undefined
+  /** The version that is replaced; undefined = the key has no value. */
+  readonly current: KeyedEntry | undefined
   /** The key had a value at the earlier time, but that value has expired since. */
   readonly hasExpired: boolean
 }
 
 /** A timestamp at or after every write that has been acknowledged. */
-export function currentTimestamp(
-  { core }: RingKvClient,
+export async function currentTimestamp(
+  kv: RingKvClient,
   keyspace: string,
   prefix: Uint8Array,
 ): Promise<number> {
-  // The SDK's scan does not expose the timestamp that it reads at.
+  return (await probe(kv, keyspace, prefix)).readAt
+}
+
+/** The SDK's scan exposes neither the timestamp that it reads at nor the keyspace's id. */
+function probe({ core }: RingKvClient, keyspace: string, prefix: Uint8Array) {
   const request = { scan: { keyspace, prefix, limit: 1, keysOnly: true } }
   return core.invoke({ kind: 'read', request }, core.deadline({}), undefined, ({ scan }) => {
-    return scan?.readAt ?? 0
+    return { readAt: scan?.readAt ?? 0, keyspaceId: scan?.keyspaceId }
   })
+}
+
+/**
+ * A keyspace's history shows what its name held only for the time in which no other had the name.
+ * @throws RingKvError SNAPSHOT_TOO_OLD
+ */
+export function checkSameKeyspace(info: wire.KeyspaceInfo.$Properties, to: number): void {
+  const refusal = (why: string): RingKvError =>
+    new RingKvError('SNAPSHOT_TOO_OLD', `cannot revert to ${formatTimestamp(to)}: ${why}`)
+  const holder = info.formerHolders?.find(({ until }) => until! > to)
+  if (holder !== undefined && holder.id !== info.id) {
+    throw refusal(
+      `the name "${info.name!}" belonged to another keyspace (id ${holder.id!}) until ${formatTimestamp(holder.until!)}; rename that keyspace back, or restore a backup`,
+    )
+  }
+  // A predecessor may be unrecorded. Only the cluster's first keyspace certainly has none.
+  if (to < info.createdAt! && info.id !== DEFAULT_KEYSPACE) {
+    throw refusal(
+      `keyspace "${info.name!}" was created or restored at ${formatTimestamp(info.createdAt!)}; the earliest possible time is --to ${info.createdAt!}`,
+    )
+  }
+}
+
+function replacedError(): RingKvError {
+  return new RingKvError('KEYSPACE_UNKNOWN', 'the keyspace was replaced during the revert')
 }
 
 /** Yields one step for each key whose value or expiry differs between the two snapshots. */
@@ -59,6 +93,9 @@ export async function* planRevert(
   try {
     let then = (await earlier.next()).value
     let now = (await later.next()).value
+    // From here on, their cursors tie the scans to one keyspace.
+    const { keyspaceId } = await probe(kv, scope.keyspace.name, scope.prefix)
+    if (keyspaceId !== scope.keyspace.id) throw replacedError()
     while (then !== undefined || now !== undefined) {
       const order = then === undefined ? 1 : now === undefined ? -1 : compare(then, now)
       const step = stepOf(
@@ -83,12 +120,12 @@ function stepOf(
   const hasExpired = then !== undefined && then.expiry !== 0 && then.expiry <= plannedAt
   const target = hasExpired ? undefined : then
   if (target === undefined) {
-    return now && { action: 'delete', key: now.keyBytes, target, hasExpired }
+    return now && { action: 'delete', key: now.keyBytes, target, current: now, hasExpired }
   }
   const key = target.keyBytes
-  if (now === undefined) return { action: 'restore', key, target, hasExpired }
+  if (now === undefined) return { action: 'restore', key, target, current: now, hasExpired }
   if (now.expiry === target.expiry && isDeepStrictEqual(now.value, target.value)) return undefined
-  return { action: 'overwrite', key, target, hasExpired }
+  return { action: 'overwrite', key, target, current: now, hasExpired }
 }
 
 interface PlacedRow {
@@ -114,7 +151,7 @@ async function* rowsAt(
     const placed = { token: tokenOf(keyspace.id, key, keyspace.partition), key, row }
     // Tokens depend on the keyspace id. In another order, the merge would pair the wrong rows.
     if (last !== undefined && compare(last, placed) >= 0) {
-      throw new RingKvError('KEYSPACE_UNKNOWN', 'the keyspace was replaced during the revert')
+      throw replacedError()
     }
     yield (last = placed)
   }
