@@ -422,7 +422,6 @@ describe('an import', () => {
       [rowOf('expired', 'x', asOf - 1, asOf), 'INVALID_ARGUMENT'],
       [rowOf('future', 'x', asOf + 1), 'INVALID_ARGUMENT'],
       [rowOf('k'.repeat(70_000), 'x', asOf), 'KEY_INVALID'],
-      [rowOf('large', 'x'.repeat(2 << 20), asOf), 'VALUE_TOO_LARGE'],
     ]
     for (const [row, code] of bad) {
       await s.rejects(s.backup.importRows(keyspace, Buffer.concat([good, row])), code)

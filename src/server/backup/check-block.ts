@@ -7,7 +7,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { keyText } from '../../base/ids.ts'
 import { truncated } from '../../base/text.ts'
 import { invalid } from '../../net/wire/request-context.ts'
-import type { Limits } from '../../shard/messages/command.ts'
+import { settingsProblem } from '../../placement/state/settings.ts'
 import { actorProblem, storeActor } from '../../versions/actor.ts'
 import { BLOCK_BYTES_MAX, RowCursor } from '../../versions/row-block.ts'
 import { greatestCounter } from '../../versions/vector-clock.ts'
@@ -26,29 +26,31 @@ const KEY_CHARS_MAX = 100
 const scratch = new ByteWriter(4096)
 
 /**
+ * The settings `keyBytes` and `valueBytes` do not apply: they limit new writes, and a stored row
+ * may be older than their current values.
  * @param asOf the restored moment, at which every row must be live
- * @throws RingKvError INVALID_ARGUMENT, KEY_INVALID, VALUE_TOO_LARGE
+ * @throws RingKvError INVALID_ARGUMENT, KEY_INVALID
  */
-export function checkBlock(block: Uint8Array, asOf: number, limits: Limits): void {
+export function checkBlock(block: Uint8Array, asOf: number): void {
   if (block.length > BLOCK_BYTES_MAX) {
     throw invalid(`a block has at most ${BLOCK_BYTES_MAX} bytes, this one has ${block.length}`)
   }
   const row = new RowCursor(block)
   try {
-    while (row.next()) checkRow(row, asOf, limits)
+    while (row.next()) checkRow(row, asOf)
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
     throw invalid(`the row at offset ${row.start} of the block is malformed: ${error.message}`)
   }
 }
 
-function checkRow(row: RowCursor, asOf: number, limits: Limits): void {
+function checkRow(row: RowCursor, asOf: number): void {
   const { key } = row
   const name = (): string => `key "${truncated(keyText(key), KEY_CHARS_MAX)}"`
-  if (key.length > limits.keyBytes) {
+  if (settingsProblem({ keyBytes: key.length }) !== undefined) {
     throw new RingKvError(
       'KEY_INVALID',
-      `${name()} has ${key.length} bytes, more than the setting keyBytes, ${limits.keyBytes}`,
+      `${name()} has ${key.length} bytes, more than any cluster can store`,
     )
   }
   if (row.timestamp === 0 || row.timestamp > asOf || !row.isLiveAt(asOf)) {
@@ -62,13 +64,6 @@ function checkRow(row: RowCursor, asOf: number, limits: Limits): void {
   writeVersion(scratch.reset(), { ...version, value: { ...version.value! } }, INCARNATION)
   if (!scratch.view().equals(row.block.subarray(row.versionStart, row.end))) {
     throw new MalformedBytes('the version is not in its canonical encoding')
-  }
-  const valueBytes = row.valueBytes()
-  if (valueBytes > limits.valueBytes) {
-    throw new RingKvError(
-      'VALUE_TOO_LARGE',
-      `the value of ${name()} has ${valueBytes} bytes, more than the setting valueBytes, ${limits.valueBytes}`,
-    )
   }
 }
 

@@ -42,13 +42,13 @@ export function hiddenKeyspace(view: ClusterView, id: number): HiddenKeyspace {
 
 /** @throws RingKvError the errors of `checkBlock` and `hiddenKeyspace`, and routing errors */
 export async function importRows(
-  { view, limits }: ClusterState,
+  { view }: ClusterState,
   calls: ShardCalls,
   { format, keyspace: id, block }: wire.ImportRowsRequest,
 ): Promise<void> {
   checkFormat(format)
   const keyspace = hiddenKeyspace(view, id)
-  checkBlock(block, keyspace.hidden.asOf, limits)
+  checkBlock(block, keyspace.hidden.asOf)
   await distribute(view, calls, keyspace, block)
 }
 

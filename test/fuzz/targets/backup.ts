@@ -16,7 +16,7 @@ import { CHECKSUM_START, checksumOf, sumBytes } from '../../../src/versions/chec
 import { blindVersion } from '../../../src/versions/evaluate.ts'
 import { outlineOf, RowCursor, RowTally, writeRow } from '../../../src/versions/row-block.ts'
 import { valueBytes } from '../../../src/versions/value-codec.ts'
-import { LIMITS, T0 } from '../../shard/replica.ts'
+import { T0 } from '../../shard/replica.ts'
 import { oneOf, type Target } from '../target.ts'
 import { sampleRows } from './shard-rows.ts'
 
@@ -43,7 +43,7 @@ function sampleBlock(random: Parameters<Target['sample']>[0]): Buffer {
 /** A block that passes the check must be safe to store, read and overwrite. */
 function importBlock(block: Buffer): void {
   new RowTally().addBlock(block)
-  checkBlock(block, AS_OF, LIMITS)
+  checkBlock(block, AS_OF)
   for (const row = new RowCursor(block); row.next();) {
     const version = row.version('cluster')
     assert.equal(row.valueBytes(), valueBytes(version.value!))
