@@ -8076,6 +8076,9 @@ export namespace ringkv {
             /** ExportRowsRequest totalsOnly. */
             totalsOnly: boolean;
 
+            /** ExportRowsRequest digestOnly. */
+            digestOnly: boolean;
+
             /**
              * Encodes the specified ExportRowsRequest message. Does not implicitly {@link ringkv.v1.ExportRowsRequest.verify|verify} messages.
              * @param message ExportRowsRequest message or plain object to encode
@@ -8127,6 +8130,9 @@ export namespace ringkv {
                 /** ExportRowsRequest totalsOnly */
                 totalsOnly?: (boolean|null);
 
+                /** ExportRowsRequest digestOnly */
+                digestOnly?: (boolean|null);
+
             }
 
             /** Shape of an ExportRowsRequest. */
@@ -8157,6 +8163,9 @@ export namespace ringkv {
 
             /** ExportRowsResponse totals. */
             totals?: (ringkv.v1.RowTotals.$Properties|null);
+
+            /** ExportRowsResponse digest. */
+            digest?: (ringkv.v1.RowTotals.$Properties|null);
 
             /**
              * Encodes the specified ExportRowsResponse message. Does not implicitly {@link ringkv.v1.ExportRowsResponse.verify|verify} messages.
@@ -8190,6 +8199,9 @@ export namespace ringkv {
 
                 /** ExportRowsResponse totals */
                 totals?: (ringkv.v1.RowTotals.$Properties|null);
+
+                /** ExportRowsResponse digest */
+                digest?: (ringkv.v1.RowTotals.$Properties|null);
 
             }
 
@@ -8405,6 +8417,9 @@ export namespace ringkv {
             /** ProtectBackupRequest staleAfterMs. */
             staleAfterMs: number;
 
+            /** ProtectBackupRequest problem. */
+            problem: string;
+
             /**
              * Encodes the specified ProtectBackupRequest message. Does not implicitly {@link ringkv.v1.ProtectBackupRequest.verify|verify} messages.
              * @param message ProtectBackupRequest message or plain object to encode
@@ -8447,6 +8462,9 @@ export namespace ringkv {
                 /** ProtectBackupRequest staleAfterMs */
                 staleAfterMs?: (number|null);
 
+                /** ProtectBackupRequest problem */
+                problem?: (string|null);
+
             }
 
             /** Shape of a ProtectBackupRequest. */
@@ -8486,6 +8504,9 @@ export namespace ringkv {
 
             /** BackupInfo now. */
             now: number;
+
+            /** BackupInfo problem. */
+            problem: string;
 
             /**
              * Encodes the specified BackupInfo message. Does not implicitly {@link ringkv.v1.BackupInfo.verify|verify} messages.
@@ -8528,6 +8549,9 @@ export namespace ringkv {
 
                 /** BackupInfo now */
                 now?: (number|null);
+
+                /** BackupInfo problem */
+                problem?: (string|null);
 
             }
 

@@ -11414,6 +11414,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.cursor = $emptyBytes;
                 this.maxBytes = 0;
                 this.totalsOnly = false;
+                this.digestOnly = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -11445,6 +11446,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 8, wireType 0 =*/64).uint32(message.maxBytes);
                 if (message.totalsOnly != null && message.totalsOnly !== false)
                     writer.uint32(/* id 9, wireType 0 =*/72).bool(message.totalsOnly);
+                if (message.digestOnly != null && message.digestOnly !== false)
+                    writer.uint32(/* id 10, wireType 0 =*/80).bool(message.digestOnly);
                 return writer;
             };
 
@@ -11528,6 +11531,12 @@ export const ringkv = $root.ringkv = (() => {
                             message.totalsOnly = reader.bool();
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            message.digestOnly = reader.bool();
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -11550,6 +11559,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.block = $emptyBytes;
                 this.cursor = $emptyBytes;
                 this.totals = null;
+                this.digest = null;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -11569,6 +11579,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.cursor);
                 if (message.totals != null)
                     $root.ringkv.v1.RowTotals.encode(message.totals, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.digest != null)
+                    $root.ringkv.v1.RowTotals.encode(message.digest, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 return writer;
             };
 
@@ -11614,6 +11626,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 2)
                                 break;
                             message.totals = $root.ringkv.v1.RowTotals.decode(reader, reader.size(), $undefined, _depth + 1, message.totals);
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.digest = $root.ringkv.v1.RowTotals.decode(reader, reader.size(), $undefined, _depth + 1, message.digest);
                             continue;
                         }
                     }
@@ -11878,6 +11896,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.keyspaces = $util.emptyArray;
                 this.backedUpTo = 0;
                 this.staleAfterMs = 0;
+                this.problem = "";
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -11904,6 +11923,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.backedUpTo);
                 if (message.staleAfterMs != null && message.staleAfterMs !== 0)
                     writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.staleAfterMs);
+                if (message.problem != null && message.problem !== "")
+                    writer.uint32(/* id 7, wireType 2 =*/58).string(message.problem);
                 return writer;
             };
 
@@ -11971,6 +11992,12 @@ export const ringkv = $root.ringkv = (() => {
                             message.staleAfterMs = reader.uint64();
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.problem = reader.stringVerify();
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                 }
@@ -11996,6 +12023,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.backedUpTo = 0;
                 this.staleAfterMs = 0;
                 this.now = 0;
+                this.problem = "";
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -12021,6 +12049,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.staleAfterMs);
                 if (message.now != null && message.now !== 0)
                     writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.now);
+                if (message.problem != null && message.problem !== "")
+                    writer.uint32(/* id 7, wireType 2 =*/58).string(message.problem);
                 return writer;
             };
 
@@ -12084,6 +12114,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.now = reader.uint64();
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.problem = reader.stringVerify();
                             continue;
                         }
                     }

@@ -166,14 +166,14 @@ export const MESSAGES = {
  "RevokedCertificate": [ [ 1, "serial", "serial", "string" ], [ 2, "name", "name", "string" ], [ 3, "ends_at", "endsAt", "uint64" ], [ 4, "of_user", "ofUser", "bool" ], [ 5, "fingerprint", "fingerprint", "string" ]
  ],
  "ListRevokedRequest": [],
- "ProtectBackupRequest": [ [ 1, "name", "name", "string" ], [ 2, "at", "at", "uint64" ], [ 3, "max_age_ms", "maxAgeMs", "uint64" ], [ 4, "keyspaces", "keyspaces", "string" ], [ 5, "backed_up_to", "backedUpTo", "uint64" ], [ 6, "stale_after_ms", "staleAfterMs", "uint64" ]
+ "ProtectBackupRequest": [ [ 1, "name", "name", "string" ], [ 2, "at", "at", "uint64" ], [ 3, "max_age_ms", "maxAgeMs", "uint64" ], [ 4, "keyspaces", "keyspaces", "string" ], [ 5, "backed_up_to", "backedUpTo", "uint64" ], [ 6, "stale_after_ms", "staleAfterMs", "uint64" ], [ 7, "problem", "problem", "string" ]
  ],
  "ReleaseBackupRequest": [ [ 1, "name", "name", "string" ]
  ],
  "ListBackupsRequest": [],
  "ExportMetadataRequest": [ [ 1, "after", "after", "uint64" ], [ 2, "at", "at", "uint64" ]
  ],
- "ExportRowsRequest": [ [ 1, "format", "format", "uint32" ], [ 2, "keyspace", "keyspace", "uint32" ], [ 3, "start", "start", "uint64" ], [ 4, "end", "end", "uint64" ], [ 5, "at", "at", "uint64" ], [ 6, "after", "after", "uint64" ], [ 7, "cursor", "cursor", "bytes" ], [ 8, "max_bytes", "maxBytes", "uint32" ], [ 9, "totals_only", "totalsOnly", "bool" ]
+ "ExportRowsRequest": [ [ 1, "format", "format", "uint32" ], [ 2, "keyspace", "keyspace", "uint32" ], [ 3, "start", "start", "uint64" ], [ 4, "end", "end", "uint64" ], [ 5, "at", "at", "uint64" ], [ 6, "after", "after", "uint64" ], [ 7, "cursor", "cursor", "bytes" ], [ 8, "max_bytes", "maxBytes", "uint32" ], [ 9, "totals_only", "totalsOnly", "bool" ], [ 10, "digest_only", "digestOnly", "bool" ]
  ],
  "BeginImportRequest": [ [ 1, "label", "label", "string" ], [ 2, "partition", "partition", "message PartitionRule" ], [ 3, "policy", "policy", "enum ConflictPolicy" ], [ 4, "retention_ms", "retentionMs", "uint64" ], [ 5, "quota_bytes", "quotaBytes", "uint64" ], [ 6, "as_of", "asOf", "uint64" ], [ 7, "last_source_id", "lastSourceId", "uint32" ], [ 8, "note", "note", "string" ]
  ],

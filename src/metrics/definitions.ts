@@ -267,6 +267,11 @@ const BACKUPS = [
     ({ node }) => node.backupAgeSeconds,
   ),
   gauge(
+    'ringkv_backups_broken',
+    'Backup repositories whose writer reports lost files or a missing keyspace. Alert above 0.',
+    ({ node }) => node.backupsBroken,
+  ),
+  gauge(
     'ringkv_backup_protection_age_ratio',
     "Greatest age of a backup's protected timestamp, as a fraction of its maximum age. Alert above 0.5; at 1 it lapses.",
     ({ node }) => node.backupProtectionRatio,

@@ -34,6 +34,7 @@ export interface NodeMeasures extends ShardMeasures {
   readonly peersUnreachable: number
   readonly roundTripSeconds: Readonly<Record<'min' | 'median' | 'max', number>>
   readonly backupAgeSeconds: number
+  readonly backupsBroken: number
   readonly backupProtectionRatio: number
   readonly protectedAgeSeconds: number
 }

@@ -35,6 +35,8 @@ export class BackupProcess {
   /** Called before each store operation and cluster call, as in `create snapshots/…/manifest`. */
   onStep: (step: string, request?: object) => void = () => undefined
   key: EncryptionKey | undefined
+  /** The cluster's settings, if this process may read them. */
+  settings: Record<string, number> | undefined
   private readonly controller = new AbortController()
   private readonly cluster: RigCluster
   private static count = 0
@@ -108,7 +110,8 @@ export class BackupProcess {
     return {
       client: this.client,
       isDefaultEmpty: () => Promise.resolve(false),
-      settings: () => Promise.resolve(undefined),
+      settings: () => Promise.resolve(this.settings),
+      settingsObstacles: () => Promise.resolve([]),
       changeSettings: () => Promise.reject(new Error('the rig does not restore settings')),
     }
   }

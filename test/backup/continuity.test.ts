@@ -31,7 +31,9 @@ describe('backup and restore', () => {
       await pass(10_000)
       kvctl.time.resume()
       await rig.wait(ended)
-      assert.deepEqual(kvctl.notices, [])
+      assert.deepEqual(kvctl.notices, [
+        'another keyspace is now named orders; the backup follows the name',
+      ])
       assert.deepEqual(await rig.restored('orders', { at }), contents)
     })
 

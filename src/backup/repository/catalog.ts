@@ -17,6 +17,7 @@ import { validated, type Repository } from './repository.ts'
 
 const READERS = 16
 const LISTINGS_MAX = 6
+const ARCHIVED = 'archived: retrieve it from its storage class, and check the lifecycle rules'
 
 export interface Damage {
   readonly path: string
@@ -26,17 +27,22 @@ export interface Damage {
 /** The directory of one snapshot or segment. */
 export interface Entry extends Span {
   /**
-   * `intact`: every file that the manifest lists is present with its size. `unfinished`: there is
-   * no manifest yet.
+   * `intact`: every file that the manifest lists is present with its size, and is not archived.
+   * `unfinished`: there is no manifest yet.
    */
   readonly state: 'intact' | 'damaged' | 'unfinished' | 'abandoned'
   /** The size of each file that is present, by name. */
   readonly files: ReadonlyMap<string, number>
   readonly manifest: Manifest | undefined
   readonly damage: readonly Damage[]
+  /** The damage was found by reading the files, and a listing may not show it. */
+  readonly failedReadBack?: boolean
 }
 
-type Listing = Map<string, Span & { readonly files: Map<string, number> }>
+type Listing = Map<
+  string,
+  Span & { readonly files: Map<string, number>; readonly archived: string[] }
+>
 type ManifestRead = Manifest | 'abandoned' | BackupError
 
 export class Catalog {
@@ -50,29 +56,39 @@ export class Catalog {
   /**
    * A listing is not atomic: one that overlaps a merge can miss both the merged segment and its
    * sources. So it is repeated until it finds no manifest that the previous one lacked.
-   * @param known its segments' manifests, which never change, are not read again. Those of
-   *   snapshots are, because expiry relies on them.
+   * @param known its segments' manifests are read again only if their size differs. Those of
+   *   snapshots always are, because expiry relies on them. Failed read-backs are carried over.
    */
   static async load(repository: Repository, known?: Catalog): Promise<Catalog> {
+    const before = new Map(known?.entries.map((entry) => [directoryOf(entry), entry]))
     const segments = known?.intact.filter((manifest) => !isSnapshot(manifest)) ?? []
     const manifests = new Map<string, ManifestRead>(segments.map((it) => [directoryOf(it), it]))
     const shared = new Map<string, unknown>()
     let listing = await list(repository)
+    for (const [at, { files, archived }] of listing) {
+      const isResized = files.get(MANIFEST) !== before.get(at)?.files.get(MANIFEST)
+      if (isResized || archived.includes(MANIFEST)) manifests.delete(at)
+    }
     for (let listings = 1; ; listings++) {
       const unread = [...listing].filter(
         ([at, { files }]) => files.has(MANIFEST) && !manifests.has(at),
       )
       if (listings > 1 && unread.length === 0) break
       await inParallel(unread, READERS, async ([directory, span]) => {
-        manifests.set(directory, await readManifest(repository, span, shared))
+        const read = span.archived.includes(MANIFEST)
+          ? new BackupError('damaged', `${directory}${MANIFEST} is ${ARCHIVED}`)
+          : await readManifest(repository, span, shared)
+        manifests.set(directory, read)
       })
       if (listings === LISTINGS_MAX) break
       listing = await list(repository)
     }
     return new Catalog(
-      [...listing].map(([directory, { files, ...span }]) =>
-        entryOf(span, files, files.has(MANIFEST) ? manifests.get(directory) : undefined),
-      ),
+      [...listing].map(([directory, { files, archived, ...span }]) => {
+        const read = files.has(MANIFEST) ? manifests.get(directory) : undefined
+        const [entry, old] = [entryOf(span, files, read, archived), before.get(directory)]
+        return entry.state === 'intact' && old?.failedReadBack === true ? { ...old, files } : entry
+      }),
     )
   }
 
@@ -104,6 +120,17 @@ export class Catalog {
     return new Catalog([...others, entryOf(manifest, files, manifest)])
   }
 
+  /** Adds the damage that reading has found, by directory. */
+  withDamage(found: ReadonlyMap<string, readonly Damage[]>): Catalog {
+    return new Catalog(
+      this.entries.map((entry) => {
+        const damage = found.get(directoryOf(entry)) ?? []
+        if (damage.length === 0) return entry
+        return { ...entry, state: 'damaged', damage, failedReadBack: true }
+      }),
+    )
+  }
+
   without(paths: readonly string[]): Catalog {
     const deleted = new Set(paths)
     const entries = this.entries.map((entry) => {
@@ -117,12 +144,14 @@ export class Catalog {
 
 async function list({ store }: Repository): Promise<Listing> {
   const listing: Listing = new Map()
-  for await (const { path, bytes } of store.list('')) {
+  for await (const { path, bytes, archived } of store.list('')) {
     const file = parsePath(path)
     if (file === undefined) continue
     const directory = directoryOf(file.span)
-    if (!listing.has(directory)) listing.set(directory, { ...file.span, files: new Map() })
+    if (!listing.has(directory))
+      listing.set(directory, { ...file.span, files: new Map(), archived: [] })
     listing.get(directory)!.files.set(file.name, bytes)
+    if (archived === true) listing.get(directory)!.archived.push(file.name)
   }
   return listing
 }
@@ -151,7 +180,12 @@ async function readManifest(
   }
 }
 
-function entryOf(span: Span, files: Entry['files'], read: ManifestRead | undefined): Entry {
+function entryOf(
+  span: Span,
+  files: Entry['files'],
+  read: ManifestRead | undefined,
+  archived: readonly string[] = [],
+): Entry {
   const directory = directoryOf(span)
   const entry = { from: span.from, to: span.to, files, manifest: undefined, damage: [] }
   if (read === undefined) return { ...entry, state: 'unfinished' }
@@ -162,6 +196,7 @@ function entryOf(span: Span, files: Entry['files'], read: ManifestRead | undefin
   }
   const damage = filesOf(read).flatMap(({ name, bytes }) => {
     const [path, size] = [directory + name, files.get(name)]
+    if (archived.includes(name)) return [{ path, message: `${path} is ${ARCHIVED}` }]
     if (size === bytes) return []
     const problem =
       size === undefined ? 'missing' : `damaged: it has ${size} bytes instead of ${bytes}`

@@ -104,6 +104,12 @@ export function stateAt<State extends { readonly at: number }>(
   return timeline.findLast((state) => state.at <= at)!
 }
 
+/** The names among `names` that no keyspace has at the end of the manifest. */
+export function absentNames({ keyspaces }: Manifest, names: readonly string[] | null): string[] {
+  const { list } = keyspaces.at(-1)!
+  return (names ?? []).filter((name) => list.every((keyspace) => keyspace.name !== name))
+}
+
 /** Drops each entry that differs from its predecessor only in its time. */
 export function withoutRepeats<State extends { readonly at: number }>(
   timeline: readonly State[],

@@ -7,7 +7,7 @@ import { damagedFile, isBackupError } from '../errors.ts'
 import { checkInterrupted, inParallel, type Progress, type Runtime } from '../runtime.ts'
 import { Catalog, type Damage, type Entry } from './catalog.ts'
 import { intervalsOf, subtract, type Interval } from './intervals.ts'
-import { filesOf, totalsOf, type DataFile } from './manifest.ts'
+import { absentNames, filesOf, totalsOf, type DataFile } from './manifest.ts'
 import { directoryOf, isSnapshot, MANIFEST } from './paths.ts'
 import type { Repository } from './repository.ts'
 import { readRows } from './row-files.ts'
@@ -59,13 +59,27 @@ export async function verify(
     if (isClean || round === ROUNDS_MAX) break
     catalog = await Catalog.load(repository)
   }
-  const verified = new Catalog(
-    catalog.entries.map((entry) => {
-      const damage = checked.get(directoryOf(entry)) ?? []
-      return damage.length === 0 ? entry : { ...entry, state: 'damaged', damage }
-    }),
-  )
+  const verified = catalog.withDamage(checked)
   return { ...read, problems: problemsOf(verified), intervals: verified.intervals }
+}
+
+/** Reads the data files of intact entries. Returns the damage of each, by directory. */
+export async function readBack(
+  repository: Repository,
+  runtime: Runtime,
+  entries: readonly Entry[],
+): Promise<Map<string, Damage[]>> {
+  const found = new Map<string, Damage[]>()
+  for (const entry of entries) {
+    const damage = checkTotals(entry)
+    await inParallel(filesOf(entry.manifest!), READERS, async (file) => {
+      checkInterrupted(runtime)
+      if (damage.length === 0) damage.push(...(await checkFile(repository, entry, file)))
+    })
+    for (const { message } of damage) runtime.notify(`warning: ${message}`)
+    found.set(directoryOf(entry), damage)
+  }
+  return found
 }
 
 /** The damage that the catalog knows of, and the segments that follow a vanished one. */
@@ -95,6 +109,7 @@ function vanishedBefore(
     // The oldest segment may begin before the oldest snapshot that `expire` has left.
     const isStraddling = segments.some(({ from, to }) => from === lost.from && to > lost.to)
     if (isStraddling && reached[0]?.from === lost.to + 1) return []
+    if (isStraddling && followsLastCopy(catalog, lost.to + 1)) return []
     const remains = catalog.entries.findLast(
       (it) => it.state === 'unfinished' && it.to === lost.from,
     )
@@ -113,6 +128,14 @@ function vanishedBefore(
   })
 }
 
+/** Whether the data before the snapshot at `at` has a keyspace for which expiry may have kept it. */
+function followsLastCopy({ intact }: Catalog, at: number): boolean {
+  const snapshot = intact.find((it) => isSnapshot(it) && it.to === at)
+  const states = intact.findLast(({ to }) => to < at)?.keyspaces ?? []
+  const names = states.flatMap(({ list }) => list.map(({ name }) => name))
+  return snapshot !== undefined && absentNames(snapshot, names).length > 0
+}
+
 function checkTotals(entry: Entry): Damage[] {
   const { copies, changes } = entry.manifest!
   const path = directoryOf(entry) + MANIFEST
@@ -126,6 +149,8 @@ function checkTotals(entry: Entry): Damage[] {
 
 async function checkFile(repository: Repository, entry: Entry, file: DataFile): Promise<Damage[]> {
   const path = directoryOf(entry) + file.name
+  const listed = entry.damage.find((damage) => damage.path === path)
+  if (listed !== undefined) return [listed]
   try {
     const tally = new RowTally()
     for (const block of await readRows(repository, entry, file)) tally.addBlock(block)

@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { MalformedBytes } from '../../base/bytes.ts'
 import type { BackupClient, ImportInfo } from '../../client/api/backup-client.ts'
 import { RowCursor, RowTally } from '../../versions/row-block.ts'
+import type { Version } from '../../versions/version.ts'
 import { damagedFile } from '../errors.ts'
 import { TOTALS, totalsOf } from '../repository/manifest.ts'
 import { directoryOf } from '../repository/paths.ts'
@@ -45,6 +46,8 @@ export interface LoadContext {
   readonly checkpointBytes: number
   /** The target cluster's time. */
   readonly now: number
+  /** The sizes of the largest key and value sent so far. */
+  readonly largest: { keyBytes: number; valueBytes: number }
 }
 
 /** Returns the final checkpoint, whose totals are what the hidden keyspace must hold. */
@@ -120,13 +123,15 @@ class Load {
     isCurrent: (row: RowCursor) => boolean,
     afterFile?: (count: number) => Promise<unknown>,
   ): Promise<void> {
-    const { progress, now } = this.context
+    const { progress, now, largest } = this.context
     for await (const cursor of blocksOf(this.context, files, afterFile)) {
       const rows: Buffer[] = []
       for (; cursor.next(); progress.rows++) {
         if (!cursor.isLiveAt(this.target.asOf) || !isCurrent(cursor)) continue
         const { row } = cursor
         if (!cursor.isLiveAt(now)) this.expired++
+        largest.keyBytes = Math.max(largest.keyBytes, cursor.keyBytes)
+        largest.valueBytes = Math.max(largest.valueBytes, cursor.valueBytes())
         this.tally.addRow(row)
         rows.push(row)
       }
@@ -149,8 +154,8 @@ class Load {
 }
 
 /** Yields a cursor for each block. `afterFile` gets the number of files that have been consumed. */
-async function* blocksOf(
-  { repository, runtime }: LoadContext,
+export async function* blocksOf(
+  { repository, runtime }: Pick<LoadContext, 'repository' | 'runtime'>,
   { span, files }: Files,
   afterFile?: (count: number) => Promise<unknown>,
 ): AsyncIterable<RowCursor> {
@@ -180,15 +185,27 @@ class FileCursor extends RowCursor {
   }
 
   override next(): boolean {
+    return this.checked(() => super.next())
+  }
+
+  override valueBytes(): number {
+    return this.checked(() => super.valueBytes())
+  }
+
+  override version(): Version {
+    return this.checked(() => super.version())
+  }
+
+  private checked<Result>(read: () => Result): Result {
     try {
-      return super.next()
+      return read()
     } catch (error) {
       throw error instanceof MalformedBytes ? damagedFile(this.path, error.message) : error
     }
   }
 }
 
-function isWithin({ after, upTo }: Changes, { timestamp }: RowCursor): boolean {
+export function isWithin({ after, upTo }: Changes, { timestamp }: RowCursor): boolean {
   return timestamp > after && timestamp <= upTo
 }
 

@@ -33,7 +33,8 @@ export function obstaclesOf(
       `the moment is later than the time of this cluster, ${describeTime(now)}; check the clocks`,
     )
   }
-  if (keyspaces.length === 0) obstacles.push('the repository has no keyspace at this moment')
+  if (keyspaces.length === 0)
+    obstacles.push('the repository has no keyspace at this moment; choose an earlier one with --at')
   // The stored size is a lower bound: superseded versions aside, the nodes compress no better.
   const leastBytes = keyspaces
     .filter(({ isResumed }) => !isResumed)
@@ -69,6 +70,12 @@ export function warningsOf(
   }
   if (plan.diskFreeBytes > 0 && plan.diskBytes > plan.diskFreeBytes) {
     warnings.push('the nodes may not have enough free disk space')
+  }
+  for (const { name, source } of plan.keyspaces) {
+    if (source.keyspace.retentionMs >= plan.retentionMsMin) continue
+    warnings.push(
+      `the retention of ${name} is raised to this cluster's transactionLifetimeMs, ${plan.retentionMsMin} ms`,
+    )
   }
   const settings = Object.entries(plan.settings).map(([name, value]) => `${name}=${value}`)
   if (settings.length > 0 && !request.withSettings) {

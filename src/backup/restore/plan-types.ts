@@ -21,6 +21,8 @@ export interface Target {
   readonly isDefaultEmpty: () => Promise<boolean>
   /** Undefined if the caller may not read them. */
   readonly settings: () => Promise<Readonly<Record<string, number>> | undefined>
+  /** Why the cluster would reject these settings; empty if it would not. */
+  readonly settingsObstacles: (settings: Readonly<Record<string, number>>) => Promise<string[]>
   readonly changeSettings: (settings: Readonly<Record<string, number>>) => Promise<void>
 }
 
@@ -43,6 +45,8 @@ export interface RestorePlan {
   readonly keyspaces: readonly PlannedKeyspace[]
   /** The backed-up settings that differ from the cluster's. */
   readonly settings: Readonly<Record<string, number>>
+  /** The target's transaction lifetime, to which a shorter retention is raised; 0 = unknown. */
+  readonly retentionMsMin: number
   /** An estimate for all replicas, and the free space of all nodes. */
   readonly diskBytes: number
   readonly diskFreeBytes: number

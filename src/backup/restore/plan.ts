@@ -55,7 +55,9 @@ export async function planRestore(
         : name in current && current[name] !== value
     }),
   )
+  const changes = request.withSettings ? settings : {}
   const plan = {
+    retentionMsMin: { ...current, ...changes }['transactionLifetimeMs'] ?? 0,
     ...{ moment, keyspaces, settings, now: facts.now, diskFreeBytes: facts.diskFreeBytes },
     diskBytes: keyspaces.reduce((sum, { rowBytes }) => sum + rowBytes, 0) * facts.replicas,
   }
@@ -64,6 +66,7 @@ export async function planRestore(
     obstacles: [
       ...(request.replace ? [] : await nameConflicts(target, keyspaces)),
       ...obstaclesOf(plan, request, facts),
+      ...(Object.keys(changes).length === 0 ? [] : await target.settingsObstacles(changes)),
     ],
     warnings: [
       ...warningsOf(plan, request, imports),

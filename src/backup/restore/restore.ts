@@ -41,7 +41,7 @@ export async function restore(
   refuse(plan.obstacles)
   // Finds a missing permission before the load instead of after it.
   if (options.withUsers) await client.importAccess({ users: [], roles: [] })
-  // The rows may need the limits of their cluster.
+  // Before the load, because nodes of releases before 0.8 apply the size limits to imports.
   if (options.withSettings && Object.keys(plan.settings).length > 0) {
     await target.changeSettings(plan.settings)
   }
@@ -55,10 +55,12 @@ export async function restore(
     checkpointBytes,
     rate,
     now: plan.now,
+    largest: { keyBytes: 0, valueBytes: 0 },
   }
   progress.expectedRows = plan.keyspaces.reduce((sum, { rows }) => sum + rows, 0)
   const restored = []
   for (const keyspace of plan.keyspaces) restored.push(await restoreHidden(context, plan, keyspace))
+  await warnOfLimits(context)
   if (!options.replace) refuse(await nameConflicts(target, plan.keyspaces))
   // Before publishing, so that repeating the command completes a restore that fails in between.
   if (options.withUsers)
@@ -69,6 +71,20 @@ export async function restore(
     }),
   )
   return restored
+}
+
+async function warnOfLimits({ client, runtime, largest }: LoadContext): Promise<void> {
+  const { keyBytesMax, valueBytesMax } = await client.listImports()
+  if (largest.keyBytes > keyBytesMax) {
+    runtime.notify(
+      `warning: a restored key has ${largest.keyBytes} bytes; only scans return it until you raise keyBytes from ${keyBytesMax}`,
+    )
+  }
+  if (largest.valueBytes > valueBytesMax) {
+    runtime.notify(
+      `warning: a restored value has ${largest.valueBytes} bytes; to write such values, raise valueBytes from ${valueBytesMax}`,
+    )
+  }
 }
 
 function refuse(obstacles: readonly string[]): void {
@@ -97,12 +113,17 @@ async function restoreHidden(
 
 async function load(
   context: LoadContext,
-  { moment }: RestorePlan,
+  { moment, retentionMsMin }: RestorePlan,
   { source, label, rows }: PlannedKeyspace,
 ): Promise<{ readonly hidden: ImportInfo; readonly loaded: Checkpoint }> {
   const { client, repository, progress } = context
   const { name, partition, policy, retentionMs, quotaBytes } = source.keyspace
-  const rules = { partition, policy, retentionMs, quotaBytes }
+  const rules = {
+    partition,
+    policy,
+    retentionMs: Math.max(retentionMs, retentionMsMin),
+    quotaBytes,
+  }
   const rowsBefore = progress.rows
   for (let attempt = 1, current = source; ; attempt++) {
     const hidden = await client.beginImport({

@@ -1,19 +1,32 @@
 /**
  * Continuous backup: appends a segment at every interval, merges small segments, and expires old
- * data. Periodic snapshots run in the background, so that they do not delay the segments.
+ * data. Periodic snapshots and the read-back before expiry run in the background, so that they do
+ * not delay the segments.
  */
 import { hasCode } from '../cluster.ts'
 import { isBackupError, messageOf } from '../errors.ts'
-import { Catalog } from '../repository/catalog.ts'
-import { expiredEntries } from '../repository/garbage.ts'
+import { Catalog, type Damage } from '../repository/catalog.ts'
+import { planExpiry } from '../repository/garbage.ts'
 import type { Manifest } from '../repository/manifest.ts'
 import { directoryOf } from '../repository/paths.ts'
+import { readBack } from '../repository/verify.ts'
 import { sleep } from '../runtime.ts'
 import { startInterval } from './create.ts'
 import { expire } from './expire.ts'
 import { mergeSegments, segmentsToMerge } from './merge.ts'
 import type { StartedSnapshot } from './snapshot.ts'
 import type { Writer } from './writer.ts'
+
+/**
+ * The store is listed again after `segments` intervals or `mostMs`, whichever is shorter. Listing
+ * takes at most `share` of the time, so a very large repository is listed less often.
+ */
+const STORE_CHECK = { segments: 6, mostMs: 60_000, share: 0.05 }
+
+interface Background<Result> {
+  readonly ended: Promise<Result>
+  hasEnded: boolean
+}
 
 export interface Schedule {
   readonly segmentEveryMs: number
@@ -26,7 +39,10 @@ export class ContinuousBackup {
   private readonly writer: Writer
   private readonly schedule: Schedule
   private readonly onWritten: (manifest: Manifest) => void
-  private snapshot: { readonly ended: Promise<void>; hasEnded: boolean } | undefined
+  private snapshot: Background<void> | undefined
+  private reading: Background<Map<string, Damage[]>> | undefined
+  /** Monotonic time of the next check of the store, in milliseconds. */
+  private checkDueMs = 0
   /** After a failure the catalog may lack a write that was stored nevertheless. */
   private isCatalogStale = false
   /** The directories of segments whose merge found damage. */
@@ -48,6 +64,7 @@ export class ContinuousBackup {
       for (;;) {
         const dueMs = runtime.clock.monotonicMs() + this.schedule.segmentEveryMs
         // Separate attempts, so that a step that keeps failing does not block the others.
+        await this.attempt(() => this.checkStore())
         await this.attempt(() => this.backUp())
         await this.attempt(() => this.expire())
         await this.attempt(() => this.merge())
@@ -56,6 +73,7 @@ export class ContinuousBackup {
     } finally {
       stop()
       await this.snapshot?.ended.catch(() => undefined)
+      await this.reading?.ended.catch(() => undefined)
     }
   }
 
@@ -70,6 +88,16 @@ export class ContinuousBackup {
       this.isCatalogStale = true
       this.writer.context.runtime.notify(`will retry: ${messageOf(error)}`)
     }
+  }
+
+  private async checkStore(): Promise<void> {
+    const { clock } = this.writer.context.runtime
+    const startMs = clock.monotonicMs()
+    if (startMs < this.checkDueMs) return
+    await this.writer.checkStore()
+    const { segments, mostMs, share } = STORE_CHECK
+    const periodMs = Math.min(segments * this.schedule.segmentEveryMs, mostMs)
+    this.checkDueMs = startMs + Math.max(periodMs, (clock.monotonicMs() - startMs) / share)
   }
 
   private async backUp(): Promise<void> {
@@ -98,9 +126,7 @@ export class ContinuousBackup {
     const ended = this.writer.finishSnapshot(started).then((manifest) => {
       if (manifest !== 'lost') this.onWritten(manifest)
     })
-    const snapshot = { ended, hasEnded: false }
-    void ended.catch(() => undefined).then(() => (snapshot.hasEnded = true))
-    this.snapshot = snapshot
+    this.snapshot = background(ended)
   }
 
   private async joinSnapshot(): Promise<void> {
@@ -125,15 +151,34 @@ export class ContinuousBackup {
     if (keepMs === undefined || end === undefined) return
     // Counted from the repository's end, so that no clock error can expire recent data.
     const before = end.to - keepMs * 1000
-    if (expiredEntries(writer.catalog, before).length === 0) return
+    const checked = await this.readReplacements(before)
+    if (checked === undefined) return
     const { snapshots, segments } = await expire(repository, runtime, {
       before,
       isPlan: false,
       keepsUnfinished: true,
       known: writer.catalog,
+      checked,
     })
     runtime.notify(`expired ${snapshots} snapshots and ${segments} segments`)
     await writer.refresh()
+  }
+
+  /** Returns the directories that were read back, once they allow an expiry. */
+  private async readReplacements(before: number): Promise<string[] | undefined> {
+    const { writer, reading } = this
+    const { repository, runtime } = writer.context
+    if (reading?.hasEnded === false) return undefined
+    this.reading = undefined
+    if (reading !== undefined) {
+      const found = await reading.ended
+      writer.catalog = writer.catalog.withDamage(found)
+      if ([...found.values()].flat().length === 0) return [...found.keys()]
+    }
+    const { replacements } = planExpiry(writer.catalog, before, repository.descriptor.keyspaces)
+    if (replacements.length > 0)
+      this.reading = background(readBack(repository, runtime, replacements))
+    return undefined
   }
 
   private async merge(): Promise<void> {
@@ -149,10 +194,19 @@ export class ContinuousBackup {
       writer.context.runtime.notify(
         `cannot merge segments: ${error.message}; run "kvctl backup verify"`,
       )
+      const { repository, runtime } = writer.context
+      const suspects = entries.filter((entry) => unmergeable.has(directoryOf(entry)))
+      writer.catalog = writer.catalog.withDamage(await readBack(repository, runtime, suspects))
       return
     }
     await writer.deleteGarbage()
   }
+}
+
+function background<Result>(ended: Promise<Result>): Background<Result> {
+  const task = { ended, hasEnded: false }
+  void ended.catch(() => undefined).then(() => (task.hasEnded = true))
+  return task
 }
 
 function isTransient(error: unknown): boolean {

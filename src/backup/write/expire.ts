@@ -1,9 +1,10 @@
 /** Deletes what a repository no longer needs. */
 import { Catalog, type Entry } from '../repository/catalog.ts'
-import { expiredEntries, leftoverPaths, supersededEntries } from '../repository/garbage.ts'
+import { leftoverPaths, planCleanup, planExpiry, type Deletion } from '../repository/garbage.ts'
 import type { Interval } from '../repository/intervals.ts'
 import { directoryOf, isSnapshot, MANIFEST } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
+import { readBack } from '../repository/verify.ts'
 import { checkInterrupted, inParallel, type Runtime } from '../runtime.ts'
 import { abandonSnapshot } from './snapshot.ts'
 
@@ -17,6 +18,8 @@ export interface ExpireOptions {
   readonly keepsUnfinished?: boolean
   /** As in `Catalog.load`. */
   readonly known?: Catalog
+  /** The directories that the caller has just read back. Their damage must be in `known`. */
+  readonly checked?: readonly string[]
 }
 
 export interface Expiry {
@@ -25,16 +28,20 @@ export interface Expiry {
   readonly bytes: number
   /** What is restorable afterwards. */
   readonly intervals: readonly Interval[]
+  /** The files that failed their read-back. The data that they would replace was kept. */
+  readonly damaged: readonly string[]
 }
 
 /** Deletes the data that only moments before `before` need, and older unfinished snapshots. */
 export async function expire(
   repository: Repository,
   runtime: Runtime,
-  { before, isPlan, keepsUnfinished = false, known }: ExpireOptions,
+  { before, isPlan, keepsUnfinished = false, known, checked }: ExpireOptions,
 ): Promise<Expiry> {
-  const catalog = await Catalog.load(repository, known)
-  const expired = expiredEntries(catalog, before)
+  const plan = (it: Catalog) => planExpiry(it, before, repository.descriptor.keyspaces)
+  const listed = await Catalog.load(repository, known)
+  const catalog = await checkReplacements(repository, runtime, listed, plan, checked)
+  const expired = plan(catalog).garbage
   const isExpired = new Set(expired)
   const kept = new Catalog(catalog.entries.filter((entry) => !isExpired.has(entry)))
   const unfinished = unfinishedSnapshots(kept).filter(({ to }) => to < before && !keepsUnfinished)
@@ -50,6 +57,26 @@ export async function expire(
     segments: counted.filter((entry) => !isSnapshot(entry)).length,
     bytes: removed.flatMap(({ files }) => [...files.values()]).reduce((a, b) => a + b, 0),
     intervals: kept.intervals,
+    damaged: kept.entries
+      .filter((it) => it.failedReadBack)
+      .flatMap(({ damage }) => damage.map(({ path }) => path)),
+  }
+}
+
+/** Returns a catalog for which `plan` relies only on entries that were read back undamaged. */
+async function checkReplacements(
+  repository: Repository,
+  runtime: Runtime,
+  listed: Catalog,
+  plan: (catalog: Catalog) => Deletion,
+  checked: readonly string[] = [],
+): Promise<Catalog> {
+  const read = new Set(checked)
+  for (let catalog = listed; ;) {
+    const unread = plan(catalog).replacements.filter((entry) => !read.has(directoryOf(entry)))
+    if (unread.length === 0) return catalog
+    catalog = catalog.withDamage(await readBack(repository, runtime, unread))
+    for (const entry of unread) read.add(directoryOf(entry))
   }
 }
 
@@ -61,9 +88,10 @@ export function unfinishedSnapshots({ entries }: Catalog): Entry[] {
 export async function deleteGarbage(
   repository: Repository,
   runtime: Runtime,
-  catalog: Catalog,
+  listed: Catalog,
 ): Promise<Catalog> {
-  const superseded = supersededEntries(catalog)
+  const catalog = await checkReplacements(repository, runtime, listed, planCleanup)
+  const superseded = planCleanup(catalog).garbage
   const leftovers = leftoverPaths(catalog)
   await deleteEntries(repository, runtime, superseded)
   await deletePaths(repository, runtime, leftovers)

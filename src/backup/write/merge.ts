@@ -22,6 +22,7 @@ const SMALL_DIVISOR = 4
 /** The newest run of `FAN_IN` adjacent small segments of one level, if there is one. */
 export function segmentsToMerge(catalog: Catalog, fileBytes: number): Manifest[] | undefined {
   const superseded = new Set(supersededEntries(catalog).map(directoryOf))
+  const damaged = new Set(catalog.entries.filter((it) => it.state === 'damaged').map(directoryOf))
   let found: Manifest[] | undefined
   let run: Manifest[] = []
   for (const segment of catalog.intact) {
@@ -34,7 +35,10 @@ export function segmentsToMerge(catalog: Catalog, fileBytes: number): Manifest[]
       // A restore that is resumed counts the files of a copy, so they must not change.
       segment.copies.every(({ files }) => files.length === 0)
     if (isMergeable) run.push(segment)
-    if (run.length === FAN_IN) [found, run] = [run, []]
+    if (run.length < FAN_IN) continue
+    // The manifest of an earlier, damaged merge cannot be overwritten.
+    if (!damaged.has(directoryOf({ from: run[0]!.from, to: segment.to }))) found = run
+    run = []
   }
   return found
 }

@@ -28,6 +28,11 @@ export async function writeSegment(
   const span = { from, to: metadata.at }
   if (span.to <= from) return undefined
   const history = historyOf(repository, span, previous.keyspaces.at(-1)!.list, metadata.events)
+  for (const { id, name } of history.timeline.at(-1)!.list) {
+    const isSwapped = history.timeline[0]!.list.some((old) => old.name === name && old.id !== id)
+    if (!isSwapped || repository.descriptor.keyspaces === null) continue
+    context.runtime.notify(`another keyspace is now named ${name}; the backup follows the name`)
+  }
   const copies: Manifest['copies'] = []
   const changes: RowSet[] = []
   context.progress.step = 'changes'

@@ -32,10 +32,6 @@ export interface StartedSnapshot {
 /** The history at `at` must be protected. */
 export async function startSnapshot(context: WriteContext, at: number): Promise<StartedSnapshot> {
   const plan = manifestOf(context.repository, await context.client.metadata({ at }))
-  for (const name of context.repository.descriptor.keyspaces ?? []) {
-    if (plan.keyspaces[0]!.list.some((keyspace) => keyspace.name === name)) continue
-    context.runtime.notify(`the snapshot omits keyspace ${name}, which no longer exists`)
-  }
   await writeOnce(context, directoryOf(plan) + PLAN, plan)
   return { plan, checkpoints: [] }
 }

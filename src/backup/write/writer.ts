@@ -5,13 +5,16 @@
 import { describeTime } from '../../versions/describe.ts'
 import { hasCode } from '../cluster.ts'
 import { Catalog } from '../repository/catalog.ts'
+import { describeInterval, subtract } from '../repository/intervals.ts'
 import { WriterLock, type Contender } from '../repository/lock.ts'
 import type { Manifest } from '../repository/manifest.ts'
+import { directoryOf } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { FILE_BYTES } from '../repository/row-files.ts'
 import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
 import { deleteGarbage, unfinishedSnapshots } from './expire.ts'
 import type { WriteContext } from './export-rows.ts'
+import { healthProblem } from './health.ts'
 import { checkLineage, HistoryLost } from './metadata.ts'
 import { openForCluster, type OpenOptions } from './open-for-cluster.ts'
 import { writeSegment } from './segment.ts'
@@ -45,6 +48,9 @@ export class Writer {
   private readonly lock: WriterLock
   /** The timestamp of the snapshot in progress. */
   private snapshotAt: number | undefined
+  /** The newest moment that the cluster knows as backed up. */
+  private reported = 0
+  private loggedProblem = ''
 
   private constructor(options: WriterOptions, repository: Repository, lock: WriterLock) {
     const { client, runtime, progress, workers, readBackAll, fileBytes = FILE_BYTES } = options
@@ -77,6 +83,22 @@ export class Writer {
     this.catalog = await Catalog.load(this.context.repository, this.catalog)
   }
 
+  /** Lists the store again, and logs what it has lost since the last listing. */
+  async checkStore(): Promise<void> {
+    const { repository, runtime } = this.context
+    const { intervals, intact } = this.catalog
+    await repository.checkPresent()
+    await this.refresh()
+    const wasIntact = new Set(intact.map(directoryOf))
+    for (const entry of this.catalog.entries) {
+      const [damage] = entry.damage
+      if (damage && wasIntact.has(directoryOf(entry))) runtime.notify(`warning: ${damage.message}`)
+    }
+    for (const lost of subtract(intervals, this.catalog.intervals)) {
+      runtime.notify(`warning: ${describeInterval(lost)} can no longer be restored`)
+    }
+  }
+
   async deleteGarbage(): Promise<void> {
     const { repository, runtime } = this.context
     this.catalog = await deleteGarbage(repository, runtime, this.catalog)
@@ -85,7 +107,11 @@ export class Writer {
   /** Extends the newest interval to now. Returns `lost` if only a new snapshot can follow it. */
   async saveChanges(): Promise<Manifest | 'lost' | undefined> {
     const { end } = this.catalog
-    if (end === undefined) return 'lost'
+    if (end === undefined) {
+      // Raises the alarm now, because a snapshot in progress may take hours.
+      if (this.snapshotAt !== undefined) await this.protect(this.snapshotAt)
+      return 'lost'
+    }
     const segment = await this.unlessLost(`the changes since ${describeTime(end.to)}`, async () => {
       await checkLineage(this.context, end.lineage)
       await this.protect(end.to)
@@ -160,18 +186,35 @@ export class Writer {
     if (end !== undefined) await this.unlessLost('the next changes', () => this.protect(end.to))
   }
 
-  /** Moves the protected timestamp forward to `at` (0 = now), and returns where it is. */
+  /** Returns the repository's problem, and logs it if it has changed. */
+  private checkHealth(): string {
+    const { repository, runtime } = this.context
+    const problem = healthProblem(this.catalog, repository.descriptor.keyspaces, this.reported)
+    if (problem !== this.loggedProblem) {
+      runtime.notify(problem === '' ? 'current data is backed up again' : `warning: ${problem}`)
+    }
+    return (this.loggedProblem = problem)
+  }
+
+  /**
+   * Moves the protected timestamp forward to `at` (0 = now), and returns where it is. Also reports
+   * the repository's health to the cluster.
+   */
   private async protect(at: number): Promise<number> {
     const { repository, client } = this.context
     const { maxAgeMs, staleAfterMs } = this.options
     this.lock.check()
+    const problem = this.checkHealth()
     const protection = await client.protect({
-      ...{ name: protectionName(repository), maxAgeMs, staleAfterMs },
+      ...{ name: protectionName(repository), maxAgeMs, staleAfterMs, problem },
       at: at === 0 ? 0 : Math.min(at, this.snapshotAt ?? at),
       keyspaces: repository.descriptor.keyspaces ?? [],
-      backedUpTo: this.catalog.end?.to ?? 0,
+      // A broken backup also turns stale, which clusters below version 8 can report.
+      backedUpTo: problem === '' ? (this.catalog.end?.to ?? 0) : 0,
     })
-    return protection.at
+    this.reported = protection.backedUpTo
+    // Only the cluster remembers backups that have vanished without a trace.
+    return this.checkHealth() === problem ? protection.at : this.protect(protection.at)
   }
 
   private async unlessLost<Result>(

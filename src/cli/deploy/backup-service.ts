@@ -131,6 +131,7 @@ async function reportOf(
   const client = new BackupClient([new AdminCaller(endpoints, { timeoutMs: CALL_TIMEOUT_MS, tls })])
   try {
     const backup = (await client.listBackups()).find(({ name }) => name === unit.status)
+    if (backup?.problem) return problem(`is broken: ${backup.problem}`)
     if (!backup?.backedUpTo) return { isHealthy: true, text: 'is taking its first snapshot' }
     const behindMs = (backup.now - backup.backedUpTo) / 1000
     const text = `is ${formatSeconds(behindMs / 1000)} behind`

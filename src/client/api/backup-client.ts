@@ -61,7 +61,7 @@ export interface FinishedImport {
 
 export type BackupInfo = Pick<
   wire.BackupInfo,
-  'name' | 'at' | 'maxAgeMs' | 'backedUpTo' | 'staleAfterMs' | 'now'
+  'name' | 'at' | 'maxAgeMs' | 'backedUpTo' | 'staleAfterMs' | 'now' | 'problem'
 >
 export type ImportInfo = wire.ImportInfo
 
@@ -125,6 +125,24 @@ export class BackupClient {
       const request = { ...exportRequest({ ...query, cursor }), totalsOnly: true }
       const response = await this.spread('ExportRows', request)
       tally.addTotals(response.totals as RowTotals)
+      cursor = cursorText(response.cursor)
+    } while (cursor !== undefined)
+    return tally.totals
+  }
+
+  /**
+   * The `ScanDigest` of a keyspace, read from the shard leaders. Undefined if a node is too old to
+   * compute it. Throws like `exportPage`.
+   */
+  async digest(keyspace: number, at: number): Promise<RowTotals | undefined> {
+    const tally = new RowTally()
+    const range = { start: 0, end: TOKEN_END }
+    let cursor: string | undefined
+    do {
+      const request = { ...exportRequest({ keyspace, at, range, cursor }), digestOnly: true }
+      const response = await this.call('ExportRows', request)
+      if (!response.digest) return undefined
+      tally.addTotals(response.digest as RowTotals)
       cursor = cursorText(response.cursor)
     } while (cursor !== undefined)
     return tally.totals

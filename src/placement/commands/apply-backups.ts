@@ -13,6 +13,7 @@ import { recoveryEpochOf } from '../state/recovery-epoch.ts'
 import { abortImport, beginImport, noteImport, publishImports } from './apply-imports.ts'
 import { renameKeyspace } from './apply-keyspaces.ts'
 import type { BackupCommand, BackupCommandOf } from './backup-command.ts'
+import { BACKUP_PROBLEMS_SINCE } from './feature-gates.ts'
 
 export function applyBackupCommand(state: PlacementState, command: BackupCommand): Outcome {
   switch (command.kind) {
@@ -66,6 +67,7 @@ function protectBackup(state: PlacementState, command: BackupCommandOf<'protect-
   }
   const except = view.keyspaces().flatMap(({ id }) => (needed.has(id) ? [] : [id]))
   const backedUpTo = Math.max(command.backedUpTo, known?.backup?.backedUpTo ?? 0)
+  const problem = view.clusterVersion.number >= BACKUP_PROBLEMS_SINCE ? command.problem : undefined
   const record: ProtectedTimestamp = {
     id: known?.id ?? state.next.hold++,
     keyspace: 0,
@@ -73,7 +75,7 @@ function protectBackup(state: PlacementState, command: BackupCommandOf<'protect-
     purpose: name,
     takenAt: known?.takenAt ?? at,
     expiresAt,
-    backup: { except, backedUpTo, staleAfterMs },
+    backup: { except, backedUpTo, staleAfterMs, ...(problem !== undefined && { problem }) },
   }
   const holds = [...others, record].sort((a, b) => a.id - b.id)
   return { reply: { kind: 'hold', hold: record }, changes: { holds } }

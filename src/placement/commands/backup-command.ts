@@ -26,6 +26,7 @@ export type BackupCommand = { readonly at: Timestamp } & (
       /** 0 = unchanged. */
       readonly backedUpTo: number
       readonly staleAfterMs: number
+      readonly problem?: string
     }
   | { readonly kind: 'release-backup'; readonly name: string }
   /** Reads the metadata at `at`, with the keyspace events since `after` (0 = none). */
@@ -106,6 +107,7 @@ const FIELDS: { readonly [Kind in BackupCommand['kind']]: Readonly<Record<string
     keyspaces: list(0, (name) => text(name) === undefined),
     backedUpTo: integer(0),
     staleAfterMs: integer(1),
+    problem: (value) => (value === undefined ? undefined : label(value)),
   },
   'release-backup': { name: label },
   'export-metadata': { after: integer(0) },

@@ -56,6 +56,9 @@ export const DOMAIN_RULE_SINCE = 5
 /** The cluster version from which leaders know reservations. */
 export const RESERVATIONS_SINCE = 7
 
+/** The cluster version from which placement members store the problem that a backup reports. */
+export const BACKUP_PROBLEMS_SINCE = 8
+
 export type CommandKind = keyof typeof SINCE
 
 /** Whether software that supports cluster versions up to `newest` knows the command. */

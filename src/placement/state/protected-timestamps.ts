@@ -32,6 +32,8 @@ export interface ProtectedTimestamp {
     /** The newest restorable moment; 0 = none yet. */
     readonly backedUpTo: number
     readonly staleAfterMs: number
+    /** Why the repository cannot restore what it should, according to its writer. */
+    readonly problem?: string
   }
 }
 

@@ -2,6 +2,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { gateProblem } from '../../placement/commands/feature-gates.ts'
+import { digestRows } from '../backup/digest-rows.ts'
 import { exportRows } from '../backup/export-rows.ts'
 import { ExportThrottle } from '../backup/export-throttle.ts'
 import { finishImport } from '../backup/finish-import.ts'
@@ -60,7 +61,9 @@ export function backupMethods(node: Node) {
     ListBackups: () => ({ backups: listBackups(node) }),
     ExportMetadata: onNode(exportMetadata),
     ExportRows: onShards((calls, request: wire.ExportRowsRequest) =>
-      exportRows(cluster.view, throttle, calls, request),
+      request.digestOnly
+        ? digestRows(cluster.view, calls, request)
+        : exportRows(cluster.view, throttle, calls, request),
     ),
     BeginImport: onNode(beginImport),
     NoteImport: onNode(noteImport),

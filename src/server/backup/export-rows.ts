@@ -79,7 +79,8 @@ export function notInMap(id: number): RingKvError {
   )
 }
 
-function checkRequest(view: ClusterView, request: wire.ExportRowsRequest): void {
+/** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, NO_QUORUM, SNAPSHOT_TOO_OLD */
+export function checkRequest(view: ClusterView, request: wire.ExportRowsRequest): void {
   const { at, after, maxBytes } = request
   checkFormat(request.format)
   checkRange(request)

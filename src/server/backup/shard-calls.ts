@@ -3,6 +3,7 @@ import { assert } from '../../base/assert.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { CommandReply, ExportRead, ReadReply } from '../../shard/messages/request.ts'
+import type { ScanPage, ScanRead } from '../../shard/reads/scan.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 
@@ -30,6 +31,13 @@ export class ShardCalls {
   async read(read: ExportRead): Promise<ExportReply> {
     const result = await this.send({ token: read.from.token, command: undefined, read })
     assert(result.kind === 'read' && result.reply.kind === 'export', 'an export got another reply')
+    return result.reply
+  }
+
+  /** @throws RingKvError */
+  async scan(token: number, read: ScanRead): Promise<ScanPage> {
+    const result = await this.send({ token, command: undefined, read })
+    assert(result.kind === 'read' && result.reply.kind === 'page', 'a scan got another reply')
     return result.reply
   }
 

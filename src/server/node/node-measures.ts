@@ -116,16 +116,21 @@ function medianOf(sorted: readonly number[]): number {
 function protectionMeasures(
   { cluster }: NodeContext,
   now: number,
-): Pick<NodeMeasures, 'backupAgeSeconds' | 'backupProtectionRatio' | 'protectedAgeSeconds'> {
-  let [backupMicros, protectedMicros, ratio] = [0, 0, 0]
+): Pick<
+  NodeMeasures,
+  'backupAgeSeconds' | 'backupsBroken' | 'backupProtectionRatio' | 'protectedAgeSeconds'
+> {
+  let [backupMicros, protectedMicros, ratio, backupsBroken] = [0, 0, 0, 0]
   for (const { backup, readAt, expiresAt } of cluster.view.protectedTimestamps) {
     if (expiresAt > now) protectedMicros = Math.max(protectedMicros, now - readAt)
     if (backup === undefined) continue
+    if (backup.problem !== undefined) backupsBroken++
     if (backup.backedUpTo > 0) backupMicros = Math.max(backupMicros, now - backup.backedUpTo)
     ratio = Math.max(ratio, (now - readAt) / (expiresAt - readAt))
   }
   return {
     backupAgeSeconds: backupMicros / 1e6,
+    backupsBroken,
     backupProtectionRatio: ratio,
     protectedAgeSeconds: protectedMicros / 1e6,
   }

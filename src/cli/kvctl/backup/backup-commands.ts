@@ -5,6 +5,7 @@ import type { Environment, RunCommand } from '../common/session.ts'
 import { collectKeyspaces, withKeyFile, withTransferOptions } from './flags.ts'
 import type { RepositoryFlags } from './flags.ts'
 import type { Job } from './job.ts'
+import type { VerifyFlags } from './read-actions.ts'
 import type { CreateFlags, ExpireFlags, RunFlags } from './write-actions.ts'
 
 const WORKERS = 2
@@ -73,8 +74,10 @@ Examples:
 
   withKeyFile(backup.command('verify <repository>'))
     .description('read every file, check all checksums, and report what any damage costs')
-    .addHelpText('after', '\nExample:\n  kvctl backup verify /backups/prod')
-    .action((location: string, flags: RepositoryFlags, self: Command) =>
+    .addHelpText('after', '\nExample:\n  kvctl backup verify /backups/prod --against-cluster')
+    .option('--against-cluster', "also compare key counts and digests with the shard leaders'")
+    .option('--at <time>', 'the moment to compare (default: the newest restorable one)')
+    .action((location: string, flags: VerifyFlags, self: Command) =>
       whole(self, async (job) => (await reading()).verifyRepository(job, location, flags)),
     )
 

@@ -109,6 +109,19 @@ function targetOf(job: Job): Target {
       const settings = await session.admin().listSettings()
       return Object.fromEntries(settings.map(({ name, value }) => [name!, value!]))
     },
+    async settingsObstacles(settings) {
+      const list = Object.entries(settings).map(([name, value]) => ({ name, value }))
+      try {
+        await session.admin().changeSettings({ settings: list, plan: true })
+      } catch (error) {
+        if (hasCode(error, 'INVALID_ARGUMENT', 'UNIMPLEMENTED')) {
+          return [`the settings cannot be restored: ${error.message}`]
+        }
+        // Planning a restore does not need the permission to change settings.
+        if (!hasCode(error, 'PERMISSION_DENIED')) throw error
+      }
+      return []
+    },
     async changeSettings(settings) {
       const list = Object.entries(settings).map(([name, value]) => ({ name, value }))
       await session.admin().changeSettings({ settings: list })

@@ -14,9 +14,10 @@ import {
 } from '../../../base/backup-limits.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable, quoted } from '../../../base/printable.ts'
-import { CliError, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
+import { confirmBareSeconds } from '../common/bare-seconds.ts'
+import { CliError, EXIT_FAILED, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
 import { counted } from '../output/counted.ts'
-import { parseTime } from '../syntax/times.ts'
+import { formatTimestamp, parseTime } from '../syntax/times.ts'
 import { formatBytes } from '../syntax/units.ts'
 import { parsePeriod, parseTransfer, type RepositoryFlags, type TransferFlags } from './flags.ts'
 import { contenderOf, type Job } from './job.ts'
@@ -71,10 +72,16 @@ export async function create(
       written: written.map(manifestData),
       intervals: intervals.map(intervalData),
     })
-    return
+  } else {
+    for (const manifest of written) output.line(`saved ${describeManifest(manifest)}`)
+    printIntervals(output, intervals.slice(-1))
   }
-  for (const manifest of written) output.line(`saved ${describeManifest(manifest)}`)
-  printIntervals(output, intervals.slice(-1))
+  if (written.at(-1)?.keyspaces.at(-1)?.list.length === 0) {
+    throw new CliError(
+      EXIT_NOT_FOUND,
+      'no selected keyspace exists any more; rename it back, or use a new repository',
+    )
+  }
 }
 
 export async function runContinuously(
@@ -131,6 +138,11 @@ export async function expireRepository(
   const { plan: isPlan = false } = flags
   const before = parseTime(flags.before, systemClock.wallMicros())
   const repository = await job.open(location, flags)
+  // A number without a sign is a timestamp.
+  if (flags.before.startsWith('-')) {
+    const question = isPlan ? undefined : `Delete the backups before ${formatTimestamp(before)}?`
+    await confirmBareSeconds(job.session, { flag: '--before', text: flags.before, question })
+  }
   const lock = isPlan
     ? undefined
     : await WriterLock.acquire(repository, job.runtime, contenderOf('kvctl backup expire')).catch(
@@ -146,12 +158,18 @@ export async function expireRepository(
   const { snapshots, segments, bytes, intervals } = expiry
   if (output.structured) {
     output.data({ plan: isPlan, ...expiry, intervals: intervals.map(intervalData) })
-    return
+  } else {
+    output.line(
+      `${isPlan ? 'would delete' : 'deleted'} ${counted(snapshots, 'snapshot')} and ${counted(segments, 'segment')}, ${formatBytes(bytes)}`,
+    )
+    printIntervals(output, intervals)
   }
-  output.line(
-    `${isPlan ? 'would delete' : 'deleted'} ${counted(snapshots, 'snapshot')} and ${counted(segments, 'segment')}, ${formatBytes(bytes)}`,
-  )
-  printIntervals(output, intervals)
+  if (expiry.damaged.length > 0 && !isPlan) {
+    throw new CliError(
+      EXIT_FAILED,
+      'older data was kept because its replacement is damaged; take a new snapshot, and run "kvctl backup verify"',
+    )
+  }
 }
 
 export async function release({ client, session }: Job, name: string): Promise<void> {

@@ -18,7 +18,16 @@ function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
   const next = 'kvctl backup status'
   const retire = 'If the repository is no longer used, run "kvctl backup release" with its name.'
   const findings: Finding[] = []
-  if (backedUpTo > 0 && now - backedUpTo > staleAfterMs * 1000) {
+  if (info.problem) {
+    findings.push(
+      finding('error', 'backup-broken', {
+        problem: `the backup "${name}" is broken: ${info.problem}`,
+        impact: 'Current data cannot be restored from it.',
+        advice: `Read the output of the job that takes it. ${retire}`,
+        next,
+      }),
+    )
+  } else if (backedUpTo > 0 && now - backedUpTo > staleAfterMs * 1000) {
     findings.push(
       finding('warning', 'backup-stale', {
         problem: `the backup "${name}" ends at ${isoTime(backedUpTo)}`,
