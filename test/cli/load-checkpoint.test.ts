@@ -30,6 +30,18 @@ describe('the checkpoint of a load', () => {
     assert.deepEqual(new LoadCheckpoint(file, 'here').read().line, 0)
   })
 
+  it('starts over if a keyspace that any earlier run wrote to was replaced', () => {
+    const open = (ids: Record<string, number>) =>
+      new LoadCheckpoint(file, 'here', (name) => ids[name])
+    const first = open({ shop: 2, other: 3 })
+    first.writesTo('shop')
+    first.save(state)
+    const second = open({ shop: 2, other: 4 })
+    assert.deepEqual(second.read(), state)
+    second.save(state)
+    assert.deepEqual(open({ shop: 5, other: 4 }).read(), { ...state, line: 0 })
+  })
+
   it('resumes only the same file and target, but always returns unresolved puts', () => {
     new LoadCheckpoint(file, 'here').save(state)
     const elsewhere = { ...state, line: 0 }

@@ -19,6 +19,7 @@ import {
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { Node } from '../node/node.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
+import { formerHolders } from '../../placement/map/name-history.ts'
 
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
@@ -56,6 +57,7 @@ export async function showKeyspace(
       ...keyspaceInfo(keyspace),
       ...totalsOf(reports).get(keyspace.id),
       usageUnknown: lacksShards(node, reports),
+      formerHolders: formerHolders(node.cluster.view).get(name) ?? [],
       writtenBytes: written?.bytes ?? 0,
       writtenSeconds: written?.seconds ?? 0,
     },

@@ -40,25 +40,38 @@ const checkpointSchema = z.object({
   size: count,
   modifiedMs: z.number(),
   target: z.string().default(''),
+  keyspaces: z.array(z.tuple([z.string(), count])).default([]),
   line: count,
   hadBadLines: z.boolean().default(false),
   unresolved: z.array(operation).default([]),
   untilMs: count.default(0),
 })
 
+type KeyspaceIdOf = (name: string) => number | undefined
+
 export class LoadCheckpoint {
   private readonly path: string
   private readonly target: string
   private readonly size: number
   private readonly modifiedMs: number
+  private readonly idOf: KeyspaceIdOf | undefined
+  /** The keyspaces that have received rows, each with the id that it had at its first row. */
+  private keyspaces = new Map<string, number>()
 
   /** @param target identifies the destination, since one file may be loaded into several */
-  constructor(file: string, target: string) {
+  constructor(file: string, target: string, idOf?: KeyspaceIdOf) {
     const { size, mtimeMs } = statSync(file)
     this.path = `${file}.load-progress`
     this.target = target
     this.size = size
     this.modifiedMs = mtimeMs
+    this.idOf = idOf
+  }
+
+  /** Call before each put. The load resumes only while this name means the same keyspace. */
+  writesTo(name: string): void {
+    const id = this.keyspaces.get(name) ?? this.idOf?.(name)
+    if (id !== undefined) this.keyspaces.set(name, id)
   }
 
   /**
@@ -72,7 +85,12 @@ export class LoadCheckpoint {
       return NOTHING
     }
     const { size, modifiedMs, target, line, hadBadLines, unresolved, untilMs } = found
-    const isSame = size === this.size && modifiedMs === this.modifiedMs && target === this.target
+    const isSame =
+      size === this.size &&
+      modifiedMs === this.modifiedMs &&
+      target === this.target &&
+      found.keyspaces.every(([name, id]) => this.idOf?.(name) === id)
+    if (isSame) this.keyspaces = new Map(found.keyspaces)
     return {
       line: isSame ? line : 0,
       ...(isSame && hadBadLines && { hadBadLines }),
@@ -91,7 +109,7 @@ export class LoadCheckpoint {
       })),
     }))
     const kept = { size, modifiedMs, target, line, hadBadLines, unresolved: operations, untilMs }
-    writeFileSync(`${this.path}.new`, JSON.stringify(kept))
+    writeFileSync(`${this.path}.new`, JSON.stringify({ ...kept, keyspaces: [...this.keyspaces] }))
     renameSync(`${this.path}.new`, this.path)
   }
 

@@ -97,8 +97,11 @@ async function load(
   const stream: Readable = file === undefined ? process.stdin : createReadStream(file)
   const { unit, records } = await openInput(stream.setEncoding('latin1'), flags)
   const kv = flags.dryRun === true ? undefined : await session.kv()
+  const idOf = (name: string) => kv?.dispatcher.routes.keyspaceIdOf(name)
   const checkpoint =
-    kv && file !== undefined ? new LoadCheckpoint(file, targetOf(session, kv, flags)) : undefined
+    kv && file !== undefined
+      ? new LoadCheckpoint(file, targetOf(session, kv, flags), idOf)
+      : undefined
   const earlier = checkpoint?.read()
   if (kv && earlier) await resolveEarlierWrites(kv, earlier, output)
   const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
@@ -106,6 +109,7 @@ async function load(
     inFlight,
     errorsMax,
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
+    onPut: (keyspace) => checkpoint?.writesTo(keyspace ?? kv!.core.defaults.keyspace),
     onBadLine: (line, error) => {
       progress.printAbove(
         `line ${line}: ${printable(error instanceof Error ? error.message : String(error))}`,

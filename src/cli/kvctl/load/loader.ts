@@ -44,6 +44,8 @@ export interface LoaderOptions {
   readonly errorsMax: number
   /** Microseconds since 1970. */
   readonly now: () => number
+  /** Called before each put, with the keyspace that its row names. */
+  readonly onPut?: (keyspace: string | undefined) => void
   readonly onBadLine: (line: number, error: unknown) => void
 }
 
@@ -166,6 +168,7 @@ export class Loader {
 
   private async putLine({ number, record, row }: Line): Promise<void> {
     const { expiry, ttlMs, keyspace } = row
+    this.options.onPut?.(keyspace)
     const options = {
       ...(expiry === 0 ? {} : { expiry }),
       ...(ttlMs === 0 ? {} : { ttlMs }),
