@@ -73,7 +73,7 @@ export function checkSameKeyspace(info: wire.KeyspaceInfo.$Properties, to: numbe
   // A predecessor may be unrecorded. Only the cluster's first keyspace certainly has none.
   if (to < info.createdAt! && info.id !== DEFAULT_KEYSPACE) {
     throw refusal(
-      `keyspace "${info.name!}" was created or restored at ${formatTimestamp(info.createdAt!)}; the earliest possible time is --to ${info.createdAt!}`,
+      `keyspace "${info.name!}" was created or restored at ${formatTimestamp(info.createdAt!)}; if it replaced another, rename that one back or restore a backup`,
     )
   }
 }
