@@ -32,6 +32,7 @@ export async function protectBackup(node: Node, request: wire.ProtectBackupReque
     kind: 'protect-backup',
     ...{ at: node.clock.now(), name, readAt, maxAgeMs, keyspaces, backedUpTo },
     staleAfterMs: request.staleAfterMs || Math.ceil(maxAgeMs / 2),
+    ...(request.problem !== '' && { problem: request.problem }),
   })
   const text = JSON.stringify(hold)
   const { view } = node.cluster
@@ -100,7 +101,15 @@ export async function proposeFor<Kind extends PlacementReply['kind']>(
 }
 
 function infoOf(node: Node, { purpose, readAt, expiresAt, backup }: ProtectedTimestamp): Info {
-  const { backedUpTo, staleAfterMs } = backup!
+  const { backedUpTo, staleAfterMs, problem = '' } = backup!
   const maxAgeMs = (expiresAt - readAt) / 1000
-  return { name: purpose, at: readAt, maxAgeMs, backedUpTo, staleAfterMs, now: node.clock.peek() }
+  return {
+    name: purpose,
+    at: readAt,
+    maxAgeMs,
+    backedUpTo,
+    staleAfterMs,
+    problem,
+    now: node.clock.peek(),
+  }
 }

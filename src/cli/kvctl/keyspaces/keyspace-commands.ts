@@ -4,6 +4,7 @@ import type { PartitionRule } from '../../../base/token.ts'
 import { encodePolicy } from '../../../client/api/options.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
+import { confirmBareSeconds } from '../common/bare-seconds.ts'
 import { usageError } from '../common/exit.ts'
 import { KEYSPACES, printKeyspace } from '../layouts/keyspace.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
@@ -95,10 +96,12 @@ Example:
     )
     .action((name: string, flags: CreateFlags, self: Command) =>
       run(self, async (session) => {
+        const rules = rulesOf(flags)
+        await confirmRetention(session, flags)
         const created = await session.admin().createKeyspace({
           name,
           partition: encodePartition(parsePartition(flags.partition)),
-          ...rulesOf(flags),
+          ...rules,
         })
         session.output.list({ ...KEYSPACES, rows: [created] })
         if (created.existed === true && session.output.format === 'table') {
@@ -136,6 +139,7 @@ Examples:
         if (Object.keys(changes).length === 0) {
           throw usageError('specify what to change: --policy, --retention or --quota')
         }
+        await confirmRetention(session, flags)
         const rows = [await session.admin().alterKeyspace({ name, ...changes })]
         session.output.list({ ...KEYSPACES, rows })
       }),
@@ -188,6 +192,11 @@ The name can be reused immediately; the data is deleted in the background. Examp
         else output.line(`${output.paint('green', 'OK')} dropped ${name}`)
       }),
     )
+}
+
+function confirmRetention(session: CliSession, { retention }: RuleFlags): Promise<void> {
+  const question = 'Discard versions that are older than that?'
+  return confirmBareSeconds(session, { flag: '--retention', text: retention, question })
 }
 
 async function confirmDrop(session: CliSession, name: string): Promise<void> {
