@@ -166,6 +166,8 @@ export interface Intent {
    * it.
    */
   readonly storeDot: boolean
+  /** The expiry comes from a TTL of this transaction, and moves with the commit timestamp. */
+  readonly relativeExpiry?: true
 }
 
 /** A participant's response to `Prepare`, `Abort` or `resolve`, produced at apply. */

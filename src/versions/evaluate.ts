@@ -120,7 +120,7 @@ function compare(input: WriteInput, seen: Seen): Comparison {
 function actOn(input: WriteInput, seen: Seen, comparison: Comparison): Evaluation {
   switch (comparison.kind) {
     case 'follows':
-      return follow(input)
+      return editOfExpired(input) ?? follow(input)
     case 'unknown':
       return unknownContext(input, comparison.cause)
     case 'missed':
@@ -172,16 +172,20 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
-  const resolution = resolveConflict(policy, base, head, mine, input.valueByteLimit)
+  const checksMoves = input.legacyMerge !== true
+  const resolution = resolveConflict(policy, base, head, mine, input.valueByteLimit, checksMoves)
   switch (resolution.kind) {
     case 'rejected':
       return conflict(input, missed, resolution.reason, resolution.detail)
     case 'won':
-      return resolved(input, missed, 'WON', newVersion(input, ownDot), ownDot === undefined)
+      return (
+        editOfExpired(input) ??
+        resolved(input, missed, 'WON', newVersion(input, ownDot), ownDot === undefined)
+      )
     case 'lost':
       return resolved(input, missed, 'LOST', keptVersion(input, head), false)
     case 'merged': {
-      const version = mergedVersion(input, head, resolution.value)
+      const version = mergedVersion(input, missed, resolution.value)
       return resolved(input, missed, 'MERGED', version, true)
     }
   }
@@ -209,6 +213,18 @@ function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
 function mayHaveLaterDot(clock: VectorClock, earlier: VectorClock, actor: string): boolean {
   const newest = counterOf(clock, actor)
   return newest === 0 ? clock.dropped > earlier.dropped : newest > counterOf(earlier, actor)
+}
+
+/**
+ * Rejects an increment or list edit of a value that has expired since it was read. Its result would
+ * either vanish at once, or bring the expired value back.
+ */
+function editOfExpired(input: WriteInput): Evaluation | undefined {
+  const { current: head, incoming, writeTimestamp } = input
+  if (incoming.keepExpiry !== true || head === undefined || head.value !== undefined)
+    return undefined
+  if (incoming.expiry === 0 || incoming.expiry > writeTimestamp) return undefined
+  return conflict(input, { head, relation: 'CONCURRENT', base: undefined }, 'BASE_GONE', undefined)
 }
 
 // ---- new versions -------------------------------------------------------------------------------
@@ -247,9 +263,21 @@ export function blindVersion(
   return storeVersion(current?.clock, writeTimestamp, incarnation, author, until, value)
 }
 
+/** The expiry of the new value. An offline edit that set none keeps that of the stored value. */
+function expiryOf(input: WriteInput, mergeBase: Version | undefined): Timestamp {
+  const { current, incoming } = input
+  const { expiry, ownDots } = incoming
+  // SDKs before 0.8.0 lack `keepExpiry`, and only repeat the expiry that they read.
+  const repeatsBase =
+    input.legacyMerge !== true && ownDots.length > 0 && expiry !== 0 && expiry === mergeBase?.expiry
+  const keeps = incoming.keepExpiry === true || repeatsBase
+  return keeps && current?.value !== undefined ? current.expiry : expiry
+}
+
 function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
   const { current, incoming, writeTimestamp, incarnation } = input
-  const { author, value, expiry } = incoming
+  const { author, value } = incoming
+  const expiry = expiryOf(input, undefined)
   if (ownDot === undefined) {
     return blindVersion(current, value, expiry, writeTimestamp, incarnation, author)
   }
@@ -275,10 +303,14 @@ function keptVersion(input: WriteInput, head: Version): Version {
   }
 }
 
-function mergedVersion(input: WriteInput, head: Version, value: Value | undefined): Version {
+function mergedVersion(
+  input: WriteInput,
+  { head, base }: Missed,
+  value: Value | undefined,
+): Version {
   const { incoming, writeTimestamp, incarnation } = input
   const clock = incoming.ownDots.length === 0 ? head.clock : clockWithOwnDot(input)
-  const expiry = value === undefined ? NEVER : incoming.expiry
+  const expiry = value === undefined ? NEVER : expiryOf(input, base)
   return storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
 }
 

@@ -10,7 +10,10 @@
  * Elements that both sides inserted are kept twice even if they are equal, because two clients may
  * have enqueued the same job. The result depends only on which dot is higher, not on which side is
  * *theirs* and which is *mine*.
+ *
+ * An element that one side moved and the other moved or removed is a conflict (merge-moves.ts).
  */
+import { isSameReordering, moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import { diffSequences, Interner, WORK_STEPS_MAX, type Hunk } from './sequence-diff.ts'
 import type { Scalar } from './value.ts'
@@ -27,6 +30,7 @@ export function mergeLists(
   theirs: readonly Scalar[],
   mine: readonly Scalar[],
   mineIsHigher: boolean,
+  checksMoves = true,
 ): MergeResult {
   const interner = new Interner()
   const number = (list: readonly Scalar[]): number[] => list.map((one) => interner.scalar(one))
@@ -42,7 +46,11 @@ export function mergeLists(
   const clash = firstClash(their, my)
   if (clash !== undefined) return unmergeable('OVERLAPPING_EDITS', { kind: 'overlap', ...clash })
   const [higher, lower] = mineIsHigher ? [my, their] : [their, my]
-  return merged({ type: 'list', value: applyHunks(base, higher, lower) })
+  const value = applyHunks(base, higher, lower)
+  if (!checksMoves) return merged({ type: 'list', value })
+  const sides = { base: baseNumbers, theirs: their.numbers, mine: my.numbers }
+  if (isSameReordering(sides)) return merged({ type: 'list', value: mine })
+  return moveConflict({ ...sides, result: number(value) }) ?? merged({ type: 'list', value })
 }
 
 /** The range of base elements that the first two clashing hunks touch; undefined if none clash. */

@@ -9,6 +9,7 @@
  * version.
  */
 import { diff3MergeRegions } from 'node-diff3'
+import { moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import {
   diffSequences,
@@ -32,7 +33,12 @@ interface Range {
   readonly end: number
 }
 
-export function mergeTexts(base: string, theirs: string, mine: string): MergeResult {
+export function mergeTexts(
+  base: string,
+  theirs: string,
+  mine: string,
+  checksMoves = true,
+): MergeResult {
   const interner = new Interner()
   const budget = { steps: WORK_STEPS_MAX }
   const number = (line: string): number => interner.text(line)
@@ -41,8 +47,9 @@ export function mergeTexts(base: string, theirs: string, mine: string): MergeRes
   const theirLines = theirs.split('\n')
   const myLines = mine.split('\n')
   const baseNumbers = baseLines.map(number)
-  const theirHunks = diffSequences(baseNumbers, theirLines.map(number), budget)
-  const myHunks = diffSequences(baseNumbers, myLines.map(number), budget)
+  const sides = { base: baseNumbers, theirs: theirLines.map(number), mine: myLines.map(number) }
+  const theirHunks = diffSequences(baseNumbers, sides.theirs, budget)
+  const myHunks = diffSequences(baseNumbers, sides.mine, budget)
   if (theirHunks === undefined || myHunks === undefined) return unmergeable('WORK_BOUND')
   const result: string[] = []
   let copied = 0
@@ -60,7 +67,13 @@ export function mergeTexts(base: string, theirs: string, mine: string): MergeRes
     copied = stretch.base.end
   }
   append(result, baseLines, copied, baseLines.length)
-  return merged({ type: 'string', value: result.join('\n') })
+  // Blank and repeated lines, such as closing braces, are deleted and inserted without being moved.
+  const isDistinct = (index: number, count: number): boolean =>
+    count === 1 && baseLines[index]!.trim() !== ''
+  const conflict = checksMoves
+    ? moveConflict({ ...sides, result: result.map(number) }, isDistinct)
+    : undefined
+  return conflict ?? merged({ type: 'string', value: result.join('\n') })
 }
 
 /**

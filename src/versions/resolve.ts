@@ -27,12 +27,13 @@ export function resolveConflict(
   theirs: Contender,
   mine: Contender,
   valueByteLimit: number,
+  checksMoves: boolean,
 ): Resolution {
   const mineIsHigher = compareDots(mine.dot, theirs.dot) > 0
   switch (policy) {
     case 'auto':
     case 'text': {
-      const rules = { text: policy === 'text', mineIsHigher, valueByteLimit }
+      const rules = { text: policy === 'text', mineIsHigher, checksMoves, valueByteLimit }
       return mergeValues(base, theirs.value, mine.value, rules)
     }
     case 'lww':

@@ -9,6 +9,8 @@ export interface IncomingWrite {
   readonly value: Value | undefined
   /** Absolute expiry, 0 = never. */
   readonly expiry: Timestamp
+  /** The write keeps the expiry of the head's value; `expiry` is the one that the writer read. */
+  readonly keepExpiry?: boolean
   /** `none` = the command has no context; `invalid` = its bytes are not a context of this key. */
   readonly context: Context | 'none' | 'invalid'
   /**
@@ -30,6 +32,11 @@ export interface WriteInput {
   readonly current: Version | undefined
   readonly incoming: IncomingWrite
   readonly policy: Policy
+  /**
+   * Set for log entries below evaluation version 4. Their merges ignore moves, and take the incoming
+   * expiry even if the writer did not change it.
+   */
+  readonly legacyMerge?: boolean
   /** Timestamp of the new version. It must be above the head's. */
   readonly writeTimestamp: Timestamp
   /** The shard's incarnation. */

@@ -83,17 +83,21 @@ const aPolicy = fc.option(fc.constantFrom(...POLICIES), { nil: undefined })
 const someDots = fc.array(fc.nat(), { maxLength: 3 })
 const keyed = { keyspace: aKeyspace, key: aKey }
 
+const putFields = {
+  op: fc.constant('put'),
+  ...keyed,
+  value: aValue,
+  expiry: aTimestamp,
+  context: someBytes,
+  ownDots: someDots,
+  policy: aPolicy,
+  ifAbsent: fc.boolean(),
+}
+
 const aWrite = fc.oneof(
-  plain({
-    op: fc.constant('put'),
-    ...keyed,
-    value: aValue,
-    expiry: aTimestamp,
-    context: someBytes,
-    ownDots: someDots,
-    policy: aPolicy,
-    ifAbsent: fc.boolean(),
-  }),
+  plain(putFields),
+  plain({ ...putFields, ttlMicros: aTimestamp }),
+  plain({ ...putFields, keepExpiry: fc.constant(true) }),
   plain({
     op: fc.constant('delete'),
     ...keyed,

@@ -145,6 +145,21 @@ describe('the merge of lists', () => {
     )
   })
 
+  it('keeps exactly the elements that both sides kept, however they were reordered', () => {
+    const side = fc.shuffledSubarray(Array.from(BASE), { minLength: 4 })
+    holds(
+      fc.property(side, side, (theirs, mine) => {
+        const result = letters(merge(BASE, theirs, mine))
+        if (result === undefined) return
+        assert.deepEqual(
+          Array.from(result).sort(),
+          theirs.filter((one) => mine.includes(one)).sort(),
+        )
+      }),
+      3000,
+    )
+  })
+
   const cases: [string, Letters, Letters, Letters, string | undefined][] = [
     ['keeps both appends, those of the higher version first', 'ab', 'abx', 'aby', 'abyx'],
     ['keeps both prepends', 'ab', 'xab', 'yab', 'yxab'],
@@ -158,6 +173,14 @@ describe('the merge of lists', () => {
     ['applies the same change once', 'abc', 'axc', 'axc', 'axc'],
     ['rejects two changes of one element', 'abc', 'axc', 'ayc', undefined],
     ['rejects a change of an element that the other side deleted', 'abc', 'ac', 'axc', undefined],
+    ['rejects an element that both moved', 'abcd', 'bcad', 'bcda', undefined],
+    ['rejects moves in opposite directions', 'abcde', 'cabde', 'abdec', undefined],
+    ['rejects a move of an element that the other side removed', 'abcd', 'bcd', 'bcda', undefined],
+    ['rejects two moves of one of several equal elements', 'abcdea', 'bcadea', 'bcdaea', undefined],
+    ['applies the same move once', 'abcd', 'bcda', 'bcda', 'bcda'],
+    ['keeps moves of different elements', 'abcdef', 'bcadef', 'abcefd', 'bcaefd'],
+    ['keeps a move beside an append', 'abcd', 'bcad', 'abcdx', 'bcadx'],
+    ['keeps a new copy of an element that the other side removed', 'ab', 'b', 'aba', 'ba'],
     ['works from an empty list', '', 'x', 'y', 'yx'],
     ['works to an empty list', 'ab', '', 'ab', ''],
   ]

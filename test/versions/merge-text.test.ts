@@ -114,3 +114,20 @@ describe('the merge of texts', () => {
     assert.deepEqual(result, { kind: 'merged', value: { type: 'string', value } })
   })
 })
+
+describe('the merge of texts with moved lines', () => {
+  const text = (letters: string): string => Array.from(letters).join('\n')
+  const kindOf = (base: string, theirs: string, mine: string, checksMoves = true): string =>
+    mergeTexts(text(base), text(theirs), text(mine), checksMoves).kind
+
+  it('rejects a moved line that the other side moved or removed, except in old log entries', () => {
+    assert.equal(kindOf('abcde', 'bcade', 'bcdea'), 'rejected')
+    assert.equal(kindOf('abcde', 'bcde', 'bcdea'), 'rejected')
+    assert.equal(kindOf('abcde', 'bcade', 'bcdea', false), 'merged')
+  })
+
+  it('does not take blank or repeated lines for moved ones', () => {
+    assert.equal(kindOf(' bcde', 'bc de', 'bcde '), 'merged')
+    assert.equal(kindOf('}bcde}', 'bcde}', 'bcd}e}'), 'merged')
+  })
+})

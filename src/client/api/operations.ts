@@ -6,6 +6,7 @@
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import { wire } from '../../net/wire/protobuf.ts'
+import { expiryProblem } from '../../versions/expiry.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import type { OperationKey } from '../wire/errors.ts'
 import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS } from './known-keys.ts'
@@ -148,9 +149,14 @@ export function putRequest(
     key: keyBytes(key),
     value: encodeValue(value, key),
   }
-  if (options.ttlMs !== undefined || options.expiry !== undefined) {
-    request.expiry = expiryOf(options, clock)
-  }
+  const { ttlMs, expiry } = options
+  if (ttlMs !== undefined) {
+    if (expiry !== undefined) throw invalid('specify ttlMs or expiry, not both')
+    // Clusters below version 8 use only the absolute time.
+    request.expiry = expiryAfter(ttlMs, clock.now())
+    request.ttlMicros = Math.ceil(ttlMs * 1000)
+  } else if (expiry !== undefined) request.expiry = expiryMicros(expiry)
+  if (options.keepExpiry === true) request.keepExpiry = true
   if (options.ifAbsent === true) request.ifAbsent = true
   addOverwrite(request, options)
   return request
@@ -188,12 +194,20 @@ function addOverwrite(
   if (options.onConflict !== undefined) request.onConflict = encodePolicy(options.onConflict)
 }
 
-/** Absolute expiry of a put; see `PutOptions`. */
-function expiryOf(options: Pick<PutOptions, 'ttlMs' | 'expiry'>, clock: ClusterClock): number {
-  const { ttlMs, expiry } = options
-  if (ttlMs === undefined) return checkUnsigned('expiry', expiry ?? 0)
-  if (expiry !== undefined) throw invalid('specify ttlMs or expiry, not both')
-  return expiryAfter(ttlMs, clock.now())
+/** Converts `PutOptions.expiry`, which JavaScript callers may set to null for "never". */
+export function expiryMicros(expiry: number | Date | null): number {
+  if (expiry instanceof Date) {
+    // 0 would mean that the value never expires.
+    const micros = Math.max(1, expiry.getTime() * 1000)
+    if (Number.isSafeInteger(micros) && expiryProblem(micros) === undefined) return micros
+    throw invalid(
+      `expiry must be a valid Date, made from milliseconds and at most ${LATEST_TIME}, not ${expiry.toUTCString()}`,
+    )
+  }
+  const micros = checkUnsigned('expiry', expiry ?? 0)
+  const problem = expiryProblem(micros)
+  if (problem !== undefined) throw invalid(`${problem}: pass a Date, or use ttlMs`)
+  return micros
 }
 
 /**

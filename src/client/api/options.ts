@@ -125,13 +125,21 @@ export interface OverwriteOptions extends KeyspaceOptions {
 export interface PutOptions extends OverwriteOptions {
   /** Fail with `CONFLICT`, reason `EXISTS`, if the key has a value. Default: false. */
   readonly ifAbsent?: boolean
-  /** Time to live in milliseconds of cluster time; above 0. Default: the value never expires. */
+  /**
+   * Time to live in milliseconds of cluster time; above 0. It counts from the write's timestamp, or
+   * below cluster version 8 from the call. Default: the value never expires.
+   */
   readonly ttlMs?: number
   /**
-   * Absolute expiry time, in microseconds since 1970. Cannot be combined with `ttlMs`. Default:
-   * never.
+   * Absolute expiry time: a `Date`, or microseconds since 1970. A number that is evidently in seconds
+   * or milliseconds is rejected. Cannot be combined with `ttlMs`. Default: never.
    */
-  readonly expiry?: number
+  readonly expiry?: number | Date
+  /**
+   * With `ownDots`: keep the expiry of the stored value. `expiry` then applies only if the key has
+   * no value, or below cluster version 8. `OfflineSession` sets this automatically. Default: false.
+   */
+  readonly keepExpiry?: boolean
 }
 
 /** The connection's options, validated and with defaults applied. */

@@ -8,9 +8,8 @@
  * client can have seen the intermediate states. Dots that were sent accompany every later edit
  * until the key is read again, so that the store can verify that the chain has no gap.
  */
-import { RingKvError } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
-import { counterOf, EMPTY_CLOCK, greatestCounter } from '../../versions/vector-clock.ts'
+import { EMPTY_CLOCK, greatestCounter } from '../../versions/vector-clock.ts'
 import { peekContext } from '../../versions/context.ts'
 import type { Edit } from '../../versions/edit.ts'
 import type { Value } from '../../versions/value.ts'
@@ -64,6 +63,11 @@ export interface OfflineKeyState {
   readonly edit: OfflineEdit | undefined
   /** Dots that may have reached the cluster since `read`, in increasing order. */
   readonly sent: readonly number[]
+  /**
+   * Operations first dated up to this may have been sent although `sent` lacks their dot: before a
+   * rebase, or by the run that exported the session. It is not exported.
+   */
+  readonly maybeSentThrough?: number
 }
 
 export function freshKey(keyspace: string, key: Key, read: OfflineVersion): OfflineKeyState {
@@ -161,24 +165,30 @@ export function withClampedDates(state: OfflineKeyState, now: number): OfflineKe
   return { ...state, edit: { ...edit, operations } }
 }
 
-/**
- * Returns the pending operations that `read`, a later version of the key, does not contain. Throws
- * if the version's vector clock was pruned too far to determine that for an edit that was sent.
- */
-export function missingIn(
-  read: OfflineVersion,
-  actor: string,
-  { key, edit, sent }: OfflineKeyState,
-): readonly DatedOperation[] {
-  const clock = clockOf(read)
-  const known = counterOf(clock, actor)
-  if (sent.some((dot) => dot > known && dot <= clock.dropped)) {
-    throw new RingKvError(
-      'CONFLICT',
-      `it can no longer be determined whether the edit of "${keyText(key)}" was stored: ` +
-        'check its value, then drop the edit',
-    )
-  }
+/** The state after an import. A program exports before it commits, so any edit may have been sent. */
+export function imported(state: OfflineKeyState): OfflineKeyState {
+  return state.edit === undefined ? state : { ...state, maybeSentThrough: dotOf(state.edit) }
+}
+
+function newestMaybeSent({ sent, maybeSentThrough = 0 }: OfflineKeyState): number {
+  return Math.max(maybeSentThrough, sent.at(-1) ?? 0)
+}
+
+/** The timestamps under which pending operations may have reached the store. */
+export function doubtfulDates(state: OfflineKeyState): readonly number[] {
+  const newest = newestMaybeSent(state)
+  return (state.edit?.operations ?? [])
+    .flatMap((operation) => [firstDateOf(operation), operation.date])
+    .filter((date) => date <= newest)
+}
+
+/** Whether the edit consists of increments and list edits, which leave the expiry as it is. */
+export function keepsExpiry({ operations }: OfflineEdit): boolean {
+  return operations.every(({ op }) => op !== 'put' && op !== 'delete')
+}
+
+/** The pending operations that a version lacks if its newest dot of the actor is `known`. */
+export function missingAfter(known: number, { edit }: OfflineKeyState): readonly DatedOperation[] {
   return (edit?.operations ?? []).filter((operation) => firstDateOf(operation) > known)
 }
 
@@ -195,11 +205,12 @@ function firstDateOf({ date, firstDate }: DatedOperation): number {
  * may still arrive after `read`, which their original timestamps will then reveal.
  */
 export function rebased(
-  { keyspace, key, edit }: OfflineKeyState,
+  before: OfflineKeyState,
   read: OfflineVersion,
   operations: readonly DatedOperation[],
   date: (minTimestamp: number) => number,
 ): OfflineKeyState {
+  const { keyspace, key, edit } = before
   let state = freshKey(keyspace, key, read)
   for (const operation of operations) {
     const again = {
@@ -209,9 +220,9 @@ export function rebased(
     }
     state = edited(state, again, edit?.onConflict)
   }
-  return state
+  return { ...state, maybeSentThrough: newestMaybeSent(before) }
 }
 
-function clockOf({ context }: OfflineVersion): VectorClock {
+export function clockOf({ context }: OfflineVersion): VectorClock {
   return peekContext(context)?.clock ?? EMPTY_CLOCK
 }

@@ -41,7 +41,9 @@ import {
   edited,
   freshKey,
   isInDoubt,
-  missingIn,
+  imported,
+  keepsExpiry,
+  missingAfter,
   withClampedDates,
   rebased,
   markSent,
@@ -50,6 +52,7 @@ import {
   type OfflineOperation,
   type OfflineVersion,
 } from './offline-key.ts'
+import { storedDot } from './offline-stored.ts'
 
 /** Selects a keyspace. */
 interface KeyspaceOption {
@@ -169,7 +172,7 @@ export class OfflineSession {
     this.keyspace = canonicalKeyspace(options.keyspace ?? '')
     this.clock = new OfflineClock(wallMicros, state?.clock)
     const keys = state?.keys ?? []
-    this.keys = byIdentity(keys)
+    this.keys = byIdentity(keys.map(imported))
     this.clusterId = state?.clusterId
   }
 
@@ -219,14 +222,18 @@ export class OfflineSession {
    * apply to the new value, and a put or delete replaces it. An edit that the store already has is
    * not applied twice. Review the result before committing.
    * @throws `TYPE_MISMATCH` or `OVERFLOW` if an edit no longer applies; that key is left unchanged.
-   * @throws `CONFLICT` if it can no longer be determined whether an earlier commit stored an edit.
+   * @throws `CONFLICT` if it can no longer be determined whether an earlier commit stored an edit,
+   *   because the key's history no longer reaches back to it. That key is left unchanged.
    */
   async redo(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
     for (const { id, fresh } of await this.read(kv, keys, options)) {
+      const before = this.keys.get(id) ?? fresh
+      const known = await storedDot(kv.core, this.actor, before, fresh.read, callOptions(options))
+      // The program may have edited the key in the meantime.
       const state = this.keys.get(id)
       if (state?.edit === undefined) this.keys.set(id, fresh)
       else {
-        const missing = missingIn(fresh.read, this.actor, state)
+        const missing = missingAfter(known, state)
         const date = (minTimestamp: number): number => this.clock.nextTimestamp(minTimestamp)
         this.keys.set(id, rebased(state, fresh.read, missing, date))
       }
@@ -494,7 +501,7 @@ function operationOf(state: OfflineKeyState, policy: Policy | undefined): Operat
   }
   return value === undefined
     ? { op: 'delete', ...compared }
-    : { op: 'put', value: untypedValue(value), expiry, ...compared }
+    : { op: 'put', value: untypedValue(value), expiry, keepExpiry: keepsExpiry(edit!), ...compared }
 }
 
 function callOptions({ timeoutMs, signal }: CallOptions): CallOptions {

@@ -4,9 +4,11 @@
  * would accept.
  */
 import { unreachable } from '../../base/assert.ts'
+import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { WriteResult } from '../../txn/types.ts'
+import { expiryProblem } from '../../versions/expiry.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Policy, WriteOutcome } from '../../versions/version.ts'
 import { supportsQueues, type VersionedContext } from './list-codec.ts'
@@ -16,6 +18,8 @@ import { bytesOf, checkValueSize, invalid, keyOf, keyspaceOf } from './request-c
 import type { RequestContext } from './request-context.ts'
 import { decodeScalars, decodeValue, encodeValue } from './value-codec.ts'
 
+type Put = Extract<WriteOperation, { op: 'put' }>
+
 const NO_DOTS: readonly number[] = []
 
 /**
@@ -24,19 +28,22 @@ const NO_DOTS: readonly number[] = []
  */
 const OWN_DOTS_MAX = 1024
 
+/** The first cluster version in which every replica can apply `ttlMicros` and `keepExpiry`. */
+const TTL_VERSION = 8
+
 /** Index = number of the enum on the wire. */
 const POLICY_OF_WIRE: readonly (Policy | undefined)[] = [undefined, 'auto', 'lww', 'abort', 'text']
 
 /** @throws RingKvError */
 export function decodePut(
-  context: RequestContext,
+  context: VersionedContext,
   request: wire.PutRequest.$Properties,
 ): WriteOperation {
   const keyspace = keyspaceOf(context, request.keyspace).id
   const key = keyOf(context, request.key)
   const value = decodeValue(request.value)
   checkValueSize(context, key, valueBytes(value))
-  return {
+  const put: Put = {
     op: 'put',
     keyspace,
     key,
@@ -47,6 +54,25 @@ export function decodePut(
     policy: decodePolicy(request.onConflict),
     ifAbsent: request.ifAbsent ?? false,
   }
+  const problem = expiryProblem(put.expiry)
+  if (problem !== undefined) throw invalid(problem)
+  const ttlMicros = request.ttlMicros ?? 0
+  if (request.keepExpiry !== true) return ttlMicros === 0 ? put : withTtl(context, put, ttlMicros)
+  if (ttlMicros !== 0 || put.ownDots.length === 0) {
+    throw invalid('only an offline edit (with own dots) without a TTL can keep the expiry')
+  }
+  return context.view.clusterVersion.number < TTL_VERSION ? put : { ...put, keepExpiry: true }
+}
+
+/** An older cluster falls back on the absolute expiry that the client computed. */
+function withTtl({ view }: VersionedContext, put: Put, ttlMicros: number): Put {
+  const version = view.clusterVersion.number
+  if (version >= TTL_VERSION) return { ...put, expiry: timestamp(0), ttlMicros }
+  if (put.expiry !== 0) return put
+  throw new RingKvError(
+    'UNIMPLEMENTED',
+    `ttl_micros requires cluster version ${TTL_VERSION}, but the cluster is at version ${version}: set expiry too`,
+  )
 }
 
 /** @throws RingKvError */

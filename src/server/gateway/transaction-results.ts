@@ -5,6 +5,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { conflictRejection } from '../../shard/evaluation/conflict-rejection.ts'
+import { requestedExpiry } from '../../shard/evaluation/evaluate-operation.ts'
 import type { TransactOperation, WriteOperation } from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { Outcome } from '../../txn/recovery.ts'
@@ -64,7 +65,7 @@ export function resultsOf(
       const name = qualifiedKey(operation.keyspace, operation.key)
       const before = ownWrites.get(name) ?? rows.get(name)
       // Only the keys of gets have been read.
-      if (before !== undefined) ownWrites.set(name, rowAfter(operation, result.value, before, at))
+      if (before !== undefined) ownWrites.set(name, rowAfter(operation, result, before, at))
     }
     return { outcome: result.outcome, timestamp: at, value: result.value }
   })
@@ -76,22 +77,27 @@ export function isWrite(operation: TransactOperation): operation is WriteOperati
 
 /**
  * The row that a write leaves behind.
- * @param computed the value produced by an increment, a list edit or a merge
  * @param before the row that the write was applied to
  */
 function rowAfter(
   operation: WriteOperation,
-  computed: Value | undefined,
+  result: WriteResult,
   before: ReadRow,
   at: Timestamp,
 ): ReadRow {
   const { key, op } = operation
-  const value = valueAfter(operation, computed, before.value)
+  if (result.outcome === 'LOST') return { ...before, timestamp: at, context: NO_CONTEXT }
+  const value = valueAfter(operation, result.value, before.value)
   if (op === 'pop' && value === undefined) return before
-  // Increments and list edits preserve the existing expiry.
-  const previousExpiry = before.value === undefined ? timestamp(0) : before.expiry
-  const expiry = op === 'put' ? operation.expiry : op === 'delete' ? timestamp(0) : previousExpiry
+  const expiry = expiryAfter(operation, before, at)
   return { key, timestamp: at, value, expiry, author: '', context: NO_CONTEXT }
+}
+
+function expiryAfter(operation: WriteOperation, before: ReadRow, at: Timestamp): Timestamp {
+  // Increments and list edits preserve the existing expiry.
+  const keeps = operation.op === 'put' ? operation.keepExpiry === true : operation.op !== 'delete'
+  if (keeps && before.value !== undefined) return before.expiry
+  return operation.op === 'put' ? requestedExpiry(operation, at) : timestamp(0)
 }
 
 /** Undefined after a delete, or after a pop that found no element. */

@@ -5,8 +5,8 @@
 import { assert } from '../../base/assert.ts'
 import { keyText, type Timestamp } from '../../base/ids.ts'
 import type { DetectedConflict, WriteResult } from '../../txn/types.ts'
-import { redateVersion } from '../../versions/evaluate.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
+import { committedVersion } from '../state/committed-version.ts'
 import { APPLIED_ONCE, DONE } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import type { CommandOf } from '../messages/command.ts'
@@ -56,7 +56,7 @@ function applyCommit(context: EntryContext, command: Commit): CommandReply {
     assert(entry !== undefined, () => `head of ${keyText(intent.key)} was not fetched`)
     const before = entry.timestamp ?? 0
     assert(before < at, () => `commit timestamp ${at} is not above the head's timestamp ${before}`)
-    state.writeHead(entry, redateVersion(intent.version, at, intent.storeDot, state.incarnation))
+    state.writeHead(entry, committedVersion(intent, at, state.incarnation))
   }
   for (const conflict of prepared.conflicts)
     context.recordConflict(withCommitTimestamp(conflict, at))

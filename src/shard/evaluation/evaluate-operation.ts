@@ -12,6 +12,7 @@ import { lesserExpiry } from '../../txn/participant.ts'
 import { decodeContext, encodeContext } from '../../versions/context.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
+import { endOfTtl } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { asList, notAList, popList } from '../../versions/list-access.ts'
 import type { Value } from '../../versions/value.ts'
@@ -40,6 +41,9 @@ export type Evaluated =
   | { readonly kind: 'unchanged'; readonly returned: Value }
   | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
   | { readonly kind: 'rejected'; readonly rejection: Rejection }
+
+/** The first evaluation version without `WriteInput.legacyMerge`. */
+const CORRECTED_MERGES_SINCE = 4
 
 const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
@@ -124,7 +128,7 @@ function evaluateCompared(
   const { keyspace, key, ownDots } = write
   const isPut = write.op === 'put'
   const value = isPut ? write.value : undefined
-  const expiry = isPut ? write.expiry : NEVER
+  const expiry = isPut ? requestedExpiry(write, writeTimestamp) : NEVER
   const ifAbsent = isPut && write.ifAbsent
   if (write.context.length === 0 && ownDots.length === 0 && !ifAbsent) {
     const before = tentative ?? state.predecessorAt(entry, writeTimestamp)
@@ -139,9 +143,11 @@ function evaluateCompared(
     }
   }
   const current = tentative ?? context.head(entry)
+  const keepExpiry = isPut && write.keepExpiry === true
   const incoming = {
     value,
     expiry,
+    keepExpiry,
     context: contextOf(write),
     ownDots,
     actor: author,
@@ -153,9 +159,11 @@ function evaluateCompared(
     current,
     incoming,
     policy,
+    legacyMerge: batch.evaluationVersion < CORRECTED_MERGES_SINCE,
     writeTimestamp,
     incarnation: state.incarnation,
-    clockActors: batch.limits.clockActors,
+    // The setting may be 1, but a clock needs room for the store and the writer.
+    clockActors: Math.max(2, batch.limits.clockActors),
     clockMaxAheadMicros: batch.limits.clockMaxAheadMicros,
     valueByteLimit: batch.limits.valueBytes,
     gcPoint: state.gcPoint(keyspace),
@@ -176,8 +184,9 @@ function evaluateCompared(
         context.recordConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
       }
       // A write without a conflict does not depend on the previous value, but a resolved write
-      // does.
-      if (outcome !== 'APPLIED') builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
+      // does, and so does one that keeps its expiry.
+      if (outcome !== 'APPLIED' || keepExpiry)
+        builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
       const returned = outcome === 'MERGED' ? version.value : undefined
       return { kind: 'write', version, outcome, storeDot, returned, builtOnExpiry }
     }
@@ -198,6 +207,14 @@ function evaluateCompared(
     case 'need-base':
       throw new Error('unreachable')
   }
+}
+
+/** The expiry that a put asks for if it is written at `at`. */
+export function requestedExpiry(
+  put: Extract<WriteOperation, { op: 'put' }>,
+  at: Timestamp,
+): Timestamp {
+  return put.ttlMicros === undefined ? put.expiry : endOfTtl(at, put.ttlMicros)
 }
 
 /** The context that a read of the key would return now. */

@@ -46,6 +46,8 @@ interface TentativeWrite {
   readonly entry: HeadEntry
   version: Version
   storeDot: boolean
+  /** See `Intent.relativeExpiry`. */
+  relativeExpiry: boolean
 }
 
 /** The reply for a transaction that cannot proceed. */
@@ -173,9 +175,10 @@ export class TransactionWork {
   }
 
   intents(): Intent[] {
-    return [...this.tentative.values()].map(({ entry, version, storeDot }) => {
+    return [...this.tentative.values()].map(({ entry, version, storeDot, relativeExpiry }) => {
       const { keyspace, key, token } = entry
-      return { keyspace, key, token, version, storeDot }
+      const intent = { keyspace, key, token, version, storeDot }
+      return relativeExpiry ? { ...intent, relativeExpiry } : intent
     })
   }
 
@@ -202,8 +205,17 @@ export class TransactionWork {
     switch (evaluated.kind) {
       case 'write': {
         const { version, outcome, storeDot } = evaluated
-        this.tentative.set(entry, { entry, version, storeDot })
-        this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)
+        const before = this.tentative.get(entry)
+        const movingExpiry = before?.relativeExpiry === true ? before.version.expiry : undefined
+        const relativeExpiry =
+          operation.op === 'put' && operation.keepExpiry !== true && outcome !== 'LOST'
+            ? operation.ttlMicros !== undefined && version.value !== undefined
+            : version.expiry === movingExpiry
+        this.tentative.set(entry, { entry, version, storeDot, relativeExpiry })
+        // An expiry that moves with the commit timestamp cannot pass before it. A merge may also
+        // depend on its base.
+        if (evaluated.builtOnExpiry !== movingExpiry || outcome === 'MERGED')
+          this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)
         this.push({ outcome, timestamp: context.writeTimestamp, value: evaluated.returned })
         return undefined
       }

@@ -24,6 +24,10 @@ export type WriteOperation =
       readonly value: Value
       /** Absolute expiry, 0 = never. */
       readonly expiry: Timestamp
+      /** Replaces `expiry`: microseconds from the write's timestamp. Needs cluster version 8. */
+      readonly ttlMicros?: number
+      /** `expiry` applies only if the key has no value. Needs cluster version 8. */
+      readonly keepExpiry?: true
       /** The opaque causal context that the client sent; empty = none. */
       readonly context: Uint8Array
       /**

@@ -29,6 +29,9 @@ const OPERATIONS = [
   ...(['put', 'delete', 'increment', 'append', 'prepend', 'remove', 'get', 'pop'] as const),
   // A prefix: the list edit that follows omits its value.
   'omit-value',
+  // Puts with `ttlMicros`, which follows the value, and with `keepExpiry`.
+  'put-with-ttl',
+  'put-keeping-expiry',
 ] as const
 const OMIT_VALUE = OPERATIONS.indexOf('omit-value')
 
@@ -46,11 +49,15 @@ const NO_DOTS: readonly number[] = []
 
 export function writeOperation(writer: ByteWriter, operation: TransactOperation): void {
   if ('omitValue' in operation) writer.u8(OMIT_VALUE)
-  writer.u8(OPERATIONS.indexOf(operation.op)).varint(operation.keyspace).latin1(operation.key)
+  writer
+    .u8(OPERATIONS.indexOf(kindOf(operation)))
+    .varint(operation.keyspace)
+    .latin1(operation.key)
   switch (operation.op) {
     case 'put':
       writeComparedParts(writer, operation, operation.expiry, operation.ifAbsent)
       writeValue(writer, operation.value)
+      if (operation.ttlMicros !== undefined) writer.varint(operation.ttlMicros)
       return
     case 'delete':
       writeComparedParts(writer, operation, timestamp(0), false)
@@ -71,6 +78,12 @@ export function writeOperation(writer: ByteWriter, operation: TransactOperation)
     default:
       unreachable(operation)
   }
+}
+
+function kindOf(operation: TransactOperation): (typeof OPERATIONS)[number] {
+  if (operation.op !== 'put') return operation.op
+  if (operation.ttlMicros !== undefined) return 'put-with-ttl'
+  return operation.keepExpiry === true ? 'put-keeping-expiry' : 'put'
 }
 
 type Compared = Extract<WriteOperation, { op: 'put' | 'delete' }>
@@ -100,7 +113,9 @@ export function readTransactOperation(reader: ByteReader): TransactOperation {
   const keyspace = readKeyspace(reader)
   const key = readKey(reader)
   switch (op) {
-    case 'put': {
+    case 'put':
+    case 'put-with-ttl':
+    case 'put-keeping-expiry': {
       const flags = reader.u8()
       const expiry = (flags & HAS_EXPIRY) === 0 ? timestamp(0) : readTimestamp(reader)
       const context = (flags & HAS_CONTEXT) === 0 ? NO_CONTEXT : reader.bytes()
@@ -108,7 +123,19 @@ export function readTransactOperation(reader: ByteReader): TransactOperation {
       const policy = policyOfNumber(flags >> POLICY_SHIFT)
       const value = readValue(reader)
       const ifAbsent = (flags & IF_ABSENT) !== 0
-      return { op, keyspace, key, value, expiry, context, ownDots, policy, ifAbsent }
+      const put = {
+        op: 'put',
+        keyspace,
+        key,
+        value,
+        expiry,
+        context,
+        ownDots,
+        policy,
+        ifAbsent,
+      } as const
+      if (op === 'put-with-ttl') return { ...put, ttlMicros: reader.varint() }
+      return op === 'put' ? put : { ...put, keepExpiry: true }
     }
     case 'delete': {
       const flags = reader.u8()

@@ -7,7 +7,7 @@ import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base
 import { tokenOf } from '../../base/token.ts'
 import type { LockHolder, LockKey, LockTable } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
-import { redateVersion } from '../../versions/evaluate.ts'
+import { committedVersion } from '../state/committed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import type { CommandOf, KeyspaceRules } from '../messages/command.ts'
 import { rangeContains } from '../descriptor.ts'
@@ -133,10 +133,8 @@ export function committedIntent(
 ): ReadRow {
   const { incarnation, prepared } = state
   const { intents } = prepared.find(commit.id)!
-  const { version, storeDot } = intents.find(
-    (each) => each.key === key && each.keyspace === keyspace,
-  )!
-  const committed = redateVersion(version, commit.at, storeDot, incarnation)
+  const intent = intents.find((each) => each.key === key && each.keyspace === keyspace)!
+  const committed = committedVersion(intent, commit.at, incarnation)
   return readRowOf(keyspace, key, versionAt(committed, at, timestamp(0)), incarnation)
 }
 

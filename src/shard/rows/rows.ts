@@ -111,8 +111,13 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
   }
 }
 
+/** Flags of an intent. */
+const STORE_DOT = 1
+const RELATIVE_EXPIRY = 2
+
 function writeIntent(writer: ByteWriter, intent: Intent, incarnation: string): void {
-  writer.varint(intent.keyspace).latin1(intent.key).u32be(intent.token).bool(intent.storeDot)
+  writer.varint(intent.keyspace).latin1(intent.key).u32be(intent.token)
+  writer.u8((intent.storeDot ? STORE_DOT : 0) | (intent.relativeExpiry ? RELATIVE_EXPIRY : 0))
   writeVersion(writer, intent.version, incarnation)
 }
 
@@ -120,8 +125,13 @@ function readIntent(reader: ByteReader, incarnation: string): Intent {
   const keyspace = readKeyspace(reader)
   const key = readKey(reader)
   const keyToken = token(reader.u32be())
-  const storeDot = reader.bool()
-  return { keyspace, key, token: keyToken, storeDot, version: readVersion(reader, incarnation) }
+  const flags = reader.u8()
+  if (flags > (STORE_DOT | RELATIVE_EXPIRY))
+    throw new MalformedBytes(`invalid intent flags ${flags}`)
+  const storeDot = (flags & STORE_DOT) !== 0
+  const version = readVersion(reader, incarnation)
+  const intent = { keyspace, key, token: keyToken, storeDot, version }
+  return (flags & RELATIVE_EXPIRY) === 0 ? intent : { ...intent, relativeExpiry: true }
 }
 
 /**

@@ -100,8 +100,8 @@ export const LIST: Type<ListValue> = {
     return { kind: 'edited', value }
   },
   agreesWhenEqual: false,
-  merge(base, theirs, mine, { mineIsHigher }) {
-    return mergeLists(base.value, theirs.value, mine.value, mineIsHigher)
+  merge(base, theirs, mine, { mineIsHigher, checksMoves }) {
+    return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, checksMoves)
   },
 
   describe({ value: elements }, maxBytes, isWhole) {

@@ -46,10 +46,12 @@ export const STRING: Type<StringValue> = {
     return undefined
   },
   agreesWhenEqual: true,
-  merge(base, theirs, mine, { text }) {
+  merge(base, theirs, mine, { text, checksMoves }) {
     if (base.value === theirs.value) return merged(mine)
     if (base.value === mine.value) return merged(theirs)
-    return text ? mergeTexts(base.value, theirs.value, mine.value) : unmergeable('INCOMPATIBLE')
+    return text
+      ? mergeTexts(base.value, theirs.value, mine.value, checksMoves)
+      : unmergeable('INCOMPATIBLE')
   },
 
   describe({ value }, maxBytes, isWhole) {

@@ -16,6 +16,8 @@ export interface MergeRules {
    * same position.
    */
   readonly mineIsHigher: boolean
+  /** Whether clashing moves of an element or line are a conflict (merge-moves.ts). */
+  readonly checksMoves: boolean
   /** Maximum encoded size of a result, in bytes. */
   readonly valueByteLimit: number
 }

@@ -3,6 +3,8 @@ import type { MutantGroup } from '../mutant.ts'
 
 const COMPARISON = 'test/shard/comparison.test.ts'
 const LOG = 'test/shard/state/conflict-log.test.ts'
+const LATE = 'test/cluster/offline-late-commits.test.ts'
+const TTL = 'test/cluster/ttl.test.ts'
 const OFFLINE = 'test/cluster/offline-session.test.ts'
 
 export const CONFLICTS: MutantGroup = {
@@ -113,6 +115,62 @@ export const CONFLICTS: MutantGroup = {
       find: 'return firstDate ?? date',
       put: 'return firstDate === undefined ? date : date',
       caughtBy: { tests: [OFFLINE] },
+    },
+    {
+      name: 'imported-edit-taken-as-unsent',
+      rule: 'an imported edit may have been sent',
+      where: 'src/client/offline/offline-session.ts',
+      find: 'byIdentity(keys.map(imported))',
+      put: 'byIdentity(keys)',
+      caughtBy: { tests: [LATE] },
+    },
+    {
+      name: 'redo-forgets-doubt',
+      rule: 'an edit that may have been sent remains in doubt after a redo',
+      where: 'src/client/offline/offline-key.ts',
+      find: 'maybeSentThrough: newestMaybeSent(before)',
+      put: 'maybeSentThrough: 0',
+      caughtBy: { tests: [LATE] },
+    },
+    {
+      name: 'offline-edit-restores-expiry',
+      rule: 'an offline increment or list edit keeps the expiry of the stored value',
+      where: 'src/versions/evaluate.ts',
+      find: 'incoming.keepExpiry === true || repeatsBase',
+      put: 'repeatsBase',
+      caughtBy: { tests: [LATE] },
+    },
+    {
+      name: 'moved-element-duplicated',
+      rule: 'a merge neither duplicates a moved element nor brings it back',
+      where: 'src/versions/merge-moves.ts',
+      find: 'change > most || change < least',
+      put: 'change < least',
+      caughtBy: { tests: ['test/versions/merge-list.test.ts'] },
+    },
+    {
+      name: 'old-entries-merge-anew',
+      rule: 'a log entry is merged by the rules of its evaluation version',
+      where: 'src/shard/evaluation/evaluate-operation.ts',
+      find: 'const CORRECTED_MERGES_SINCE = 4',
+      put: 'const CORRECTED_MERGES_SINCE = 1',
+      caughtBy: { tests: [LATE] },
+    },
+    {
+      name: 'ttl-from-prepare',
+      rule: 'a TTL in a cross-shard transaction counts from the commit timestamp',
+      where: 'src/shard/state/committed-version.ts',
+      find: 'endOfTtl(at,',
+      put: 'endOfTtl(version.timestamp,',
+      caughtBy: { tests: [TTL] },
+    },
+    {
+      name: 'ttl-before-cluster-version',
+      rule: 'a relative TTL enters the log only once every replica can apply it',
+      where: 'src/net/wire/write-codec.ts',
+      find: 'const TTL_VERSION = 8',
+      put: 'const TTL_VERSION = 7',
+      caughtBy: { tests: [TTL] },
     },
     {
       name: 'follower-skips-reads',

@@ -60,8 +60,8 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       name: 'intent-granted-at-prepare-timestamp',
       rule: 'a grant returns a decided intent exactly as its commit will write it',
       where: 'src/shard/reads/reads.ts',
-      find: 'redateVersion(version, commit.at, storeDot, incarnation)',
-      put: 'redateVersion(version, version.timestamp, storeDot, incarnation)',
+      find: 'committedVersion(intent, commit.at, incarnation)',
+      put: 'committedVersion(intent, intent.version.timestamp, incarnation)',
       caughtBy: { tests: [LEADER] },
     },
     {

@@ -1,6 +1,6 @@
 /** `kvctl load --dry-run`: a target that stores nothing, and shows how the first rows were read. */
 import { systemClock } from '../../../base/clock.ts'
-import { expiryAfter } from '../../../client/api/operations.ts'
+import { expiryAfter, expiryMicros } from '../../../client/api/operations.ts'
 import type { KeyInput, PutOptions } from '../../../client/index.ts'
 import { toKey } from '../../../client/wire/keys.ts'
 import { checkTexts, type Value } from '../../../client/wire/values.ts'
@@ -24,7 +24,7 @@ export function dryRunTarget(output: Output): PutTarget {
       if (++rows <= ROWS_SHOWN && !output.structured) {
         const parts = [`${nameOfKey(key)} = ${valueCell(value)}`]
         if (keyspace !== undefined) parts.push(`in ${printable(keyspace)}`)
-        if (expiry !== undefined) parts.push(`until ${formatTimestamp(expiry)}`)
+        if (expiry !== undefined) parts.push(`until ${formatTimestamp(expiryMicros(expiry))}`)
         if (ttlMs !== undefined) parts.push(`for ${formatSeconds(ttlMs / 1000)}`)
         output.line(parts.join('  '))
       }

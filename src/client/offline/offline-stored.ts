@@ -1,0 +1,98 @@
+/**
+ * Determines which pending operations of a key an earlier commit has stored. The key's vector clock
+ * normally tells. If the actor's entry may have been pruned, the clocks in the key's history tell.
+ */
+import { RingKvError } from '../../base/errors.ts'
+import { keyBytes, keyText } from '../../base/ids.ts'
+import { peekContext } from '../../versions/context.ts'
+import { counterOf } from '../../versions/vector-clock.ts'
+import type { VectorClock } from '../../versions/version.ts'
+import type { ClientCore } from '../api/client-core.ts'
+import type { CallOptions } from '../api/options.ts'
+import { clockOf, doubtfulDates, type OfflineKeyState, type OfflineVersion } from './offline-key.ts'
+
+const VERSIONS_PER_PAGE = 100
+
+interface PastVersion {
+  readonly clock: VectorClock
+  readonly author: string
+}
+
+/**
+ * Returns the dot up to which `read`, a later version of the key, contains the pending operations;
+ * 0 if it contains none. Throws `CONFLICT` if the store no longer has the evidence.
+ */
+export async function storedDot(
+  core: ClientCore,
+  actor: string,
+  state: OfflineKeyState,
+  read: OfflineVersion,
+  options: CallOptions,
+): Promise<number> {
+  const known = counterOf(clockOf(read), actor)
+  const dates = doubtfulDates(state)
+  if (known > 0 || dates.length === 0) return known
+  // The key was deleted and garbage-collected, and its clock with it.
+  if (read.timestamp === 0 && state.read.timestamp > 0) throw undetermined(state)
+  const droppedAtBase = clockOf(state.read).dropped
+  const mayHideEdit = ({ dropped }: VectorClock): boolean =>
+    dropped > droppedAtBase && dates.some((date) => date <= dropped)
+  if (!mayHideEdit(clockOf(read))) return 0
+  let newer: PastVersion | undefined
+  for await (const version of versionsFrom(core, state, read.timestamp, options)) {
+    const { clock } = version
+    const counter = counterOf(clock, actor)
+    if (counter > 0) return counter
+    if (newer !== undefined && newer.clock.dropped > clock.dropped) {
+      // A dot below all others of a full clock is pruned by its own write, and becomes `dropped`.
+      // Neither sign is proof alone: dots can tie, and a lost write keeps the winner's author.
+      const isOwnDate = dates.includes(newer.clock.dropped)
+      const isOwnWrite = newer.author === actor
+      if (isOwnDate && isOwnWrite) return newer.clock.dropped
+      if (isOwnWrite || (isOwnDate && newer.author === version.author)) break
+    }
+    if (!mayHideEdit(clock)) return 0
+    newer = version
+  }
+  throw undetermined(state)
+}
+
+/** The key's retained versions at or below `newest`, newest first. */
+async function* versionsFrom(
+  core: ClientCore,
+  { keyspace, key }: OfflineKeyState,
+  newest: number,
+  options: CallOptions,
+): AsyncGenerator<PastVersion> {
+  const deadlineMs = core.deadline(options)
+  for (let at = newest; ;) {
+    const request = { history: { keyspace, key: keyBytes(key), limit: VERSIONS_PER_PAGE, at } }
+    const page = await core
+      .invoke(
+        { kind: 'read', request, keyspace, key },
+        deadlineMs,
+        options.signal,
+        (response) => response.history,
+      )
+      .catch((error: unknown) => {
+        if (error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD') return undefined
+        throw error
+      })
+    const rows = page?.rows ?? []
+    for (const row of rows) {
+      const context = peekContext(row.context ?? new Uint8Array(0))
+      if (context === undefined) return
+      yield { clock: context.clock, author: row.author ?? '' }
+      at = context.timestamp - 1
+    }
+    if (rows.length === 0 || page?.complete === true) return
+  }
+}
+
+function undetermined({ key }: OfflineKeyState): RingKvError {
+  return new RingKvError(
+    'CONFLICT',
+    `it can no longer be determined whether the edit of "${keyText(key)}" was stored: ` +
+      'drop the edit with takeTheirs, check the value, and edit again if needed',
+  )
+}

@@ -1,0 +1,20 @@
+/** The rules for the expiry of a put that clients, gateways and shards share. */
+import { timestamp, type Timestamp } from '../base/ids.ts'
+
+/**
+ * The range of Unix times since 2001 in seconds or milliseconds. As microseconds, they are all
+ * before March 1973.
+ */
+const WRONG_UNIT_FROM = 1e9
+const WRONG_UNIT_BELOW = 1e14
+
+/** Why an absolute expiry is invalid, or undefined. Other past times expire the value at once. */
+export function expiryProblem(expiry: number): string | undefined {
+  if (expiry < WRONG_UNIT_FROM || expiry >= WRONG_UNIT_BELOW) return undefined
+  return `expiry ${expiry} looks like seconds or milliseconds, but must be in microseconds since 1970`
+}
+
+/** The expiry of a value written at `at`, or the greatest timestamp if that is earlier. */
+export function endOfTtl(at: Timestamp, ttlMicros: number): Timestamp {
+  return timestamp(Math.min(at + ttlMicros, Number.MAX_SAFE_INTEGER))
+}
