@@ -6,6 +6,7 @@ import type { Store, StoredFile } from '../../src/backup/store/store.ts'
 export class MemoryStore implements Store {
   readonly location = 'memory'
   readonly files: Map<string, Buffer>
+  readonly archived = new Set<string>()
   capacity = Infinity
   /** Returns what is stored for an upload. */
   onUpload = (_path: string, content: Buffer): Buffer => content
@@ -38,13 +39,17 @@ export class MemoryStore implements Store {
   }
 
   read(path: string): Promise<Buffer | undefined> {
+    if (this.archived.has(path)) {
+      return Promise.reject(new BackupError('rejected', `cannot read ${path}: InvalidObjectState`))
+    }
     return Promise.resolve(this.files.get(path))
   }
 
   async *list(directory: string): AsyncIterable<StoredFile> {
     for (const path of this.paths(/./).filter((it) => it.startsWith(directory))) {
-      const content = await this.read(path)
-      if (content !== undefined) yield { path, bytes: content.length }
+      const content = await Promise.resolve(this.files.get(path))
+      if (content === undefined) continue
+      yield { path, bytes: content.length, ...(this.archived.has(path) && { archived: true }) }
     }
   }
 

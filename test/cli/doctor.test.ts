@@ -36,6 +36,9 @@ describe('kvctl doctor', () => {
       found({ backups: [{ ...backup, staleAfterMs, now: (1 + seconds) * 1e6 }] })
     assert.deepEqual(after(50), [])
     assert.deepEqual(after(20, 10_000), ['warning|backup-stale||'])
+    assert.deepEqual(found({ backups: [{ ...backup, now: 2e6, problem: 'lost' }] }), [
+      'error|backup-broken||',
+    ])
     assert.deepEqual(after(51), ['warning|backup-protection-aging||'])
     assert.deepEqual(after(100), ['error|backup-protection-lapsed||'])
   })

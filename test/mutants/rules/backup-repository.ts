@@ -4,6 +4,7 @@ import type { MutantGroup } from '../mutant.ts'
 const BACKUP = 'test/backup/backup.test.ts'
 const CONTINUITY = 'test/backup/continuity.test.ts'
 const REPOSITORY = 'test/backup/repository.test.ts'
+const RESTORABLE = 'test/backup/restorable.test.ts'
 
 export const BACKUP_REPOSITORY: MutantGroup = {
   title: 'Backup repository',
@@ -103,6 +104,38 @@ export const BACKUP_REPOSITORY: MutantGroup = {
       find: '  await repository.checkPresent()\n',
       put: '',
       caughtBy: { tests: [CONTINUITY] },
+    },
+    {
+      name: 'expiry-skips-read-back',
+      rule: 'nothing is deleted until its replacement has been read back',
+      where: 'src/backup/write/expire.ts',
+      find: 'if (unread.length === 0) return',
+      put: 'if (unread.length >= 0) return',
+      caughtBy: { tests: [RESTORABLE] },
+    },
+    {
+      name: 'backup-health-from-memory',
+      rule: 'a running backup notices files that its store has lost',
+      where: 'src/backup/write/continuous.ts',
+      find: '    await this.writer.checkStore()\n',
+      put: '',
+      caughtBy: { tests: [RESTORABLE] },
+    },
+    {
+      name: 'expiry-deletes-last-copy',
+      rule: 'expiry keeps the last copy of a selected keyspace that has lost its name',
+      where: 'src/backup/repository/garbage.ts',
+      find: '[base, ...lastCopies]',
+      put: '[base, ...lastCopies.slice(0, 0)]',
+      caughtBy: { tests: [RESTORABLE] },
+    },
+    {
+      name: 'comparison-ignores-digest',
+      rule: 'a backup matches its cluster only if the digests are equal',
+      where: 'src/backup/restore/compare.ts',
+      find: ' && stored.checksum === cluster.checksum',
+      put: '',
+      caughtBy: { tests: [RESTORABLE] },
     },
   ],
 }

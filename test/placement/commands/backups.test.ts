@@ -81,6 +81,12 @@ const metadata = (machine: PlacementMachine, hours: number, after = 0): BackupMe
 const namesOf = (view: ClusterView) => view.keyspaces().map(({ id, name }) => `${id} ${name}`)
 
 describe('the protected timestamp of a backup', () => {
+  it('stores a reported problem only from cluster version 8', () => {
+    const stored = (version: number) =>
+      replyOf(atVersion(version), 'hold', protect(0, 0, { problem: 'lost' })).hold.backup!.problem
+    assert.deepEqual([stored(7), stored(8)], [undefined, 'lost'])
+  })
+
   it('moves forward beyond the retention, but never back', () => {
     const machine = atVersion()
     const first = replyOf(machine, 'hold', protect(0, 0)).hold
