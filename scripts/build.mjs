@@ -1,4 +1,4 @@
-// Compiles src/ to dist/, and copies the generated protobuf code, which is already JavaScript. It
+// Generates the protobuf code, compiles src/ to dist/, and copies that code, which is JavaScript. It
 // then bundles kvctl, kvd and the SDK into a few files each, because resolving hundreds of small
 // modules would take much of their startup time. kvctl starts once per command, so it is a single
 // file that includes its dependencies, except those that are rarely needed or not JavaScript.
@@ -21,6 +21,7 @@ import { CLIENT_BUNDLE } from './client-bundle.mjs'
 // running from dist/.
 if (process.env.npm_command === 'exec' && existsSync('dist/cli/kvctl.js')) process.exit(0)
 
+await import('./generate.mjs')
 const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc')
 rmSync('dist', { recursive: true, force: true })
 // `npm run check` checks the types. Doing so here too would slow down every installation.

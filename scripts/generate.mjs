@@ -1,5 +1,5 @@
-// Generates src/gen/ with protobufjs-cli, and proto/descriptors.binpb with buf. With `--check`,
-// writes nothing and fails if the committed files are out of date.
+// Generates src/gen/ with protobufjs-cli, and proto/descriptors.binpb with buf. The build runs it.
+// It writes only files that change, so that tools which compare times see no change.
 import { execFileSync } from 'node:child_process'
 import {
   cpSync,
@@ -14,6 +14,8 @@ import {
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import protobuf from 'protobufjs'
+import { methodTables } from './method-tables.mjs'
 import { SCHEMA_TYPES, schemaModule } from './request-schema.mjs'
 import { slim, slimTypes } from './slim-generated.mjs'
 
@@ -40,7 +42,13 @@ const rewrite = (name, change) => {
 rewrite('ringkv.js', slim)
 rewrite('ringkv.d.ts', slimTypes)
 
-writeFileSync(join(out, 'schema.js'), schemaModule(protos))
+const root = new protobuf.Root()
+root.resolvePath = (_origin, target) => (target.startsWith('proto/') ? target : `proto/${target}`)
+root.loadSync(protos, { keepCase: true }).resolveAll()
+const methods = methodTables(root)
+writeFileSync(join(out, 'methods.js'), methods.code)
+writeFileSync(join(out, 'methods.d.ts'), methods.types)
+writeFileSync(join(out, 'schema.js'), schemaModule(root))
 writeFileSync(join(out, 'schema.d.ts'), SCHEMA_TYPES)
 
 const generated = readdirSync(out).map((name) => [
@@ -52,11 +60,7 @@ rmSync(out, { recursive: true })
 
 mkdirSync('src/gen', { recursive: true })
 for (const [path, fresh] of generated) {
-  if (!process.argv.includes('--check')) writeFileSync(path, fresh)
-  else if (!existsSync(path) || !fresh.equals(readFileSync(path))) {
-    console.error(`${path} is stale: run npm run generate`)
-    process.exitCode = 1
-  }
+  if (!existsSync(path) || !fresh.equals(readFileSync(path))) writeFileSync(path, fresh)
 }
 
 /** The descriptors of every service that a node serves, for gRPC reflection. */

@@ -28,7 +28,6 @@ for (const [from, to] of moves) {
 const texts = files.filter(
   (path) =>
     existsSync(path) &&
-    !path.startsWith('src/gen/') &&
     path !== 'package-lock.json' &&
     /\.(ts|mjs|cjs|js|json|md|proto|sh|yml)$|^\.ci\//.test(path),
 )

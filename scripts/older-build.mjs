@@ -39,10 +39,14 @@ const revision = commit ?? beforeNewestVersion()
 const older = git('rev-parse', '--verify', revision).toString().trim()
 const sources = join(directory, 'sources')
 mkdirSync(sources, { recursive: true })
-const archive = git('archive', older, 'src', 'proto', 'package.json')
+const archive = git('archive', older, 'src', 'proto', 'scripts', 'package.json')
 execFileSync('tar', ['-x', '-C', sources], { input: archive })
 // A package that only older releases import, such as ini, stays a development dependency.
 symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
+// Since 0.8.0, generated code is not committed.
+if (!existsSync(join(sources, 'src', 'gen'))) {
+  execFileSync(process.execPath, ['scripts/generate.mjs'], { cwd: sources })
+}
 // The programs look for these files two or three directories up, depending on the release.
 mkdirSync(join(directory, 'dist'))
 for (const name of ['proto', 'package.json']) {

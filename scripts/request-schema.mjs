@@ -17,11 +17,7 @@ export const REQUESTS: Readonly<Record<string, string>>
 `
 
 /** Returns the source text of the generated module. */
-export function schemaModule(protos) {
-  const root = new protobuf.Root()
-  root.resolvePath = (_origin, target) => (target.startsWith('proto/') ? target : `proto/${target}`)
-  root.loadSync(protos, { keepCase: true })
-  root.resolveAll()
+export function schemaModule(root) {
   const messages = {}
   const enums = {}
   const nameOf = ({ fullName }) => fullName.replace('.ringkv.v1.', '')
