@@ -39,6 +39,9 @@ export type Timestamp = Brand<number, 'Timestamp'>
  */
 export type Key = Brand<string, 'Key'>
 
+/** A number from a peer, which the compiler accepts as any kind of numeric id. */
+export type UncheckedId = Brand<number, never>
+
 export const nodeId = (value: number): NodeId => value as NodeId
 export const shardId = (value: number): ShardId => value as ShardId
 export const replicaId = (value: number): ReplicaId => value as ReplicaId

@@ -10,9 +10,10 @@ import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import { wire } from '../wire/protobuf.ts'
-import { decodeContacts, decodeJoinResponse, encodeContacts, encodeJoin } from './join-codec.ts'
+import { decodeContacts, decodeJoinResponse, encodeJoin } from './join-codec.ts'
 import { failureOf } from './peer-rpc-client.ts'
 import type { JoinResponse, JoinRequest } from './transport.ts'
+import { toWire } from './mirrored.ts'
 
 /** Milliseconds; longer than placement waits for an election. */
 const CALL_TIMEOUT_MS = 5_000
@@ -40,7 +41,7 @@ export async function exchangeContacts(
   contacts: Contacts,
   dialOptions: DialOptions,
 ): Promise<Contacts> {
-  const message = new wire.MeetRequest({ clusterId, contacts: encodeContacts(contacts) })
+  const message = new wire.MeetRequest({ clusterId, contacts: toWire(contacts) })
   const response = await callOnce(address, INTERNAL_SERVICE.Meet, message, dialOptions)
   return decodeContacts(response.contacts)
 }

@@ -1,11 +1,10 @@
-/**
- * Wire encoding of join requests and address books. The fields mirror the types in transport.ts.
- */
+/** Wire encoding of join requests and address books. */
 import type { Contacts } from '../../base/contacts.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { wire } from '../wire/protobuf.ts'
 import { decodeRange, decodeRejection, encodeRange, encodeRejection } from './placement-codec.ts'
 import type { JoinResponse, JoinRequest } from './transport.ts'
+import { fromWire, toWire } from './mirrored.ts'
 
 export function encodeJoin(request: JoinRequest): wire.JoinRequest.$Properties {
   const { addresses, labels, boot, speaks, ...plain } = request
@@ -35,7 +34,7 @@ export function decodeJoin(request: wire.JoinRequest): JoinRequest {
 export function encodeJoinResponse(response: JoinResponse): wire.JoinResponse.$Properties {
   if (response.kind === 'rejected') return encodeRejection(response.rejection)
   const { clusterId, node, contacts } = response
-  return { clusterId, node, contacts: encodeContacts(contacts) }
+  return { clusterId, node, contacts: toWire(contacts) }
 }
 
 export function decodeJoinResponse(response: wire.JoinResponse): JoinResponse {
@@ -45,17 +44,6 @@ export function decodeJoinResponse(response: wire.JoinResponse): JoinResponse {
   return { kind: 'member', clusterId, node: nodeId(node), contacts: decodeContacts(contacts) }
 }
 
-export function encodeContacts({ placement, nodes }: Contacts): wire.Contacts.$Properties {
-  return { placement: [...placement], nodes: nodes.map((each) => ({ ...each })) }
-}
-
 export function decodeContacts(contacts: wire.Contacts.$Properties | null | undefined): Contacts {
-  return {
-    placement: (contacts?.placement ?? []).map(nodeId),
-    nodes: (contacts?.nodes ?? []).map(({ node, address, bootCounter }) => ({
-      node: nodeId(node ?? 0),
-      address: address ?? '',
-      bootCounter: bootCounter ?? 0,
-    })),
-  }
+  return { placement: [], nodes: [], ...(contacts && fromWire(contacts)) }
 }

@@ -1,7 +1,7 @@
 /** Wire encoding of the membership change steps that placement sends to a shard's leader. */
 import { nodeId, replicaId, shardId } from '../../base/ids.ts'
 import { wire } from '../wire/protobuf.ts'
-import type { MembersResponse, MembersRequest } from './transport.ts'
+import type { MembersRequest } from './transport.ts'
 
 const { MembersStep } = wire
 
@@ -40,11 +40,6 @@ export function decodeMembersRequest(
       step,
     }
   )
-}
-
-export function decodeMembersResponse(response: wire.ChangeMembersResponse): MembersResponse {
-  const { notLeader, done, note, entries, entriesTotal } = response
-  return { notLeader, done, note, entries, entriesTotal }
 }
 
 function stepOf(request: wire.ChangeMembersRequest): MembersRequest['step'] | undefined {

@@ -18,15 +18,9 @@ import { unknownRequest } from '../../base/version.ts'
 import { nodeId, shardId, type NodeId } from '../../base/ids.ts'
 import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
-import { decodeContacts, decodeJoin, encodeContacts, encodeJoinResponse } from './join-codec.ts'
+import { decodeContacts, decodeJoin, encodeJoinResponse } from './join-codec.ts'
 import { forNodesOnly, rejectMisdirected, type Introduction } from './peer-identity.ts'
-import {
-  decodeStatusReport,
-  encodeStatusReportResponse,
-  encodeMapUpdate,
-  encodePlacementResponse,
-  encodeReports,
-} from './placement-codec.ts'
+import { decodeStatusReport, encodeStatusReportResponse, encodeReports } from './placement-codec.ts'
 import { decodeDigestRequest, encodeDigestResponse, encodeReport } from './check-codec.ts'
 import type { Revocations } from '../grpc/revocations.ts'
 import type { wire } from '../wire/protobuf.ts'
@@ -35,6 +29,7 @@ import { INTERNAL_SERVICE, RAFT_SERVICE, type Handlers } from '../grpc/services.
 import { decodeSnapshotRequest, sendSnapshot, type SnapshotServerCall } from './snapshot-stream.ts'
 import { encodeSurvivor } from './survivor-codec.ts'
 import type { NodeHandlers } from './transport.ts'
+import { toWire } from './mirrored.ts'
 
 export interface NodeServices {
   readonly options: ForwardServerOptions
@@ -137,7 +132,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       handlers
         .proposePlacement(call.request.command)
         .then(
-          (response) => callback(null, encodePlacementResponse(response)),
+          (response) => callback(null, response),
           (error: unknown) => {
             const details = error instanceof Error ? error.message : String(error)
             callback({ code: status.UNAVAILABLE, details })
@@ -146,7 +141,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
         .catch(failed(options, 'ProposePlacement', callback))
     },
     Reports: checked(() => encodeReports(handlers.reports())),
-    Work: checked(() => encodePlacementResponse(handlers.work())),
+    Work: checked(() => handlers.work()),
     ChangeMembers: (
       call: Unary<wire.ChangeMembersRequest, wire.ChangeMembersResponse>,
       callback: sendUnaryData<wire.ChangeMembersResponse.$Properties>,
@@ -175,7 +170,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       const rejection = rejectMisdirected(options, sender, call.getPeer(), options.log)
       if (rejection === undefined) {
         const known = handlers.exchangeContacts(decodeContacts(contacts))
-        callback(null, { contacts: encodeContacts(known) })
+        callback(null, { contacts: toWire(known) })
       } else callback(rejection)
     },
     DigestRange: checked((request: wire.DigestRequest) =>
@@ -225,7 +220,7 @@ function watchMap(
         call.emit('error', { code: status.RESOURCE_EXHAUSTED, details: 'the watcher is too slow' })
         return
       }
-      call.write(encodeMapUpdate(update))
+      call.write(toWire(update))
     },
     cancelled.signal,
   )

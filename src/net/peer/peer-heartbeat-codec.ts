@@ -2,16 +2,11 @@
  * Wire encoding of peer heartbeats. The coalesced Raft heartbeats are columnar both on the wire and
  * in memory, so each costs a few bytes per column and no object.
  */
-import type { ReplicaId, ShardId } from '../../base/ids.ts'
 import { decodeHealthFlags } from './placement-codec.ts'
 import type { wire } from '../wire/protobuf.ts'
 import { MalformedMessage } from './raft-codec.ts'
-import type {
-  ClockSample,
-  HeartbeatColumns,
-  LeaderAnnouncements,
-  PeerHeartbeat,
-} from './transport.ts'
+import type { HeartbeatColumns, LeaderAnnouncements, PeerHeartbeat } from './transport.ts'
+import { fromWire, toWire } from './mirrored.ts'
 
 const EMPTY: HeartbeatColumns = {
   shards: [],
@@ -45,7 +40,7 @@ export function encodePeerHeartbeat(heartbeat: PeerHeartbeat): wire.RaftBeat.$Pr
     ...healthFlags,
     heartbeats: encodeColumns(heartbeats),
     answers: encodeColumns(heartbeatResponses),
-    news: announcements === undefined ? null : encodeAnnouncements(announcements),
+    news: toWire(announcements) ?? null,
     clock: clock ?? null,
   }
 }
@@ -58,54 +53,24 @@ export function decodePeerHeartbeat(heartbeat: wire.RaftBeat.$Properties): PeerH
     heartbeats: decodeColumns(heartbeat.heartbeats),
     heartbeatResponses: decodeColumns(heartbeat.answers),
     announcements: decodeAnnouncements(heartbeat.news),
-    clock: decodeClock(heartbeat.clock),
+    clock: fromWire(heartbeat).clock ?? undefined,
     recoveryEpoch: heartbeat.era ?? 0,
     pause: heartbeat.pause ?? 0,
     close: heartbeat.close ?? false,
   }
 }
 
-function decodeClock(
-  clock: wire.RaftClock.$Properties | null | undefined,
-): ClockSample | undefined {
-  if (clock === null || clock === undefined) return undefined
-  return {
-    wallMicros: clock.wallMicros ?? 0,
-    agreedMicros: clock.agreedMicros ?? 0,
-    confirmed: clock.confirmed ?? false,
-    sentMicros: clock.sentMicros ?? 0,
-    echoMicros: clock.echoMicros ?? 0,
-    heldMicros: clock.heldMicros ?? 0,
-  }
-}
-
-function encodeAnnouncements({
-  shards,
-  terms,
-  ...plain
-}: LeaderAnnouncements): wire.LeadershipNews.$Properties {
-  return { ...plain, shards: [...shards], terms: [...terms] }
-}
-
 function decodeAnnouncements(
   announcements: wire.LeadershipNews.$Properties | null | undefined,
 ): LeaderAnnouncements | undefined {
   if (announcements === null || announcements === undefined) return undefined
-  const { shards, terms, upTo, heard, heardOf } = announcements
+  const { shards, terms } = announcements
   if (shards?.length !== terms?.length) throw new MalformedMessage('columns of different lengths')
-  return {
-    shards: (shards ?? []) as ShardId[],
-    terms: terms ?? [],
-    upTo: upTo ?? 0,
-    heard: heard ?? 0,
-    heardOf: heardOf ?? '',
-  }
+  return fromWire(announcements)
 }
 
 function encodeColumns(columns: HeartbeatColumns): wire.RaftHeartbeats.$Properties | null {
-  if (columns.shards.length === 0) return null
-  // The encoder only reads.
-  return columns as { [Name in keyof HeartbeatColumns]: HeartbeatColumns[Name][number][] }
+  return columns.shards.length === 0 ? null : toWire(columns)
 }
 
 function decodeColumns(
@@ -124,15 +89,5 @@ function decodeColumns(
       throw new MalformedMessage('columns of different lengths')
     }
   }
-  return {
-    shards: shards as ShardId[],
-    from: from as ReplicaId[],
-    to: to as ReplicaId[],
-    terms: terms!,
-    commits: commits!,
-    rounds: rounds!,
-    asleep: asleep!,
-    closed: closed ?? [],
-    closedIndexes: closedIndexes ?? [],
-  }
+  return fromWire(columns)
 }

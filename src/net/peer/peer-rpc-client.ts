@@ -16,14 +16,8 @@ import type { NodeId, ShardId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import type { Identity } from './peer-identity.ts'
-import {
-  decodeStatusReportResponse,
-  decodeMapUpdate,
-  decodePlacementResponse,
-  decodeReports,
-  encodeStatusReport,
-} from './placement-codec.ts'
-import { decodeMembersResponse, encodeMembersRequest } from './members-codec.ts'
+import { decodeStatusReportResponse, decodeReports, encodeStatusReport } from './placement-codec.ts'
+import { encodeMembersRequest } from './members-codec.ts'
 import { ERROR_TRAILER } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
@@ -50,6 +44,7 @@ import {
   type StatusReport,
   type PlacementResponse,
 } from './transport.ts'
+import { fromWire } from './mirrored.ts'
 
 /** Timeout of one call, in milliseconds. */
 const CALL_TIMEOUT_MS = 5_000
@@ -92,7 +87,7 @@ export class PeerRpcClient {
   async propose(command: Uint8Array): Promise<PlacementResponse> {
     const { clusterId } = this.options
     const request = new wire.PlacementRequest({ clusterId, command, to: this.peer })
-    return decodePlacementResponse(await this.call(INTERNAL_SERVICE.ProposePlacement, request))
+    return fromWire(await this.call(INTERNAL_SERVICE.ProposePlacement, request))
   }
 
   /** Rejects if the peer does not respond in time. */
@@ -106,14 +101,14 @@ export class PeerRpcClient {
   async work(): Promise<PlacementResponse> {
     const { clusterId } = this.options
     const request = new wire.ReportsRequest({ clusterId, to: this.peer })
-    return decodePlacementResponse(await this.call(INTERNAL_SERVICE.Work, request))
+    return fromWire(await this.call(INTERNAL_SERVICE.Work, request))
   }
 
   /** Rejects if the peer does not respond in time; the step may still have been executed. */
   async changeMembers(request: MembersRequest): Promise<MembersResponse> {
     const fields = encodeMembersRequest(this.options.clusterId, request)
     const message = new wire.ChangeMembersRequest({ ...fields, to: this.peer })
-    return decodeMembersResponse(await this.call(INTERNAL_SERVICE.ChangeMembers, message))
+    return fromWire(await this.call(INTERNAL_SERVICE.ChangeMembers, message))
   }
 
   /** Rejects if the peer does not respond in time. */
@@ -176,7 +171,7 @@ export class PeerRpcClient {
       call.on('data', (update: wire.MapUpdate) => {
         if (cancelled.aborted) return
         try {
-          onUpdate(decodeMapUpdate(update))
+          onUpdate(fromWire(update))
         } catch (error) {
           // After a malformed update, another node may send a valid one. Any other error is a local
           // bug.

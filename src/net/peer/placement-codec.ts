@@ -1,22 +1,20 @@
 /**
- * Wire encoding of the messages between nodes and the placement group. The fields mirror the types
- * in transport.ts.
+ * Wire encoding of the messages between nodes and the placement group. On the wire, health flags,
+ * version ranges and rejections are flattened into their message.
  */
 import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
-import { keyspaceId, nodeId, shardId } from '../../base/ids.ts'
+import { nodeId } from '../../base/ids.ts'
 import { rangeOf, type VersionRange } from '../../base/release.ts'
-import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { wire } from '../wire/protobuf.ts'
 import { decodeAlarm } from './check-codec.ts'
 import type {
   ClusterReports,
   StatusReportResponse,
-  MapUpdate,
   StatusReport,
   NodeRejection,
-  PlacementResponse,
   HealthFlags,
 } from './transport.ts'
+import { fromWire, toWire } from './mirrored.ts'
 
 type WireRejection = Pick<wire.HeartbeatResponse, 'refusal' | 'refusalCode'>
 
@@ -24,16 +22,8 @@ export function encodeStatusReport(
   clusterId: string,
   statusReport: StatusReport,
 ): wire.HeartbeatRequest.$Properties {
-  const { labels, shards, healthFlags, alarms, speaks, ...plain } = statusReport
-  return {
-    ...plain,
-    ...healthFlags,
-    ...encodeRange(speaks),
-    clusterId,
-    labels: { ...labels },
-    shards: shards.map(encodeShard),
-    alarms: [...alarms],
-  }
+  const { healthFlags, speaks, ...plain } = toWire(statusReport)
+  return { ...plain, ...healthFlags, ...encodeRange(speaks), clusterId }
 }
 
 export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport {
@@ -53,19 +43,7 @@ export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport
     diskTotalBytes: request.diskTotalBytes,
     memoryBytes: request.memoryBytes,
     uptimeSeconds: request.uptimeSeconds,
-    shards: request.shards.map((report) => ({
-      shard: shardId(report.shard ?? 0),
-      leading: report.leading ?? false,
-      term: report.term ?? 0,
-      appliedIndex: report.appliedIndex ?? 0,
-      approximateBytes: report.approximateBytes ?? 0,
-      configEpoch: report.configEpoch ?? 0,
-      rangeEpoch: report.rangeEpoch ?? 0,
-      byteMiddle: report.byteMiddle ?? 0,
-      load: report.load ?? 0,
-      loadMiddle: report.loadMiddle ?? 0,
-      usage: (report.usage ?? []).map(decodeUse),
-    })),
+    shards: fromWire(request).shards,
     full: request.full,
     diskReserveBytes: request.diskReserveBytes,
     memoryLimitBytes: request.memoryLimitBytes,
@@ -110,55 +88,20 @@ export function decodeRejection({
   return { error: errorCodeOfWire(refusalCode), message: rejection }
 }
 
-export function decodePlacementResponse(response: wire.PlacementResponse): PlacementResponse {
-  return {
-    reply: response.reply,
-    notLeader: response.notLeader,
-    leader: nodeId(response.leader),
-  }
-}
-
-export function encodeMapUpdate(update: MapUpdate): wire.MapUpdate.$Properties {
-  return { version: update.version, delta: update.delta, leaders: [...update.leaders] }
-}
-
-export function decodeMapUpdate(update: wire.MapUpdate): MapUpdate {
-  return {
-    version: update.version,
-    delta: update.delta,
-    leaders: update.leaders.map((hint) => ({
-      shard: shardId(hint.shard ?? 0),
-      leader: nodeId(hint.leader ?? 0),
-      term: hint.term ?? 0,
-    })),
-  }
-}
-
-export function encodePlacementResponse(
-  response: PlacementResponse,
-): wire.PlacementResponse.$Properties {
-  return { reply: response.reply, notLeader: response.notLeader, leader: response.leader }
-}
-
 export function encodeReports(reports: ClusterReports): wire.ReportsResponse.$Properties {
   return {
-    ...reports,
-    nodes: reports.nodes.map(({ healthFlags, alarms, speaks, ...plain }) => ({
+    ...toWire(reports),
+    nodes: toWire(reports.nodes).map(({ healthFlags, speaks, ...plain }) => ({
       ...plain,
       ...healthFlags,
       ...encodeRange(speaks),
-      alarms: [...alarms],
     })),
-    shards: reports.shards.map(encodeShard),
-    refused: [...reports.refused],
-    growth: [...reports.growth],
   }
 }
 
 export function decodeReports(response: wire.ReportsResponse): ClusterReports {
   return {
-    notLeader: response.notLeader,
-    leader: nodeId(response.leader),
+    ...fromWire(response),
     nodes: response.nodes.map((report) => ({
       node: nodeId(report.node ?? 0),
       bootCounter: report.bootCounter ?? 0,
@@ -171,22 +114,6 @@ export function decodeReports(response: wire.ReportsResponse): ClusterReports {
       memoryLimitBytes: report.memoryLimitBytes ?? 0,
       healthFlags: decodeHealthFlags(report),
       alarms: (report.alarms ?? []).map(decodeAlarm),
-    })),
-    refused: response.refused.map(({ node, address, reason }) => ({
-      node: nodeId(node ?? 0),
-      address: address ?? '',
-      reason: reason ?? '',
-    })),
-    replicasWanted: response.replicasWanted,
-    growth: response.growth.map(({ keyspace, bytes, seconds }) => ({
-      keyspace: keyspaceId(keyspace ?? 0),
-      bytes: bytes ?? 0,
-      seconds: seconds ?? 0,
-    })),
-    shards: response.shards.map((size) => ({
-      shard: shardId(size.shard ?? 0),
-      approximateBytes: size.approximateBytes ?? 0,
-      usage: (size.usage ?? []).map(decodeUse),
     })),
   }
 }
@@ -210,20 +137,5 @@ export function decodeHealthFlags(
     diskFull: flags.diskFull ?? false,
     diskStalled: flags.diskStalled ?? false,
     resting: flags.resting ?? false,
-  }
-}
-
-function encodeShard<Shard extends { readonly usage: readonly KeyspaceUse[] }>(
-  shard: Shard,
-): Shard & { usage: KeyspaceUse[] } {
-  return { ...shard, usage: [...shard.usage] }
-}
-
-function decodeUse(use: wire.KeyspaceUse.$Properties): KeyspaceUse {
-  return {
-    keyspace: keyspaceId(use.keyspace ?? 0),
-    keys: use.keys ?? 0,
-    bytes: use.bytes ?? 0,
-    historyBytes: use.historyBytes ?? 0,
   }
 }

@@ -7,12 +7,10 @@ import {
 } from '../../../src/net/peer/check-codec.ts'
 import { decodeForwardResponse, decodeForwardRequest } from '../../../src/net/peer/forward-codec.ts'
 import { decodeContacts, decodeJoin, decodeJoinResponse } from '../../../src/net/peer/join-codec.ts'
-import { decodeMembersResponse, decodeMembersRequest } from '../../../src/net/peer/members-codec.ts'
+import { decodeMembersRequest } from '../../../src/net/peer/members-codec.ts'
 import {
   decodeStatusReport,
   decodeStatusReportResponse,
-  decodeMapUpdate,
-  decodePlacementResponse,
   decodeRange,
   decodeRejection,
   decodeReports,
@@ -25,6 +23,7 @@ import { decodeSurvivor } from '../../../src/net/peer/survivor-codec.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Target } from '../target.ts'
 import { message } from './message.ts'
+import { fromWire } from '../../../src/net/peer/mirrored.ts'
 
 export const PEER_TARGETS: readonly Target[] = [
   message(
@@ -48,12 +47,7 @@ export const PEER_TARGETS: readonly Target[] = [
     [decodeMembersRequest],
     decodeMembersRequest,
   ),
-  message(
-    'ChangeMembersResponse',
-    wire.ChangeMembersResponse,
-    [decodeMembersResponse],
-    decodeMembersResponse,
-  ),
+  message('ChangeMembersResponse', wire.ChangeMembersResponse, [], fromWire),
   message('DigestRequest', wire.DigestRequest, [decodeDigestRequest], decodeDigestRequest),
   message('DigestResponse', wire.DigestResponse, [decodeDigestResponse], decodeDigestResponse),
   message('CheckShardResponse', wire.CheckShardResponse, [decodeReport], decodeReport),
@@ -69,13 +63,8 @@ export const PEER_TARGETS: readonly Target[] = [
     [decodeStatusReportResponse, decodeRejection],
     decodeStatusReportResponse,
   ),
-  message(
-    'PlacementResponse',
-    wire.PlacementResponse,
-    [decodePlacementResponse],
-    decodePlacementResponse,
-  ),
-  message('MapUpdate', wire.MapUpdate, [decodeMapUpdate], decodeMapUpdate),
+  message('PlacementResponse', wire.PlacementResponse, [], fromWire),
+  message('MapUpdate', wire.MapUpdate, [], fromWire),
   message('ReportsResponse', wire.ReportsResponse, [decodeReports], decodeReports),
   message('JoinRequest', wire.JoinRequest, [decodeJoin], decodeJoin),
   message('JoinResponse', wire.JoinResponse, [decodeJoinResponse], decodeJoinResponse),

@@ -332,6 +332,11 @@ const HEADER = {
   firstChunk: 3,
 }
 
+/** Decoded messages are instances of generated classes, so only their fields are compared. */
+function assertSameFields(actual: unknown, expected: unknown): void {
+  assert.deepEqual(structuredClone(actual), structuredClone(expected))
+}
+
 describe('grpc transport', () => {
   const running: RunningNode[] = []
 
@@ -509,7 +514,7 @@ describe('grpc transport', () => {
     one.transport.sendPeerHeartbeat(two.id, empty)
     one.transport.sendPeerHeartbeat(nodeId(9), empty)
     await until(() => two.handlers.peerHeartbeats.length === 2)
-    assert.deepEqual(
+    assertSameFields(
       two.handlers.peerHeartbeats.map(({ from, heartbeat }) => ({ from, heartbeat })),
       [full, empty].map((heartbeat) => ({ from: one.id, heartbeat })),
     )
@@ -934,17 +939,17 @@ describe('grpc transport', () => {
     it('carry join requests and their responses', async () => {
       const [, two] = await pair()
       const dialling = { clock: systemClock, credentials: credentials.createInsecure() }
-      assert.deepEqual(await requestJoin(two.address, JOIN, dialling), MEMBER)
-      assert.deepEqual(two.handlers.joins, [JOIN])
+      assertSameFields(await requestJoin(two.address, JOIN, dialling), MEMBER)
+      assertSameFields(two.handlers.joins, [JOIN])
       const rejection = { error: 'CONFLICT', message: 'a copy' } as const
       two.handlers.joined = { kind: 'rejected', rejection }
-      assert.deepEqual(await requestJoin(two.address, JOIN, dialling), two.handlers.joined)
+      assertSameFields(await requestJoin(two.address, JOIN, dialling), two.handlers.joined)
     })
 
     it('exchange address books with any node at an address', async () => {
       const [one, two] = await pair()
-      assert.deepEqual(await one.transport.exchangeContacts(two.address, CONTACTS), CONTACTS)
-      assert.deepEqual(two.handlers.met, [CONTACTS])
+      assertSameFields(await one.transport.exchangeContacts(two.address, CONTACTS), CONTACTS)
+      assertSameFields(two.handlers.met, [CONTACTS])
     })
 
     it('pass a probe only at the address of the node that it names', async () => {
@@ -956,16 +961,16 @@ describe('grpc transport', () => {
     it('carry status reports and their responses', async () => {
       const [one, two] = await pair()
       const response = await one.transport.reportStatus(two.id, HEARTBEAT)
-      assert.deepEqual(response, RESPONSE)
-      assert.deepEqual(two.handlers.heartbeats, [HEARTBEAT])
+      assertSameFields(response, RESPONSE)
+      assertSameFields(two.handlers.heartbeats, [HEARTBEAT])
     })
 
     it("carry the placement leader's reports of all nodes", async () => {
       const [one, two] = await pair()
-      assert.deepEqual(await one.transport.reports(two.id), REPORTS)
+      assertSameFields(await one.transport.reports(two.id), REPORTS)
       const { reply, ...work } = await one.transport.work(two.id)
       assert.equal(Buffer.from(reply).toString(), 'work')
-      assert.deepEqual(work, { notLeader: false, leader: 9 })
+      assertSameFields(work, { notLeader: false, leader: 9 })
     })
 
     it('carry commands and their replies, and report failures', async () => {
@@ -1034,7 +1039,7 @@ describe('grpc transport', () => {
       }
       watcher.push(update)
       await until(() => seen.length === 1)
-      assert.deepEqual(seen, [update])
+      assertSameFields(seen, [update])
       cancelled.abort()
       await watching
       await until(() => watcher.cancelled.aborted)

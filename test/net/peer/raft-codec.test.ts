@@ -147,7 +147,7 @@ describe('peer heartbeats on the wire', () => {
       },
     } as unknown as PeerHeartbeat
     const bytes = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(heartbeat))
-    assert.deepEqual(decodePeerHeartbeat(wire.RaftBeat.decode(bytes)), heartbeat)
+    assert.deepEqual(structuredClone(decodePeerHeartbeat(wire.RaftBeat.decode(bytes))), heartbeat)
     const quiet = { recoveryEpoch: 0, pause: 0, close: false }
     const plain = { ...heartbeat, clock: undefined, healthFlags: HEALTHY, ...quiet }
     const { length } = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(plain))
