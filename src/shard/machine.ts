@@ -250,7 +250,7 @@ export class ShardMachine {
     return this.state.collectedBytes
   }
 
-  /** Estimated bytes of the outcome table, for `outcomes.max-bytes`. */
+  /** Estimated bytes of the outcome table, for the setting `outcomesMax`. */
   get outcomeBytes(): number {
     return this.state.outcomes.bytes
   }

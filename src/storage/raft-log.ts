@@ -54,9 +54,9 @@ export interface RaftLogOptions {
    * append gets a dedicated file.
    */
   readonly fileBytes: number
-  /** `raft.log.max-bytes`: budget for all files. */
+  /** The budget for all files, from the setting `logMax`. */
   readonly maxBytes: number
-  /** `raft.cache-bytes`: memory for the newest entries of all shards. */
+  /** Memory for the newest entries of all shards. */
   readonly cacheBytes: number
   readonly onFatal: (error: unknown) => void
 }

@@ -1,6 +1,6 @@
 /**
  * The Raft entry cache. It keeps the newest entries of all shards in memory, because replication
- * and apply almost always need those. One limit applies to the whole node (`raft.cache-bytes`).
+ * and apply almost always need those. One limit applies to the whole node.
  * Eviction is FIFO across all shards, so the cached entries of a shard always form a contiguous run
  * that ends at its last entry.
  *

@@ -41,10 +41,9 @@ function checkCitation(citation: string): void {
     assert.match(file, SIMULATOR_FILE, `${file} is cited without a title`)
     return
   }
-  const source = readFileSync(join(PROJECT, file), 'utf8')
-  for (const cited of quoted.slice(1, -1).split('", "')) {
-    // The page formats the placeholders of a generated title as code.
-    const title = cited.replaceAll(/`(\$\{\w+\})`/g, '$1')
+  // The page has an ellipsis for each placeholder of a generated title.
+  const source = readFileSync(join(PROJECT, file), 'utf8').replaceAll(/\$\{\w+\}/g, '…')
+  for (const title of quoted.slice(1, -1).split('", "')) {
     const exists = ["it('", 'it(`', 'it("'].some((opening) => source.includes(opening + title))
     assert.ok(exists, `${file} has no test whose title starts with "${title}"`)
   }

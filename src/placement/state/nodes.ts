@@ -11,7 +11,7 @@ import { describeValue } from '../../base/describe-value.ts'
  *
  * - `up`: status reports are arriving.
  * - `suspect`: some reports were missed; no action is taken yet.
- * - `down`: no report for longer than `node.down-after`; its replicas are rebuilt elsewhere.
+ * - `down`: no report for longer than `nodeDownAfter`; its replicas are rebuilt elsewhere.
  */
 export type NodeLiveness = 'up' | 'suspect' | 'down'
 

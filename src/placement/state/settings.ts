@@ -19,7 +19,7 @@ export interface Settings {
   readonly transactionBytes: number
   /** Maximum number of shards that participate in a transaction. */
   readonly transactionParticipants: number
-  /** How long after the creation of its id a transaction may still commit, in milliseconds. */
+  /** The minimum retention of every keyspace, in milliseconds. It limits no transaction. */
   readonly transactionLifetimeMs: number
   /**
    * How far a node's clock may be from those of a majority, and an offline edit ahead of cluster

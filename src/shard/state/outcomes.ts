@@ -120,7 +120,7 @@ export class OutcomeTable {
     this.shard = shard
   }
 
-  /** Estimated bytes in memory, for `outcomes.max-bytes`. */
+  /** Estimated bytes in memory, for the setting `outcomesMax`. */
   get bytes(): number {
     return this.estimatedBytes
   }

@@ -45,7 +45,7 @@ function addConfigSet(config: Command, run: RunCommand): void {
       `
 Sizes and durations accept units. A change applies to subsequent requests. Examples:
   kvctl config set valueBytes=2MiB --plan
-  kvctl config set transactionLifetimeMs=30s transactionOperations=2000`,
+  kvctl config set transactionBytes=16MiB transactionOperations=2000`,
     )
     .action((words: readonly string[], { plan = false }: SetFlags, self: Command) =>
       run(self, async (session) => {
