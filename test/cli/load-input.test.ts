@@ -45,6 +45,14 @@ async function read(input: string | Buffer, options: InputOptions = {}, chunkByt
   return { rows, pairs: rows.map(({ key, value }) => [key, value]), errors: errors.join('\n') }
 }
 
+/** Like `read` for valid input, with the distinct warnings. */
+async function warned(input: string, options: InputOptions = {}, chunkBytes?: number) {
+  const all = new Set<string>()
+  const result = await read(input, { ...options, warn: (text) => void all.add(text) }, chunkBytes)
+  assert.equal(result.errors, '')
+  return { ...result, warnings: [...all].join('\n') }
+}
+
 const withFields = (fields: object, options?: InputOptions) =>
   read(JSON.stringify({ key: 'k', value: 'v', ...fields }), options)
 
@@ -102,13 +110,74 @@ describe('kvctl load: input', () => {
     assert.match((await withFields({ ttl: 0 })).errors, /a positive duration/)
     assert.match((await withFields({ ttl: 1, expiry: 4102444800 })).errors, /not both/)
     assert.match((await withFields({ keyspace: 'a' }, { keyspace: 'b' })).errors, /--keyspace/)
-    assert.match((await withFields({ Key: 'other' })).errors, /twice/)
+    assert.match((await withFields({ Ttl: 1, TTL: 2 })).errors, /twice/)
   })
 
-  it('rejects unknown fields unless the value column is named', async () => {
-    assert.match((await withFields({ expires: 1 })).errors, /"expires" is not one of/)
-    assert.equal((await withFields({ timestamp: 1, author: '', type: 'put' })).errors, '')
-    await assert.rejects(read('title\nkey,value,note\n'), /line 2: the column "note"/)
+  it('keeps the first character of padded cells and of column names', async () => {
+    for (const first of '/_()\x01\x08?é\u00a0') {
+      const text = `${first}x`
+      const { pairs } = await read(`${text}, value\n${text}, ${text}\n`, { keyColumn: text })
+      assert.deepEqual(pairs, [[text, text]])
+    }
+  })
+
+  it('keeps the spaces inside the quotes of a padded cell', async () => {
+    assert.deepEqual((await read('key, value\n"k " , " v "\n')).pairs, [['k ', ' v ']])
+  })
+
+  it('reads quotation marks that would join TSV rows as text', async () => {
+    for (const last of ['27"', 'never closed', '"x" y', 'é""']) {
+      const rows = Object.entries({ a: '"To be', b: 'grün', c: last, d: '' })
+      for (const end of ['\n', '\r\n', '\n\n']) {
+        const text = [['key', 'value'], ...rows].map((row) => row.join('\t') + end).join('')
+        const { pairs, warnings } = await warned(text, {}, 3)
+        assert.deepEqual(pairs, rows)
+        assert.match(warnings, /--quotes csv/)
+      }
+    }
+  })
+
+  it('reads the quoted TSV of a spreadsheet with a warning, or as --quotes says', async () => {
+    const sheet = await warned('key\tvalue\na\t"1\n""2"""\n')
+    assert.deepEqual(sheet.pairs, [['a', '1\n"2"']])
+    assert.match(sheet.warnings, /--quotes literal/)
+    const joined = await warned('key\tvalue\na\t"1\nb\t2"\n', { quotes: 'csv' })
+    assert.deepEqual([joined.pairs, joined.warnings], [[['a', '1\nb\t2']], ''])
+    const literal = await warned('key\tvalue\n"a\t"1"\n', { quotes: 'literal' })
+    assert.deepEqual([literal.pairs, literal.warnings], [[['"a', '"1"']], ''])
+  })
+
+  it('reads a row with an extra field, and warns unless the value column is named', async () => {
+    for (const [text, warning] of [
+      ['{"key":"a","value":"1","note":{"x":[null,1.5]}}', /"note" is ignored/],
+      ['{"Key":"b","key":"a","value":"1"}', /"Key" is ignored/],
+      ['key,value,note\na,1,x', /"note" is ignored/],
+      [',key,value\n0,a,1', /column 1 is ignored/],
+    ] as const) {
+      const { pairs, warnings } = await warned(text)
+      assert.deepEqual(pairs, [['a', '1']])
+      assert.match(warnings, warning)
+      assert.equal((await warned(text, { valueColumn: 'value' })).warnings, '')
+    }
+    assert.equal((await warned('{"key":"a","value":1,"timestamp":1,"type":"put"}')).warnings, '')
+  })
+
+  it('warns about the ttl and expiry of a file with its own column names', async () => {
+    const text = 'host,ip,ttl,expiry\nwww,x,300,2040-01-31'
+    const options = { keyColumn: 'host', valueColumn: 'ip' }
+    const { rows, warnings } = await warned(text, options)
+    assert.deepEqual([rows[0]?.ttlMs, rows[0]?.expiry], [300_000, 0])
+    assert.match(warnings, /"expiry" is ignored.*\n.*--ignore-column ttl/)
+    const ignored = await warned(text, { ...options, ignoreColumn: ['TTL', 'expiry'] })
+    assert.deepEqual([ignored.rows[0]?.ttlMs, ignored.warnings], [0, ''])
+  })
+
+  it('reads 1999.0 as an integer, but neither 1.000 nor 1.5', async () => {
+    const { pairs } = await read('key,value\na,1999.0\nb,1.000\nc,1.5', { int: true })
+    assert.deepEqual(pairs, [['a', 1999n]])
+  })
+
+  it('matches column names in any letter case', async () => {
     await assert.rejects(read('key,value,Value\n'), /given twice/)
     const options = { keyColumn: 'SKU', valueColumn: 'cents', int: true }
     assert.deepEqual((await read('sku,note,cents\na,x,5\n', options)).pairs, [['a', 5n]])
@@ -146,18 +215,14 @@ describe('kvctl load: input', () => {
         ['e', '"x" y'],
       ])
     }
-    const tsv = await read('key\tvalue\na\t"x" y\nb\t"open\nc\t"x" y\n')
+    const tsv = await read('key\tvalue\na\t"x" y\nb\t"open\nc "x" y\n')
     assert.deepEqual(tsv.pairs, [['a', '"x" y']])
     assert.match(tsv.errors, /^line 3: unmatched/)
   })
 
-  it('rejects a cell that has moved into another column, or has none', async () => {
+  it('rejects a cell that has moved into another column', async () => {
     const moved = await read('key,value,keyspace\nx,y,\na,Smith, John,\n')
     assert.match(moved.errors, /^line 3: expected 3 columns, found 4/)
-    assert.match((await read(',key,value\n0,a,1\n')).errors, /^line 2: column 1 has no name/)
-    assert.deepEqual((await read(',key,value\n0,a,1\n', { valueColumn: 'value' })).pairs, [
-      ['a', '1'],
-    ])
   })
 
   it('keeps the spaces of a value when a quoted column name has some', async () => {

@@ -6,7 +6,7 @@ import { quoted } from '../../../base/printable.ts'
 import { usageError } from '../common/exit.ts'
 import { withoutPaddedQuotes } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX } from './record.ts'
-import { checkUnused, fieldNamed, type Field, type RowOptions } from './row.ts'
+import { fieldNamed, warnUnused, type Field, type RowOptions } from './row.ts'
 
 export interface CsvLayout {
   readonly delimiter: string
@@ -15,7 +15,7 @@ export interface CsvLayout {
   readonly line: number
   /** Empty for a file without a header. */
   readonly header: readonly string[]
-  /** The field of each column; undefined if the column is unnamed or deliberately ignored. */
+  /** The field of each column; undefined if the column is unnamed or ignored. */
   readonly fields: readonly (Field | undefined)[]
   /** Whether the header names are padded with spaces, in which case cells are trimmed too. */
   readonly isPadded: boolean
@@ -26,11 +26,13 @@ const COLUMNS_MAX = 16_384
 const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/g
 
 /**
- * Parses one character per byte, as in text-stream.ts. Column counts are checked later, per row.
+ * Cells have one character per byte, as in text-stream.ts, but pass through the parser as UTF-8: in
+ * Latin-1 it truncates Unicode spaces to their low byte, and so trims `(`, `)`, `/` and `_`. Column
+ * counts are checked later, per row.
  */
 export function parserOptions(delimiter: string, ltrim: boolean): Options {
   return {
-    ...{ delimiter, ltrim, encoding: 'latin1', record_delimiter: ['\r\n', '\n', '\r'] },
+    ...{ delimiter, ltrim, encoding: 'utf8', record_delimiter: ['\r\n', '\n', '\r'] },
     ...{ relax_column_count: true, relax_quotes: true },
     ...{ max_record_size: RECORD_BYTES_MAX, ignore_last_delimiters: COLUMNS_MAX },
   }
@@ -38,7 +40,7 @@ export function parserOptions(delimiter: string, ltrim: boolean): Options {
 
 /**
  * Derives the layout from the first line of `head` that names both the key and the value column, or
- * returns undefined. Throws a usage error for a header with unknown or duplicate columns.
+ * returns undefined. Throws a usage error for a header with duplicate columns.
  */
 export function layoutByHeader(
   head: string,
@@ -81,15 +83,13 @@ function checkHeader(
   fields: readonly (Field | undefined)[],
   options: RowOptions,
 ): void {
-  try {
-    for (const [column, field] of fields.entries()) {
-      // Unnamed columns are checked per row, because spreadsheets export empty columns.
-      if (names[column]!.trim() === '') continue
-      if (field === undefined) checkUnused(names[column]!, options)
-      else if (fields.indexOf(field) < column) throw usageError(`${quoted(field)} is given twice`)
+  for (const [column, field] of fields.entries()) {
+    // Unnamed columns are checked per row, because spreadsheets export empty columns.
+    if (names[column]!.trim() === '') continue
+    if (field === undefined) warnUnused(names[column]!, options)
+    else if (fields.indexOf(field) < column) {
+      throw usageError(`line ${line}: the column ${quoted(field)} is given twice`)
     }
-  } catch (error) {
-    throw usageError(`line ${line}: the column ${(error as Error).message}`)
   }
 }
 

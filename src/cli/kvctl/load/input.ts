@@ -2,9 +2,8 @@
 import { quoted } from '../../../base/printable.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import { usageError } from '../common/exit.ts'
-import type { ValueFlags } from '../syntax/values.ts'
 import { DELIMITERS, layoutByHeader, layoutWithoutHeader } from './csv-header.ts'
-import { csvRecords } from './csv-records.ts'
+import { csvRecords, type CsvOptions } from './csv-records.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
 import type { InputRecord } from './record.ts'
 import type { RowOptions } from './row.ts'
@@ -12,7 +11,7 @@ import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
 
 export const INPUT_FORMATS = ['json', 'csv', 'tsv'] as const
 
-export interface InputOptions extends RowOptions, ValueFlags {
+export interface InputOptions extends CsvOptions {
   /** Undefined detects the format from the content. */
   readonly format?: (typeof INPUT_FORMATS)[number] | undefined
   readonly delimiter?: string | undefined
@@ -59,6 +58,9 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   }
   if (!isCsv && (options.int ?? options.bytes ?? options.json) && head.trim() !== '') {
     throw usageError('--int, --bytes and --json are for CSV only: JSON values have their own types')
+  }
+  if (options.quotes !== undefined && head.trim() !== '') {
+    throw usageError('--quotes is for CSV and TSV only')
   }
   return JSON_ARRAY.test(head) || MULTILINE_OBJECT.test(head)
     ? { unit: 'element', records: elementRecords(all(0), options) }

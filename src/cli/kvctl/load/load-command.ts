@@ -8,6 +8,7 @@ import { ERROR_TABLE } from '../../../base/errors.ts'
 import { printable } from '../../../base/printable.ts'
 import type { RingKvClient } from '../../../client/index.ts'
 import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, exitCodeOf, usageError } from '../common/exit.ts'
+import { QUOTE_MODES } from './csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from './input.ts'
 import { LoadCheckpoint, type LoadState } from './load-checkpoint.ts'
@@ -25,6 +26,8 @@ interface LoadFlags extends InputOptions {
   readonly restart?: boolean
 }
 
+/** Number of distinct warnings that are printed. Every row could have new field names. */
+const WARNINGS_MAX = 100
 const CHECKPOINT_MS = 1000
 /** Maximum wait for the puts of a killed load. After this time their operation ids have expired. */
 const WAIT_MS_MAX = 600_000
@@ -41,7 +44,18 @@ export function addLoadCommand(program: Command, run: RunCommand): void {
     .option('--key-column <name>', 'column or JSON field that contains the key (default: key)')
     .option(
       '--value-column <name>',
-      'column or JSON field that contains the value; unknown ones are then ignored',
+      'column or JSON field that contains the value; unknown ones then cause no warning',
+    )
+    .option(
+      '--ignore-column <name>',
+      'column or JSON field to ignore, such as ttl (repeatable)',
+      (name: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), name],
+    )
+    .addOption(
+      new Option(
+        '--quotes <mode>',
+        'whether quotation marks enclose cells or are text (default: csv, unless that joins TSV rows)',
+      ).choices(QUOTE_MODES),
     )
     .option(
       '--delimiter <character>',
@@ -69,6 +83,7 @@ The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has
   expiry     optional: 2030-01-31T12:00:00Z, or Unix seconds, milliseconds or microseconds;
              an expired row is counted but not stored
   keyspace   optional
+Other fields are ignored, with a warning.
 Lines above the CSV header and empty lines are skipped. A row has at most 32 MiB.
 To resume an interrupted load of a file, run the same command again.
 
@@ -95,7 +110,9 @@ async function load(
   const errorsMax = parseCount(flags.maxErrors, '--max-errors', 0)
   const { output } = session
   const stream: Readable = file === undefined ? process.stdin : createReadStream(file)
-  const { unit, records } = await openInput(stream.setEncoding('latin1'), flags)
+  let print = (text: string): void => void process.stderr.write(`${text}\n`)
+  const warn = distinctWarnings((text) => print(text))
+  const { unit, records } = await openInput(stream.setEncoding('latin1'), { ...flags, warn })
   const kv = flags.dryRun === true ? undefined : await session.kv()
   const idOf = (name: string) => kv?.dispatcher.routes.keyspaceIdOf(name)
   const checkpoint =
@@ -120,9 +137,8 @@ async function load(
     const { stored: rows, bytes } = loader.counts
     return renderProgress({ rows, fraction: size ? bytes / size : undefined }, elapsedMs)
   })
-  const checkpointer = new Checkpointer(loader, checkpoint, session.timeoutMs, (text) =>
-    progress.printAbove(text),
-  )
+  print = (text) => progress.printAbove(text)
+  const checkpointer = new Checkpointer(loader, checkpoint, session.timeoutMs, print)
   const position = (): string =>
     kv === undefined ? 'dry run: nothing was stored' : resumeAdvice(checkpointer, loader, unit)
   checkpointer.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
@@ -142,6 +158,15 @@ async function load(
       EXIT_FAILED,
       'lines that an earlier run of this load reported as invalid were not stored',
     )
+  }
+}
+
+function distinctWarnings(print: (text: string) => void): (text: string) => void {
+  const seen = new Set<string>()
+  return (text) => {
+    if (seen.has(text) || seen.size > WARNINGS_MAX) return
+    seen.add(text)
+    print(`warning: ${seen.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
   }
 }
 
@@ -257,8 +282,17 @@ async function resolveEarlierWrites(
 
 /** Identifies the destination. It includes the parsing options, since they change the rows. */
 function targetOf({ endpoints }: CliSession, kv: RingKvClient, flags: LoadFlags): string {
-  const { keyColumn, valueColumn, delimiter, int, bytes, json } = flags
-  const reading = JSON.stringify({ keyColumn, valueColumn, delimiter, int, bytes, json })
+  const { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn } = flags
+  const reading = JSON.stringify({
+    keyColumn,
+    valueColumn,
+    delimiter,
+    int,
+    bytes,
+    json,
+    quotes,
+    ignoreColumn,
+  })
   const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
   return reading === '{}' ? place : `${place} ${reading}`
 }

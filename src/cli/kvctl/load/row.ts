@@ -1,5 +1,5 @@
 /**
- * The fields of a row, the same in every input format. A field is used or rejected: dropping one
+ * The fields of a row, the same in every input format. A field is used or reported: dropping one
  * silently could store a value in the wrong keyspace or without its TTL.
  */
 import { isRecord } from '../../../base/is-record.ts'
@@ -25,8 +25,12 @@ export interface LoadRow {
 
 export interface RowOptions {
   readonly keyColumn?: string | undefined
-  /** If set, unknown fields are ignored instead of rejected. */
+  /** If set, unknown fields are ignored without a warning. */
   readonly valueColumn?: string | undefined
+  /** Fields that are ignored without a warning, even `ttl`, `expiry` and `keyspace`. */
+  readonly ignoreColumn?: readonly string[] | undefined
+  /** Receives the same text for every row that a warning applies to. */
+  readonly warn?: (text: string) => void
   /** The `--keyspace` of the command. */
   readonly keyspace?: string | undefined
 }
@@ -52,14 +56,18 @@ export function fieldNamed(name: string, options: RowOptions): Field | undefined
   const plain = normalized(name)
   if (plain === normalized(keyColumn)) return 'key'
   if (plain === normalized(valueColumn)) return 'value'
-  return OPTIONAL.find((field) => field === plain)
+  return isIgnored(name, options) ? undefined : OPTIONAL.find((field) => field === plain)
 }
 
-/** Throws a usage error unless unknown fields may be ignored. */
-export function checkUnused(name: string, { valueColumn }: RowOptions): void {
-  if (valueColumn !== undefined) return
-  throw usageError(
-    `${quoted(describeValue(name))} is not one of key, value, ${OPTIONAL.join(', ')}; use --value-column to ignore other fields`,
+function isIgnored(name: string, { ignoreColumn = [] }: RowOptions): boolean {
+  return ignoreColumn.some((ignored) => normalized(ignored) === normalized(name))
+}
+
+/** Warns that a field is not stored, unless the options say so already. */
+export function warnUnused(name: string, options: RowOptions): void {
+  if (options.valueColumn !== undefined || isIgnored(name, options)) return
+  options.warn?.(
+    `the field ${quoted(describeValue(name))} is ignored: it is not one of key, value, ${OPTIONAL.join(', ')}`,
   )
 }
 
@@ -67,32 +75,63 @@ export function checkUnused(name: string, { valueColumn }: RowOptions): void {
 export function rowOfJson(json: unknown, options: RowOptions): LoadRow {
   if (!isRecord(json)) throw usageError('not a JSON object with "key" and "value"')
   const fields: Fields = {}
-  let unused: string | undefined
+  const unused: string[] = []
+  const { keyColumn = 'key', valueColumn = 'value' } = options
+  const spellings: Partial<Record<Field, string>> = { key: keyColumn, value: valueColumn }
   for (const [name, value] of Object.entries(json)) {
     const field = fieldNamed(name, options)
-    if (field === undefined) unused ??= OUTPUT_ONLY.includes(name) ? undefined : name
+    const exact = field === undefined ? name : (spellings[field] ?? field)
+    // Beside "key", "Key" is an extra field.
+    if (field === undefined || (name !== exact && Object.hasOwn(json, exact))) unused.push(name)
     else if (field in fields) throw usageError(`"${field}" is given twice`)
     else fields[field] = value
   }
-  const { keyColumn = 'key', valueColumn = 'value' } = options
   if (fields.key === undefined) throw usageError(`${quoted(keyColumn)} is missing`)
   if (fields.value === undefined) throw usageError(`${quoted(valueColumn)} is missing`)
-  if (unused !== undefined) checkUnused(unused, options)
+  for (const name of unused) if (!OUTPUT_ONLY.includes(name)) warnUnused(name, options)
   return rowOf(keyOfJson(fields.key), valueOfJson(fields.value), fields, options)
 }
 
 /** `null` and empty text in an optional field mean that it is not set. */
 export function rowOf(key: KeyInput, value: Value, fields: Fields, options: RowOptions): LoadRow {
-  const expiry = expiryOf(textOf(fields, 'expiry'))
-  const ttlMs = ttlOf(textOf(fields, 'ttl'))
+  const expiry = optionalField(fields, 'expiry', expiryOf, options) ?? 0
+  const ttlMs = optionalField(fields, 'ttl', ttlOf, options) ?? 0
   if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
-  const keyspace = textOf(fields, 'keyspace') || undefined
+  const keyspace = optionalField(fields, 'keyspace', String, options)
   if (keyspace !== undefined && keyspace !== (options.keyspace ?? keyspace)) {
     throw usageError(
       `"keyspace" is ${quoted(describeValue(keyspace))}, but --keyspace names another one`,
     )
   }
   return { key, value, expiry, ttlMs, keyspace }
+}
+
+/**
+ * A file with its own name for the value was not written for this command, so its `expiry` may be
+ * that of a product. There, a valid field applies and an invalid one does not, each with a warning.
+ */
+function optionalField<Parsed>(
+  fields: Fields,
+  field: Field,
+  parse: (text: string) => Parsed,
+  { keyColumn = 'key', valueColumn = 'value', warn }: RowOptions,
+): Parsed | undefined {
+  if (fields[field] === undefined) return undefined
+  const hasOwnValue = normalized(valueColumn) !== 'value'
+  const advice = `--ignore-column ${field} ignores it`
+  try {
+    const text = textOf(fields, field)
+    if (text === '') return undefined
+    const parsed = parse(text)
+    if (hasOwnValue || normalized(keyColumn) !== 'key') {
+      warn?.(`the field "${field}" sets the ${field} of each key; ${advice}`)
+    }
+    return parsed
+  } catch (error) {
+    if (!hasOwnValue) throw usageError(`${(error as Error).message}; ${advice}`)
+    warn?.(`the field "${field}" is ignored where it is not a valid ${field} (see --help)`)
+    return undefined
+  }
 }
 
 function keyOfJson(json: unknown): KeyInput {
@@ -111,7 +150,7 @@ function textOf(fields: Fields, field: Field): string {
 }
 
 function expiryOf(text: string): number {
-  if (text === '' || text === '0') return 0
+  if (text === '0') return 0
   const digits = /^(\d+)(?:\.\d+)?$/.exec(text)?.[1]
   const micros =
     digits === undefined
@@ -134,7 +173,6 @@ function dateOf(text: string): number {
 }
 
 function ttlOf(text: string): number {
-  if (text === '') return 0
   if (/^[1-9]\d{0,2}\.\d{3}$/.test(text)) {
     throw usageError(
       `"ttl" is ${text}, which is ambiguous: write ${text.replace('.', '')} or ${text}s`,
