@@ -82,7 +82,12 @@ export const file = path
 
 const labelText = (what: string, notText: string) =>
   z
-    .string({ error: ({ input }) => (input === undefined ? 'expected NAME=VALUE,…' : notText) })
+    .string({
+      error: ({ input }) => {
+        if (input === null) return `the label is empty: give it a ${what}, or remove it`
+        return input === undefined ? 'expected NAME=VALUE,…' : notText
+      },
+    })
     .min(1, `a label has no ${what}`)
     .max(LABEL_LENGTH_MAX, `the ${what} of a label has at most ${LABEL_LENGTH_MAX} characters`)
 

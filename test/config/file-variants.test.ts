@@ -75,6 +75,7 @@ describe('configuration file encodings and spellings', () => {
     }
     assert.throws(() => read('data: d\ncapacity: true'), /capacity: expected a number/)
     assert.throws(() => read('data: d\nlabels: {rack: 07}'), /quotation marks/)
+    assert.throws(() => read('data: d\nlabels: {zone: }'), /the label is empty/)
     assert.throws(() => read('data: d\nlabels: zone=a rack=7'), /separate labels with commas/)
     assert.throws(() => read('data: d\nlabels: zone=a,zone=b'), /appears twice/)
     assert.throws(() => read('data: d\nclusterId: my cluster'), /without spaces/)
