@@ -16,6 +16,7 @@ import { isYcsb } from './kvbench/ycsb.ts'
 import { CliError, EXIT_FAILED } from './kvctl/common/exit.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
+import { handleOutputErrors } from './kvctl/output/output-errors.ts'
 
 async function fill(plan: BenchPlan): Promise<void> {
   let rows = 0
@@ -74,6 +75,7 @@ async function main(): Promise<void> {
     throw new CliError(EXIT_FAILED, 'no operation completed within the measured time')
 }
 
+handleOutputErrors()
 if (isWorkerProcess()) serveAsWorker()
 else {
   try {

@@ -2,7 +2,9 @@
 import { userInfo } from 'node:os'
 import { buildProgram } from './deploy/program.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
+import { handleOutputErrors } from './kvctl/output/output-errors.ts'
 
+handleOutputErrors()
 const program = buildProgram({
   isTerminal: process.stdout.isTTY,
   isColored: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,

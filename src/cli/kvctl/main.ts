@@ -3,20 +3,15 @@ import type { Command } from 'commander'
 import { VERSION } from '../../base/version.ts'
 import { prompt } from './common/prompt.ts'
 import { configuredUser } from './security/configured-user.ts'
-import { EXIT_FAILED, EXIT_OK } from './common/exit.ts'
 import { reportFailure } from './common/failure.ts'
 import { kvctlHints } from './common/hints.ts'
 import { buildProgram } from './program.ts'
 import { standardOutput } from './output/standard-output.ts'
 import { checkArguments } from './syntax/strict-text.ts'
+import { handleOutputErrors, setOutputRole } from './output/output-errors.ts'
 
 export async function main(): Promise<void> {
-  // A closed pipe (`kvctl scan | head`) is not a failure, but a full disk is.
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EPIPE') process.exit(EXIT_OK)
-    process.stderr.write(`error: cannot write the output: ${error.message}\n`)
-    process.exit(EXIT_FAILED)
-  })
+  handleOutputErrors()
 
   const program = await buildProgram(
     {
@@ -31,6 +26,10 @@ export async function main(): Promise<void> {
   )
 
   throwInsteadOfExit(program)
+  program.hook('preAction', (_program, command) => {
+    if (command.name() === 'pop') setOutputRole('delivery')
+    else if (isStream(command)) setOutputRole('stream')
+  })
   try {
     checkArguments(process.argv)
     await program.parseAsync()
@@ -43,10 +42,17 @@ export async function main(): Promise<void> {
   }
 
   // Exit explicitly, since a connection to a hung node would keep the process alive. Flush the
-  // output first; if that fails, the handler above exits.
-  process.stdout.write('', (error) => {
-    if (!error) process.exit()
-  })
+  // output first, and give a failed write one turn to reach its error handler.
+  const exit = (): void => void setImmediate(() => process.exit())
+  if (process.stdout.writableLength === 0) exit()
+  else process.stdout.write('', exit)
+}
+
+function isStream(command: Command): boolean {
+  return (
+    ['scan', 'watch', 'history'].includes(command.name()) ||
+    command.getOptionValue('watch') === true
+  )
 }
 
 function throwInsteadOfExit(command: Command): void {

@@ -18,6 +18,7 @@ import { buildProgram } from './program.ts'
 import { notifyServiceManager } from './service-manager.ts'
 import { givenSources } from './sources.ts'
 import { developmentOnlyBecause } from './system-support.ts'
+import { handleOutputErrors } from '../kvctl/output/output-errors.ts'
 
 /** Without notifications, systemd times out and kills the node. */
 const NOTIFY_FAILED =
@@ -63,8 +64,8 @@ async function run(flags: Flags): Promise<void> {
     const config = resolveConfig(...sources)
     if (flags.printConfig === true) {
       const printed = flags.output === 'json' ? printedConfigJson : printedConfig
-      process.stdout.write(printed(config, sources))
-    } else if (flags.check === true) process.stdout.write('the configuration is valid\n')
+      print(printed(config, sources))
+    } else if (flags.check === true) print('the configuration is valid\n')
     else await serve(config)
   } catch (error) {
     exitWith(error)
@@ -73,10 +74,16 @@ async function run(flags: Flags): Promise<void> {
 
 async function recover(flags: Flags, how: RecoverFlags): Promise<void> {
   try {
-    process.stdout.write(await placementRecover(offlineConfig(sourcesOf(flags)), how))
+    print(await placementRecover(offlineConfig(sourcesOf(flags)), how))
   } catch (error) {
     exitWith(error)
   }
+}
+
+/** Prints the result of a command that does not start the node. */
+function print(text: string): void {
+  handleOutputErrors()
+  process.stdout.write(text)
 }
 
 /** The configuration sources, highest precedence first. */

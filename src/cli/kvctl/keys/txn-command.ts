@@ -12,6 +12,7 @@ import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.
 import { parseCondition, parseOperation, parseScript, type Script } from './txn-parser.ts'
 import { displayValue, jsonOfValue } from '../syntax/values.ts'
 import { describeWrite } from './write-result.ts'
+import { setOutputRole } from '../output/output-errors.ts'
 
 interface TxnFlags extends TraceFlags {
   readonly if?: string[]
@@ -62,6 +63,9 @@ export function addTransactionCommand(program: Command, run: RunCommand): void {
     .action((lines: string[], flags: TxnFlags, self: Command) =>
       run(self, async (session) => {
         const script = scriptOf(lines, flags)
+        if ([...script.then, ...script.else].some(({ op }) => op === 'pop')) {
+          setOutputRole('delivery')
+        }
         const kv = await session.kv()
         const { output } = session
         const result = await runTraced(
