@@ -3,6 +3,7 @@
  * one CA, so a revocation also has a fingerprint if the certificate itself was available.
  */
 import { createHash } from 'node:crypto'
+import { signedPartOf } from './der.ts'
 
 export interface CertificateId {
   /** Hexadecimal. */
@@ -46,24 +47,11 @@ export function certificateIdOf(certificate: {
   readonly raw: Buffer
 }): CertificateId & { readonly fingerprint: string } {
   const { serialNumber, raw } = certificate
-  const { contentStart: signedStart } = derElementAt(raw, 0)
-  const signed = raw.subarray(signedStart, derElementAt(raw, signedStart).end)
+  const signed = signedPartOf(raw).whole
   return {
     serial: parseSerial(serialNumber) ?? serialNumber,
     fingerprint: createHash('sha256').update(signed).digest('hex'),
   }
-}
-
-/** Offsets of a DER element with a one-byte tag. */
-function derElementAt(der: Buffer, start: number): { contentStart: number; end: number } {
-  const first = der[start + 1] ?? 0
-  const lengthBytes = first < 0x80 ? 0 : first - 0x80
-  const contentStart = start + 2 + lengthBytes
-  const length =
-    first < 0x80
-      ? first
-      : der.subarray(start + 2, contentStart).reduce((sum, byte) => sum * 256 + byte, 0)
-  return { contentStart, end: contentStart + length }
 }
 
 /** In place of a fingerprint: the serial number is revoked for every CA. */

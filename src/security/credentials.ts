@@ -7,6 +7,7 @@ import { checkServerIdentity, createSecureContext } from 'node:tls'
 import { NODE_NAME } from '../base/user-name.ts'
 import { certificateIdOf } from './certificate-id.ts'
 import { issuersOf } from './chain.ts'
+import { purposesOf } from './der.ts'
 import { lifetimeOf, type Lifetime } from './lifetime.ts'
 import { certificatesIn, commonNameOf, commonNamesOf, invalid, parseKey } from './pem.ts'
 import { readPrivate, readPublic } from './private-file.ts'
@@ -164,11 +165,6 @@ function checkPurpose(own: X509Certificate, path: string): void {
       `the certificate ${path} has ${names} common names; it needs one: "${NODE_NAME}" or a user name`,
     )
   }
-}
-
-/** The OIDs of the extended key usage, which Node.js calls `keyUsage`; undefined = unrestricted. */
-function purposesOf({ keyUsage }: Partial<X509Certificate>): readonly string[] | undefined {
-  return keyUsage
 }
 
 function checkTime({ validFrom, validTo }: X509Certificate, what: string, nowMs: number): void {
