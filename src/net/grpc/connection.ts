@@ -3,7 +3,9 @@
  * leaves a socket open during connect, handshake or a blocked flush, which keeps the process alive.
  */
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
+import { hostLookups } from './host-lookups.ts'
 import { dialedConnections } from './keepalive.ts'
 
 export class Connection extends Client {
@@ -14,7 +16,11 @@ export class Connection extends Client {
   /** `options` must select a local subchannel pool: the global one is shared with other clients. */
   constructor(address: string, credentials: ChannelCredentials, options: ChannelOptions) {
     super(address, credentials, options)
-    replaceTcpConnect(this, (target) => this.openSocket(target))
+    const needsRelay = (credentials._isSecure() ? 'deno' : 'bun') in process.versions
+    replaceTcpConnect(this, (target) =>
+      needsRelay ? this.openSocket(target).then(relayed) : this.openSocket(target),
+    )
+    shareLookups(this)
   }
 
   /** Bytes received so far, including those of incomplete messages and of flow control. */
@@ -51,11 +57,40 @@ export class Connection extends Client {
   }
 }
 
-type TcpConnect = (target: NetConnectOpts) => Promise<Socket>
+/**
+ * Bun's HTTP/2 reads a plaintext socket natively and leaves `bytesRead` at 0, so a busy connection
+ * would look dead. Deno 2.8 panics if the socket under a TLS connection in use is destroyed.
+ * Neither happens behind a plain stream.
+ */
+function relayed(socket: Socket): Duplex {
+  const relay = new Duplex({
+    read: () => void socket.resume(),
+    write: (chunk: Buffer, _encoding, done) => void socket.write(chunk, done),
+    final: (done) => void socket.end(done),
+  })
+  socket.on('data', (chunk: Buffer) => {
+    if (!relay.push(chunk)) socket.pause()
+  })
+  socket.once('close', () => relay.destroy())
+  relay.once('close', () => socket.destroy())
+  return Object.assign(relay, {
+    setNoDelay: () => socket.setNoDelay(),
+    ref: () => socket.ref(),
+    unref: () => socket.unref(),
+  })
+}
+
+type TcpConnect = (target: NetConnectOpts) => Promise<Duplex>
 
 /** Private parts of grpc-js. test/net/grpc/connection.test.ts fails when they change. */
 interface ChannelInternals {
   readonly internalChannel?: {
+    readonly resolvingLoadBalancer?: {
+      readonly innerResolver?: {
+        readonly port: number
+        lookup?: (name: string) => Promise<{ host: string; port: number }[]>
+      }
+    }
     readonly subchannelPool?: {
       getOrCreateSubchannel(...all: readonly unknown[]): {
         readonly connector?: { tcpConnect: TcpConnect }
@@ -73,5 +108,17 @@ function replaceTcpConnect(client: Client, tcpConnect: TcpConnect): void {
     const subchannel = create(...all)
     if (subchannel.connector !== undefined) subchannel.connector.tcpConnect = tcpConnect
     return subchannel
+  }
+}
+
+/** Registering a resolver with grpc-js instead would change global state. */
+function shareLookups(client: Client): void {
+  const { internalChannel } = client.getChannel() as ChannelInternals
+  const resolver = internalChannel?.resolvingLoadBalancer?.innerResolver
+  if (resolver?.lookup === undefined) return
+  const lookup = resolver.lookup.bind(resolver)
+  resolver.lookup = async (name) => {
+    const find = async () => (await lookup(name)).map(({ host }) => host)
+    return (await hostLookups.resolve(name, find)).map((host) => ({ host, port: resolver.port }))
   }
 }

@@ -7,6 +7,22 @@ export const CLIENTS: MutantGroup = {
   title: 'The SDK',
   mutants: [
     {
+      name: 'redial-repeats-lookup',
+      rule: 'a host name has at most one lookup in flight',
+      where: 'src/net/grpc/host-lookups.ts',
+      find: 'name.pending === undefined && (',
+      put: '(',
+      caughtBy: { tests: ['test/net/grpc/host-lookups.test.ts'] },
+    },
+    {
+      name: 'tsv-quote-joins-rows',
+      rule: 'a quotation mark does not join complete TSV rows',
+      where: 'src/cli/kvctl/load/csv-records.ts',
+      find: 'lines.length > 1',
+      put: 'lines.length < 1',
+      caughtBy: { tests: ['test/cli/load-input.test.ts'] },
+    },
+    {
       name: 'client-accepts-any-cluster',
       rule: 'a client never uses a node of another cluster',
       where: 'src/client/dispatch/cluster-pin.ts',

@@ -1,8 +1,9 @@
 /** The context of one kvctl command: the resolved global options and lazily created connections. */
 import { existsSync, readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { dirname } from 'node:path'
 import type { Command } from 'commander'
-import { addressProblem } from '../../../base/address.ts'
+import { addressProblem, hostOfAddress } from '../../../base/address.ts'
 import type { AdminOptions } from '../../../client/api/admin-caller.ts'
 import { AdminClient } from '../../../client/api/admin-client.ts'
 import type { RingKvClient } from '../../../client/index.ts'
@@ -87,7 +88,7 @@ export class CliSession {
     const { connect } = await import('../../../client/api/connect.ts')
     this.kvClient ??= await connect(this.endpoints, {
       timeoutMs: this.timeoutMs,
-      connectTimeoutMs: Math.min(this.timeoutMs, CONNECT_TIMEOUT_MS),
+      connectTimeoutMs: connectTimeoutFor(this.endpoints, this.timeoutMs),
       tls: this.tls,
       clusterId: this.adminClient?.clusterId,
       ...this.login,
@@ -121,6 +122,14 @@ export class CliSession {
     this.adminClient?.close()
     await this.kvClient?.close()
   }
+}
+
+/** Host names get the whole timeout: each name server that is down adds 5 s to a lookup. */
+export function connectTimeoutFor(endpoints: readonly string[], timeoutMs: number): number {
+  const needsDns = endpoints
+    .map(hostOfAddress)
+    .some((host) => host !== 'localhost' && isIP(host) === 0)
+  return needsDns ? timeoutMs : Math.min(timeoutMs, CONNECT_TIMEOUT_MS)
 }
 
 /**
