@@ -3,6 +3,8 @@
  * `ifAbsent`, and tracks the outcomes. Readers read at past timestamps, where expiry is evaluated
  * at the read timestamp. A value must be visible until its expiry, as far as the outcomes are
  * known, and never at or after it [TTL].
+ *
+ * Another writer puts leases with a relative TTL, which must count from the write's timestamp.
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
@@ -15,6 +17,8 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 
 const WRITERS = 3
 const READERS = 2
+const LEASES = ['brief-lease-0', 'brief-lease-1', 'brief-lease-2']
+const LEASE_MS = 700
 const WRITE_PAUSE_MS = 400
 const READ_PAUSE_MS = 150
 /** Maximum age of a historical read. */
@@ -101,14 +105,18 @@ export class Brief implements Workload {
   }
 
   async run(): Promise<void> {
-    const workers = await startWorkers(this.world, WRITERS + READERS, 1_100)
-    await Promise.all(
-      workers.map((worker, i) =>
-        i < WRITERS
-          ? worker.loop(WRITE_PAUSE_MS, () => this.write(worker, i))
-          : worker.loop(READ_PAUSE_MS, () => this.readPast(worker)),
-      ),
-    )
+    const workers = await startWorkers(this.world, WRITERS + READERS + 1, 1_100)
+    const holder = workers.at(-1)!
+    await Promise.all([
+      holder.loop(2 * WRITE_PAUSE_MS, () => this.lease(holder)),
+      ...workers
+        .slice(0, -1)
+        .map((worker, i) =>
+          i < WRITERS
+            ? worker.loop(WRITE_PAUSE_MS, () => this.write(worker, i))
+            : worker.loop(READ_PAUSE_MS, () => this.readPast(worker)),
+        ),
+    ])
   }
 
   async verify(): Promise<void> {
@@ -116,6 +124,23 @@ export class Brief implements Workload {
     for (let which = 0; which < WRITERS; which++) {
       this.checkHistory(which, await this.allVersions(client, keyOf(which)))
     }
+    for (const key of LEASES) {
+      for (const { timestamp, expiry } of await this.allVersions(client, key)) {
+        assert.equal(expiry - timestamp, LEASE_MS * MICROS, `the TTL of ${key} at ${timestamp}`)
+      }
+    }
+  }
+
+  /** Takes one lease if it is free, or all of them in one transaction. */
+  private async lease(worker: Worker): Promise<void> {
+    const timeoutMs = worker.timeoutMs()
+    const then = LEASES.map((key) => ({ op: 'put', key, value: 'held', ttlMs: LEASE_MS }) as const)
+    const takesAll = worker.random.float() < 0.5
+    await worker.ask(takesAll ? 'take all leases' : 'take a lease', timeoutMs, async () => {
+      if (takesAll) await worker.client.transactOnce({ then }, { timeoutMs })
+      else
+        await worker.client.put(LEASES[0]!, 'held', { ifAbsent: true, ttlMs: LEASE_MS, timeoutMs })
+    })
   }
 
   private async write(worker: Worker, which: number): Promise<void> {

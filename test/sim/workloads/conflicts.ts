@@ -7,6 +7,8 @@
  * made and did not drop is in the result exactly once. Amounts move between counters in one commit,
  * so their sum is constant. List elements are unique, and each one added and not removed appears
  * once. Each text line appears once. A register never holds a value that lost a conflict.
+ * An online writer changes the TTL of one counter, which the devices' increments must keep. In half
+ * of the runs, vector clocks are too small for all devices.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
@@ -23,6 +25,8 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 const DEVICES = 3
 const PAUSE_MS = 250
 const RETRY_MS = 300
+/** Longer than any run. */
+const TTL_MS = 1_000_000_000
 /** Counters between which amounts move, placed on different shards. */
 const COUNTERS = ['offline-counter-0', 'offline-counter-1', 'offline-counter-2'] as const
 /** A counter whose conflicts are always rejected, after which the edit is redone. */
@@ -53,22 +57,30 @@ export class Conflicts implements Workload {
   private readonly world: World
   private readonly expected = new Expected()
   private readonly devices: Device[]
+  private readonly prunes: boolean
   private lastPlain = 0
 
   constructor(world: World) {
     this.world = world
-    this.devices = Array.from({ length: DEVICES }, (_, i) => new Device(world, this.expected, i))
+    this.prunes = world.random.float() < 0.5
+    this.devices = Array.from(
+      { length: DEVICES },
+      (_, i) => new Device(world, this.expected, i, this.prunes),
+    )
   }
 
   async run(): Promise<void> {
     const [auditor, writer] = await startWorkers(this.world, 2, 900)
+    if (this.prunes) this.shrinkClocks()
     for (const key of [...COUNTERS, GUARDED]) await this.make(writer!, key, 0n)
     for (const key of LISTS) await this.make(writer!, key, [])
     await this.make(writer!, TEXT, 'top\nmiddle\nend')
     await Promise.all([
       ...this.devices.map((device) => device.live()),
       auditor!.loop(PAUSE_MS, () => this.audit(auditor!)),
-      writer!.loop(PAUSE_MS, () => this.write(writer!)),
+      writer!.loop(PAUSE_MS, () =>
+        writer!.random.float() < 0.7 ? this.write(writer!) : this.renew(writer!),
+      ),
     ])
   }
 
@@ -90,6 +102,33 @@ export class Conflicts implements Workload {
     assert.deepEqual(lines.sort(), wanted.sort(), TEXT)
     const value = (await read(REGISTER)) as string | undefined
     assert(value === undefined || !books.lost.has(value), `${REGISTER}: ${value} had lost`)
+    const options = { limit: 100, timeoutMs: 5_000 }
+    const { versions } = await retryUntilOk(world, () => client.history(COUNTERS[0], options))
+    versions.slice(0, -1).forEach(({ author, expiry, timestamp }, i) => {
+      if (!author.startsWith('tablet-')) return
+      assert.equal(expiry, versions[i + 1]!.expiry, `${author} changed the expiry at ${timestamp}`)
+    })
+  }
+
+  /** The store takes one entry. If a fault loses the proposal, the run does not prune. */
+  private shrinkClocks(): void {
+    const command = { kind: 'set-settings', changes: { clockActors: DEVICES } } as const
+    void this.world.cluster.running[0]?.node.membership.placement
+      .propose(command)
+      .catch(() => undefined)
+  }
+
+  /** Sets or removes the TTL of a counter. A merge of the unchanged value adds nothing. */
+  private async renew(writer: Worker): Promise<void> {
+    const timeoutMs = writer.timeoutMs()
+    const [key] = COUNTERS
+    const read = await writer.ask(`read ${key}`, timeoutMs, () =>
+      writer.client.get(key, { timeoutMs }),
+    )
+    if (read.type !== 'ok') return
+    const { value, context, expiry } = read.response!
+    const options = { context, timeoutMs, ...(expiry === 0 ? { ttlMs: TTL_MS } : {}) }
+    await writer.ask(`renew ${key}`, timeoutMs, () => writer.client.put(key, value, options))
   }
 
   /** Creates a key if it does not exist. */
@@ -135,6 +174,7 @@ class Device {
   private readonly expected: Expected
   private readonly random: SeededRandom
   private readonly name: string
+  private readonly prunes: boolean
   private clientProcess: ClientProcess | undefined
   private session: OfflineSession
   /** The saved session, from which the next process restarts. */
@@ -143,7 +183,8 @@ class Device {
   private readonly ownLines = new Set<string>()
   private edits = 0
 
-  constructor(world: World, expected: Expected, number: number) {
+  constructor(world: World, expected: Expected, number: number, prunes: boolean) {
+    this.prunes = prunes
     this.world = world
     this.expected = expected
     this.random = world.random.fork()
@@ -268,6 +309,7 @@ class Device {
         assert(
           detail?.kind !== 'unknown' ||
             detail.cause === 'PREVIOUS_DOT_MISSING' ||
+            (this.prunes && detail.cause === 'PRUNED') ||
             detail.cause === 'OWN_DOT_OLD',
           `${key}: ${JSON.stringify(detail)}`,
         )
@@ -288,7 +330,10 @@ class Device {
     keys: readonly string[],
   ): Promise<string> {
     const options = { timeoutMs: 2_000 }
-    const again = keys.filter((key) => key !== TEXT)
+    // After pruning, a write that lost under `lww` may have left no trace, so `redo` would refuse.
+    const dropped: readonly string[] = this.prunes && keys.includes(REGISTER) ? [REGISTER] : []
+    if (dropped.length > 0) await this.session.takeTheirs(clientProcess.client, dropped, options)
+    const again = keys.filter((key) => key !== TEXT && !dropped.includes(key))
     if (again.length > 0) await this.session.redo(clientProcess.client, again, options)
     if (keys.includes(TEXT)) {
       await this.session.takeTheirs(clientProcess.client, [TEXT], options)

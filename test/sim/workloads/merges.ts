@@ -97,7 +97,7 @@ export class Merges implements Workload {
     if (outcome === 'ok') books.known += by
   }
 
-  /** Adds an element to a list by writing the whole list. */
+  /** Adds an element to a list by writing the whole list, and sometimes moves the first one. */
   private async join(worker: Worker, number: number): Promise<void> {
     const key = `joined-${number}`
     const read = await worker.ask(`read ${key}`, 2_000, () =>
@@ -108,6 +108,7 @@ export class Merges implements Workload {
     await this.world.pause(worker.random.integer(0, 200))
     const element = ++this.lastElement
     const list = [...((entry?.value as bigint[] | undefined) ?? []), element]
+    if (element % 3n !== 0n) list.splice(Number(element) % list.length, 0, list.shift()!)
     const timeoutMs = worker.timeoutMs()
     const conditions = entry === undefined ? { ifAbsent: true } : { context: entry.context }
     const ended = await worker.ask(`put ${element} into ${key}`, timeoutMs, () =>
