@@ -28,10 +28,13 @@ export type BackupErrorKind =
 export class BackupError extends Error {
   override readonly name = 'BackupError'
   readonly kind: BackupErrorKind
+  /** The damaged file, if the error concerns one. */
+  readonly path: string | undefined
 
-  constructor(kind: BackupErrorKind, message: string) {
+  constructor(kind: BackupErrorKind, message: string, path?: string) {
     super(message)
     this.kind = kind
+    this.path = path
   }
 }
 
@@ -40,7 +43,7 @@ export function isBackupError(error: unknown, ...kinds: BackupErrorKind[]): erro
 }
 
 export function damagedFile(path: string, why: string): BackupError {
-  return new BackupError('damaged', `${path} is damaged: ${why}`)
+  return new BackupError('damaged', `${path} is damaged: ${why}`, path)
 }
 
 export function messageOf(error: unknown): string {

@@ -97,6 +97,15 @@ describe('a backup repository', () => {
     )
   })
 
+  it('restores from an older snapshot and the changes if the newest is corrupt', async () => {
+    await create()
+    await rig.fill(keyspace, 100)
+    await increment()
+    const snapshot = await create()
+    rig.store.flipBit(directoryOf(snapshot) + snapshot.copies.at(-1)!.files.at(-1)!.name)
+    await assertRestores()
+  })
+
   it('does not count archived files as restorable', async () => {
     rig.store.archived.add(dataFile(await create()))
     await failsWith(rig.wait(rig.kvctl().plan()), 'damaged', /is archived/)

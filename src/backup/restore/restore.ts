@@ -3,7 +3,9 @@ import type { BackupAccess } from '../../base/backup-metadata.ts'
 import type { ImportInfo } from '../../client/api/backup-client.ts'
 import type { RowTotals } from '../../versions/row-block.ts'
 import { BackupError, isBackupError } from '../errors.ts'
-import { Catalog } from '../repository/catalog.ts'
+import { Catalog, type Damage } from '../repository/catalog.ts'
+import { chainTo } from '../repository/intervals.ts'
+import { directoryOf, parsePath } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { FILE_BYTES } from '../repository/row-files.ts'
 import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
@@ -125,6 +127,7 @@ async function load(
     quotaBytes,
   }
   const rowsBefore = progress.rows
+  const corrupt = new Map<string, Damage[]>()
   for (let attempt = 1, current = source; ; attempt++) {
     const hidden = await client.beginImport({
       ...rules,
@@ -137,8 +140,16 @@ async function load(
       progress.rows = rowsBefore + rows
       return { hidden, loaded }
     } catch (error) {
-      if (!isBackupError(error, 'missing') || attempt === LOAD_ATTEMPTS) throw error
-      current = findMoment(await Catalog.load(repository), moment.at, [name]).sources[0]!
+      if (!isBackupError(error, 'missing', 'damaged') || attempt === LOAD_ATTEMPTS) throw error
+      const { kind, path = '', message } = error
+      const file = parsePath(path)
+      if (file !== undefined) corrupt.set(directoryOf(file.span), [{ path, message }])
+      const catalog = (await Catalog.load(repository)).withDamage(corrupt)
+      if (kind === 'damaged') {
+        if (file === undefined || chainTo(catalog.intact, moment.at) === undefined) throw error
+        context.runtime.notify(`warning: ${message}; using other files that cover the moment`)
+      }
+      current = findMoment(catalog, moment.at, [name]).sources[0]!
       progress.rows = rowsBefore
     }
   }
