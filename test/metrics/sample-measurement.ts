@@ -13,7 +13,7 @@ export function sampleMeasurement(): Measurement {
       ...{ watches: 112, watchLagSeconds: 113, logBytes: 114, cacheBytes: 115 },
       ...{ diskFreeBytes: 116, diskTotalBytes: 117, memoryBytes: 118, memoryLimitBytes: 119 },
       ...{ clockOffsetSeconds: 120, peersUnreachable: 121, backupAgeSeconds: 122 },
-      ...{ backupProtectionRatio: 123, protectedAgeSeconds: 124, backupsBroken: 177 },
+      ...{ backupProtectionRatio: 123, protectedAgeSeconds: 124, backupsBroken: 143 },
       nodes: { up: 125, suspect: 126, down: 127, draining: 128 },
       tasks: { running: 129, blocked: 130 },
       roundTripSeconds: { min: 131, median: 132, max: 133 },
