@@ -60,6 +60,9 @@ function runTwoHistories(seed: number, steps: number): Record<string, number> {
     seen[key] = (seen[key] ?? 0) + 1
     if (mine.kind === 'write' && theirs.kind === 'write') {
       assert.ok(mine.version.clock.actors.length <= 3, 'the clock is bounded')
+      // Merging a false conflict is an event of the store that the reference lacks. Later writes
+      // would conflict with it for real, so the histories could no longer be compared.
+      if (mine.outcome === 'MERGED' && theirs.outcome === 'APPLIED') continue
       pruned.keep(mine.version)
       reference.keep(theirs.version)
     }
@@ -106,6 +109,10 @@ function nameOf(evaluation: Evaluation): string {
 }
 
 describe('pruned clocks', () => {
+  it('merge a false conflict to the requested value', () => {
+    assert.ok(runTwoHistories(1_330_486_320, 200)['APPLIED → MERGED']! > 0)
+  })
+
   it('may cause a false conflict, but never hide a real one', () => {
     const total: Record<string, number> = {}
     holds(
