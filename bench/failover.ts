@@ -64,7 +64,7 @@ try {
     for (const [fault, all] of outages) {
       const times = await outagesOf(fault)
       for (const ms of times) recordMicros(all, ms * 1000)
-      console.log(`round ${round}, ${fault}: SDK and gateways ${times.map(shown).join(', ')} ms`)
+      console.log(`round ${round}, ${fault}: SDK and gateways ${times.map(shown).join('; ')} ms`)
     }
   }
 } finally {

@@ -15,7 +15,7 @@ import { peakMib } from './lib/process-usage.ts'
 import { checkTargets } from './lib/report.ts'
 
 const { minutes, rate, keys, valueBytes, memory } = parseFlags('soak', {
-  minutes: [20, 'duration of the load'],
+  minutes: [20, 'duration of the load, rounded up'],
   rate: [300, 'requests per second'],
   keys: [100_000, 'distinct keys'],
   valueBytes: [256, 'size of a value'],
@@ -35,7 +35,7 @@ const sizes: number[] = []
 
 async function observe(): Promise<void> {
   console.log('total/heap/off-heap memory of each node, in MiB')
-  for (let minute = 0; minute <= minutes; minute++) {
+  for (let minute = 0; minute <= Math.ceil(minutes); minute++) {
     if (minute > 0) await pause(60_000)
     const bytes = await Promise.all(cluster.metricsPorts.map((port) => metricsAt(port, ...METRICS)))
     const mibs = bytes.map((parts) => parts.map((part) => Math.round(part / 2 ** 20)))
