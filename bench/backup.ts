@@ -11,7 +11,7 @@ import { appendFileSync, existsSync, readdirSync, rmSync, statSync } from 'node:
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { SeededRandom } from '../src/base/random.ts'
-import { parseMoment } from '../src/cli/kvctl/syntax/times.ts'
+import { parseMoment } from '../src/syntax/times.ts'
 import { Child } from '../test/e2e/harness/child.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvctlProgram } from '../test/e2e/harness/program.ts'

@@ -9,7 +9,7 @@ import {
   EXIT_UNAVAILABLE,
   EXIT_UNHEALTHY,
   EXIT_USAGE,
-} from '../../src/cli/kvctl/common/exit.ts'
+} from '../../src/base/exit.ts'
 import { code, table } from './markdown.ts'
 
 const CLIENT_CODES: readonly (readonly [number, string])[] = [

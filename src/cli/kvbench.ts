@@ -13,7 +13,7 @@ import {
 import { fillKeys } from './kvbench/runner.ts'
 import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
-import { CliError, EXIT_FAILED } from './kvctl/common/exit.ts'
+import { CliError, EXIT_FAILED } from '../base/exit.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
 import { handleOutputErrors } from './kvctl/output/output-errors.ts'

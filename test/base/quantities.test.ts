@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { parseBytes, parseDuration } from '../../src/cli/kvctl/syntax/units.ts'
+import { parseBytes, parseDuration } from '../../src/syntax/units.ts'
 import { bytes, duration } from '../../src/config/units.ts'
 
 describe('durations and sizes', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { exitCodeOf } from '../../src/cli/kvctl/common/exit.ts'
+import { exitCodeOf } from '../../src/base/exit.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 

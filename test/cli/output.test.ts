@@ -5,11 +5,11 @@ import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import { printableLines } from '../../src/base/printable.ts'
 import { completionWords } from '../../src/cli/kvctl/completion.ts'
-import { problemsOf } from '../../src/cli/kvctl/cluster/status-problems.ts'
+import { problemsOf } from '../../src/doctor/status-problems.ts'
 import { parsePartition, parseRetention } from '../../src/cli/kvctl/keyspaces/keyspace-commands.ts'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
-import { describeExit } from '../../src/cli/kvctl/dev/dev-node.ts'
-import { CliError, exitCodeOf } from '../../src/cli/kvctl/common/exit.ts'
+import { describeExit } from '../../src/local-cluster/dev-node.ts'
+import { CliError, exitCodeOf } from '../../src/base/exit.ts'
 import {
   Output,
   parseFormat,

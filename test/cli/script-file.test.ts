@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { textOfFile } from '../../src/cli/kvctl/syntax/strict-text.ts'
+import { textOfFile } from '../../src/syntax/strict-text.ts'
 import { parseScript } from '../../src/cli/kvctl/keys/txn-parser.ts'
 import { ENCODINGS } from '../text-variants.ts'
 

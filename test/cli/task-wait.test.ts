@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { EXIT_FAILED, exitCodeOf } from '../../src/cli/kvctl/common/exit.ts'
+import { EXIT_FAILED, exitCodeOf } from '../../src/base/exit.ts'
 import type { Task } from '../../src/cli/kvctl/layouts/task.ts'
 import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
 import { waitForTask } from '../../src/cli/kvctl/tasks/task-wait.ts'

@@ -1,6 +1,6 @@
 /** The failure-domain rule in a cluster of three hosts with two nodes each. */
 import assert from 'node:assert/strict'
-import { problemsOf } from '../../src/cli/kvctl/cluster/status-problems.ts'
+import { problemsOf } from '../../src/doctor/status-problems.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import { assertDistinctHosts } from '../sim/failure-domains.ts'

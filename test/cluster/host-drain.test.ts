@@ -2,12 +2,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import { Command } from 'commander'
-import {
-  EXIT_CONFLICT,
-  EXIT_NOT_FOUND,
-  EXIT_USAGE,
-  exitCodeOf,
-} from '../../src/cli/kvctl/common/exit.ts'
+import { EXIT_CONFLICT, EXIT_NOT_FOUND, EXIT_USAGE, exitCodeOf } from '../../src/base/exit.ts'
 import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
 import { addNodeCommands } from '../../src/cli/kvctl/nodes/node-commands.ts'
 import { Output } from '../../src/cli/kvctl/output/output.ts'

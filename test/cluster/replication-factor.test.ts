@@ -1,6 +1,6 @@
 /** Changes of the replication factor on a running cluster. */
 import assert from 'node:assert/strict'
-import { problemsOf } from '../../src/cli/kvctl/cluster/status-problems.ts'
+import { problemsOf } from '../../src/doctor/status-problems.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { assertDistinctHosts, hostLabels } from '../sim/failure-domains.ts'
 import { CheckedLoad } from './rig/checked-load.ts'

@@ -7,8 +7,8 @@ import {
   currentTimestamp,
   planRevert,
   type RevertScope,
-} from '../../src/cli/kvctl/revert/revert-plan.ts'
-import { RevertWriter } from '../../src/cli/kvctl/revert/revert-writer.ts'
+} from '../../src/revert/revert-plan.ts'
+import { RevertWriter } from '../../src/revert/revert-writer.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'

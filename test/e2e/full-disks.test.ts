@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { RingKvError } from '../../src/base/errors.ts'
-import { EXIT_UNHEALTHY } from '../../src/cli/kvctl/common/exit.ts'
+import { EXIT_UNHEALTHY } from '../../src/base/exit.ts'
 import { Cluster } from './harness/cluster.ts'
 import { eventually } from './harness/eventually.ts'
 

@@ -1,11 +1,6 @@
 /** Tests the keyspace commands of kvctl, as administrators and their scripts use them. */
 import assert from 'node:assert/strict'
-import {
-  EXIT_CONFLICT,
-  EXIT_NOT_FOUND,
-  EXIT_OK,
-  EXIT_USAGE,
-} from '../../src/cli/kvctl/common/exit.ts'
+import { EXIT_CONFLICT, EXIT_NOT_FOUND, EXIT_OK, EXIT_USAGE } from '../../src/base/exit.ts'
 import { useCluster } from './harness/cluster.ts'
 
 describe('kvctl keyspace', () => {

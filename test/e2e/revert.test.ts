@@ -1,6 +1,6 @@
 /** `kvctl revert`, and the options of `kvctl watch`, as an administrator uses them. */
 import assert from 'node:assert/strict'
-import { EXIT_CONFLICT, EXIT_OK, EXIT_USAGE } from '../../src/cli/kvctl/common/exit.ts'
+import { EXIT_CONFLICT, EXIT_OK, EXIT_USAGE } from '../../src/base/exit.ts'
 import { useCluster } from './harness/cluster.ts'
 
 describe('kvctl revert', () => {

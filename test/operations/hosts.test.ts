@@ -9,7 +9,7 @@
  */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { EXIT_CONFLICT } from '../../src/cli/kvctl/common/exit.ts'
+import { EXIT_CONFLICT } from '../../src/base/exit.ts'
 import { hostsAllowed } from '../e2e/harness/hosts.ts'
 import { changes } from './hosts/changes.ts'
 import { deployment } from './hosts/deployment.ts'

@@ -8,8 +8,8 @@ import { until } from '../../deploy/cluster/waiting.ts'
 import type { Step } from '../../deploy/plan/step.ts'
 import { BACKUP_NAME } from '../../deploy/topology/backup-relations.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
-import { CliError, EXIT_NOT_FOUND, EXIT_UNAVAILABLE, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
-import { formatSeconds } from '../kvctl/syntax/units.ts'
+import { CliError, EXIT_NOT_FOUND, EXIT_UNAVAILABLE, EXIT_UNHEALTHY } from '../../base/exit.ts'
+import { formatSeconds } from '../../syntax/units.ts'
 import type { DeploySession } from './session.ts'
 
 export const CLUSTER_VERSION_MIN = 6

@@ -12,7 +12,7 @@ import { nextStep, rotateAuthority, type RotationStep } from '../../deploy/plan/
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import { certificatesIn, commonNameOf } from '../../security/pem.ts'
 import { readPublic } from '../../security/private-file.ts'
-import { usageError } from '../kvctl/common/exit.ts'
+import { usageError } from '../../base/exit.ts'
 import { certificatesAt } from '../kvctl/layouts/certificate.ts'
 import { backupCertificateSteps } from './backup-changes.ts'
 import {

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { checkHosts } from '../../deploy/check/run.ts'
 import { planFixes } from '../../deploy/plan/fix-plan.ts'
-import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
+import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
 import { FINDINGS } from './layouts.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 

@@ -4,7 +4,7 @@ import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { prompt } from '../kvctl/common/prompt.ts'
-import { CliError, EXIT_CONFLICT } from '../kvctl/common/exit.ts'
+import { CliError, EXIT_CONFLICT } from '../../base/exit.ts'
 import { backupErasure } from './backup-changes.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 

@@ -4,7 +4,7 @@ import { createReadStream, existsSync, readFileSync } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import type { Command } from 'commander'
 import type { Package } from '../../deploy/plan/deploy-plan.ts'
-import { usageError } from '../kvctl/common/exit.ts'
+import { usageError } from '../../base/exit.ts'
 import type { DeploySession } from './session.ts'
 
 export interface PackageFlags {

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
-import { parseDuration } from '../kvctl/syntax/units.ts'
+import { parseDuration } from '../../syntax/units.ts'
 import { followWithBackup } from './backup-changes.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'

@@ -2,7 +2,7 @@
  * `ringkv-deploy rolling-restart`: restarts one host at a time while the cluster stays available.
  */
 import type { Command } from 'commander'
-import { parseDuration } from '../kvctl/syntax/units.ts'
+import { parseDuration } from '../../syntax/units.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
 

@@ -26,10 +26,10 @@ import {
   EXIT_INTERRUPTED,
   EXIT_NOT_FOUND,
   usageError,
-} from '../kvctl/common/exit.ts'
+} from '../../base/exit.ts'
 import { kvctlHints } from '../kvctl/common/hints.ts'
 import { FORMATS, Output, parseFormat, type Write } from '../kvctl/output/output.ts'
-import { parseCount } from '../kvctl/syntax/units.ts'
+import { parseCount } from '../../syntax/units.ts'
 import { Audit } from './audit.ts'
 import type { ShownStep } from './layouts.ts'
 import { NODE_LAYOUT, STEPS_WITH_NODES } from './node-layout.ts'

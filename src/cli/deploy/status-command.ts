@@ -6,7 +6,7 @@ import { inspectScript, readHostState, type HostState } from '../../deploy/plan/
 import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Remote } from '../../deploy/remote/ssh.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
-import { CliError, EXIT_UNHEALTHY } from '../kvctl/common/exit.ts'
+import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
 import { stateText, type Node } from '../kvctl/layouts/node.ts'
 import { reportBackup } from './backup-service.ts'
 import { HOST_STATES, isHealthy, NODE_STATES, type NodeStatus } from './layouts.ts'

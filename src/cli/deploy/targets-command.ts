@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import type { Command } from 'commander'
 import { isScrapable, scrapeTargets } from '../../deploy/cluster/scrape-targets.ts'
 import { replaceFile } from '../../security/replace-file.ts'
-import { CliError, EXIT_CONFLICT } from '../kvctl/common/exit.ts'
+import { CliError, EXIT_CONFLICT } from '../../base/exit.ts'
 import { withHosts, withSession, type Environment } from './session.ts'
 
 /** Prometheus runs as another user. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
-import { CliError, EXIT_CONFLICT } from '../kvctl/common/exit.ts'
+import { CliError, EXIT_CONFLICT } from '../../base/exit.ts'
 import { deployHints, type Environment } from './session.ts'
 
 /** The relative path is the same in the source tree and in an installed package. */

@@ -1,13 +1,13 @@
 /** Validates kvbench's flags and converts them into a benchmark plan. */
 import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
-import { usageError } from '../kvctl/common/exit.ts'
+import { usageError } from '../../base/exit.ts'
 import {
   findCertificate,
   findEndpoints,
   findLogin,
   type CertificateFlags,
 } from '../kvctl/common/session.ts'
-import { parseBytes, parseCount, parseDuration } from '../kvctl/syntax/units.ts'
+import { parseBytes, parseCount, parseDuration } from '../../syntax/units.ts'
 import type { BenchPlan, Workload } from './plan.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 import { isYcsb, YCSB_ZIPF } from './ycsb.ts'

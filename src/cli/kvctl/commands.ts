@@ -26,7 +26,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   backup: async () => (await import('./backup/backup-commands.ts')).addBackupCommands,
   restore: async () => (await import('./backup/restore-command.ts')).addRestoreCommand,
   status: async () => (await import('./cluster/status-command.ts')).addStatusCommand,
-  doctor: async () => (await import('./doctor/doctor-command.ts')).addDoctorCommand,
+  doctor: async () => (await import('./diagnostics/doctor-command.ts')).addDoctorCommand,
   console: async () => (await import('./console/console-command.ts')).addConsoleCommand,
   slow: async () => (await import('./diagnostics/slow-command.ts')).addSlowCommand,
   hot: async () => (await import('./diagnostics/hot-command.ts')).addHotCommand,

@@ -7,7 +7,7 @@ import { reportFailure } from './common/failure.ts'
 import { kvctlHints } from './common/hints.ts'
 import { buildProgram } from './program.ts'
 import { standardOutput } from './output/standard-output.ts'
-import { checkArguments } from './syntax/strict-text.ts'
+import { checkArguments } from '../../syntax/strict-text.ts'
 import { handleOutputErrors, setOutputRole } from './output/output-errors.ts'
 
 export async function main(): Promise<void> {

@@ -5,7 +5,7 @@
 import { Command } from 'commander'
 import { printableLines } from '../../base/printable.ts'
 import { COMMANDS } from './commands.ts'
-import { KEY_NAMES_HELP } from './syntax/key-names.ts'
+import { KEY_NAMES_HELP } from '../../syntax/key-names.ts'
 import { FORMATS } from './output/output.ts'
 import {
   CliSession,

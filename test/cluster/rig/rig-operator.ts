@@ -1,8 +1,8 @@
 /** An administrator of a simulated cluster, who follows the recovery procedures of the runbook. */
 import assert from 'node:assert/strict'
-import { diagnose } from '../../../src/cli/kvctl/doctor/diagnose.ts'
-import type { Finding } from '../../../src/cli/kvctl/doctor/finding.ts'
-import { problemsOf } from '../../../src/cli/kvctl/cluster/status-problems.ts'
+import { diagnose } from '../../../src/doctor/diagnose.ts'
+import type { Finding } from '../../../src/doctor/finding.ts'
+import { problemsOf } from '../../../src/doctor/status-problems.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { adminService } from '../../../src/server/admin/admin-service.ts'
 import { RigAdmin } from './rig-admin.ts'

@@ -123,7 +123,7 @@ export const CHANGE_FEED: MutantGroup = {
     {
       name: 'revert-overwrites-newer-write',
       rule: 'a revert skips a key that changed after the plan',
-      where: 'src/cli/kvctl/revert/revert-writer.ts',
+      where: 'src/revert/revert-writer.ts',
       find: 'this.scope.plannedAt + 1',
       put: 'Number.MAX_SAFE_INTEGER',
       caughtBy: { tests: [REVERT] },
@@ -131,7 +131,7 @@ export const CHANGE_FEED: MutantGroup = {
     {
       name: 'revert-revives-expired-value',
       rule: 'a revert does not bring back a value that has expired',
-      where: 'src/cli/kvctl/revert/revert-plan.ts',
+      where: 'src/revert/revert-plan.ts',
       find: 'hasExpired ? undefined : then',
       put: 'then',
       caughtBy: { tests: [REVERT] },

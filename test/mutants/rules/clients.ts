@@ -17,10 +17,10 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'tsv-quote-joins-rows',
       rule: 'a quotation mark does not join complete TSV rows',
-      where: 'src/cli/kvctl/load/csv-records.ts',
+      where: 'src/load/csv-records.ts',
       find: 'lines.length > 1',
       put: 'lines.length < 1',
-      caughtBy: { tests: ['test/cli/load-input.test.ts'] },
+      caughtBy: { tests: ['test/load/load-input.test.ts'] },
     },
     {
       name: 'client-accepts-any-cluster',

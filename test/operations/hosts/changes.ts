@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
-import { EXIT_FAILED, EXIT_OK, EXIT_UNHEALTHY } from '../../../src/cli/kvctl/common/exit.ts'
+import { EXIT_FAILED, EXIT_OK, EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
 import { eventually } from '../../e2e/harness/eventually.ts'
 import { assertPrinted, INITIAL, NAME, until, type Story } from './story.ts'
 

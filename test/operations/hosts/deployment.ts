@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
-import { EXIT_CONFLICT, EXIT_FAILED, EXIT_UNHEALTHY } from '../../../src/cli/kvctl/common/exit.ts'
+import { EXIT_CONFLICT, EXIT_FAILED, EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
 import { packageForNewerGlibc } from '../../e2e/harness/host-package.ts'
 import { hasNewestNode } from '../../e2e/harness/newest-node.ts'
 import { assertPrinted, BACKUP_UNIT, INITIAL, NAME, PORTS, type Story } from './story.ts'

@@ -6,12 +6,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { VERSION } from '../../../src/base/version.ts'
-import {
-  EXIT_CONFLICT,
-  EXIT_FAILED,
-  EXIT_OK,
-  EXIT_UNHEALTHY,
-} from '../../../src/cli/kvctl/common/exit.ts'
+import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK, EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
 import { PROJECT } from '../../docs/command-lines.ts'
 import { releasePackage } from '../../e2e/harness/host-package.ts'
 import { assertPrinted, BACKUP_UNIT, NAME, until, type Story } from './story.ts'

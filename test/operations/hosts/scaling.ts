@@ -1,7 +1,7 @@
 /** Hosts that join, replace another and leave. */
 import assert from 'node:assert/strict'
 import { VERSION } from '../../../src/base/version.ts'
-import { EXIT_UNHEALTHY } from '../../../src/cli/kvctl/common/exit.ts'
+import { EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
 import { releasePackage } from '../../e2e/harness/host-package.ts'
 import { assertPrinted, FINAL, NAME, type Story } from './story.ts'
 

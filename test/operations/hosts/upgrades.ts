@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
-import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK } from '../../../src/cli/kvctl/common/exit.ts'
+import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK } from '../../../src/base/exit.ts'
 import {
   packageForNewerGlibc,
   packageName,

@@ -1,6 +1,6 @@
 /** `kvctl backup`: its subcommands and options. Each implementation is loaded when it runs. */
 import type { Command } from 'commander'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import type { Environment, RunCommand } from '../common/session.ts'
 import { collectKeyspaces, withKeyFile, withTransferOptions } from './flags.ts'
 import type { RepositoryFlags } from './flags.ts'

@@ -1,8 +1,8 @@
 /** The options that `backup` and `restore` share. */
 import type { Command } from 'commander'
 import { BACKUP_RATE_MIN, BACKUP_WORKERS_MAX } from '../../../base/backup-limits.ts'
-import { usageError } from '../common/exit.ts'
-import { parseBytes, parseCount, parseDuration } from '../syntax/units.ts'
+import { usageError } from '../../../base/exit.ts'
+import { parseBytes, parseCount, parseDuration } from '../../../syntax/units.ts'
 
 export interface RepositoryFlags {
   readonly keyFile?: string

@@ -5,10 +5,10 @@ import type { Manifest } from '../../../backup/repository/manifest.ts'
 import { isSnapshot } from '../../../backup/repository/paths.ts'
 import type { Problem } from '../../../backup/repository/verify.ts'
 import { printable } from '../../../base/printable.ts'
-import { counted } from '../output/counted.ts'
+import { counted } from '../../../syntax/counted.ts'
 import type { Output } from '../output/output.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { formatBytes, formatSeconds } from '../syntax/units.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export function intervalData({ from, to }: Interval): { from: string; to: string } {
   return { from: formatTimestamp(from), to: formatTimestamp(to) }

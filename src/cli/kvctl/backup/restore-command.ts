@@ -1,6 +1,6 @@
 /** `kvctl restore`: its options. The implementation is loaded when it runs. */
 import { Option, type Command } from 'commander'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import type { Environment, RunCommand } from '../common/session.ts'
 import { collectKeyspaces, withTransferOptions } from './flags.ts'
 import type { RestoreFlags } from './restore-actions.ts'

@@ -6,7 +6,7 @@ import type { Command } from 'commander'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
-import { formatSeconds } from '../syntax/units.ts'
+import { formatSeconds } from '../../../syntax/units.ts'
 
 interface AdoptFlags {
   readonly apply?: boolean

@@ -1,11 +1,11 @@
 /** `kvctl config`: shows and changes cluster-wide settings. */
 import type { Command } from 'commander'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import { SETTING_CHANGES, SETTINGS, unitOf } from '../layouts/setting.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { parseBytes, parseDuration } from '../syntax/units.ts'
+import { parseBytes, parseDuration } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
 interface SetFlags {

@@ -1,7 +1,7 @@
 /** `kvctl rebalance`: shows a rebalancing plan, or applies exactly the plan that was shown. */
 import type { Command } from 'commander'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
+import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { MOVES } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
 import { finishPlanned } from '../tasks/planned.ts'

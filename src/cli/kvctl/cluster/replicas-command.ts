@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { REPLICATION_FACTOR_MAX } from '../../../base/replication-factor.ts'
 import type { RunCommand } from '../common/session.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount } from '../../../syntax/units.ts'
 import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
 
 interface ReplicasFlags extends PlannedFlags {

@@ -2,11 +2,11 @@
 import type { Command } from 'commander'
 import { printable } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { EXIT_UNHEALTHY } from '../common/exit.ts'
+import { EXIT_UNHEALTHY } from '../../../base/exit.ts'
 import { byId, NODES, type Node } from '../layouts/node.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
-import { problemsOf } from './status-problems.ts'
+import { problemsOf } from '../../../doctor/status-problems.ts'
 import { addView } from '../output/view.ts'
 import { healthOf } from '../../../console/server/cluster/snapshot.ts'
 

@@ -1,6 +1,6 @@
 /** Guards the options that destroy data if a number of days is taken for seconds. */
-import { counted } from '../output/counted.ts'
-import { usageError } from './exit.ts'
+import { counted } from '../../../syntax/counted.ts'
+import { usageError } from '../../../base/exit.ts'
 import type { CliSession } from './session.ts'
 
 /**

@@ -1,7 +1,7 @@
 /** The top-level error handler of the command-line programs. */
 import { CommanderError } from 'commander'
 import type { Hints } from '../../../base/hints.ts'
-import { EXIT_OK, EXIT_USAGE, exitCodeOf } from './exit.ts'
+import { EXIT_OK, EXIT_USAGE, exitCodeOf } from '../../../base/exit.ts'
 
 /** Prints the error and sets the exit code. The process exits when its pending work is done. */
 export async function reportFailure(error: unknown, hints?: Hints, user?: string): Promise<void> {

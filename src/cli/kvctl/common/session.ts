@@ -9,11 +9,11 @@ import { AdminClient } from '../../../client/api/admin-client.ts'
 import type { RingKvClient } from '../../../client/index.ts'
 import type { LoginOptions } from '../../../client/api/login-options.ts'
 import type { ClientFiles } from '../../../client/api/tls.ts'
-import { isSecure, userFiles } from '../dev/dev-certificates.ts'
-import { usageError } from './exit.ts'
+import { isSecure, userFiles } from '../../../local-cluster/dev-certificates.ts'
+import { usageError } from '../../../base/exit.ts'
 import { kvctlHints } from './hints.ts'
 import { Output, parseFormat, type Write } from '../output/output.ts'
-import { parseDuration } from '../syntax/units.ts'
+import { parseDuration } from '../../../syntax/units.ts'
 
 export const DEFAULT_ENDPOINTS: readonly string[] = [
   '127.0.0.1:7401',

@@ -1,6 +1,6 @@
 /** The port option of the web console. */
-import { usageError } from '../common/exit.ts'
-import { parseCount } from '../syntax/units.ts'
+import { usageError } from '../../../base/exit.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 const PORT_MAX = 65_535
 

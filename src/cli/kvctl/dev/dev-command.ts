@@ -11,8 +11,8 @@ import type { AdminClient } from '../../../client/api/admin-client.ts'
 import type { ConsoleServer } from '../../../console/server/http/console-server.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { FATAL_EXIT_CODES } from '../../../base/errors.ts'
-import { ensureCertificates } from './dev-certificates.ts'
-import { describeExit, DevNode, type NodeExit } from './dev-node.ts'
+import { ensureCertificates } from '../../../local-cluster/dev-certificates.ts'
+import { describeExit, DevNode, type NodeExit } from '../../../local-cluster/dev-node.ts'
 import {
   checkPorts,
   createDataDirectory,
@@ -22,12 +22,12 @@ import {
   withoutRunning,
   writeEndpoints,
   type DevPlan,
-} from './dev-plan.ts'
-import { CliError, EXIT_FAILED, usageError } from '../common/exit.ts'
+} from '../../../local-cluster/dev-plan.ts'
+import { CliError, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import { parsePort } from '../console/port.ts'
 import { Output } from '../output/output.ts'
 import { DEFAULT_ENDPOINTS, ENDPOINTS_FILE, type Environment } from '../common/session.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 /** Startup fails if it makes no progress for this long. */
 const STUCK_AFTER_MS = 60_000

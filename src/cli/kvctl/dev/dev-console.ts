@@ -6,8 +6,8 @@ import type { ConsoleServer } from '../../../console/server/http/console-server.
 import { ENDPOINTS_FILE } from '../common/session.ts'
 import { exampleCommands } from '../console/examples.ts'
 import { launchConsole } from '../console/launch.ts'
-import type { DevNode } from './dev-node.ts'
-import type { DevPlan } from './dev-plan.ts'
+import type { DevNode } from '../../../local-cluster/dev-node.ts'
+import type { DevPlan } from '../../../local-cluster/dev-plan.ts'
 
 const TIMEOUT_MS = 5000
 

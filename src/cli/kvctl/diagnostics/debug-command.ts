@@ -3,10 +3,10 @@ import type { Command } from 'commander'
 import { printable } from '../../../base/printable.ts'
 import { VERSION } from '../../../base/version.ts'
 import { AdminClient } from '../../../client/api/admin-client.ts'
-import { CliError, EXIT_FAILED, exitCodeOf, usageError } from '../common/exit.ts'
+import { CliError, EXIT_FAILED, exitCodeOf, usageError } from '../../../base/exit.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
 import type { Output } from '../output/output.ts'
-import { parseCount, parseDuration } from '../syntax/units.ts'
+import { parseCount, parseDuration } from '../../../syntax/units.ts'
 import { Bundle, jsonText, missingFileOf, type BundleOptions, type MissingFile } from './bundle.ts'
 
 const PROFILE_SECONDS_MAX = 20

@@ -4,8 +4,8 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { RunCommand } from '../common/session.ts'
 import type { Column, Layout, Output } from '../output/output.ts'
 import { addView } from '../output/view.ts'
-import { parseCount } from '../syntax/units.ts'
-import { keyColumn, keyFields, missingText } from './observed.ts'
+import { parseCount } from '../../../syntax/units.ts'
+import { keyColumn, keyFields, missingText } from '../../../doctor/observed.ts'
 
 type HotSpot = wire.HotSpot.$Properties
 

@@ -4,9 +4,9 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { RunCommand } from '../common/session.ts'
 import type { Layout, Output } from '../output/output.ts'
 import { addView } from '../output/view.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { parseCount } from '../syntax/units.ts'
-import { keyColumn, keyFields, missingText } from './observed.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { parseCount } from '../../../syntax/units.ts'
+import { keyColumn, keyFields, missingText } from '../../../doctor/observed.ts'
 
 type SlowRequest = wire.SlowRequestInfo.$Properties
 

@@ -3,7 +3,7 @@ import type { Hints } from '../../../base/hints.ts'
 import { describeConflict, type Conflict } from '../../../client/wire/conflicts.ts'
 import type { ConflictWords } from '../../../versions/describe-conflict.ts'
 import { keyspaceFlag } from '../common/hints.ts'
-import { nameOfKey } from '../syntax/key-names.ts'
+import { nameOfKey } from '../../../syntax/key-names.ts'
 
 /** Longest context, in bytes, that is shown as part of a command to copy. */
 const CONTEXT_SHOWN_MAX = 512

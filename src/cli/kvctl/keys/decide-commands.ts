@@ -5,10 +5,10 @@
 import type { Command } from 'commander'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import type { Layout } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
-import { formatTimestamp } from '../syntax/times.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
 import { addView } from '../output/view.ts'
 
 type Undecided = wire.UndecidedTransaction.$Properties

@@ -3,10 +3,10 @@ import type { Entry, KeyInput } from '../../../client/index.ts'
 import { peekContext } from '../../../versions/context.ts'
 import { describeClock } from '../../../versions/describe.ts'
 import { contextText } from './conflict-text.ts'
-import { jsonOfKey } from '../syntax/exact-json.ts'
-import { CliError, EXIT_NOT_FOUND } from '../common/exit.ts'
-import { nameOfKey } from '../syntax/key-names.ts'
-import { jsonOfValue } from '../syntax/values.ts'
+import { jsonOfKey } from '../../../syntax/exact-json.ts'
+import { CliError, EXIT_NOT_FOUND } from '../../../base/exit.ts'
+import { nameOfKey } from '../../../syntax/key-names.ts'
+import { jsonOfValue } from '../../../syntax/values.ts'
 
 /** Describes the version vector of a context, newest event first. */
 export function clockText(context: Uint8Array): string {

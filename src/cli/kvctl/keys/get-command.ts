@@ -3,14 +3,14 @@ import type { Command } from 'commander'
 import type { Entry, KeyInput } from '../../../client/index.ts'
 import { contextText } from './conflict-text.ts'
 import { clockText, entryData, notFound } from './entry-data.ts'
-import { usageError } from '../common/exit.ts'
-import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import { usageError } from '../../../base/exit.ts'
+import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
 import type { RunCommand } from '../common/session.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { displayValue, plainValue, rawValue } from '../syntax/values.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { displayValue, plainValue, rawValue } from '../../../syntax/values.ts'
 
 interface GetFlags extends ReadFlags, TraceFlags {
   readonly meta?: boolean

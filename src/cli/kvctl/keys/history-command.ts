@@ -1,13 +1,13 @@
 /** `kvctl history`: lists the retained MVCC versions of a key. */
 import type { Command } from 'commander'
 import type { KeyHistory, KeyVersion } from '../../../client/index.ts'
-import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, type ReadFlags } from './read-flags.ts'
 import type { RunCommand } from '../common/session.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { jsonOfValue, valueCell } from '../syntax/values.ts'
-import { parseCount } from '../syntax/units.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 interface HistoryFlags extends ReadFlags {
   readonly limit: string

@@ -1,7 +1,7 @@
 /** `kvctl incr`: atomically increments an integer. */
 import type { Command } from 'commander'
-import { intOfText } from '../syntax/exact-json.ts'
-import { keyOfArgument } from '../syntax/key-names.ts'
+import { intOfText } from '../../../syntax/exact-json.ts'
+import { keyOfArgument } from '../../../syntax/key-names.ts'
 import type { RunCommand } from '../common/session.ts'
 import { printWrite } from './write-result.ts'
 

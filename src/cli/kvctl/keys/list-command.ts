@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import type { KeyInput, ListResult, RingKvClient, Scalar } from '../../../client/index.ts'
 import { expectList } from '../../../client/wire/entries.ts'
 import { entryData, notFound } from './entry-data.ts'
-import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { RunCommand } from '../common/session.ts'
 import {
   displayValue,
@@ -11,7 +11,7 @@ import {
   parseElement,
   plainValue,
   type ValueFlags,
-} from '../syntax/values.ts'
+} from '../../../syntax/values.ts'
 import { addQueueCommands } from './queue-commands.ts'
 import { addValueFlags } from './write-flags.ts'
 import { printWrite } from './write-result.ts'

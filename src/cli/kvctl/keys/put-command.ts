@@ -1,13 +1,13 @@
 /** `kvctl put`: sets the value of a key, from the command line or a file. */
 import type { Command } from 'commander'
 import type { PutOptions, RingKvClient } from '../../../client/index.ts'
-import { usageError } from '../common/exit.ts'
-import { keyOfArgument } from '../syntax/key-names.ts'
+import { usageError } from '../../../base/exit.ts'
+import { keyOfArgument } from '../../../syntax/key-names.ts'
 import type { RunCommand } from '../common/session.ts'
-import { readInput, textOfBytes } from '../syntax/strict-text.ts'
-import { parseTime } from '../syntax/times.ts'
-import { parseDuration } from '../syntax/units.ts'
-import { parseValue, type ValueFlags } from '../syntax/values.ts'
+import { readInput, textOfBytes } from '../../../syntax/strict-text.ts'
+import { parseTime } from '../../../syntax/times.ts'
+import { parseDuration } from '../../../syntax/units.ts'
+import { parseValue, type ValueFlags } from '../../../syntax/values.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags } from './trace.ts'
 import {
   addOverwriteFlags,

@@ -2,13 +2,13 @@
 import type { Command } from 'commander'
 import { quoted } from '../../../base/printable.ts'
 import type { KeyInput, Scalar } from '../../../client/index.ts'
-import { CliError, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
+import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import type { RunCommand } from '../common/session.ts'
 import type { Output } from '../output/output.ts'
-import { jsonOfKey } from '../syntax/exact-json.ts'
-import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
-import { parseCount, parseDuration } from '../syntax/units.ts'
-import { jsonOfValue, plainValue } from '../syntax/values.ts'
+import { jsonOfKey } from '../../../syntax/exact-json.ts'
+import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
+import { parseCount, parseDuration } from '../../../syntax/units.ts'
+import { jsonOfValue, plainValue } from '../../../syntax/values.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
 
 interface PopFlags {

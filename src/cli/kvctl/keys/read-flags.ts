@@ -1,8 +1,8 @@
 /** The `--at` and `--stale` flags, which select a snapshot read or a bounded-staleness read. */
 import type { ReadOptions, RingKvClient } from '../../../client/index.ts'
-import { usageError } from '../common/exit.ts'
-import { parseTime } from '../syntax/times.ts'
-import { parseDuration } from '../syntax/units.ts'
+import { usageError } from '../../../base/exit.ts'
+import { parseTime } from '../../../syntax/times.ts'
+import { parseDuration } from '../../../syntax/units.ts'
 
 /** The flags that select the read timestamp. */
 export interface ReadFlags {

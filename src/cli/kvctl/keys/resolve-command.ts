@@ -2,11 +2,11 @@
 import { Option, type Command } from 'commander'
 import { quotedWord } from '../../../base/hints.ts'
 import { timestamp, type OperationId } from '../../../base/ids.ts'
-import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
-import { bytesOfName } from '../syntax/key-names.ts'
+import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
+import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { UnresolvedOperation } from '../../../client/index.ts'
-import { parseCount } from '../syntax/units.ts'
-import { displayValue, jsonOfValue } from '../syntax/values.ts'
+import { parseCount } from '../../../syntax/units.ts'
+import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
 
 interface ResolveFlags {

@@ -1,15 +1,15 @@
 /** `kvctl scan`: prints rows as a table, or as JSON lines that `kvctl load` can read back. */
 import type { Command } from 'commander'
 import type { KeyedEntry, ScanOptions } from '../../../client/index.ts'
-import { jsonOfKey } from '../syntax/exact-json.ts'
-import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import { jsonOfKey } from '../../../syntax/exact-json.ts'
+import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import type { RunCommand } from '../common/session.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { jsonOfValue, valueCell } from '../syntax/values.ts'
-import { parseCount } from '../syntax/units.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 interface ScanFlags extends ReadFlags {
   readonly start?: string

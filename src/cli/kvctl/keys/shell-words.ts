@@ -3,7 +3,7 @@
  * quotes literally except for \" and \\; a backslash escapes the next character. \xHH is always
  * preserved, because it denotes a byte of a key. Nothing is expanded or executed.
  */
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 
 /** The word separators. Other Unicode spaces are part of a word. */
 const BLANK = /[ \t\r\n]/

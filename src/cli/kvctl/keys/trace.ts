@@ -3,7 +3,7 @@ import { printable } from '../../../base/printable.ts'
 import type { Dispatcher } from '../../../client/dispatch/dispatcher.ts'
 import { Tracer, type Exchange } from '../../../client/dispatch/tracer.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import type { Output } from '../output/output.ts'
 
 export const TRACE_FLAG = [

@@ -14,14 +14,14 @@
  * comment with `#`.
  */
 import type { Compare, Operation, Relation } from '../../../client/index.ts'
-import { intOfText } from '../syntax/exact-json.ts'
-import { usageError } from '../common/exit.ts'
-import { keyOfArgument } from '../syntax/key-names.ts'
+import { intOfText } from '../../../syntax/exact-json.ts'
+import { usageError } from '../../../base/exit.ts'
+import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { parsePositions } from './queue-commands.ts'
 import { splitWords, trimBlanks, type Word } from './shell-words.ts'
-import { parseMoment } from '../syntax/times.ts'
-import { parseElement, parseValue, type ValueFlags } from '../syntax/values.ts'
-import { parseCount, parseDuration } from '../syntax/units.ts'
+import { parseMoment } from '../../../syntax/times.ts'
+import { parseElement, parseValue, type ValueFlags } from '../../../syntax/values.ts'
+import { parseCount, parseDuration } from '../../../syntax/units.ts'
 
 export interface Script {
   readonly compare: Compare[]

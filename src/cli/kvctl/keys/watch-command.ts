@@ -2,14 +2,14 @@
 import type { Command } from 'commander'
 import { printable } from '../../../base/printable.ts'
 import type { WatchChange, WatchEvent, WatchOptions, WatchProgress } from '../../../client/index.ts'
-import { bytesOfBase64, jsonOfKey } from '../syntax/exact-json.ts'
-import { usageError } from '../common/exit.ts'
-import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import { bytesOfBase64, jsonOfKey } from '../../../syntax/exact-json.ts'
+import { usageError } from '../../../base/exit.ts'
+import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
-import { formatTimestamp, parseTime } from '../syntax/times.ts'
-import { displayValue, jsonOfValue } from '../syntax/values.ts'
-import { parseCount, parseDuration } from '../syntax/units.ts'
+import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
+import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
+import { parseCount, parseDuration } from '../../../syntax/units.ts'
 
 interface WatchFlags {
   readonly prefix?: string

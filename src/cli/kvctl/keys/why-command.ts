@@ -16,13 +16,13 @@ import {
 } from '../../../versions/describe.ts'
 import { typedValue } from '../../../client/wire/values.ts'
 import { explainConflict } from './conflict-text.ts'
-import { jsonOfKey } from '../syntax/exact-json.ts'
-import { keyOfArgument, nameOfKey } from '../syntax/key-names.ts'
+import { jsonOfKey } from '../../../syntax/exact-json.ts'
+import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
-import { parseMoment } from '../syntax/times.ts'
-import { jsonOfValue } from '../syntax/values.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseMoment } from '../../../syntax/times.ts'
+import { jsonOfValue } from '../../../syntax/values.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 interface WhyFlags {
   readonly limit: string

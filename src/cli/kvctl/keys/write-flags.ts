@@ -2,8 +2,8 @@
 import { Option, type Command } from 'commander'
 import type { OverwriteOptions } from '../../../client/index.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
-import { bytesOfBase64 } from '../syntax/exact-json.ts'
-import { usageError } from '../common/exit.ts'
+import { bytesOfBase64 } from '../../../syntax/exact-json.ts'
+import { usageError } from '../../../base/exit.ts'
 
 export interface OverwriteFlags {
   readonly context?: string

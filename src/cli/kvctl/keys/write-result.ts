@@ -1,9 +1,9 @@
 /** Prints the result of a write. */
 import type { KeyInput, WriteResult } from '../../../client/index.ts'
-import { jsonOfKey } from '../syntax/exact-json.ts'
-import { nameOfKey } from '../syntax/key-names.ts'
+import { jsonOfKey } from '../../../syntax/exact-json.ts'
+import { nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
-import { displayValue, jsonOfValue } from '../syntax/values.ts'
+import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
 import type { TraceSpan } from './trace.ts'
 
 /** Prints one line, or structured data. */

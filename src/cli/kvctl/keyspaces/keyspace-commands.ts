@@ -5,10 +5,10 @@ import { encodePolicy } from '../../../client/api/options.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
 import { confirmBareSeconds } from '../common/bare-seconds.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import { KEYSPACES, printKeyspace } from '../layouts/keyspace.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { parseBytes, parseDuration } from '../syntax/units.ts'
+import { parseBytes, parseDuration } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
 interface RuleFlags {

@@ -2,7 +2,7 @@
 import { expiresSoon } from '../../../security/lifetime.ts'
 import type { StoredCertificate } from '../../../security/store.ts'
 import type { Layout } from '../output/output.ts'
-import { formatSeconds } from '../syntax/units.ts'
+import { formatSeconds } from '../../../syntax/units.ts'
 
 /** The layout, with remaining validity computed at `nowMs`. */
 export function certificatesAt(nowMs: number): Layout<StoredCertificate> {

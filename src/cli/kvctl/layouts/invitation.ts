@@ -1,7 +1,7 @@
 /** Output layout for node invitations. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
-import { formatTimestamp } from '../syntax/times.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
 
 type Invitation = wire.InvitationInfo.$Properties
 

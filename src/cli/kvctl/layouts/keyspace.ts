@@ -3,8 +3,8 @@ import { decodePartitionRule } from '../../../client/dispatch/routes.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { POLICIES } from '../../../versions/version.ts'
 import type { Layout, Output } from '../output/output.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { formatBytes, formatSeconds } from '../syntax/units.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export type Keyspace = wire.KeyspaceInfo.$Properties
 

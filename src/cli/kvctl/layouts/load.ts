@@ -1,6 +1,6 @@
 /** Output layout for the replicas, leaders and data on each node. */
 import type { Layout } from '../output/output.ts'
-import { formatBytes } from '../syntax/units.ts'
+import { formatBytes } from '../../../syntax/units.ts'
 import { DOMAINS, leadersText, stateText, type Node } from './node.ts'
 import type { Shard } from './shard.ts'
 

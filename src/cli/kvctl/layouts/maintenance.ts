@@ -1,7 +1,7 @@
 /** Output layout for maintenance windows. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
-import { formatTimestamp } from '../syntax/times.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
 import { labelsText } from './node.ts'
 
 export const MAINTENANCE: Layout<wire.MaintenanceInfo.$Properties> = {

@@ -1,7 +1,7 @@
 /** Output layouts for planned replica moves and for problems that block a node's removal. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
-import { formatBytes } from '../syntax/units.ts'
+import { formatBytes } from '../../../syntax/units.ts'
 
 export type Move = wire.PlannedMove.$Properties
 

@@ -1,9 +1,9 @@
 /** Output layout for nodes. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
-import { clockOffsetText } from '../cluster/status-problems.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { formatBytes, formatSeconds } from '../syntax/units.ts'
+import { clockOffsetText } from '../../../doctor/status-problems.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export type Node = wire.NodeInfo.$Properties
 

@@ -1,7 +1,7 @@
 /** Output layouts for cluster settings and changes to them. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
-import { formatBytes, formatSeconds } from '../syntax/units.ts'
+import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export const SETTINGS: Layout<wire.SettingInfo.$Properties> = {
   columns: [

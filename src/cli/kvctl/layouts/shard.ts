@@ -1,7 +1,7 @@
 /** Output layout for shards. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
-import { formatBytes } from '../syntax/units.ts'
+import { formatBytes } from '../../../syntax/units.ts'
 
 export type Shard = wire.ShardInfo.$Properties
 

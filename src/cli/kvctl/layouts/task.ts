@@ -1,8 +1,8 @@
 /** Output layouts for tasks, the shards that they wait for, and events. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { formatBytes, formatSeconds } from '../syntax/units.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export type Task = wire.TaskInfo.$Properties
 type WaitingShard = wire.WaitingShard.$Properties

@@ -2,7 +2,7 @@
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout, Output } from '../output/output.ts'
-import { formatTimestamp } from '../syntax/times.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
 
 type User = wire.UserInfo.$Properties
 type Role = wire.RoleInfo.$Properties

@@ -5,12 +5,12 @@ import type { KeyInput, PutOptions } from '../../../client/index.ts'
 import { toKey } from '../../../client/wire/keys.ts'
 import { checkTexts, type Value } from '../../../client/wire/values.ts'
 import { printable } from '../../../base/printable.ts'
-import { nameOfKey } from '../syntax/key-names.ts'
-import type { PutTarget } from './loader.ts'
+import { nameOfKey } from '../../../syntax/key-names.ts'
+import type { PutTarget } from '../../../load/loader.ts'
 import type { Output } from '../output/output.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { formatSeconds } from '../syntax/units.ts'
-import { valueCell } from '../syntax/values.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { formatSeconds } from '../../../syntax/units.ts'
+import { valueCell } from '../../../syntax/values.ts'
 
 const ROWS_SHOWN = 5
 

@@ -7,16 +7,22 @@ import { systemClock } from '../../../base/clock.ts'
 import { ERROR_TABLE } from '../../../base/errors.ts'
 import { printable } from '../../../base/printable.ts'
 import type { RingKvClient } from '../../../client/index.ts'
-import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, exitCodeOf, usageError } from '../common/exit.ts'
-import { QUOTE_MODES } from './csv-quotes.ts'
+import {
+  CliError,
+  EXIT_FAILED,
+  EXIT_INTERRUPTED,
+  exitCodeOf,
+  usageError,
+} from '../../../base/exit.ts'
+import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
-import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from './input.ts'
-import { LoadCheckpoint, type LoadState } from './load-checkpoint.ts'
-import { Loader, resolveOutcome } from './loader.ts'
+import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
+import { LoadCheckpoint, type LoadState } from '../../../load/load-checkpoint.ts'
+import { Loader, resolveOutcome } from '../../../load/loader.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { formatSeconds, parseCount } from '../syntax/units.ts'
+import { formatSeconds, parseCount } from '../../../syntax/units.ts'
 
 interface LoadFlags extends InputOptions {
   readonly dryRun?: boolean

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../../base/clock.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from '../common/exit.ts'
+import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from '../../../base/exit.ts'
 import type { CliSession } from '../common/session.ts'
 import { MOVES } from '../layouts/move.ts'
 import type { Node } from '../layouts/node.ts'

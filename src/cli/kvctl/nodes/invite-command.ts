@@ -11,10 +11,10 @@ import {
   type CertificatePaths,
   type StoreFlags,
 } from '../security/certificate-paths.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import { INVITATIONS } from '../layouts/invitation.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { parseDuration } from '../syntax/units.ts'
+import { parseDuration } from '../../../syntax/units.ts'
 
 interface InviteFlags extends StoreFlags {
   readonly for: string

@@ -1,12 +1,12 @@
 /** `kvctl maintenance`: maintenance windows, which suspend replica repair for a failure domain. */
 import type { Command } from 'commander'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import { MAINTENANCE } from '../layouts/maintenance.ts'
 import { DOMAINS } from '../layouts/node.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
-import { parseDuration } from '../syntax/units.ts'
+import { parseDuration } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 import { idsText } from './selection.ts'
 

@@ -1,6 +1,6 @@
 /** `kvctl node`: the command group, with `list` and `show`. */
 import type { Command } from 'commander'
-import { CliError, EXIT_NOT_FOUND } from '../common/exit.ts'
+import { CliError, EXIT_NOT_FOUND } from '../../../base/exit.ts'
 import { HOSTS, hostsOf } from '../layouts/host.ts'
 import { byId, NODES, type Node } from '../layouts/node.ts'
 import { replicasOn, REPLICAS_OF_NODE } from '../layouts/replica.ts'
@@ -10,7 +10,7 @@ import { addNodeTaskCommands } from './node-task-commands.ts'
 import { HOST_OPTION, nodesOn, type HostFlag } from './selection.ts'
 import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
 export function addNodeCommands(program: Command, run: RunCommand): void {

@@ -1,10 +1,10 @@
 /** `kvctl node drain`, `undrain`, `remove` and `safe-to-remove`. */
 import type { Command } from 'commander'
-import { CliError, EXIT_CONFLICT, usageError } from '../common/exit.ts'
+import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { REMOVAL_PROBLEMS } from '../layouts/move.ts'
 import type { PlannedFlags } from '../tasks/planned.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { parseDuration } from '../syntax/units.ts'
+import { parseDuration } from '../../../syntax/units.ts'
 import { drain, type DrainFlags } from './drain.ts'
 import { HOST_OPTION, idsText, selectNodes, type HostFlag } from './selection.ts'
 

@@ -1,10 +1,10 @@
 /** Selects the nodes that a command acts on: by id, or by their `host` label. */
 import { quoted } from '../../../base/printable.ts'
-import { CliError, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
+import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import type { CliSession } from '../common/session.ts'
 import { hostOf } from '../layouts/host.ts'
 import { byId, type Node } from '../layouts/node.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 export interface HostFlag {
   readonly host?: string

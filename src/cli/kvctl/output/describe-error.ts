@@ -4,9 +4,9 @@ import type { Hints } from '../../../base/hints.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { formatOperationId, isConflict, isOutcomeUnknown } from '../../../client/wire/errors.ts'
 import { explainConflict } from '../keys/conflict-text.ts'
-import { Failures } from '../common/exit.ts'
+import { Failures } from '../../../base/exit.ts'
 import { keyspaceFlag, kvctlHints } from '../common/hints.ts'
-import { nameOfKey } from '../syntax/key-names.ts'
+import { nameOfKey } from '../../../syntax/key-names.ts'
 
 const PERMISSION_ADVICE =
   '  "kvctl whoami" shows your permissions; an administrator can add more with "kvctl role grant"'

@@ -1,5 +1,5 @@
 /** What a program does when it cannot write its output. */
-import { EXIT_FAILED } from '../common/exit.ts'
+import { EXIT_FAILED } from '../../../base/exit.ts'
 
 /**
  * What the output is to a command:

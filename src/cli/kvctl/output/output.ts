@@ -11,7 +11,7 @@ import pc from 'picocolors'
 import type * as yaml from 'yaml'
 import type { Hints } from '../../../base/hints.ts'
 import { printable, printableJson, printableLines } from '../../../base/printable.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 import { kvctlHints } from '../common/hints.ts'
 
 /**

@@ -2,7 +2,7 @@
  * A progress bar on the last line of a terminal. It is not drawn if the stream is not a terminal.
  */
 import { printableLines } from '../../../base/printable.ts'
-import { formatSeconds } from '../syntax/units.ts'
+import { formatSeconds } from '../../../syntax/units.ts'
 
 const REDRAW_MS = 100
 const BAR_WIDTH = 24

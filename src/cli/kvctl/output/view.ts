@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from '../common/exit.ts'
+import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from '../../../base/exit.ts'
 import type { Output } from './output.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
 

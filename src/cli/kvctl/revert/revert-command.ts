@@ -3,14 +3,19 @@ import type { Command } from 'commander'
 import { RingKvError } from '../../../base/errors.ts'
 import { keyspaceId } from '../../../base/ids.ts'
 import type { RingKvClient } from '../../../client/index.ts'
-import { CliError, EXIT_CONFLICT, EXIT_INTERRUPTED, usageError } from '../common/exit.ts'
+import { CliError, EXIT_CONFLICT, EXIT_INTERRUPTED, usageError } from '../../../base/exit.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
-import { bytesOfName } from '../syntax/key-names.ts'
-import { formatTimestamp, parseTime } from '../syntax/times.ts'
-import { formatSeconds } from '../syntax/units.ts'
-import { withProtectedHistory } from './protected-history.ts'
-import { checkSameKeyspace, currentTimestamp, planRevert, type RevertScope } from './revert-plan.ts'
+import { bytesOfName } from '../../../syntax/key-names.ts'
+import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
+import { formatSeconds } from '../../../syntax/units.ts'
+import { withProtectedHistory } from '../../../revert/protected-history.ts'
+import {
+  checkSameKeyspace,
+  currentTimestamp,
+  planRevert,
+  type RevertScope,
+} from '../../../revert/revert-plan.ts'
 import { NOT_ATOMIC, RevertReport, stepLine } from './revert-report.ts'
 
 /** Number of keys that the confirmation prompt lists. */
@@ -152,7 +157,7 @@ async function apply(
   signal: AbortSignal,
 ): Promise<void> {
   const report = new RevertReport(output, scope)
-  const { RevertWriter } = await import('./revert-writer.ts')
+  const { RevertWriter } = await import('../../../revert/revert-writer.ts')
   const writer = new RevertWriter(kv, scope, signal)
   const progress = new ProgressLine(process.stderr, (elapsedMs) =>
     renderProgress({ rows: report.total, fraction: undefined }, elapsedMs),

@@ -1,11 +1,11 @@
 /** Counts and prints the steps of a revert, and the commands that apply or undo it. */
 import { keyspaceFlag } from '../common/hints.ts'
 import type { Output } from '../output/output.ts'
-import { jsonOfKey } from '../syntax/exact-json.ts'
-import { nameOfKey } from '../syntax/key-names.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import type { RevertScope, RevertStep } from './revert-plan.ts'
-import type { RevertWriter } from './revert-writer.ts'
+import { jsonOfKey } from '../../../syntax/exact-json.ts'
+import { nameOfKey } from '../../../syntax/key-names.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import type { RevertScope, RevertStep } from '../../../revert/revert-plan.ts'
+import type { RevertWriter } from '../../../revert/revert-writer.ts'
 
 export const NOT_ATOMIC = 'A revert is not atomic across keys: readers can see it partly applied.'
 

@@ -13,11 +13,11 @@ import {
   type CertificatePaths,
   type StoreFlags,
 } from './certificate-paths.ts'
-import { CliError, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
+import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { certificatesAt } from '../layouts/certificate.ts'
 import { addRevokeCommands } from './revoke-commands.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { parseDuration } from '../syntax/units.ts'
+import { parseDuration } from '../../../syntax/units.ts'
 
 interface ValidityFlags extends StoreFlags {
   readonly for: string

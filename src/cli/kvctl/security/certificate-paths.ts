@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Command } from 'commander'
 import type { CertificateStore } from '../../../security/store.ts'
-import { devCertificatePaths } from '../dev/dev-certificates.ts'
+import { devCertificatePaths } from '../../../local-cluster/dev-certificates.ts'
 import { ENDPOINTS_FILE } from '../common/session.ts'
 
 export interface StoreFlags {

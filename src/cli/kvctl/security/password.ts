@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline/promises'
 import { buffer } from 'node:stream/consumers'
 import { Writable } from 'node:stream'
 import { decodeText, REPLACEMENT } from '../../../base/text-encoding.ts'
-import { usageError } from '../common/exit.ts'
+import { usageError } from '../../../base/exit.ts'
 
 /** Prompts twice without echo on a terminal; otherwise reads the first line of standard input. */
 export async function readNewPassword(user: string): Promise<string> {

@@ -1,6 +1,6 @@
 /** `kvctl user` and `kvctl whoami`: RBAC users, their passwords and their roles. */
 import type { Command } from 'commander'
-import { CliError, EXIT_NOT_FOUND, usageError } from '../common/exit.ts'
+import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { printCaller, printUser, USERS } from '../layouts/user.ts'
 import { readChangedPassword, readNewPassword } from './password.ts'
 import type { RunCommand } from '../common/session.ts'

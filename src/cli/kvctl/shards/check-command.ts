@@ -5,10 +5,10 @@ import { ERROR_TABLE, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { CliError, EXIT_UNHEALTHY, usageError } from '../common/exit.ts'
+import { CliError, EXIT_UNHEALTHY, usageError } from '../../../base/exit.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { formatBytes } from '../syntax/units.ts'
+import { formatBytes } from '../../../syntax/units.ts'
 
 type Report = wire.CheckShardResponse
 type Difference = wire.ReplicaDifference.$Properties

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
 import type { RunCommand } from '../common/session.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 interface MoveFlags extends PlannedFlags {
   readonly from: string

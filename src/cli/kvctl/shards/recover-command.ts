@@ -6,11 +6,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
 import { systemClock } from '../../../base/clock.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { CliError, EXIT_CONFLICT, EXIT_FAILED, usageError } from '../common/exit.ts'
+import { CliError, EXIT_CONFLICT, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import type { Layout, Output } from '../output/output.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { formatTimestamp } from '../syntax/times.ts'
-import { parseCount } from '../syntax/units.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
+import { parseCount } from '../../../syntax/units.ts'
 
 type Recovery = wire.RecoverShardResponse
 type Survivor = wire.SurvivingReplica.$Properties

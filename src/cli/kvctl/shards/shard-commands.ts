@@ -1,7 +1,7 @@
 /** `kvctl shard`: the command group, with `list` and `show`. */
 import type { Command } from 'commander'
 import { addCheckCommand } from './check-command.ts'
-import { CliError, EXIT_NOT_FOUND } from '../common/exit.ts'
+import { CliError, EXIT_NOT_FOUND } from '../../../base/exit.ts'
 import type { Node } from '../layouts/node.ts'
 import { replicasOf, REPLICAS_OF_SHARD } from '../layouts/replica.ts'
 import { byStart, SHARDS, type Shard } from '../layouts/shard.ts'
@@ -10,7 +10,7 @@ import type { Output } from '../output/output.ts'
 import { addRecoverCommand } from './recover-command.ts'
 import type { RunCommand } from '../common/session.ts'
 import { addSplitCommand } from './split-command.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
 export function addShardCommands(program: Command, run: RunCommand): void {

@@ -7,11 +7,11 @@ import type { Command } from 'commander'
 import { systemClock } from '../../../base/clock.ts'
 import { TOKEN_END } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { CliError, EXIT_FAILED, usageError } from '../common/exit.ts'
-import { bytesOfName } from '../syntax/key-names.ts'
+import { CliError, EXIT_FAILED, usageError } from '../../../base/exit.ts'
+import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
-import { formatBytes } from '../syntax/units.ts'
+import { formatBytes } from '../../../syntax/units.ts'
 
 type Split = wire.SplitShardResponse.$Properties
 

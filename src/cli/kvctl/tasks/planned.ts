@@ -4,7 +4,7 @@ import { MOVES } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession } from '../common/session.ts'
 import { waitForTask } from './task-wait.ts'
-import { formatBytes, formatSeconds } from '../syntax/units.ts'
+import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export type Planned = wire.PlannedTask.$Properties
 

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { EVENTS, TASKS, WAITING } from '../layouts/task.ts'
 import type { RunCommand } from '../common/session.ts'
 import { taskNamed, waitForTask } from './task-wait.ts'
-import { parseCount } from '../syntax/units.ts'
+import { parseCount } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
 export function addTaskCommands(program: Command, run: RunCommand): void {

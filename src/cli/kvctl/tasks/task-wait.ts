@@ -10,10 +10,10 @@ import {
   EXIT_NOT_FOUND,
   EXIT_UNAVAILABLE,
   exitCodeOf,
-} from '../common/exit.ts'
+} from '../../../base/exit.ts'
 import { timeLeftText, waitsText, type Task } from '../layouts/task.ts'
 import type { CliSession } from '../common/session.ts'
-import { formatBytes } from '../syntax/units.ts'
+import { formatBytes } from '../../../syntax/units.ts'
 
 const POLL_INTERVAL_MS = 500
 const CLEAR_LINE = '\r\x1b[K'

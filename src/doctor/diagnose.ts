@@ -1,0 +1,100 @@
+/**
+ * The diagnosis behind `kvctl doctor` and the console: reads the cluster's state and applies the
+ * rules.
+ */
+import { RingKvError, type ErrorCode } from '../base/errors.ts'
+import type { AdminClient } from '../client/api/admin-client.ts'
+import { backupFindings } from './backup-findings.ts'
+import { SEVERITIES, type Cluster, type Finding } from './finding.ts'
+import { livenessFindings } from './liveness-findings.ts'
+import { nodeFindings } from './node-findings.ts'
+import { placementFindings } from './placement-findings.ts'
+import { recoveryFindings } from './recovery-findings.ts'
+import { symptomFindings } from './symptom-findings.ts'
+import { taskFindings } from './task-findings.ts'
+import { versionFindings } from './version-findings.ts'
+
+type Listings = Pick<Cluster, 'status' | 'nodes' | 'shards'>
+
+/**
+ * Returns all findings, most severe first.
+ * @param known listings that the caller has just read
+ */
+export async function diagnose(admin: AdminClient, known?: Listings): Promise<Finding[]> {
+  return findingsOf(await examine(admin, known))
+}
+
+/** Reads what the rules need. The calls run in parallel, because each may wait for a dead node. */
+export async function examine(
+  admin: AdminClient,
+  known?: Listings,
+  hideKeys = false,
+): Promise<Cluster> {
+  const status = known?.status ?? (await admin.status())
+  const hasPlacement =
+    Boolean(status.placementLeader) && !status.problems?.some(({ kind }) => kind === 'no-reports')
+  const [nodes, shards, version, backups, imports, tasks, observed] = await Promise.all([
+    known?.nodes ?? admin.listNodes(),
+    known?.shards ?? admin.listShards(),
+    admin.showVersion().catch(unlessOlder),
+    admin.listBackups().catch(unlessOlder),
+    admin.listImports().catch(unlessOlder),
+    hasPlacement ? admin.listTasks().catch(unless('UNIMPLEMENTED', 'NO_QUORUM')) : undefined,
+    admin.listSymptoms({ hideKeys }).catch(unlessOlder).catch(timedOut),
+  ])
+  const cluster = { status, nodes, shards, version, backups, imports, tasks }
+  if (observed !== 'timeout') return { ...cluster, observed }
+  const up = nodes.filter(({ liveness, intent }) => liveness === 'up' && intent !== 'removed')
+  return {
+    ...cluster,
+    observed: { missing: up.map(({ id }) => ({ node: id ?? 0, reason: observed })) },
+  }
+}
+
+/**
+ * On an overloaded cluster the symptoms may take too long, which must not cost the other findings.
+ */
+function timedOut(error: unknown): 'timeout' {
+  unless('NO_QUORUM')(error)
+  return 'timeout'
+}
+
+function unless(...expected: readonly ErrorCode[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof RingKvError && expected.includes(error.code))) throw error
+  }
+}
+
+/** Nodes of older releases do not implement the call. */
+const unlessOlder = unless('UNIMPLEMENTED')
+
+/** Returns all findings, most severe first. */
+export function findingsOf(seen: Cluster): Finding[] {
+  const cluster = { ...seen, nodes: currentNodes(seen) }
+  const rank = ({ severity }: Finding): number => SEVERITIES.indexOf(severity)
+  const found = [
+    ...recoveryFindings(cluster),
+    ...livenessFindings(cluster),
+    ...placementFindings(cluster),
+    ...nodeFindings(cluster),
+    ...symptomFindings(cluster),
+    ...taskFindings(cluster),
+    ...versionFindings(cluster),
+    ...backupFindings(cluster),
+  ]
+  return found.sort((left, right) => rank(left) - rank(right))
+}
+
+/**
+ * Omits removed nodes, whose last version and labels placement keeps. A node that has just failed
+ * is still listed as up for a few seconds, so one that could not be called counts as suspect.
+ */
+function currentNodes({ nodes, observed }: Cluster): Cluster['nodes'] {
+  const failed = (observed?.missing ?? []).filter(({ reason }) => reason === 'unreachable')
+  const ids = new Set(failed.map(({ node }) => node))
+  return nodes
+    .filter(({ intent }) => intent !== 'removed')
+    .map((node) =>
+      node.liveness === 'up' && ids.has(node.id) ? { ...node, liveness: 'suspect' } : node,
+    )
+}

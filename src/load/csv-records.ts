@@ -1,0 +1,180 @@
+/** Reads the rows of a CSV or TSV file, yielding one record per line of the file. */
+import { finished } from 'node:stream/promises'
+import { CsvError, parse } from 'csv-parse'
+import { usageError } from '../base/exit.ts'
+import { textOfBytes } from '../syntax/strict-text.ts'
+import { parseValue, type ValueFlags } from '../syntax/values.ts'
+import { parserOptions, type CsvLayout } from './csv-header.ts'
+import { checkedCell, enclosedRows, inQuotes, type QUOTE_MODES } from './csv-quotes.ts'
+import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
+import { rowOf, type Field, type LoadRow, type RowOptions } from './row.ts'
+import { lineEndsIn, type Chunks } from './text-stream.ts'
+
+export interface CsvOptions extends RowOptions, ValueFlags {
+  /** Undefined means `csv`, except in the TSV rows that `enclosedRows` finds. */
+  readonly quotes?: (typeof QUOTE_MODES)[number] | undefined
+}
+
+interface ParsedRow {
+  readonly record: readonly string[]
+  /** The text of the row; undefined if its quotation marks were not interpreted. */
+  readonly raw?: string
+}
+
+class RowTooLong extends Error {}
+
+const CONTENT = /[^ \t\x1a]/
+const QUOTE_ADVICE = 'put a cell that contains the delimiter in quotes'
+const NEVER_CLOSED = 'a quotation mark is never closed; if it is text, use --quotes literal'
+const QUOTES_KEPT =
+  'quotation marks that would join several TSV rows are read as text; --quotes csv joins the rows'
+const QUOTES_REMOVED =
+  'quotation marks around TSV cells are removed; --quotes literal reads them as text'
+/** An integer as data frames export it. Three zeros could be a group of thousands. */
+const WHOLE_DECIMAL = /^(-?\d+)\.00?$/
+
+/** @param chunks the input after the header */
+export async function* csvRecords(
+  chunks: Chunks,
+  layout: CsvLayout,
+  options: CsvOptions,
+): AsyncGenerator<InputRecord> {
+  let line = 1
+  while (line < layout.line) yield skipped(line++)
+  let width = 0
+  const parsed = parsedRows(chunks, layout, options.quotes === 'literal')
+  const isAmbiguous = layout.delimiter === '\t' && options.quotes === undefined
+  try {
+    for await (const row of isAmbiguous ? tsvRows(parsed, layout, options) : parsed) {
+      const cells = row.record
+      // Some programs end each row, but not the header, with a delimiter.
+      if (width === 0 && cells.some((cell) => CONTENT.test(cell))) {
+        width = Math.max(cells.length, layout.header.length)
+      }
+      const text = cells.join(',')
+      const next = line + 1 + lineEndsIn(text)
+      yield {
+        line: line++,
+        size: text.length + 1,
+        parse: () => loadRowOf(row, width, layout, options),
+      }
+      while (line < next) yield skipped(line++)
+    }
+  } catch (error) {
+    if (error instanceof RowTooLong) throw recordTooLong(line)
+    if (!(error instanceof CsvError)) throw error
+    if (error.code === 'CSV_MAX_RECORD_SIZE') throw recordTooLong(line)
+    const isOpen = error.code === 'CSV_QUOTE_NOT_CLOSED'
+    throw usageError(`line ${line}: ${isOpen ? NEVER_CLOSED : error.message}`)
+  }
+}
+
+/** Separates the rows that a quotation mark has joined, and reports how quotes were read. */
+async function* tsvRows(
+  rows: AsyncIterable<ParsedRow>,
+  { fields, isPadded }: CsvLayout,
+  { warn }: CsvOptions,
+): AsyncGenerator<ParsedRow> {
+  const literal = (lines: readonly string[]): ParsedRow[] => {
+    warn?.(QUOTES_KEPT)
+    const unpadded = (cell: string): string => (isPadded ? cell.replace(/^ +/, '') : cell)
+    return lines.map((line) => ({ record: line.split('\t').map(unpadded) }))
+  }
+  try {
+    for await (const row of rows) {
+      const { record, raw = '' } = row
+      const lines = raw.includes('"') ? enclosedRows(raw, fields.length) : undefined
+      if (lines !== undefined && lines.length > 1) yield* literal(lines)
+      else {
+        if (record.join('').split('"').length < raw.split('"').length) warn?.(QUOTES_REMOVED)
+        yield row
+      }
+    }
+  } catch (error) {
+    const isOpen = error instanceof CsvError && error.code === 'CSV_QUOTE_NOT_CLOSED'
+    const lines = isOpen ? enclosedRows(error['raw'] as string, fields.length) : undefined
+    if (lines === undefined) throw error
+    yield* literal(lines)
+  }
+}
+
+/** Rows bypass the parser's stream buffer, which would drop them when a later row fails. */
+async function* parsedRows(
+  chunks: Chunks,
+  layout: CsvLayout,
+  isLiteral: boolean,
+): AsyncGenerator<ParsedRow> {
+  const rows: ParsedRow[] = []
+  const parser = parse({
+    ...parserOptions(layout.delimiter, layout.isPadded),
+    ...(isLiteral ? { quote: false } : { raw: true }),
+    // The library's types do not reflect how `raw` changes a record.
+    on_record: (row: unknown) =>
+      void rows.push(isLiteral ? { record: row as string[] } : (row as ParsedRow)),
+  })
+  const ended = finished(parser.resume()).catch((error: unknown) => error as Error)
+  let unparsed = ''
+  for await (const chunk of chunks) {
+    // Parsing is slow enough to delay the rejection of a huge line by seconds.
+    unparsed += chunk
+    if (unparsed.length > RECORD_BYTES_MAX) throw new RowTooLong()
+    if (!/[\r\n]/.test(chunk)) continue
+    const failure = await new Promise<Error | null | undefined>((resolve) => {
+      parser.write(unparsed, 'utf8', resolve)
+    })
+    unparsed = ''
+    yield* rows.splice(0)
+    if (failure) throw failure
+  }
+  parser.end(unparsed, 'utf8')
+  const failure = await ended
+  yield* rows.splice(0)
+  if (failure) throw failure
+}
+
+/** @param width maximum number of cells in a row, including empty ones */
+function loadRowOf(
+  { record, raw }: ParsedRow,
+  width: number,
+  { fields, header, isPadded, delimiter }: CsvLayout,
+  options: CsvOptions,
+): LoadRow | undefined {
+  const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
+  const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
+  if (used === 0 || repeatsHeader(cells, header)) return undefined
+  const needed = Math.max(fields.indexOf('key'), fields.indexOf('value')) + 1
+  if (used > fields.length || cells.length < needed) {
+    const advice = used > fields.length ? `: ${QUOTE_ADVICE}` : ''
+    throw usageError(`expected ${fields.length} columns, found ${used}${advice}`)
+  }
+  // Part of a cell has moved into a column that would otherwise be empty.
+  if (cells.length > width && fields.length > 2) {
+    throw usageError(`expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`)
+  }
+  const texts: Partial<Record<Field, string>> = {}
+  for (const [column, field] of fields.entries()) {
+    if (field === undefined) {
+      const isUnnamed = !CONTENT.test(header[column]!) && CONTENT.test(cells[column] ?? '')
+      if (isUnnamed && options.valueColumn === undefined) {
+        options.warn?.(`column ${column + 1} is ignored: it has no name`)
+      }
+      continue
+    }
+    const cell = cells[column] ?? ''
+    const bytes = Buffer.from(cell, 'latin1')
+    const text = textOfBytes(bytes, `the ${field}`, 'save the file as UTF-8')
+    texts[field] = isPadded && raw?.includes(inQuotes(cell)) !== true ? text.trimEnd() : text
+  }
+  const value = options.int === true ? texts.value!.replace(WHOLE_DECIMAL, '$1') : texts.value!
+  return rowOf(texts.key!, parseValue(value, options), texts, options)
+}
+
+/** Concatenated files repeat their header, possibly with a byte order mark, in the middle. */
+function repeatsHeader(cells: readonly string[], header: readonly string[]): boolean {
+  const bare = (cell = ''): string => cell.replace(/^\xef\xbb\xbf(?:"(.*)"$)?/, '$1')
+  return header.length > 0 && header.every((name, column) => name === bare(cells[column]))
+}
+
+function skipped(line: number): InputRecord {
+  return { line, size: 0, parse: () => undefined }
+}

@@ -1,0 +1,88 @@
+/** Recognizes the format of a load's input from its first bytes, and opens the matching reader. */
+import { quoted } from '../base/printable.ts'
+import { describeValue } from '../base/describe-value.ts'
+import { usageError } from '../base/exit.ts'
+import { DELIMITERS, layoutByHeader, layoutWithoutHeader } from './csv-header.ts'
+import { csvRecords, type CsvOptions } from './csv-records.ts'
+import { elementRecords, lineRecords } from './json-records.ts'
+import type { InputRecord } from './record.ts'
+import type { RowOptions } from './row.ts'
+import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
+
+export const INPUT_FORMATS = ['json', 'csv', 'tsv'] as const
+
+export interface InputOptions extends CsvOptions {
+  /** Undefined detects the format from the content. */
+  readonly format?: (typeof INPUT_FORMATS)[number] | undefined
+  readonly delimiter?: string | undefined
+  /** False means that the input is CSV with two unnamed columns, key and value. */
+  readonly header?: boolean | undefined
+}
+
+export interface LoadInput {
+  /** What the records are, for messages. */
+  readonly unit: 'line' | 'element'
+  readonly records: AsyncIterable<InputRecord>
+}
+
+/** The format and the CSV header must be recognizable within this number of bytes. */
+const HEAD_BYTES = 1 << 16
+const JSON_ARRAY = /^\s*\[\s*(?:[{[\]]|$)/
+const MULTILINE_OBJECT = /^\s*\{\s*[\r\n]\s*"/
+const JSON_LINE = /^\s*\{\s*["}]/
+const SOME_JSON_LINE = /^[ \t]*\{/m
+
+/**
+ * Throws a usage error if the format is not recognized or does not fit the options.
+ * @param bytes one character per byte
+ */
+export async function openInput(bytes: Chunks, options: InputOptions): Promise<LoadInput> {
+  const { format, header = true, delimiter } = options
+  const isCsv = format === undefined ? !header || delimiter !== undefined : format !== 'json'
+  const isJson = (text: string): boolean =>
+    !isCsv && (JSON_LINE.test(text) || (JSON_ARRAY.test(text) && /\[\s*\S/.test(text)))
+  // JSON from a slow pipe is loaded as it arrives.
+  const { head, all } = await peek(
+    await utf8Chunks(bytes),
+    (text) => text.length >= HEAD_BYTES || isJson(text),
+  )
+  if (format !== 'json' && !isJson(head) && head.trim() !== '') {
+    const delimiters = delimitersOf(options)
+    // The last line of a long head may be truncated.
+    const lines = head.length < HEAD_BYTES ? head : wholeLinesOf(head)
+    const layout = header
+      ? layoutByHeader(lines, delimiters, options)
+      : layoutWithoutHeader(head, delimiters)
+    if (layout) return { unit: 'line', records: csvRecords(all(layout.offset), layout, options) }
+    if (isCsv || !SOME_JSON_LINE.test(head)) throw noHeader(head, options)
+  }
+  if (!isCsv && (options.int ?? options.bytes ?? options.json) && head.trim() !== '') {
+    throw usageError('--int, --bytes and --json are for CSV only: JSON values have their own types')
+  }
+  if (options.quotes !== undefined && head.trim() !== '') {
+    throw usageError('--quotes is for CSV and TSV only')
+  }
+  return JSON_ARRAY.test(head) || MULTILINE_OBJECT.test(head)
+    ? { unit: 'element', records: elementRecords(all(0), options) }
+    : { unit: 'line', records: lineRecords(all(0), options) }
+}
+
+function delimitersOf({ delimiter, format }: InputOptions): readonly string[] {
+  if (delimiter === undefined) return format === 'tsv' ? ['\t'] : DELIMITERS
+  if (delimiter === '\\t') return ['\t']
+  if (/^[\t !#-~]$/.test(delimiter)) return [delimiter]
+  throw usageError(`--delimiter must be one ASCII character or \\t, not ${quoted(delimiter)}`)
+}
+
+/** A CR at the end may be half of a CR LF, so it does not count. */
+function wholeLinesOf(head: string): string {
+  const text = head.slice(0, HEAD_BYTES)
+  return text.slice(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r', HEAD_BYTES - 2)) + 1)
+}
+
+function noHeader(head: string, { keyColumn = 'key', valueColumn = 'value' }: RowOptions): Error {
+  const first = Buffer.from(/\S[^\r\n]*/.exec(head)![0], 'latin1').toString()
+  return usageError(
+    `the input is neither JSON objects nor CSV with the columns ${quoted(keyColumn)} and ${quoted(valueColumn)}; it begins with ${quoted(describeValue(first))}\nname its columns with --key-column and --value-column, or use --no-header`,
+  )
+}

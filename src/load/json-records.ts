@@ -1,0 +1,127 @@
+/**
+ * Splits JSON input into records without parsing it, so that the size limit applies before the
+ * parser runs and an invalid record does not affect the others.
+ */
+import { parseExactJson } from '../syntax/exact-json.ts'
+import { usageError } from '../base/exit.ts'
+import { textOfBytes } from '../syntax/strict-text.ts'
+import { NOT_UTF8_ADVICE, RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
+import { rowOfJson, type LoadRow, type RowOptions } from './row.ts'
+import type { Chunks } from './text-stream.ts'
+
+/** Returns undefined for a blank line. Throws a usage error for an invalid line. */
+export function parseLoadLine(line: string, options: RowOptions = {}): LoadRow | undefined {
+  // This also removes the byte order mark of a file that was appended to another.
+  const text = line.trim()
+  if (text === '') return undefined
+  let json: unknown
+  try {
+    json = parseExactJson(text)
+  } catch (error) {
+    throw usageError(`not JSON: ${error instanceof Error ? error.message : ''}`)
+  }
+  return rowOfJson(json, options)
+}
+
+/** JSON Lines: one record per line. */
+export async function* lineRecords(
+  chunks: Chunks,
+  options: RowOptions,
+): AsyncGenerator<InputRecord> {
+  let line = 1
+  let begun = ''
+  let endedWithCr = false
+  for await (const chunk of chunks) {
+    if (chunk === '') continue
+    const parts = chunk.slice(endedWithCr && chunk.startsWith('\n') ? 1 : 0).split(/\r\n?|\n/)
+    endedWithCr = chunk.endsWith('\r')
+    for (const [index, part] of parts.entries()) {
+      begun += part
+      if (begun.length > RECORD_BYTES_MAX) throw recordTooLong(line)
+      if (index === parts.length - 1) break
+      yield recordOf(line++, begun, options)
+      begun = ''
+    }
+  }
+  if (begun !== '') yield recordOf(line, begun, options)
+}
+
+/** The elements of a JSON array, or a sequence of objects that span lines, as jq prints them. */
+export async function* elementRecords(
+  chunks: Chunks,
+  options: RowOptions,
+): AsyncGenerator<InputRecord> {
+  const splitter = new ElementSplitter()
+  for await (const chunk of chunks) {
+    for (const [line, text] of splitter.take(chunk)) yield recordOf(line, text, options)
+  }
+  splitter.end()
+}
+
+function recordOf(line: number, bytes: string, options: RowOptions): InputRecord {
+  const parse = (): LoadRow | undefined =>
+    parseLoadLine(textOfBytes(Buffer.from(bytes, 'latin1'), 'it', NOT_UTF8_ADVICE), options)
+  return { line, size: bytes.length + 1, parse }
+}
+
+class ElementSplitter {
+  private line = 1
+  private previous = ''
+  private isInArray = false
+  /** Number of open brackets in the current element; 0 between elements. */
+  private depth = 0
+  private isInString = false
+  private isEscaped = false
+  /** The part of the current element from earlier chunks, and its first line. */
+  private begun = ''
+  private beginLine = 1;
+
+  /** The elements that end in this chunk, each with its first line. */
+  *take(chunk: string): Generator<[line: number, text: string]> {
+    let start = 0
+    for (let at = 0; at < chunk.length; at++) {
+      const char = chunk[at]!
+      if (char === '\r' || (char === '\n' && this.previous !== '\r')) this.line++
+      this.previous = char
+      if (this.depth === 0) {
+        start = at
+        this.between(char)
+      } else if (this.within(char)) {
+        yield [this.beginLine, this.extend(chunk.slice(start, at + 1))]
+        this.begun = ''
+      }
+    }
+    if (this.depth > 0) this.extend(chunk.slice(start))
+  }
+
+  end(): void {
+    if (this.depth > 0) throw usageError(`line ${this.beginLine}: this row is never closed`)
+    if (this.isInArray) throw usageError(`line ${this.line}: the input ends inside the array`)
+  }
+
+  private between(char: string): void {
+    if (char === '{' || (char === '[' && this.isInArray)) {
+      this.depth = 1
+      this.beginLine = this.line
+    } else if (char === (this.isInArray ? ']' : '[')) this.isInArray = !this.isInArray
+    else if (!' \t\r\n,'.includes(char)) {
+      throw usageError(`line ${this.line}: expected a JSON object with "key" and "value"`)
+    }
+  }
+
+  /** Whether the character ends the element. */
+  private within(char: string): boolean {
+    if (this.isEscaped) this.isEscaped = false
+    else if (char === '"') this.isInString = !this.isInString
+    else if (this.isInString) this.isEscaped = char === '\\'
+    else if (char === '{' || char === '[') this.depth++
+    else if (char === '}' || char === ']') this.depth--
+    return this.depth === 0
+  }
+
+  private extend(part: string): string {
+    this.begun += part
+    if (this.begun.length > RECORD_BYTES_MAX) throw recordTooLong(this.beginLine)
+    return this.begun
+  }
+}

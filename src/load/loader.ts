@@ -1,0 +1,275 @@
+/**
+ * Loads rows with many concurrent puts, and tracks the line up to which everything is stored so
+ * that an interrupted load can resume there.
+ *
+ * The last line for a key wins, so the lines of one key are written sequentially. A put with an
+ * unknown outcome is resolved first, because it could otherwise be applied after a later line. If
+ * it cannot be resolved, the load fails and lists the put in `unresolved`, and the next load
+ * resolves it before it starts.
+ *
+ * An invalid line is reported and skipped. A put rejected with OVERLOADED is retried until it is
+ * admitted. A put that fails because the cluster is unreachable aborts the load.
+ */
+import { setTimeout as pause } from 'node:timers/promises'
+import { RingKvError } from '../base/errors.ts'
+import type { Key } from '../base/ids.ts'
+import { isOutcomeUnknown, type UnresolvedOperation } from '../client/wire/errors.ts'
+import type { PutOptions } from '../client/index.ts'
+import { toKey, type KeyInput } from '../client/wire/keys.ts'
+import type { Value } from '../client/wire/values.ts'
+import { exitCodeOf } from '../base/exit.ts'
+import type { InputRecord } from './record.ts'
+import type { LoadRow } from './row.ts'
+
+/** The client methods that the loader uses. */
+export interface PutTarget {
+  put(key: KeyInput, value: Value, options: PutOptions): Promise<unknown>
+  /** Ensures that the operation either has been applied or never will be. */
+  resolve(operation: UnresolvedOperation): Promise<{ readonly outcome: string }>
+}
+
+/** A line whose put is in flight or queued. */
+interface Line {
+  /** The 1-based record number. */
+  readonly number: number
+  readonly record: InputRecord
+  readonly row: LoadRow
+  readonly key: Key
+}
+
+export interface LoaderOptions {
+  /** Maximum number of puts in flight. */
+  readonly inFlight: number
+  /** Number of invalid lines that are skipped before the load aborts. */
+  readonly errorsMax: number
+  /** Microseconds since 1970. */
+  readonly now: () => number
+  /** Called before each put, with the keyspace that its row names. */
+  readonly onPut?: (keyspace: string | undefined) => void
+  readonly onBadLine: (line: number, error: unknown) => void
+}
+
+/** Maximum input bytes in flight, which bounds memory use with large values. */
+const BYTES_IN_FLIGHT = 8 << 20
+/** Maximum attempts for a line whose put repeatedly loses its response and resolves as aborted. */
+const TRIES_MAX = 3
+/** Backoff before retrying a put that was rejected with OVERLOADED. */
+const BUSY_PAUSE_MS = 100
+
+export interface LoadCounts {
+  /** Rows stored. */
+  stored: number
+  /** Invalid lines. */
+  bad: number
+  /**
+   * Rows that have already expired. They are skipped, since a put would delete the stored value.
+   */
+  expired: number
+  /** Bytes of the lines that are done, line ends included. */
+  bytes: number
+}
+
+/** Error codes that concern a single row and do not abort the load. */
+const BAD_ROW: ReadonlySet<string> = new Set(['KEY_INVALID', 'VALUE_TOO_LARGE', 'INVALID_ARGUMENT'])
+
+export class Loader {
+  readonly counts: LoadCounts = { stored: 0, bad: 0, expired: 0, bytes: 0 }
+  /** Puts that may still be applied although the load has ended. */
+  readonly unresolved: UnresolvedOperation[] = []
+  private readonly target: PutTarget
+  private readonly options: LoaderOptions
+  private readonly done = new Set<number>()
+  /** By key, the lines queued behind an in-flight put of that key. */
+  private readonly waiting = new Map<Key, Line[]>()
+  private lastDoneLine: number
+  private inFlight = 0
+  private bytesInFlight = 0
+  private failure: unknown = undefined
+  private wake: (() => void) | undefined
+  private stopping = false
+
+  /** Skips the first `skipLines` lines, which an earlier run stored. */
+  constructor(target: PutTarget, skipLines: number, options: LoaderOptions) {
+    this.target = target
+    this.options = options
+    this.lastDoneLine = skipLines
+  }
+
+  /** Every line up to this one (counted from 1) is done. */
+  get doneThrough(): number {
+    return this.lastDoneLine
+  }
+
+  /** Stops reading lines. `run` returns when the in-flight puts have completed. */
+  stop(): void {
+    this.stopping = true
+    this.wake?.()
+  }
+
+  /** Throws the error of a put that ended the load. */
+  async run(records: AsyncIterable<InputRecord>): Promise<void> {
+    const skip = this.lastDoneLine
+    let number = 0
+    try {
+      for await (const record of records) {
+        number++
+        if (number <= skip) {
+          this.counts.bytes += record.size
+          continue
+        }
+        await this.waitForCapacity()
+        if (this.mustEnd) break
+        this.start(number, record)
+      }
+    } catch (error) {
+      this.failure ??= error
+    }
+    while (this.inFlight > 0) await this.change()
+    if (this.failure !== undefined) throw this.failure as Error
+  }
+
+  private get mustEnd(): boolean {
+    return this.stopping || this.failure !== undefined
+  }
+
+  private start(number: number, record: InputRecord): void {
+    let line: Line
+    try {
+      const row = record.parse()
+      const isExpired = row !== undefined && row.expiry > 0 && row.expiry <= this.options.now()
+      if (row === undefined || isExpired) {
+        if (isExpired) this.counts.expired++
+        this.finish(number, record.size)
+        return
+      }
+      line = { number, record, row, key: toKey(row.key) }
+    } catch (error) {
+      this.badLine(number, record, error)
+      return
+    }
+    this.inFlight++
+    this.bytesInFlight += record.size
+    const queue = this.waiting.get(line.key)
+    if (queue === undefined) void this.putLines(line)
+    else queue.push(line)
+  }
+
+  /** Puts the line, and then the lines queued behind it for the same key. */
+  private async putLines(first: Line): Promise<void> {
+    const queue: Line[] = []
+    this.waiting.set(first.key, queue)
+    for (let line: Line | undefined = first; line !== undefined; line = queue.shift()) {
+      // Send nothing after a failure: the failed put may be an earlier one for this key.
+      if (this.failure === undefined) await this.putLine(line)
+      this.ended(line.record.size)
+    }
+    this.waiting.delete(first.key)
+  }
+
+  private async putLine({ number, record, row }: Line): Promise<void> {
+    const { expiry, ttlMs, keyspace } = row
+    this.options.onPut?.(keyspace)
+    const options = {
+      ...(expiry === 0 ? {} : { expiry }),
+      ...(ttlMs === 0 ? {} : { ttlMs }),
+      ...(keyspace === undefined ? {} : { keyspace }),
+    }
+    try {
+      for (let tries = 1; !(await this.tryPut(row, options)); tries++) {
+        if (tries >= TRIES_MAX)
+          throw new RingKvError('NO_QUORUM', 'the response was lost repeatedly')
+      }
+      this.counts.stored++
+      this.finish(number, record.size)
+    } catch (error) {
+      if (error instanceof RingKvError && BAD_ROW.has(error.code)) {
+        this.badLine(number, record, error)
+      } else this.failure ??= new LoadFailure(record.line, error)
+    }
+  }
+
+  /**
+   * Puts the row. Returns false if the put was definitely not applied, so that it is safe to retry.
+   */
+  private async tryPut(row: LoadRow, options: PutOptions): Promise<boolean> {
+    try {
+      await this.target.put(row.key, row.value, options)
+      return true
+    } catch (error) {
+      if (error instanceof RingKvError && error.code === 'OVERLOADED' && !this.mustEnd) {
+        await pause(BUSY_PAUSE_MS)
+        return this.tryPut(row, options)
+      }
+      if (!isOutcomeUnknown(error)) throw error
+      const outcome = await resolveOutcome(this.target, error.details!)
+      if (outcome === 'unknown') {
+        this.unresolved.push(error.details!)
+        throw error
+      }
+      return outcome === 'committed'
+    }
+  }
+
+  private badLine(number: number, { line, size }: InputRecord, error: unknown): void {
+    this.counts.bad++
+    this.options.onBadLine(line, error)
+    this.finish(number, size)
+    if (this.counts.bad > this.options.errorsMax) {
+      this.failure ??= new Error(`aborted: more than ${this.options.errorsMax} lines are invalid`)
+    }
+  }
+
+  private finish(number: number, size: number): void {
+    this.counts.bytes += size
+    this.done.add(number)
+    while (this.done.delete(this.lastDoneLine + 1)) this.lastDoneLine++
+  }
+
+  private ended(size: number): void {
+    this.inFlight--
+    this.bytesInFlight -= size
+    this.wake?.()
+  }
+
+  private async waitForCapacity(): Promise<void> {
+    while (
+      !this.mustEnd &&
+      (this.inFlight >= this.options.inFlight ||
+        (this.bytesInFlight > BYTES_IN_FLIGHT && this.inFlight > 0))
+    ) {
+      await this.change()
+    }
+  }
+
+  private change(): Promise<void> {
+    return new Promise((resolve) => {
+      this.wake = () => {
+        this.wake = undefined
+        resolve()
+      }
+    })
+  }
+}
+
+/** Returns `over` if the operation can no longer be applied and its outcome has expired. */
+export async function resolveOutcome(
+  target: Pick<PutTarget, 'resolve'>,
+  operation: UnresolvedOperation,
+): Promise<'committed' | 'aborted' | 'over' | 'unknown'> {
+  try {
+    const { outcome } = await target.resolve(operation)
+    return outcome === 'committed' ? 'committed' : 'aborted'
+  } catch (error) {
+    return error instanceof RingKvError && error.code === 'OUTCOME_EXPIRED' ? 'over' : 'unknown'
+  }
+}
+
+/** The failure of one line's put, which aborts the load. */
+class LoadFailure extends Error {
+  readonly exitCode: number
+
+  constructor(line: number, error: unknown) {
+    super(`line ${line}: ${error instanceof Error ? error.message : String(error)}`)
+    this.exitCode = exitCodeOf(error)
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * The fields of a row, the same in every input format. A field is used or reported: dropping one
+ * silently could store a value in the wrong keyspace or without its TTL.
+ */
+import { isRecord } from '../base/is-record.ts'
+import { quoted } from '../base/printable.ts'
+import { durationOf } from '../base/quantities.ts'
+import { describeValue } from '../base/describe-value.ts'
+import type { KeyInput } from '../client/index.ts'
+import type { Value } from '../client/wire/values.ts'
+import { usageError } from '../base/exit.ts'
+import { parseMoment } from '../syntax/times.ts'
+import { valueOfJson } from '../syntax/values.ts'
+
+export interface LoadRow {
+  readonly key: KeyInput
+  readonly value: Value
+  /** Absolute hybrid timestamp in microseconds; 0 means no expiry. */
+  readonly expiry: number
+  /** 0 means no TTL. */
+  readonly ttlMs: number
+  /** Undefined selects the keyspace of the command. */
+  readonly keyspace: string | undefined
+}
+
+export interface RowOptions {
+  readonly keyColumn?: string | undefined
+  /** If set, unknown fields are ignored without a warning. */
+  readonly valueColumn?: string | undefined
+  /** Fields that are ignored without a warning, even `ttl`, `expiry` and `keyspace`. */
+  readonly ignoreColumn?: readonly string[] | undefined
+  /** Receives the same text for every row that a warning applies to. */
+  readonly warn?: (text: string) => void
+  /** The `--keyspace` of the command. */
+  readonly keyspace?: string | undefined
+}
+
+export type Field = 'key' | 'value' | 'expiry' | 'ttl' | 'keyspace'
+export type Fields = Partial<Record<Field, unknown>>
+
+const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
+/**
+ * Fields that `get` and `watch` print with a row. They describe the old version and are ignored.
+ */
+const OUTPUT_ONLY = ['timestamp', 'author', 'context', 'clock', 'token', 'type']
+
+/**
+ * The multiplier that turns a Unix time into microseconds, by its number of digits. From 2001 to
+ * 2286 seconds have 10, milliseconds 13 and microseconds 16.
+ */
+const MICROS_BY_DIGITS: Readonly<Record<number, number>> = { 10: 1e6, 13: 1e3, 16: 1 }
+
+/** The field that a column or JSON key names, in any letter case; undefined = none. */
+export function fieldNamed(name: string, options: RowOptions): Field | undefined {
+  const { keyColumn = 'key', valueColumn = 'value' } = options
+  const plain = normalized(name)
+  if (plain === normalized(keyColumn)) return 'key'
+  if (plain === normalized(valueColumn)) return 'value'
+  return isIgnored(name, options) ? undefined : OPTIONAL.find((field) => field === plain)
+}
+
+function isIgnored(name: string, { ignoreColumn = [] }: RowOptions): boolean {
+  return ignoreColumn.some((ignored) => normalized(ignored) === normalized(name))
+}
+
+/** Warns that a field is not stored, unless the options say so already. */
+export function warnUnused(name: string, options: RowOptions): void {
+  if (options.valueColumn !== undefined || isIgnored(name, options)) return
+  options.warn?.(
+    `the field ${quoted(describeValue(name))} is ignored: it is not one of key, value, ${OPTIONAL.join(', ')}`,
+  )
+}
+
+/** Throws a usage error for an invalid row. */
+export function rowOfJson(json: unknown, options: RowOptions): LoadRow {
+  if (!isRecord(json)) throw usageError('not a JSON object with "key" and "value"')
+  const fields: Fields = {}
+  const unused: string[] = []
+  const { keyColumn = 'key', valueColumn = 'value' } = options
+  const spellings: Partial<Record<Field, string>> = { key: keyColumn, value: valueColumn }
+  for (const [name, value] of Object.entries(json)) {
+    const field = fieldNamed(name, options)
+    const exact = field === undefined ? name : (spellings[field] ?? field)
+    // Beside "key", "Key" is an extra field.
+    if (field === undefined || (name !== exact && Object.hasOwn(json, exact))) unused.push(name)
+    else if (field in fields) throw usageError(`"${field}" is given twice`)
+    else fields[field] = value
+  }
+  if (fields.key === undefined) throw usageError(`${quoted(keyColumn)} is missing`)
+  if (fields.value === undefined) throw usageError(`${quoted(valueColumn)} is missing`)
+  for (const name of unused) if (!OUTPUT_ONLY.includes(name)) warnUnused(name, options)
+  return rowOf(keyOfJson(fields.key), valueOfJson(fields.value), fields, options)
+}
+
+/** `null` and empty text in an optional field mean that it is not set. */
+export function rowOf(key: KeyInput, value: Value, fields: Fields, options: RowOptions): LoadRow {
+  const expiry = optionalField(fields, 'expiry', expiryOf, options) ?? 0
+  const ttlMs = optionalField(fields, 'ttl', ttlOf, options) ?? 0
+  if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
+  const keyspace = optionalField(fields, 'keyspace', String, options)
+  if (keyspace !== undefined && keyspace !== (options.keyspace ?? keyspace)) {
+    throw usageError(
+      `"keyspace" is ${quoted(describeValue(keyspace))}, but --keyspace names another one`,
+    )
+  }
+  return { key, value, expiry, ttlMs, keyspace }
+}
+
+/**
+ * A file with its own name for the value was not written for this command, so its `expiry` may be
+ * that of a product. There, a valid field applies and an invalid one does not, each with a warning.
+ */
+function optionalField<Parsed>(
+  fields: Fields,
+  field: Field,
+  parse: (text: string) => Parsed,
+  { keyColumn = 'key', valueColumn = 'value', warn }: RowOptions,
+): Parsed | undefined {
+  if (fields[field] === undefined) return undefined
+  const hasOwnValue = normalized(valueColumn) !== 'value'
+  const advice = `--ignore-column ${field} ignores it`
+  try {
+    const text = textOf(fields, field)
+    if (text === '') return undefined
+    const parsed = parse(text)
+    if (hasOwnValue || normalized(keyColumn) !== 'key') {
+      warn?.(`the field "${field}" sets the ${field} of each key; ${advice}`)
+    }
+    return parsed
+  } catch (error) {
+    if (!hasOwnValue) throw usageError(`${(error as Error).message}; ${advice}`)
+    warn?.(`the field "${field}" is ignored where it is not a valid ${field} (see --help)`)
+    return undefined
+  }
+}
+
+function keyOfJson(json: unknown): KeyInput {
+  if (typeof json === 'string') return json
+  const key = isRecord(json) ? valueOfJson(json) : undefined
+  if (key instanceof Uint8Array) return key
+  throw usageError('"key" must be a string or {"bytes":"<base64>"}')
+}
+
+function textOf(fields: Fields, field: Field): string {
+  const given = fields[field] ?? ''
+  // The parser keeps numbers that a double could round as their digits.
+  const plain = isRecord(given) ? given['int'] : given
+  if (typeof plain === 'string' || typeof plain === 'number') return String(plain).trim()
+  throw usageError(`"${field}" must be a string or a number, not ${describeValue(given)}`)
+}
+
+function expiryOf(text: string): number {
+  if (text === '0') return 0
+  const digits = /^(\d+)(?:\.\d+)?$/.exec(text)?.[1]
+  const micros =
+    digits === undefined
+      ? dateOf(text)
+      : Math.round(Number(text) * (MICROS_BY_DIGITS[digits.length] ?? NaN))
+  if (Number.isSafeInteger(micros)) return micros
+  throw usageError(
+    `"expiry" is ${quoted(describeValue(text))}: expected a time with a zone, such as 2030-01-31T12:00:00Z, ` +
+      'or a Unix time before 2255 in seconds, milliseconds or microseconds; for a duration use "ttl"',
+  )
+}
+
+/** NaN for text that is not a date with a time zone. */
+function dateOf(text: string): number {
+  try {
+    return parseMoment(text)
+  } catch {
+    return NaN
+  }
+}
+
+function ttlOf(text: string): number {
+  if (/^[1-9]\d{0,2}\.\d{3}$/.test(text)) {
+    throw usageError(
+      `"ttl" is ${text}, which is ambiguous: write ${text.replace('.', '')} or ${text}s`,
+    )
+  }
+  const ttlMs = durationOf(text, 1000) ?? 0
+  if (ttlMs > 0) return ttlMs
+  throw usageError(
+    `"ttl" is ${quoted(describeValue(text))}: expected a positive duration, such as 30m, or a number of seconds`,
+  )
+}
+
+function normalized(name: string): string {
+  return name.trim().toLowerCase()
+}

@@ -1,0 +1,274 @@
+import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
+import { gzipSync } from 'node:zlib'
+import { dryRunTarget } from '../../src/cli/kvctl/load/dry-run.ts'
+import { openInput, type InputOptions } from '../../src/load/input.ts'
+import { RECORD_BYTES_MAX } from '../../src/load/record.ts'
+import { Output } from '../../src/cli/kvctl/output/output.ts'
+import { ENCODINGS } from '../text-variants.ts'
+
+const PAIRS = [
+  ['grün', 'voilà'],
+  ['b', 'a, "b"; {c} 🌍'],
+]
+const OBJECTS = PAIRS.map(([key, value]) => ({ key, value }))
+const QUOTED = '"a, ""b""; {c} 🌍"'
+const FILES = {
+  'JSON Lines': `${OBJECTS.map((row) => JSON.stringify(row)).join('\n\n')}\n`,
+  'a JSON array on one line': `${JSON.stringify(OBJECTS)}\n`,
+  'an indented JSON array': `${JSON.stringify(OBJECTS, undefined, 2)}\n`,
+  'indented JSON objects': OBJECTS.map((row) => `${JSON.stringify(row, undefined, 2)}\n`).join(''),
+  CSV: `key,value\ngrün,voilà\nb,${QUOTED}\n`,
+  'CSV with titles and empty rows': `sep=;\n"Export; all\n;;\nKey;VALUE;\n\ngrün;voilà;\n;;\nb;${QUOTED};\n`,
+  'padded CSV': `key  , value\ngrün , voilà\nb    , ${QUOTED}\n`,
+  'joined CSV files': `key,value\ngrün,voilà\n\ufeffkey,value\nb,${QUOTED}\n`,
+  'padded CSV in quotes': `"key" , "value"\n"grün" , "voilà" \n"b" , ${QUOTED} \n`,
+  'joined CSV files in quotes': `"key","value"\ngrün,voilà\n\ufeff"key","value"\nb,${QUOTED}\n`,
+  'CSV with empty columns': `,key,,value\n,grün,,voilà,\n,b,,${QUOTED},\n`,
+  TSV: 'value\tkey\nvoilà\tgrün\na, "b"; {c} 🌍\tb\n',
+}
+
+/** Rows, and `line N: cause` for invalid ones. */
+async function read(input: string | Buffer, options: InputOptions = {}, chunkBytes = 1 << 16) {
+  const bytes = Buffer.from(input).toString('latin1')
+  const chunks = bytes.match(new RegExp(`[^]{1,${chunkBytes}}`, 'g')) ?? []
+  const rows = []
+  const errors = []
+  for await (const record of (await openInput(Readable.from(chunks), options)).records) {
+    try {
+      const row = record.parse()
+      if (row !== undefined) rows.push(row)
+    } catch (error) {
+      errors.push(`line ${record.line}: ${(error as Error).message}`)
+    }
+  }
+  return { rows, pairs: rows.map(({ key, value }) => [key, value]), errors: errors.join('\n') }
+}
+
+/** Like `read` for valid input, with the distinct warnings. */
+async function warned(input: string, options: InputOptions = {}, chunkBytes?: number) {
+  const all = new Set<string>()
+  const result = await read(input, { ...options, warn: (text) => void all.add(text) }, chunkBytes)
+  assert.equal(result.errors, '')
+  return { ...result, warnings: [...all].join('\n') }
+}
+
+const withFields = (fields: object, options?: InputOptions) =>
+  read(JSON.stringify({ key: 'k', value: 'v', ...fields }), options)
+
+describe('kvctl load: input', () => {
+  for (const [format, text] of Object.entries(FILES)) {
+    it(`reads ${format} in every encoding, wherever its chunks end`, async () => {
+      for (const [name, encode] of Object.entries(ENCODINGS)) {
+        for (const chunkBytes of [1, 7, 1 << 16]) {
+          const { pairs, errors } = await read(encode(text), {}, chunkBytes)
+          assert.deepEqual({ pairs, errors }, { pairs: PAIRS, errors: '' }, `${name} ${chunkBytes}`)
+        }
+      }
+    })
+  }
+
+  it('reads empty input as no rows', async () => {
+    for (const text of ['', '\n\n', '[]', '\ufeff', 'key,value']) {
+      assert.deepEqual(await read(text), { rows: [], pairs: [], errors: '' })
+    }
+  })
+
+  it('reads an expiry as a date or as Unix time in any unit', async () => {
+    const times = [
+      '2100-01-01T01:00:00+01:00',
+      '2100-01-01T01:30:00.000+0130',
+      '2100-01-01 01:00:00+01',
+      '2099-12-31 19:00:00 -0500',
+      '2100-01-01 00:00:00 UTC',
+      '2100-01-01T00:00Z',
+      4102444800,
+      '4102444800',
+      4102444800e3,
+      4102444800e6,
+    ]
+    for (const expiry of times) {
+      assert.equal((await withFields({ expiry })).rows[0]?.expiry, 4102444800e6)
+    }
+    for (const expiry of [
+      3600,
+      -1,
+      41024448000,
+      '2100-01-01',
+      '2100-01-01 12:00:00',
+      '1/2/2100',
+      [],
+    ]) {
+      assert.match((await withFields({ expiry })).errors, /^line 1: "expiry"/)
+    }
+  })
+
+  it('reads ttl and keyspace, and rejects contradictions', async () => {
+    const [row] = (await withFields({ TTL: '30m', keyspace: 'users', expiry: null })).rows
+    assert.deepEqual([row?.ttlMs, row?.keyspace, row?.expiry], [1_800_000, 'users', 0])
+    assert.equal((await withFields({ ttl: 60 })).rows[0]?.ttlMs, 60_000)
+    assert.match((await withFields({ ttl: 0 })).errors, /a positive duration/)
+    assert.match((await withFields({ ttl: 1, expiry: 4102444800 })).errors, /not both/)
+    assert.match((await withFields({ keyspace: 'a' }, { keyspace: 'b' })).errors, /--keyspace/)
+    assert.match((await withFields({ Ttl: 1, TTL: 2 })).errors, /twice/)
+  })
+
+  it('keeps the first character of padded cells and of column names', async () => {
+    for (const first of '/_()\x01\x08?é\u00a0') {
+      const text = `${first}x`
+      const { pairs } = await read(`${text}, value\n${text}, ${text}\n`, { keyColumn: text })
+      assert.deepEqual(pairs, [[text, text]])
+    }
+  })
+
+  it('keeps the spaces inside the quotes of a padded cell', async () => {
+    assert.deepEqual((await read('key, value\n"k " , " v "\n')).pairs, [['k ', ' v ']])
+  })
+
+  it('reads quotation marks that would join TSV rows as text', async () => {
+    for (const last of ['27"', 'never closed', '"x" y', 'é""']) {
+      const rows = Object.entries({ a: '"To be', b: 'grün', c: last, d: '' })
+      for (const end of ['\n', '\r\n', '\n\n']) {
+        const text = [['key', 'value'], ...rows].map((row) => row.join('\t') + end).join('')
+        const { pairs, warnings } = await warned(text, {}, 3)
+        assert.deepEqual(pairs, rows)
+        assert.match(warnings, /--quotes csv/)
+      }
+    }
+  })
+
+  it('reads the quoted TSV of a spreadsheet with a warning, or as --quotes says', async () => {
+    const sheet = await warned('key\tvalue\na\t"1\n""2"""\n')
+    assert.deepEqual(sheet.pairs, [['a', '1\n"2"']])
+    assert.match(sheet.warnings, /--quotes literal/)
+    const joined = await warned('key\tvalue\na\t"1\nb\t2"\n', { quotes: 'csv' })
+    assert.deepEqual([joined.pairs, joined.warnings], [[['a', '1\nb\t2']], ''])
+    const literal = await warned('key\tvalue\n"a\t"1"\n', { quotes: 'literal' })
+    assert.deepEqual([literal.pairs, literal.warnings], [[['"a', '"1"']], ''])
+  })
+
+  it('reads a row with an extra field, and warns unless the value column is named', async () => {
+    for (const [text, warning] of [
+      ['{"key":"a","value":"1","note":{"x":[null,1.5]}}', /"note" is ignored/],
+      ['{"Key":"b","key":"a","value":"1"}', /"Key" is ignored/],
+      ['key,value,note\na,1,x', /"note" is ignored/],
+      [',key,value\n0,a,1', /column 1 is ignored/],
+    ] as const) {
+      const { pairs, warnings } = await warned(text)
+      assert.deepEqual(pairs, [['a', '1']])
+      assert.match(warnings, warning)
+      assert.equal((await warned(text, { valueColumn: 'value' })).warnings, '')
+    }
+    assert.equal((await warned('{"key":"a","value":1,"timestamp":1,"type":"put"}')).warnings, '')
+  })
+
+  it('warns about the ttl and expiry of a file with its own column names', async () => {
+    const text = 'host,ip,ttl,expiry\nwww,x,300,2040-01-31'
+    const options = { keyColumn: 'host', valueColumn: 'ip' }
+    const { rows, warnings } = await warned(text, options)
+    assert.deepEqual([rows[0]?.ttlMs, rows[0]?.expiry], [300_000, 0])
+    assert.match(warnings, /"expiry" is ignored.*\n.*--ignore-column ttl/)
+    const ignored = await warned(text, { ...options, ignoreColumn: ['TTL', 'expiry'] })
+    assert.deepEqual([ignored.rows[0]?.ttlMs, ignored.warnings], [0, ''])
+  })
+
+  it('reads 1999.0 as an integer, but neither 1.000 nor 1.5', async () => {
+    const { pairs } = await read('key,value\na,1999.0\nb,1.000\nc,1.5', { int: true })
+    assert.deepEqual(pairs, [['a', 1999n]])
+  })
+
+  it('matches column names in any letter case', async () => {
+    await assert.rejects(read('key,value,Value\n'), /given twice/)
+    const options = { keyColumn: 'SKU', valueColumn: 'cents', int: true }
+    assert.deepEqual((await read('sku,note,cents\na,x,5\n', options)).pairs, [['a', 5n]])
+  })
+
+  it('needs a header, or --no-header with an unambiguous delimiter', async () => {
+    await assert.rejects(read('a,1\nb,2\n'), /--no-header/)
+    assert.deepEqual((await read('a;1\n', { header: false })).pairs, [['a', '1']])
+    await assert.rejects(read('a;1,5\n', { header: false }), /--delimiter/)
+    assert.deepEqual((await read('a;1,5\n', { header: false, delimiter: ';' })).pairs, [
+      ['a', '1,5'],
+    ])
+  })
+
+  it('names the line of an invalid row and reads the others', async () => {
+    const csv = await read(Buffer.from('key,value\na,"1\n2"\nb,1,5\nTotal\nc,grün\nd,\n', 'latin1'))
+    assert.match(csv.errors, /^line 4: expected 2.*found 3.*\nline 5: .*\nline 6: .*not UTF-8.*$/)
+    assert.deepEqual(csv.pairs, [
+      ['a', '1\n2'],
+      ['d', ''],
+    ])
+    const array = await read('[\n{"key":"a"},\n{"key":"b","value":1}]')
+    assert.deepEqual([array.errors, array.pairs], ['line 2: "value" is missing', [['b', 1n]]])
+    const commented = await read('# dump\n{"key":"b","value":1}')
+    assert.match(commented.errors, /^line 1: not JSON/)
+    assert.equal(commented.rows.length, 1)
+  })
+
+  it('rejects unmatched quotation marks, which would swallow rows', async () => {
+    for (const rows of ['a,"open\nb,2\nc,"x"', 'a,"say \\"hi\\""', 'a,"x" y']) {
+      const { pairs, errors } = await read(`key,value\n${rows}\nd,5" disk\ne,"""x"" y"`)
+      assert.match(errors, /^line 2: unmatched quotation marks/)
+      assert.deepEqual(pairs, [
+        ['d', '5" disk'],
+        ['e', '"x" y'],
+      ])
+    }
+    const tsv = await read('key\tvalue\na\t"x" y\nb\t"open\nc "x" y\n')
+    assert.deepEqual(tsv.pairs, [['a', '"x" y']])
+    assert.match(tsv.errors, /^line 3: unmatched/)
+  })
+
+  it('rejects a cell that has moved into another column', async () => {
+    const moved = await read('key,value,keyspace\nx,y,\na,Smith, John,\n')
+    assert.match(moved.errors, /^line 3: expected 3 columns, found 4/)
+  })
+
+  it('keeps the spaces of a value when a quoted column name has some', async () => {
+    const { pairs } = await read('key,"a, b"\nk, v \n', { valueColumn: 'a, b' })
+    assert.deepEqual(pairs, [['k', ' v ']])
+  })
+
+  it('does not guess whether the point in a ttl separates thousands', async () => {
+    assert.match((await read('key;value;ttl\na;1;3.600')).errors, /^line 2: .*3600 or 3\.600s/)
+    for (const ttl of ['3.600s', 3.6])
+      assert.equal((await withFields({ ttl })).rows[0]?.ttlMs, 3600)
+  })
+
+  it('rejects in a dry run what the client would reject', () => {
+    const target = dryRunTarget(new Output('json', false, () => undefined))
+    assert.throws(() => target.put('k', '\ud800', {}), { code: 'INVALID_ARGUMENT' })
+    assert.throws(() => target.put('k', 'v', { ttlMs: 90_000 * 86_400_000 }), /TTL/)
+  })
+
+  it('fails on input that is truncated or is not text', async () => {
+    await assert.rejects(read('[{"key":"a","value":1},\n'), /ends inside the array/)
+    await assert.rejects(read('[\n{"key":"a","val'), /line 2: this row is never closed/)
+    await assert.rejects(read('key,value\na,1\nb,"2\nc,3\n'), /line 3: a quotation mark/)
+    await assert.rejects(read(gzipSync('key,value')), /gunzip/)
+    await assert.rejects(read(ENCODINGS['UTF-16BE']!('{"key":"\ud800"}')), /not valid/)
+  })
+
+  it('limits nesting and digits before parsing, and reads long escaped text', async () => {
+    const deep = `{"key":"a","value":${'['.repeat(100_000)}${']'.repeat(100_000)}}`
+    assert.match((await read(deep)).errors, /limit is 32 levels/)
+    assert.match((await read(`{"key":"a","value":${'9'.repeat(1 << 20)}}`)).errors, /^.{1,200}$/)
+    const value = '\\"'.repeat(1 << 20)
+    assert.equal((await withFields({ value })).rows[0]?.value, value)
+  })
+
+  for (const start of ['{"key":"a","value":"', '[{"key":"a","value":"', 'key,value\na,']) {
+    it(`stops reading an endless row at the limit: ${start.replace('\n', ' ')}`, async () => {
+      const piece = 'y'.repeat(1 << 20)
+      let taken = 0
+      async function* endless() {
+        yield await Promise.resolve(start)
+        for (; ; taken += piece.length) yield piece
+      }
+      const { records } = await openInput(endless(), {})
+      await assert.rejects(Readable.from(records).toArray(), /line [12]: too long.* 32\.0 MiB/)
+      assert.ok(taken <= RECORD_BYTES_MAX + piece.length)
+    })
+  }
+})
