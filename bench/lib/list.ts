@@ -1,4 +1,4 @@
-/** The benchmarks. Each is the program `bench/NAME.ts`, whose first comment has the details. */
+/** The benchmarks. Each is a program in `bench/`, whose first comment has the details. */
 export const BENCHMARKS = {
   backup: 'rate and memory of backup and restore, and their effect on latency',
   bulk: 'scans and gets of more data than the caches hold, and puts of 1 MiB',

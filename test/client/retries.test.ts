@@ -205,8 +205,10 @@ describe('client: one operation id per write', () => {
     const write = kv.put('k', 'v', { signal })
     await cluster.time.settle()
     abort.abort(reason)
-    assert.equal((await outcomeOf(cluster.time, read)).error, reason)
-    const { error } = await outcomeOf(cluster.time, write)
+    const [, { error }] = await Promise.all([
+      assert.rejects(read, (thrown) => thrown === reason),
+      outcomeOf(cluster.time, write),
+    ])
     assert.ok(isOutcomeUnknown(error))
     assert.equal(error.cause, reason)
     assert.equal((await outcomeOf(cluster.time, kv.put('k', 'v', { signal }))).error, reason)
@@ -220,9 +222,11 @@ describe('client: one operation id per write', () => {
     const read = kv.get('k')
     const write = kv.put('k', 'v')
     await cluster.time.settle()
-    await kv.close()
-    assert.equal(((await outcomeOf(cluster.time, read)).error as RingKvError).code, 'SHUTTING_DOWN')
-    assert.ok(isOutcomeUnknown((await outcomeOf(cluster.time, write)).error))
+    await Promise.all([
+      assert.rejects(read, { code: 'SHUTTING_DOWN' }),
+      assert.rejects(write, isOutcomeUnknown),
+      kv.close(),
+    ])
     const late = await outcomeOf(cluster.time, kv.get('k'))
     assert.equal((late.error as RingKvError).code, 'SHUTTING_DOWN')
   })
@@ -232,7 +236,7 @@ describe('client: low-water mark', () => {
   it('is the lowest sequence whose outcome is still outstanding', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    const calls = [kv.put('a', '1'), kv.put('b', '2'), kv.put('c', '3')]
+    const calls = Promise.allSettled([kv.put('a', '1'), kv.put('b', '2'), kv.put('c', '3')])
     await cluster.time.settle()
     const lowWater = async (): Promise<number> => {
       const before = cluster.arrivals.length
@@ -249,7 +253,7 @@ describe('client: low-water mark', () => {
     assert.equal(await lowWater(), 3)
     cluster.arrivals[2]!.reject('TYPE_MISMATCH')
     assert.equal(await lowWater(), 7)
-    await Promise.allSettled(calls)
+    await calls
     await kv.close()
   })
 

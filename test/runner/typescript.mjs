@@ -1,4 +1,4 @@
-/** `node --import ./test/runner/typescript.mjs FILE.ts` runs TypeScript without checking it. */
+/** `node --import ./test/runner/typescript.mjs FILE` runs TypeScript without checking it. */
 import module from 'node:module'
 
 process.setSourceMapsEnabled(true)

@@ -23,7 +23,7 @@ export class Revocations {
   private readonly revoked = new RevokedSet<RevokedSerial>()
   /** The peer's certificate, by open connection. */
   private readonly peerCertificates = new Map<TLSSocket, CertificateId | undefined>()
-  private isLogged = false
+  private loggedMs = -Infinity
 
   constructor(scheduler: Scheduler) {
     this.scheduler = scheduler
@@ -53,10 +53,9 @@ export class Revocations {
   }
 
   /** Rate-limits the logging of rejections, because a rejected peer retries continuously. */
-  isLogDue(): boolean {
-    if (this.isLogged) return false
-    this.isLogged = true
-    this.scheduler.after(LOG_EVERY_MS, () => (this.isLogged = false))
+  isLogDue(nowMs: number): boolean {
+    if (nowMs - this.loggedMs < LOG_EVERY_MS) return false
+    this.loggedMs = nowMs
     return true
   }
 

@@ -45,7 +45,7 @@ export interface NodeServices {
 /** Adds `Raft` and `Internal` to `server`. */
 export function addNodeServices(server: Server, services: NodeServices): void {
   const admitted = <Service>(handlers: Handlers<Service>): Handlers<Service> =>
-    services.secure ? forNodesOnly(handlers, services.options.log, services.revocations) : handlers
+    services.secure ? forNodesOnly(handlers, services.options, services.revocations) : handlers
   server.addService(RAFT_SERVICE, admitted(raftHandlers(services)))
   server.addService(INTERNAL_SERVICE, admitted(internalHandlers(services)))
 }

@@ -12,6 +12,7 @@ import type { NetLog } from '../grpc/net-log.ts'
 import { REVOKED, type Revocations } from '../grpc/revocations.ts'
 import type { Handlers } from '../grpc/services.ts'
 import { verifiedPeerOf } from '../grpc/verified-peer.ts'
+import type { Clock } from '../../base/clock.ts'
 
 export interface Identity {
   readonly clusterId: string
@@ -59,7 +60,7 @@ type Handler = (call: ServerUnaryCall<unknown, unknown>, callback?: sendUnaryDat
  */
 export function forNodesOnly<Service>(
   handlers: Handlers<Service>,
-  log: NetLog,
+  { log, clock }: { readonly log: NetLog; readonly clock: Clock },
   revocations: Revocations,
 ): Handlers<Service> {
   const guarded = Object.entries(handlers).map(([name, handler]) => {
@@ -73,7 +74,7 @@ export function forNodesOnly<Service>(
       const peer = call.getPeer()
       if (!isRevoked) {
         log({ kind: 'not-a-node', peer, name: peerNameOf(certificate) ?? '' })
-      } else if (revocations.isLogDue()) {
+      } else if (revocations.isLogDue(clock.monotonicMs())) {
         log({ kind: 'revoked-certificate', peer, serial: certificate!.serialNumber })
       }
       const rejection = {

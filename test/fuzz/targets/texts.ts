@@ -18,7 +18,6 @@ import {
   newSecret,
   encryptPacket,
 } from '../../../src/security/invitation.ts'
-import { systemClock } from '../../../src/base/clock.ts'
 import { timestamp } from '../../../src/base/ids.ts'
 import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
 import { oneOf, type Target } from '../target.ts'
@@ -122,7 +121,7 @@ export const TEXT_TARGETS: readonly Target[] = [
   ),
   text('a topology', 'text', [EXAMPLE.toString()], (yaml) => readTopology(yaml, 'cluster.yaml')),
   text('an exported offline session', 'json', [offlineSession()], (json) =>
-    OfflineSession.import(json, systemClock),
+    OfflineSession.import(json),
   ),
   {
     name: 'a configuration',
