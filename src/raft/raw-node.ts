@@ -340,7 +340,7 @@ export class RawNode {
    * value, because the process may have been paused in between.
    * @param clockStepMs the last time at which the monotonic clock may have stopped
    */
-  hasLease(nowMs: number, clockStepMs = -Infinity): boolean {
+  hasLease(nowMs: number, clockStepMs: number): boolean {
     const { state } = this
     const { readMode, electionTimeoutMs, leaseMarginMs } = state.config
     return (

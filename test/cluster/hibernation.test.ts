@@ -141,7 +141,7 @@ describe('an idle cluster', () => {
     let rounds = 0
     for (let i = 0; i < 40; i++) {
       await cluster.time.pass(100)
-      if (!replica.raft.hasLease(node.time.monotonicMs())) rounds++
+      if (!replica.raft.hasLease(node.time.monotonicMs(), -Infinity)) rounds++
       await cluster.waitFor(cluster.client(node.id).get(key))
     }
     assert.equal(rounds, 0)
@@ -178,7 +178,7 @@ describe('a leader that hibernated', () => {
     const { cluster, keys } = await hibernatingCluster()
     const [shard, key] = keys[0]!
     const { node, replica } = cluster.leader(shard)
-    const hasLease = () => replica.raft.hasLease(node.time.monotonicMs())
+    const hasLease = () => replica.raft.hasLease(node.time.monotonicMs(), -Infinity)
     assert.equal(hasLease(), false)
     cluster.network.isolate(node.id)
     const read = cluster.client(node.id).get(key)

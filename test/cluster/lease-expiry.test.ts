@@ -28,7 +28,7 @@ describe('the lease of a partitioned leader', () => {
         assert.equal(await cluster.waitFor(reader.get('key')), undefined)
         await time.pass(50)
       }
-      assert.ok(replica.raft.hasLease(old.time.monotonicMs()))
+      assert.ok(replica.raft.hasLease(old.time.monotonicMs(), -Infinity))
 
       network.isolate(old.id)
       const isolatedMs = time.nowMs
@@ -40,7 +40,7 @@ describe('the lease of a partitioned leader', () => {
         await time.pass(1)
         assert.ok(time.nowMs < isolatedMs + 60_000, 'no new leader was elected')
       }
-      assert.ok(!replica.raft.hasLease(old.time.monotonicMs()))
+      assert.ok(!replica.raft.hasLease(old.time.monotonicMs(), -Infinity))
       cluster.assertHealthy()
     })
   }
@@ -79,7 +79,7 @@ describe('the lease of a leader that transfers leadership', () => {
     network.release((packet) => late.has(packet))
     await time.pass(2)
     assert.ok(replica.raft.isLeader, 'it does not know of its successor')
-    assert.equal(replica.raft.hasLease(old.time.monotonicMs()), false)
+    assert.equal(replica.raft.hasLease(old.time.monotonicMs(), -Infinity), false)
     network.tap = () => 'pass'
     network.release()
     assert.equal(await cluster.waitFor(reader.get('key')), 'new')

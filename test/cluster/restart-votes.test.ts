@@ -45,7 +45,7 @@ describe('a node that restarts', () => {
       while (!elected()) {
         await time.pass(1)
         const now = old.time.monotonicMs()
-        const hasLease = replica.raft.hasLease(now)
+        const hasLease = replica.raft.hasLease(now, -Infinity)
         assert.ok(!elected() || !hasLease, 'a new leader serves while the old one has a lease')
         assert.ok(time.nowMs < 120_000, 'no new leader was elected')
       }

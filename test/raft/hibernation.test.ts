@@ -140,16 +140,16 @@ describe('a raft leader that wakes from hibernation', () => {
   it('has no lease until a quorum has acknowledged a round that started afterwards', () => {
     const leader = idleLeader()
     ackRound(leader, 2, 3)
-    assert.equal(leader.node.hasLease(leader.nowMs), true)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), true)
     leader.node.beginRound(leader.nowMs)
     const before = leader.node.queuedRound
     leader.node.hibernate()
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
     leader.node.wakeUp()
     leader.node.receiveHeartbeatResponse(replicaId(2), leader.node.term, before, leader.nowMs)
-    assert.equal(leader.node.hasLease(leader.nowMs), false, 'that round began before')
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false, 'that round began before')
     ackRound(leader, 3)
-    assert.equal(leader.node.hasLease(leader.nowMs), true)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), true)
   })
 
   it('has a whole election timeout to find its quorum, and steps down without one', () => {
@@ -300,11 +300,11 @@ describe('coalesced raft heartbeats', () => {
       leader.node.receiveHeartbeatResponse(replicaId(from), term, round, leader.nowMs)
     assert.equal(response(2, leader.node.term + 1), false)
     assert.equal(response(9, leader.node.term), false, 'a non-member')
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
     assert.equal(response(2, leader.node.term), true)
-    assert.equal(leader.node.hasLease(leader.nowMs), true)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), true)
     assert.equal(
-      leader.node.hasLease(leader.nowMs + (ELECTION_TICKS - 1) * TICK_MS),
+      leader.node.hasLease(leader.nowMs + (ELECTION_TICKS - 1) * TICK_MS, -Infinity),
       false,
       'from the begin of the round',
     )
@@ -332,6 +332,6 @@ describe('a membership change', () => {
     const changes = parseChanges('r3')
     assert.ok(typeof changes !== 'string')
     leader.node.applyConfChange({ transition: 'auto', changes, context: Buffer.alloc(0) })
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
   })
 })

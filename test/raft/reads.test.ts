@@ -118,13 +118,13 @@ describe('raft lease', () => {
   it('is measured from the start of the acknowledged round, not from the response', () => {
     const leader = new TestReplica({ config: LEASE })
     leader.leadAndCommit(2)
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
     const sent = leader.tick()
     const beganMs = leader.nowMs
     leader.nowMs += 5
     leader.receive('MsgHeartbeatResp', 2, { context: round(sent) })
-    assert.equal(leader.node.hasLease(beganMs + LEASE_MS - 1), true)
-    assert.equal(leader.node.hasLease(beganMs + LEASE_MS), false)
+    assert.equal(leader.node.hasLease(beganMs + LEASE_MS - 1, -Infinity), true)
+    assert.equal(leader.node.hasLease(beganMs + LEASE_MS, -Infinity), false)
   })
 
   it('needs a quorum for one round, not responses to different rounds', () => {
@@ -138,24 +138,24 @@ describe('raft lease', () => {
     const second = round(leader.tick())
     leader.receive('MsgHeartbeatResp', 2, { context: second })
     leader.receive('MsgHeartbeatResp', 3, { context: first })
-    assert.equal(leader.node.hasLease(firstMs + LEASE_MS - 1), true)
-    assert.equal(leader.node.hasLease(firstMs + LEASE_MS), false)
+    assert.equal(leader.node.hasLease(firstMs + LEASE_MS - 1, -Infinity), true)
+    assert.equal(leader.node.hasLease(firstMs + LEASE_MS, -Infinity), false)
   })
 
   it('is never granted in read-index mode', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
   })
 
   it('is not granted before an entry of the current term is applied', () => {
     const leader = new TestReplica({ config: LEASE })
     leader.lead(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
     leader.receive('MsgAppResp', 2, { index: 1 })
-    assert.equal(leader.node.hasLease(leader.nowMs), true)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), true)
   })
 
   it('is forfeited for the rest of the term once a transfer has triggered an election', () => {
@@ -163,29 +163,29 @@ describe('raft lease', () => {
     leader.leadAndCommit(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
     leader.node.transferLeader(replicaId(2))
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
     leader.drain()
     leader.receive('MsgHeartbeatResp', 3, { context: round(leader.tick(ELECTION_TICKS)) })
     assert.equal(leader.node.leadTransferee, 0, 'the transfer has failed')
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
   })
 
   it('is forfeited for the rest of the term by a forced transfer', () => {
     const leader = new TestReplica({ config: LEASE })
     leader.leadAndCommit(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
-    assert.equal(leader.node.hasLease(leader.nowMs), true)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), true)
     const late = round(leader.tick())
     leader.node.forceTransfer()
     assert.deepEqual(
       ofType(leader.drain(), 'MsgTimeoutNow').map(({ to }) => to),
       [2],
     )
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
     // The transferee may campaign at any time, so no response in this term can grant a lease.
     leader.receive('MsgHeartbeatResp', 3, { context: late })
     leader.receive('MsgHeartbeatResp', 3, { context: round(leader.tick()) })
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
   })
 
   it('ends with leadership', () => {
@@ -193,7 +193,7 @@ describe('raft lease', () => {
     leader.leadAndCommit(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
     leader.receive('MsgApp', 3, { term: 2, index: 0 })
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
   })
 
   it('does not count voters that were removed after they responded', () => {
@@ -208,7 +208,7 @@ describe('raft lease', () => {
       changes: [{ kind: 'remove', id: replicaId(2) }],
       context: Buffer.alloc(0),
     })
-    assert.equal(leader.node.hasLease(leader.nowMs), false)
+    assert.equal(leader.node.hasLease(leader.nowMs, -Infinity), false)
   })
 
   it('is honored by a follower that forgot the leader because of a higher term', () => {

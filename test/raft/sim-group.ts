@@ -364,7 +364,7 @@ export class SimGroup implements SimObserver {
       }
     }
     for (const { id, node } of this.replicas) {
-      if (node?.hasLease(this.nowMs) !== true) continue
+      if (node?.hasLease(this.nowMs, -Infinity) !== true) continue
       this.leases++
       assert.ok(
         node.term >= this.highestLeaderTerm,

@@ -8,7 +8,7 @@ import { awaitNotLive, awaitFullyReplicated } from '../../deploy/cluster/waiting
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import type { HostState } from '../../deploy/plan/host-state.ts'
 import { planReplacement } from '../../deploy/plan/replacement.ts'
-import { hostOf } from '../../deploy/topology/address.ts'
+import { hostOfAddress } from '../../base/address.ts'
 import { CliError, EXIT_NOT_FOUND } from '../../base/exit.ts'
 import { parseDuration } from '../../syntax/units.ts'
 import { followWithBackup } from './backup-changes.ts'
@@ -50,7 +50,7 @@ back with its data. Its certificates are revoked. Example:
 async function run(session: DeploySession, name: string, flags: Flags): Promise<void> {
   const waitMs = parseDuration(flags.wait)
   const { output } = session
-  const alive = session.endpoints.filter((address) => hostOf(address) !== name)
+  const alive = session.endpoints.filter((address) => hostOfAddress(address) !== name)
   const admin = session.admin(alive)
   try {
     const members = await servingMembers(session, admin)

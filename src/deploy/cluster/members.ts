@@ -1,7 +1,7 @@
 /** The nodes of a running cluster, matched with those of a topology. */
-import { hostOf } from '../topology/address.ts'
 import type { ClusterAdmin } from './admin.ts'
 import { withRetries } from './admin.ts'
+import { hostOfAddress } from '../../base/address.ts'
 
 export interface Member {
   readonly id: number
@@ -16,7 +16,7 @@ export interface Member {
 /** Whether a node of the cluster is or was on this host. */
 export async function isKnown(admin: ClusterAdmin, host: string): Promise<boolean> {
   const nodes = await withRetries(() => admin.listNodes())
-  return nodes.some(({ address }) => hostOf(address ?? '') === host)
+  return nodes.some(({ address }) => hostOfAddress(address ?? '') === host)
 }
 
 /** Excludes removed nodes. */
@@ -27,7 +27,7 @@ export async function membersOf(admin: ClusterAdmin): Promise<readonly Member[]>
     .map(({ id, address, liveness, version }) => ({
       id: id ?? 0,
       address: address ?? '',
-      host: hostOf(address ?? ''),
+      host: hostOfAddress(address ?? ''),
       isUp: liveness === 'up',
       version: version ?? '',
     }))

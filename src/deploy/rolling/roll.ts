@@ -3,10 +3,10 @@
  * step whose nodes do not recover aborts the restart, leaving the remaining nodes untouched.
  */
 import type { Units } from '../cluster/units.ts'
-import { hostOf } from '../topology/address.ts'
 import type { Progress } from './progress.ts'
 import { StepRestart, type RollOptions } from './restart.ts'
 import { limitText, nodesText, stepsOf } from './steps.ts'
+import { hostOfAddress } from '../../base/address.ts'
 
 /** The rolling restart was aborted at a step. */
 export class RollError extends Error {
@@ -27,7 +27,7 @@ export async function roll(options: RollOptions, progress: Progress, units: Unit
     const steps = stepsOf(current, units, await cluster.view())
     const step = steps[0]!
     const name = nodesText(step.nodes)
-    const host = hostOf(step.nodes[0]!)
+    const host = hostOfAddress(step.nodes[0]!)
     if (step.limits.length > 0 && !explained.has(host)) {
       explained.add(host)
       notify(limitText(step))

@@ -3,10 +3,11 @@
  * of them as the cluster can do without.
  */
 import { isDown, type Units } from '../cluster/units.ts'
-import { hostOf, portOf } from '../topology/address.ts'
+import { portOf } from '../topology/address.ts'
 import type { ClusterView } from './cluster.ts'
 import { lostMajorities } from './decide.ts'
 import type { Progress } from './progress.ts'
+import { hostOfAddress } from '../../base/address.ts'
 
 export interface RollStep {
   /** Addresses of nodes on one host. */
@@ -39,12 +40,12 @@ export function nodesText(addresses: readonly string[]): string {
   if (addresses.length === 1) return first
   const which =
     addresses.length > 4 ? `${addresses.length} nodes` : `ports ${addresses.map(portOf).join(', ')}`
-  return `${hostOf(first)} (${which})`
+  return `${hostOfAddress(first)} (${which})`
 }
 
 /** Explains why a host takes several steps. */
 export function limitText({ nodes, limits }: RollStep): string {
-  return `${hostOf(nodes[0]!)}: its nodes cannot all stop at once, so it takes several steps (${limits.join('; ')})`
+  return `${hostOfAddress(nodes[0]!)}: its nodes cannot all stop at once, so it takes several steps (${limits.join('; ')})`
 }
 
 /**
@@ -59,9 +60,9 @@ function nextStep({ left, step }: Remaining, units: Units, view: ClusterView): R
   const leader = view.members.find(({ id }) => id === view.placementLeader)?.address ?? ''
   const unready = left.filter((address) => units.get(address)?.state !== 'ready')
   const candidates = unready.length > 0 ? unready : left
-  const hosts = candidates.map(hostOf)
-  const host = hosts.find((each) => each !== hostOf(leader)) ?? hosts[0]!
-  const here = candidates.filter((address) => hostOf(address) === host)
+  const hosts = candidates.map(hostOfAddress)
+  const host = hosts.find((each) => each !== hostOfAddress(leader)) ?? hosts[0]!
+  const here = candidates.filter((address) => hostOfAddress(address) === host)
   const ordered = here.toSorted((a, b) => Number(a === leader) - Number(b === leader))
   const { nodes, limits } = fitted(ordered, units, view)
   return { nodes: here.filter((address) => nodes.includes(address)), limits }

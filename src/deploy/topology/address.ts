@@ -6,11 +6,6 @@ export function addressOf(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** The host of an address, as a topology file names it: `fd00::1` for `[fd00::1]:7400`. */
-export function hostOf(address: string): string {
-  return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
-}
-
 export function portOf(address: string): number {
   return Number(address.slice(address.lastIndexOf(':') + 1))
 }

@@ -21,13 +21,13 @@ import type { DiskStallDetector } from './disk-stall-detector.ts'
 import type { DrivenGroup } from './driven-group.ts'
 import type { SnapshotInstaller } from './snapshot-installer.ts'
 import { WriteLatency } from './write-latency.ts'
+import type { ReplicaOwner } from './replica-owner.ts'
 
 export interface LogWriterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly raftLog: RaftLog
   readonly meters: Pick<Meters, 'logWrites' | 'logBatches'>
-  /** The engine segment that holds the rows of a snapshot that the Raft core has accepted. */
-  readonly snapshotSegment: (shard: ShardId, snapshot: Snapshot) => Segment
+  readonly owner: () => ReplicaOwner
   readonly fatal: (error: unknown) => void
 }
 
@@ -82,7 +82,7 @@ export class LogWriter {
     }
     const hardState = write === 'entries-alone' ? undefined : write
     const snapshotMark = snapshot && {
-      segment: this.options.snapshotSegment(shard, snapshot),
+      segment: this.options.owner().snapshotSegment(shard, snapshot),
       index: snapshot.index,
       term: snapshot.term,
     }

@@ -14,7 +14,7 @@
 import { assert } from '../../base/assert.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
-import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'
+import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { RaftEnvelope, HealthFlags, Transport } from '../../net/peer/transport.ts'
 import type { ElectionCause } from '../../raft/index.ts'
 import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../raft/messages.ts'
@@ -56,15 +56,6 @@ export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallerOp
   readonly maxPendingBytes: number
   readonly engineWriteDelayMs: number
   readonly checkpointBytes: number
-  /** Called with a message for a replica that this node does not have, or not yet. */
-  readonly unknownReplica: (from: NodeId, envelope: RaftEnvelope) => void
-  /** Called when a leader offers a snapshot. The owner fetches its rows, then calls `step`. */
-  readonly snapshotOffered: (from: NodeId, replica: Replica, message: Message) => void
-  /**
-   * Called when a local leader offers a snapshot. The owner must report the outcome to its Raft
-   * core.
-   */
-  readonly snapshotSent: (replica: Replica, to: ReplicaId) => void
 }
 
 /** Election timeouts without a completed log write after which the disk counts as stalled. */
@@ -122,7 +113,7 @@ export class RaftDriver implements Delivery {
     this.heartbeats = new RaftHeartbeats({
       ...{ self, clock, groups, peerHeartbeats, ready },
       hibernation: this.hibernation,
-      unknownReplica: (from, envelope) => this.unknownReplica(from, envelope),
+      unknownReplica: (_from, envelope) => this.unknownReplica(envelope),
       entriesLost: ({ replica }) => options.fatal(staleDirectoryError(replica)),
     })
     peerHeartbeats.attach(this.heartbeats)
@@ -265,7 +256,7 @@ export class RaftDriver implements Delivery {
       const group = this.groups.get(envelope.shard)
       const { message } = envelope
       if (group === undefined || message.to !== group.replica.id) {
-        this.unknownReplica(from, envelope)
+        this.unknownReplica(envelope)
       } else if (
         message.type === 'MsgTimeoutNow' &&
         (this.disk.isStalled || localHealth.stopping)
@@ -273,7 +264,7 @@ export class RaftDriver implements Delivery {
         // Ignore the leadership transfer: this node could win, but could not serve, or not for
         // long.
       } else if (message.type === 'MsgSnap') {
-        this.options.snapshotOffered(from, group.replica, message)
+        this.options.owner().snapshotOffered(from, group.replica, message)
       } else {
         group.replica.recordSender(message.from, from)
         this.hibernation.recordActivity(group, message.from)
@@ -325,8 +316,8 @@ export class RaftDriver implements Delivery {
     for (const listener of this.electionListeners) listener(election)
   }
 
-  private unknownReplica(from: NodeId, envelope: RaftEnvelope): void {
-    this.options.unknownReplica(from, envelope)
+  private unknownReplica(envelope: RaftEnvelope): void {
+    this.options.owner().unknownReplica(envelope)
     // The split that creates this replica may be among the deferred entries.
     this.pump.expedite()
   }
@@ -412,7 +403,7 @@ export class RaftDriver implements Delivery {
     }
     const to = group.replica.nodeOf(message.to)
     if (to === undefined) return
-    if (message.type === 'MsgSnap') this.options.snapshotSent(group.replica, message.to)
+    if (message.type === 'MsgSnap') this.options.owner().snapshotSent(group.replica, message.to)
     this.options.transport.sendRaft(to, { shard: group.replica.shard, message })
   }
 }

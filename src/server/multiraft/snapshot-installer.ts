@@ -11,14 +11,10 @@ import { assert } from '../../base/assert.ts'
 import type { Message, Snapshot } from '../../raft/messages.ts'
 import type { ApplyPump } from './apply-pump.ts'
 import type { DrivenGroup } from './driven-group.ts'
-import type { Replica } from './replica.ts'
+import type { ReplicaOwner } from './replica-owner.ts'
 
 export interface SnapshotInstallerOptions {
-  /**
-   * Replaces the replica's state with the snapshot, whose mark is durable. Apply is paused
-   * meanwhile.
-   */
-  readonly installSnapshot: (replica: Replica, snapshot: Snapshot) => Promise<Replica>
+  readonly owner: () => ReplicaOwner
   readonly fatal: (error: unknown) => void
 }
 
@@ -49,7 +45,7 @@ export class SnapshotInstaller {
     const install = async (): Promise<void> => {
       // Concurrent engine writes are unordered, so the old state's last write must complete first.
       await this.pump.caughtUp()
-      group.replica = await this.options.installSnapshot(group.replica, snapshot)
+      group.replica = await this.options.owner().installSnapshot(group.replica, snapshot)
       this.pump.resume(group)
       group.behindSnapshot = undefined
       group.deliver([...responses, ...deferred])

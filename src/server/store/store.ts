@@ -28,7 +28,7 @@ import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../control/placement-row.
 import { checkLogEnd } from '../multiraft/log-check.ts'
 import { LogTruncator } from '../multiraft/log-truncator.ts'
 import { CommitBacklog } from '../calls/commit-backlog.ts'
-import type { ReplicaOwner } from '../multiraft/multiraft.ts'
+import type { ReplicaOwner } from '../multiraft/replica-owner.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Replica } from '../multiraft/replica.ts'
 import type { Peers } from '../peers/peers.ts'

@@ -163,7 +163,7 @@ export class DriverRig {
   readonly sent: string[] = []
   readonly appends: { readonly items: readonly LogItem[]; readonly done: Deferred }[] = []
   readonly fatal = sinon.fake<[unknown], unknown>()
-  readonly unknownReplica = sinon.fake<[NodeId, RaftEnvelope], unknown>()
+  readonly unknownReplica = sinon.fake<[RaftEnvelope], unknown>()
   readonly snapshotOffered = sinon.fake<[NodeId, Replica, Message], unknown>()
   readonly installSnapshot = sinon.stub<[Replica, Snapshot], Promise<Replica>>()
   readonly driver: RaftDriver
@@ -218,11 +218,13 @@ export class DriverRig {
       maxPendingBytes: 1 << 20,
       engineWriteDelayMs: 10,
       checkpointBytes: 1 << 20,
-      unknownReplica: this.unknownReplica,
-      snapshotOffered: this.snapshotOffered,
-      snapshotSegment: () => segment(9),
-      installSnapshot: this.installSnapshot,
-      snapshotSent: () => undefined,
+      owner: () => ({
+        unknownReplica: this.unknownReplica,
+        snapshotOffered: this.snapshotOffered,
+        snapshotSegment: () => segment(9),
+        installSnapshot: this.installSnapshot,
+        snapshotSent: () => undefined,
+      }),
       fatal: this.fatal,
     })
   }

@@ -209,7 +209,7 @@ describe('coalesced Raft heartbeats', () => {
     const cluster = led(5)
     cluster.run(HEARTBEAT_TICKS)
     for (const { raft } of cluster.node(1).groups.values()) {
-      assert.equal(raft.node.hasLease(cluster.nowMs), true)
+      assert.equal(raft.node.hasLease(cluster.nowMs, -Infinity), true)
     }
   })
 
@@ -547,12 +547,12 @@ describe('a hibernating shard', () => {
   it('has no lease, and its leader gets one with the first heartbeat round', () => {
     const cluster = hibernating()
     const { node } = cluster.node(1).group().raft
-    assert.equal(node.hasLease(cluster.nowMs), false)
+    assert.equal(node.hasLease(cluster.nowMs, -Infinity), false)
     assert.equal(node.readIndex(5, cluster.nowMs), true)
     cluster.node(1).touch()
-    assert.equal(node.hasLease(cluster.nowMs), false)
+    assert.equal(node.hasLease(cluster.nowMs, -Infinity), false)
     cluster.exchange()
-    assert.equal(node.hasLease(cluster.nowMs), true)
+    assert.equal(node.hasLease(cluster.nowMs, -Infinity), true)
     assert.deepEqual(cluster.node(1).group().raft.reads, [{ context: 5, index: 1 }])
   })
 })
