@@ -48,7 +48,6 @@ const TABLE = {
 // The layers inside a folder, lowest first. A key is a subdirectory, a file, or '' for the files
 // directly in the folder.
 const LAYERS = {
-  storage: { '': [], memory: [''] },
   shard: {
     'descriptor.ts': [],
     rows: ['descriptor.ts'],

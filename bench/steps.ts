@@ -20,7 +20,6 @@ const KEYS = 1_000
 /** Matches the batching delay of engine writes, so that every shard's write is counted. */
 const PERIOD_MS = 2_000
 const SOURCES = new URL('../src/', import.meta.url).href
-const TWINS = `${SOURCES}storage/memory/`
 
 // Optimized code does not count all calls, and the moment of optimization is nondeterministic.
 setFlagsFromString('--no-turbofan')
@@ -34,7 +33,7 @@ await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed:
 async function takeSteps(): Promise<number> {
   const { result } = await session.post('Profiler.takePreciseCoverage')
   return result
-    .filter(({ url }) => url.startsWith(SOURCES) && !url.startsWith(TWINS))
+    .filter(({ url }) => url.startsWith(SOURCES))
     .flatMap(({ functions }) => functions)
     .reduce((sum, each) => sum + stepsOf(each), 0)
 }

@@ -21,7 +21,7 @@ import { metaKey, tableBounds, type TABLE } from '../../src/shard/rows/keys.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
 import { decodeMeta, type MetaRow } from '../../src/shard/state/meta-row.ts'
 import { scanPages, type Engine, type Row } from '../../src/storage/engine.ts'
-import { MemoryStore } from '../../src/storage/memory/memory-engine.ts'
+import { MemoryStore } from '../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import { CONF_STATE, descriptorOf, KEYSPACE, RULES, SHARD } from './replica.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../src/base/ids.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
-import type { DiskOperation } from '../../src/storage/memory/memory-files.ts'
+import type { DiskOperation } from '../storage/memory/memory-files.ts'
 import {
   FORWARD_WINDOW_BYTES,
   linkBetween,

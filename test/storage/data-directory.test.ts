@@ -10,8 +10,8 @@ import {
   type DataDirectoryOptions,
   openDataDirectory,
 } from '../../src/storage/data-directory.ts'
-import { MemoryStore } from '../../src/storage/memory/memory-engine.ts'
-import { MemoryDisk } from '../../src/storage/memory/memory-files.ts'
+import { MemoryStore } from './memory/memory-engine.ts'
+import { MemoryDisk } from './memory/memory-files.ts'
 import { nodeFileSystem } from '../../src/storage/node-files.ts'
 import { openRocksEngine } from '../../src/storage/rocks-engine.ts'
 import { entries, openLogIn, PAGE, S1, start } from './log-fixture.ts'

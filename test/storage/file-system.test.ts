@@ -12,7 +12,7 @@ import {
   readSmallFile,
   replaceSmallFile,
 } from '../../src/storage/file-system.ts'
-import { MemoryDisk } from '../../src/storage/memory/memory-files.ts'
+import { MemoryDisk } from './memory/memory-files.ts'
 import { nodeFileSystem } from '../../src/storage/node-files.ts'
 import { TemporaryDirectory } from './temporary-directory.ts'
 

@@ -4,7 +4,7 @@ import { replicaId, segment, type ShardId, shardId } from '../../src/base/ids.ts
 import { SeededRandom } from '../../src/base/random.ts'
 import type { Entry, HardState } from '../../src/raft/messages.ts'
 import type { FileSystem } from '../../src/storage/file-system.ts'
-import type { MemoryDisk } from '../../src/storage/memory/memory-files.ts'
+import type { MemoryDisk } from './memory/memory-files.ts'
 import { type LogItem, RaftLog, type RaftLogOptions } from '../../src/storage/raft-log.ts'
 
 export const DIRECTORY = '/data/raft'

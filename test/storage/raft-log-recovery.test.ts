@@ -5,7 +5,7 @@ import { systemScheduler, type Scheduler } from '../../src/base/clock.ts'
 import { FatalError } from '../../src/base/errors.ts'
 import { replicaId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
-import { MemoryDisk } from '../../src/storage/memory/memory-files.ts'
+import { MemoryDisk } from './memory/memory-files.ts'
 import type { RaftLog } from '../../src/storage/raft-log.ts'
 import { encodeFileHeader, FIRST_FRAME_OFFSET } from '../../src/storage/wal-format.ts'
 import {

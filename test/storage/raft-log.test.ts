@@ -3,7 +3,7 @@ import { AssertionError } from '../../src/base/assert.ts'
 import type { Scheduler } from '../../src/base/clock.ts'
 import { FatalError } from '../../src/base/errors.ts'
 import { replicaId, type ShardId } from '../../src/base/ids.ts'
-import { MemoryDisk } from '../../src/storage/memory/memory-files.ts'
+import { MemoryDisk } from './memory/memory-files.ts'
 import { type LogItem, RaftLog } from '../../src/storage/raft-log.ts'
 import {
   entries,

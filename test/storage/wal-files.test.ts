@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
-import { MemoryDisk, type DiskOperation } from '../../src/storage/memory/memory-files.ts'
+import { MemoryDisk, type DiskOperation } from './memory/memory-files.ts'
 import { WalFiles } from '../../src/storage/wal-files.ts'
 import { FakeTime } from '../client/fake-time.ts'
 

@@ -30,9 +30,10 @@ import { decodeSnapshotRequest, sendSnapshot, type SnapshotServerCall } from './
 import { encodeSurvivor } from './survivor-codec.ts'
 import type { NodeHandlers } from './transport.ts'
 import { toWire } from './mirrored.ts'
+import type { Clock } from '../../base/clock.ts'
 
 export interface NodeServices {
-  readonly options: ForwardServerOptions
+  readonly options: ForwardServerOptions & { readonly clock: Clock }
   readonly handlers: NodeHandlers
   /** Whether callers must present a node certificate. */
   readonly secure: boolean

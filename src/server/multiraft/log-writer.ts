@@ -12,7 +12,6 @@
  * installation (snapshot-installer.ts).
  */
 import type { Clock } from '../../base/clock.ts'
-import type { Segment, ShardId } from '../../base/ids.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import type { Message, Snapshot } from '../../raft/messages.ts'
 import type { LogItem, RaftLog } from '../../storage/raft-log.ts'

@@ -6,7 +6,7 @@ import { FatalError } from '../../../src/base/errors.ts'
 import { nodeId, replicaId, segment, shardId } from '../../../src/base/ids.ts'
 import { readContacts } from '../../../src/storage/contacts-file.ts'
 import { openDataDirectory } from '../../../src/storage/data-directory.ts'
-import { MemoryDisk } from '../../../src/storage/memory/memory-files.ts'
+import { MemoryDisk } from '../../storage/memory/memory-files.ts'
 import {
   beginFrame,
   decodeFileHeader,

@@ -34,7 +34,7 @@ export const READS_GROUP: MutantGroup = {
       where: 'src/server/replica/shard-read.ts',
       find: '    this.isStable = !host.isLeader\n',
       put: `    this.isStable = !host.isLeader
-    this.isConfirmed = host.replica.raft.hasLease(call.deadlineMs)
+    this.isConfirmed = host.replica.raft.hasLease(call.deadlineMs, -Infinity)
 `,
       caughtBy: { tests: [READS] },
     },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { replicaId, shardId } from '../../../src/base/ids.ts'
-import { MemoryDisk } from '../../../src/storage/memory/memory-files.ts'
+import { MemoryDisk } from '../../storage/memory/memory-files.ts'
 import { hard, openLog, start } from '../../storage/log-fixture.ts'
 import { promisesSettle } from '../deferred.ts'
 import {

@@ -12,7 +12,7 @@ import type {
   ReplicatedState,
 } from '../../../src/server/multiraft/replicated-state.ts'
 import type { Engine, Row } from '../../../src/storage/engine.ts'
-import { MemoryStore } from '../../../src/storage/memory/memory-engine.ts'
+import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 import { deferred, type Deferred } from '../deferred.ts'

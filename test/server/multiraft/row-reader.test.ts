@@ -3,7 +3,7 @@ import sinon from 'sinon'
 import type { PendingRows } from '../../../src/server/multiraft/replicated-state.ts'
 import { RowReader } from '../../../src/server/multiraft/row-reader.ts'
 import type { Engine, Row, ScanRange } from '../../../src/storage/engine.ts'
-import { MemoryStore } from '../../../src/storage/memory/memory-engine.ts'
+import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { promisesSettle } from '../deferred.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { TableReader } from '../../../src/server/multiraft/table-reader.ts'
-import { MemoryStore } from '../../../src/storage/memory/memory-engine.ts'
+import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 
 const TABLE = 7

@@ -39,7 +39,7 @@ import {
   type Command,
 } from '../../../src/shard/messages/command.ts'
 import type { Read } from '../../../src/shard/messages/request.ts'
-import { MemoryStore } from '../../../src/storage/memory/memory-engine.ts'
+import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 import {
   commit,

@@ -12,7 +12,7 @@ import {
 } from '../../../src/server/control/placement-row.ts'
 import { SnapshotReceiver } from '../../../src/server/snapshot/receiver.ts'
 import { metaKey, stagedMetaKey } from '../../../src/shard/rows/keys.ts'
-import { MemoryStore } from '../../../src/storage/memory/memory-engine.ts'
+import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import type { ShardLog } from '../../../src/storage/shard-log.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { RigTime, NodeTime } from '../../cluster/rig/rig-time.ts'

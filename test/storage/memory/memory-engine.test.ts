@@ -3,7 +3,7 @@ import type { Timer } from '../../../src/base/clock.ts'
 import { FatalError } from '../../../src/base/errors.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { Engine } from '../../../src/storage/engine.ts'
-import { MemoryStore } from '../../../src/storage/memory/memory-engine.ts'
+import { MemoryStore } from './memory-engine.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { bytes, describeEngine } from '../engine-suite.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { SortedRows } from '../../../src/storage/memory/sorted-rows.ts'
+import { SortedRows } from './sorted-rows.ts'
 
 const key = fc.integer({ min: 0, max: 999 }).map((number) => String(number).padStart(3, '0'))
 const step = fc.oneof(

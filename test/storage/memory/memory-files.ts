@@ -9,16 +9,16 @@
  * Calls in flight during a crash never settle. `DiskHooks` injects faults, and `flipBits` injects
  * bit rot.
  */
-import { assert } from '../../base/assert.ts'
-import type { Scheduler } from '../../base/clock.ts'
-import type { Random } from '../../base/random.ts'
+import { assert } from '../../../src/base/assert.ts'
+import type { Scheduler } from '../../../src/base/clock.ts'
+import type { Random } from '../../../src/base/random.ts'
 import {
   directoryOf,
   type File,
   type FileSystem,
   type OpenOptions,
   writeFully,
-} from '../file-system.ts'
+} from '../../../src/storage/file-system.ts'
 import { Inode } from './memory-inode.ts'
 
 export type DiskOperation =

@@ -7,14 +7,20 @@
  * completed `flush` and keeps later ones, as when an older write-ahead log file loses its tail;
  * recovery must stop at the gap. Calls in flight during a crash never settle, as in a dead process.
  */
-import { assert } from '../../base/assert.ts'
-import type { Scheduler } from '../../base/clock.ts'
-import { FatalError, RingKvError } from '../../base/errors.ts'
-import type { Random } from '../../base/random.ts'
-import { BatchSequence } from '../batch-sequence.ts'
-import type { Engine, EngineReader, EngineSnapshot, Row, ScanRange } from '../engine.ts'
+import { assert } from '../../../src/base/assert.ts'
+import type { Scheduler } from '../../../src/base/clock.ts'
+import { FatalError, RingKvError } from '../../../src/base/errors.ts'
+import type { Random } from '../../../src/base/random.ts'
+import { BatchSequence } from '../../../src/storage/batch-sequence.ts'
+import type {
+  Engine,
+  EngineReader,
+  EngineSnapshot,
+  Row,
+  ScanRange,
+} from '../../../src/storage/engine.ts'
 import { SortedRows } from './sorted-rows.ts'
-import type { WriteBatch } from '../write-batch.ts'
+import type { WriteBatch } from '../../../src/storage/write-batch.ts'
 
 type EngineOperation = 'get' | 'iterate' | 'write' | 'flush' | 'size' | 'compact' | 'property'
 

@@ -8,8 +8,8 @@
  * - an unsynced file size reverts to the durable one (truncated bytes are lost, and regained bytes
  *   read as zeros).
  */
-import { assert } from '../../base/assert.ts'
-import type { Random } from '../../base/random.ts'
+import { assert } from '../../../src/base/assert.ts'
+import type { Random } from '../../../src/base/random.ts'
 
 const PAGE_BYTES = 4096
 const SECTOR_BYTES = 512
