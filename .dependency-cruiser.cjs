@@ -30,7 +30,13 @@ const TABLE = {
   deploy: ['base', 'config', 'client', 'security'],
   backup: ['base', 'versions', 'client'],
   console: ['base', 'versions', 'net', 'client'],
+  syntax: ['base', 'versions', 'client'],
+  doctor: ['base', 'net', 'client', 'syntax'],
+  load: ['base', 'client', 'syntax'],
+  revert: ['base', 'versions', 'net', 'client', 'syntax'],
+  'local-cluster': ['base', 'config', 'security', 'net', 'client'],
   cli: [
+    ...['syntax', 'doctor', 'load', 'revert', 'local-cluster'],
     'base',
     'backup',
     'console',

@@ -41,7 +41,8 @@ export default tseslint.config(
     // Real time is allowed only in the clock module and in programs that are never simulated.
     files: [
       'src/base/clock.ts',
-      'src/cli/**',
+      'src/{cli,load,local-cluster}/**',
+      'src/{doctor/finding,revert/protected-history,syntax/times}.ts',
       'src/console/web/**',
       'test/e2e/**',
       'test/operations/**',
