@@ -99,6 +99,14 @@ const LAYERS = {
     admin: ['access', 'backup', 'diagnostics', 'node', 'peers'],
     process: ['admin', 'context', 'membership', 'node', 'store'],
   },
+  'server/gateway': {
+    shared: [],
+    read: ['shared'],
+    watch: ['shared'],
+    lists: ['shared', 'read', 'watch'],
+    write: ['shared', 'lists'],
+    txn: ['shared', 'read', 'lists', 'write'],
+  },
   deploy: {
     topology: [],
     remote: ['topology'],

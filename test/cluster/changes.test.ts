@@ -9,8 +9,8 @@ import {
   type Timestamp,
 } from '../../src/base/ids.ts'
 import type { ReadOutcome } from '../../src/server/calls/calls.ts'
-import { GatewayWatches } from '../../src/server/gateway/watches.ts'
-import type { GatewayContext } from '../../src/server/gateway/context.ts'
+import { GatewayWatches } from '../../src/server/gateway/watch/watches.ts'
+import type { GatewayContext } from '../../src/server/gateway/shared/context.ts'
 import type { KvReplica } from '../../src/server/replica/kv-replica.ts'
 import type { ReadReply } from '../../src/shard/messages/request.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'

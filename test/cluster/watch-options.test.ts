@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText } from '../../src/base/ids.ts'
 import { tokenOf } from '../../src/base/token.ts'
-import { SOURCE_LIMITS } from '../../src/server/gateway/watch-sources.ts'
+import { SOURCE_LIMITS } from '../../src/server/gateway/watch/watch-sources.ts'
 import { SECOND } from '../shard/replica.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { splitShard } from './rig/split-shard.ts'

@@ -1,7 +1,7 @@
 /** Pops at apply: their locks, and the expiry rule by which a gateway repeats them. */
 import assert from 'node:assert/strict'
 import { timestamp, type Key } from '../../src/base/ids.ts'
-import { valueSeenAt } from '../../src/server/gateway/recall-pop.ts'
+import { valueSeenAt } from '../../src/server/gateway/lists/recall-pop.ts'
 import type { WriteOperation } from '../../src/shard/messages/command.ts'
 import {
   commit,

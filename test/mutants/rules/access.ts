@@ -94,7 +94,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'resolve-ignores-the-user',
       rule: 'Resolve looks up an operation id under the calling user',
-      where: 'src/server/gateway/transactions.ts',
+      where: 'src/server/gateway/txn/transactions.ts',
       find: 'context.storedId(from, decodeOperationId(body.id, from.client))',
       put: 'decodeOperationId(body.id, from.client)',
       caughtBy: { tests: [IDS] },
@@ -102,7 +102,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'minted-ids-unbound',
       rule: 'ids that a gateway generates are also bound to the user',
-      where: 'src/server/gateway/context.ts',
+      where: 'src/server/gateway/shared/context.ts',
       find: 'const id = this.storedId(from, minted)',
       put: 'const id = minted',
       caughtBy: { tests: [IDS] },

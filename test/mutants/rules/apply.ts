@@ -160,7 +160,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'minted-ids-never-acknowledged',
       rule: 'a gateway acknowledges the outcomes of the ids that it generates',
-      where: 'src/server/gateway/context.ts',
+      where: 'src/server/gateway/shared/context.ts',
       find: 'lowWater: this.ids.lowWater(sent)',
       put: 'lowWater: 0',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
@@ -168,7 +168,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'minted-unknown-outcome-acknowledged',
       rule: 'an unknown outcome of a gateway-generated id remains resolvable',
-      where: 'src/server/gateway/unary-writer.ts',
+      where: 'src/server/gateway/shared/unary-writer.ts',
       find: 'if (isInDoubt) this.ids.markUnknown(id)',
       put: 'if (isInDoubt) this.ids.acknowledge(id)',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },

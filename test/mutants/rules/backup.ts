@@ -138,7 +138,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'watch-spans-restore',
       rule: 'a watch cannot start before its keyspace was restored',
-      where: 'src/server/gateway/watches.ts',
+      where: 'src/server/gateway/watch/watches.ts',
       find: 'from >= readableFrom',
       put: 'from >= readableFrom || readableFrom > 0',
       caughtBy: { tests: ['test/cluster/backup.test.ts'] },

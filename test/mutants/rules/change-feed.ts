@@ -107,7 +107,7 @@ export const CHANGE_FEED: MutantGroup = {
     {
       name: 'partition-watch-by-token-only',
       rule: 'a watch of a partition omits other partitions with the same token',
-      where: 'src/server/gateway/client-watch.ts',
+      where: 'src/server/gateway/watch/client-watch.ts',
       find: 'isOfPartition?.(key) ?? true',
       put: 'key.length > 0',
       caughtBy: { tests: ['test/cluster/watch-options.test.ts'] },

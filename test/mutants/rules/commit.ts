@@ -188,7 +188,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'resent-is-prepared',
       rule: 'a transaction that is flagged as resent is resolved, not prepared',
-      where: 'src/server/gateway/transaction-plan.ts',
+      where: 'src/server/gateway/txn/transaction-plan.ts',
       find: "  if (resent && !isReadOnly(transaction)) return { kind: 'resolve' }\n",
       put: '',
       caughtBy: { tests: ['test/cluster/resent-transactions.test.ts'] },
@@ -196,7 +196,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'replaced-keyspace-denies-a-commit',
       rule: 'a commit to a dropped and recreated keyspace is rejected only if no earlier attempt has committed',
-      where: 'src/server/gateway/transactions.ts',
+      where: 'src/server/gateway/txn/transactions.ts',
       find: "    else this.run(call, { kind: 'resolve', fallbackError: outdated })",
       put: '    else throw outdated',
       caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
@@ -212,7 +212,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'duplicate-gets-fresh-results',
       rule: 'a duplicate of a committed transaction is answered from the record, not from its own reads',
-      where: 'src/server/gateway/two-phase-commit.ts',
+      where: 'src/server/gateway/txn/two-phase-commit.ts',
       find: 'if (written === undefined) call.respondFromRecord(outcome)',
       put: 'if (written === undefined) call.respondCommitted({ succeeded, results: [], timestamp: at })',
       caughtBy: { tests: [RESENDS] },
@@ -220,7 +220,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'reading-branch-leaves-no-record',
       rule: 'a one-shot transaction that can write leaves a record, even if the chosen branch only reads',
-      where: 'src/server/gateway/transaction-plan.ts',
+      where: 'src/server/gateway/txn/transaction-plan.ts',
       find: 'if (isReadOnly({ then, otherwise })) {',
       put: 'if (!operations.some(isWrite)) {',
       caughtBy: { tests: [RESENDS] },
@@ -354,7 +354,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'batch-get-at-latest-shard',
       rule: 'the rows of a batch read are a snapshot at its read timestamp',
-      where: 'src/server/gateway/read-snapshot.ts',
+      where: 'src/server/gateway/read/read-snapshot.ts',
       find: "if ('error' in result || read.at !== 0) {",
       put: "if ('error' in result || read.at >= 0) {",
       caughtBy: { tests: [READ_TIMESTAMPS] },

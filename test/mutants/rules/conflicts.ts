@@ -79,7 +79,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'repeated-conflict-has-newer-context',
       rule: 'a repeated rejection carries the context of the version that the write conflicted with',
-      where: 'src/server/gateway/explain-conflicts.ts',
+      where: 'src/server/gateway/write/explain-conflicts.ts',
       find: 'newestAt(timestamp(logged.at - 1), (newest) => {',
       put: 'newestAt(timestamp(0), (newest) => {',
       caughtBy: { tests: ['test/cluster/sent-twice.test.ts'] },

@@ -13,7 +13,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'retry-ignores-former-keyspace',
       rule: 'a retry and a resolve consult the keyspaces that had the name before',
-      where: 'src/server/gateway/former-keyspaces.ts',
+      where: 'src/server/gateway/shared/former-keyspaces.ts',
       find: 'this.byName = formerHolders(view)',
       put: 'this.byName = new Map()',
       caughtBy: { tests: [NAMES] },
@@ -29,7 +29,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'write-ignores-keyspace-id',
       rule: 'a series of writes does not follow a name to another keyspace',
-      where: 'src/server/gateway/context.ts',
+      where: 'src/server/gateway/shared/context.ts',
       find: 'header?.keyspaceId ?? 0',
       put: '0',
       caughtBy: { tests: [NAMES] },
@@ -37,7 +37,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'waiter-stays-in-replaced-keyspace',
       rule: 'a list wait ends when its keyspace loses the name',
-      where: 'src/server/gateway/list-waits.ts',
+      where: 'src/server/gateway/lists/list-waits.ts',
       find: 'holder?.id === list.keyspace',
       put: 'holder !== undefined',
       caughtBy: { tests: [NAMES] },
@@ -101,7 +101,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'scan-crosses-partition',
       rule: 'a scan of one partition excludes other partitions with the same token',
-      where: 'src/server/gateway/scan-coordinator.ts',
+      where: 'src/server/gateway/read/scan-coordinator.ts',
       find: '      if (!this.page.isOfPartition(row.key)) continue\n',
       put: '',
       caughtBy: { tests: ['test/server/gateway/scan-coordinator.test.ts'] },
@@ -109,7 +109,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'scan-parts-overlap',
       rule: 'each part of a scan ends where the next one starts',
-      where: 'src/server/gateway/scan-coordinator.ts',
+      where: 'src/server/gateway/read/scan-coordinator.ts',
       find: 'const coveredEnd = Math.min(shardEnd, this.until)',
       put: 'const coveredEnd = shardEnd',
       caughtBy: { tests: ['test/server/gateway/scan-coordinator.test.ts'] },
@@ -141,7 +141,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'same-key-puts-run-concurrently',
       rule: 'puts of the same key in one batch run sequentially',
-      where: 'src/server/gateway/writes.ts',
+      where: 'src/server/gateway/write/writes.ts',
       find: 'if (queue === undefined) this.start(id, send)',
       put: 'if (queue === undefined || send !== undefined) this.start(id, send)',
       caughtBy: { tests: ['test/cluster/batch-puts.test.ts'] },

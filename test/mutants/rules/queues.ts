@@ -28,7 +28,7 @@ export const QUEUES: MutantGroup = {
     {
       name: 'retried-pop-reads-its-own-version',
       rule: 'a retried pop is repeated on the list as it was before the pop',
-      where: 'src/server/gateway/recall-pop.ts',
+      where: 'src/server/gateway/lists/recall-pop.ts',
       find: 'at: timestamp(at - 1)',
       put: 'at: timestamp(at)',
       caughtBy: { tests: [POP] },
@@ -36,7 +36,7 @@ export const QUEUES: MutantGroup = {
     {
       name: 'retried-pop-sees-expired-list',
       rule: "a retried pop takes nothing from a list that expired at the pop's timestamp",
-      where: 'src/server/gateway/recall-pop.ts',
+      where: 'src/server/gateway/lists/recall-pop.ts',
       find: 'expiry <= at',
       put: 'expiry < at',
       caughtBy: { tests: [APPLY] },
@@ -60,7 +60,7 @@ export const QUEUES: MutantGroup = {
     {
       name: 'wait-misses-element-before-watch',
       rule: 'a wait reads the list again once its watch has started',
-      where: 'src/server/gateway/list-wait-queue.ts',
+      where: 'src/server/gateway/lists/list-wait-queue.ts',
       find: 'if (startsNow) this.read()',
       put: 'void startsNow',
       caughtBy: { tests: [WAIT] },
@@ -68,7 +68,7 @@ export const QUEUES: MutantGroup = {
     {
       name: 'wait-wakes-everyone',
       rule: 'one element wakes one waiter',
-      where: 'src/server/gateway/list-wait-queue.ts',
+      where: 'src/server/gateway/lists/list-wait-queue.ts',
       find: 'if (waiter.isConnected) this.promised++',
       put: '',
       caughtBy: { tests: [WAIT] },

@@ -76,7 +76,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'staleness-ignores-a-suspend',
       rule: 'the time that a node may have been suspended counts against the staleness of a read',
-      where: 'src/server/gateway/read-timestamp.ts',
+      where: 'src/server/gateway/read/read-timestamp.ts',
       find: ' - Math.ceil(options.possibleLagMicros())',
       put: '',
       caughtBy: { tests: [SUSPEND] },
@@ -209,7 +209,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-at-an-older-time',
       rule: 'a confirmation carries the highest timestamp that was read',
-      where: 'src/server/gateway/transaction-plan.ts',
+      where: 'src/server/gateway/txn/transaction-plan.ts',
       find: 'timestamp: latestTimestampOf(reads, ranges)',
       put: 'timestamp: timestamp(0 * latestTimestampOf(reads, ranges))',
       caughtBy: { tests: ['test/cluster/confirmation-time.test.ts'] },
@@ -308,7 +308,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'min-timestamp-ignored',
       rule: 'a read with a minimum timestamp is not served at an older one',
-      where: 'src/server/gateway/read-timestamp.ts',
+      where: 'src/server/gateway/read/read-timestamp.ts',
       find: 'Math.max(1, oldest, minTimestamp, Math.min',
       put: 'Math.max(1, oldest, Math.min',
       caughtBy: { tests: [FOLLOWERS] },

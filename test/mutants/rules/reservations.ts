@@ -35,7 +35,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'shards-reserved-in-any-order',
       rule: 'the shards of a reservation are acquired in ring order',
-      where: 'src/server/gateway/key-acquisition.ts',
+      where: 'src/server/gateway/txn/key-acquisition.ts',
       find: '.sort((one, other) => one.tokens[0]! - other.tokens[0]!)',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -75,7 +75,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'granted-rows-of-different-times',
       rule: 'the rows of a grant form one snapshot, even if a reservation is lost meanwhile',
-      where: 'src/server/gateway/key-acquisition.ts',
+      where: 'src/server/gateway/txn/key-acquisition.ts',
       find: '(this.found.get(shard)?.readAt ?? -1) < changedAt',
       put: '!this.found.has(shard)',
       caughtBy: { tests: ['test/server/gateway/key-acquisition.test.ts'] },
@@ -83,7 +83,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'reservation-repeated-without-waiting',
       rule: 'a gateway does not block its event loop by repeating a request that cannot wait',
-      where: 'src/server/gateway/one-shot-reservations.ts',
+      where: 'src/server/gateway/txn/one-shot-reservations.ts',
       find: 'waitLeftMs(context, deadlineMs) > 0',
       put: 'this.nowMs < deadlineMs',
       caughtBy: { tests: ['test/server/gateway/one-shot-reservations.test.ts'] },
@@ -107,7 +107,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'turned-away-commit-not-fenced',
       rule: 'a commit that a reservation rejects is fenced before its client starts over',
-      where: 'src/server/gateway/one-phase-commit.ts',
+      where: 'src/server/gateway/txn/one-phase-commit.ts',
       find: 'this.call.recoverOutcome({ fallbackError: error })',
       put: 'this.call.caller.fail(error)',
       caughtBy: { tests: [CLUSTER] },
@@ -134,7 +134,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'reservation-without-write-permission',
       rule: 'a caller reserves only keys that it may write',
-      where: 'src/server/gateway/reservations.ts',
+      where: 'src/server/gateway/txn/reservations.ts',
       find: "      if (!permissions.coversKey('write', keyspace, bytes)) return undefined\n",
       put: '',
       caughtBy: { tests: ['test/cluster/reservation-access.test.ts'] },
@@ -142,7 +142,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'grant-without-read-permission',
       rule: 'a grant carries only rows that the caller may read',
-      where: 'src/server/gateway/reservations.ts',
+      where: 'src/server/gateway/txn/reservations.ts',
       find: "permissions.coversKey('read', keyspace, bytes) ? key : { ...key, withRow: false }",
       put: 'key',
       caughtBy: { tests: ['test/cluster/reservation-access.test.ts'] },

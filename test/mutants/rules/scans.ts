@@ -29,7 +29,7 @@ export const SCANS: MutantGroup = {
     {
       name: 'reverse-scan-before-its-version',
       rule: 'a reverse scan is rejected until every node supports it',
-      where: 'src/server/gateway/reads.ts',
+      where: 'src/server/gateway/read/reads.ts',
       find: '    if (page.reverse) checkReverseIsEnabled(context)\n',
       put: '',
       caughtBy: CLUSTER_TESTS,

@@ -103,7 +103,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'reusable-number-trusted',
       rule: 'after a duplicated request, a watcher at a leader of an earlier release is replaced',
-      where: 'src/server/gateway/shard-poller.ts',
+      where: 'src/server/gateway/watch/shard-poller.ts',
       find: '    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.restartUnderNewName()\n',
       put: '',
       caughtBy: { tests: [DUPLICATES] },
@@ -111,7 +111,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'token-unchanged-by-events',
       rule: 'a response with events has a new token, even if no timestamp has advanced',
-      where: 'src/server/gateway/client-watch.ts',
+      where: 'src/server/gateway/watch/client-watch.ts',
       find: '    if (rows.length > 0) this.mark = host.newMark()\n',
       put: '',
       caughtBy: { tests: [DUPLICATES] },
@@ -119,7 +119,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'feed-min-timestamp-not-advanced',
       rule: 'a watch joins a feed only if the log still has every event after its position',
-      where: 'src/server/gateway/watch-feed.ts',
+      where: 'src/server/gateway/watch/watch-feed.ts',
       find: '      if (row.timestamp > evictedUpTo.resolved) evictedUpTo.resolved = row.timestamp\n',
       put: '',
       caughtBy: { tests: [MANY] },
@@ -127,7 +127,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'start-timestamp-chosen-again',
       rule: 'a watch from the current time picks its start timestamp once, even if a shard has no leader',
-      where: 'src/server/gateway/shard-poller.ts',
+      where: 'src/server/gateway/watch/shard-poller.ts',
       find: 'if (isStarting) this.at = this.takenUpTo = fallbackStart',
       put: 'if (isStarting) this.takenUpTo = fallbackStart',
       caughtBy: { tests: ['test/cluster/watch-start.test.ts'] },
@@ -135,7 +135,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'token-before-all-ranges-started',
       rule: 'no resume token is issued until every range of the ring is being watched',
-      where: 'src/server/gateway/client-watch.ts',
+      where: 'src/server/gateway/watch/client-watch.ts',
       find: '    if (!source.hasStarted) return\n',
       put: '',
       caughtBy: { tests: [WATCH] },

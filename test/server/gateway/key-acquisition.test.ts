@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
-import type { GatewayContext } from '../../../src/server/gateway/context.ts'
+import type { GatewayContext } from '../../../src/server/gateway/shared/context.ts'
 import {
   KeyAcquisition,
   type AcquisitionResult,
-} from '../../../src/server/gateway/key-acquisition.ts'
+} from '../../../src/server/gateway/txn/key-acquisition.ts'
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import type { ReserveRead } from '../../../src/shard/messages/request.ts'
 import { int, KEYSPACE, operationId } from '../../shard/replica.ts'

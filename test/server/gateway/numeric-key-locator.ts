@@ -15,7 +15,7 @@ import {
   type Token,
 } from '../../../src/base/ids.ts'
 import { ShardMap } from '../../../src/placement/map/shard-map.ts'
-import type { KeyLocator } from '../../../src/server/gateway/shard-fragments.ts'
+import type { KeyLocator } from '../../../src/server/gateway/shared/shard-fragments.ts'
 
 export class NumericKeyLocator implements KeyLocator {
   readonly shards = new ShardMap()

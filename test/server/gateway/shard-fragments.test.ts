@@ -4,7 +4,7 @@ import {
   isSingleShard,
   participantsOf,
   groupByShard,
-} from '../../../src/server/gateway/shard-fragments.ts'
+} from '../../../src/server/gateway/shared/shard-fragments.ts'
 import { KEYSPACE, put, readCheck } from '../../shard/replica.ts'
 import { NumericKeyLocator } from './numeric-key-locator.ts'
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { keyOfText, keyText, timestamp, type Timestamp } from '../../../src/base/ids.ts'
-import { qualifiedKey, tokensOf } from '../../../src/server/gateway/shard-fragments.ts'
+import { qualifiedKey, tokensOf } from '../../../src/server/gateway/shared/shard-fragments.ts'
 import {
   planBranch,
   planValidation,
   planTransaction,
   type Transaction,
   type TransactionPlan,
-} from '../../../src/server/gateway/transaction-plan.ts'
+} from '../../../src/server/gateway/txn/transaction-plan.ts'
 import type { Compare, TransactOperation } from '../../../src/shard/messages/command.ts'
 import type { ReadRow } from '../../../src/shard/messages/request.ts'
 import { KEYSPACE, put, readCheck, text } from '../../shard/replica.ts'

@@ -1,0 +1,55 @@
+/** Length and range reads of lists. The gateway reads the key, and responds with only that part. */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyText } from '../../../base/ids.ts'
+import { describeValue } from '../../../base/describe-value.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import { encodeListRange, requireQueues } from '../../../net/wire/list-codec.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { decodeGet } from '../../../net/wire/read-codec.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
+import { notAList, type ListBounds } from '../../../versions/list-access.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { chooseReadTimestamp, isStrict } from '../read/read-timestamp.ts'
+import { expectReply } from '../../routing/replies.ts'
+
+export function readListRange(
+  context: GatewayContext,
+  from: Requester,
+  request: wire.Request,
+  body: wire.GetRequest.$Properties,
+  bounds: ListBounds,
+): void {
+  requireQueues(context.cluster, 'a length or range read')
+  const get = decodeGet(context.cluster, body)
+  context.checkReadTime(get.at)
+  const token = context.tokenOf(get.keyspace, get.keys[0]!)
+  const read = isStrict(body)
+    ? get
+    : { ...get, at: chooseReadTimestamp(context, body, [token]), anyReplica: true }
+  context.router.send({
+    token,
+    command: undefined,
+    read,
+    deadlineMs: context.deadlineOf(request),
+    resent: false,
+    isCommitStep: false,
+    done: (result) => {
+      const reply = expectReply(result, 'rows')
+      if (reply instanceof RingKvError) {
+        context.respondError(from, request.id, reply)
+        return
+      }
+      const row = reply.rows[0]!
+      const range = encodeListRange(row, bounds)
+      const keyspaceId = read.at === 0 ? 0 : read.keyspace
+      if (range === undefined) context.respondError(from, request.id, typeMismatch('the read', row))
+      else from.respond(request.id, { listRange: { ...range, readAt: reply.readAt, keyspaceId } })
+    },
+  })
+}
+
+/** The error for a row whose value is not a list. */
+export function typeMismatch(operation: string, { key, value }: ReadRow): RingKvError {
+  const message = `key "${describeValue(keyText(key))}": ${notAList(operation, value!)}`
+  return new RingKvError('TYPE_MISMATCH', message)
+}

@@ -1,0 +1,68 @@
+/**
+ * Lists the MVCC versions of a key, newest first. A read just below a version's timestamp returns
+ * the version that it superseded. Ordinary historical reads therefore find the versions one by one,
+ * until there is no earlier version or it has been garbage collected.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { decodeGet, encodeRow } from '../../../net/wire/read-codec.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
+import { valueBytes } from '../../../versions/value-codec.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { expectReply } from '../../routing/replies.ts'
+import type { RoutedResult } from '../../routing/routed-request.ts'
+
+const VERSIONS_DEFAULT = 20
+const VERSIONS_MAX = 100
+/** A response ends with the version that brings its values to this many bytes. */
+const VALUE_BYTES_MAX = 2 << 20
+
+export function readHistory(
+  context: GatewayContext,
+  from: Requester,
+  request: wire.Request,
+  body: wire.HistoryRequest.$Properties,
+): void {
+  const read = decodeGet(context.cluster, body)
+  context.checkReadTime(read.at)
+  const requested = body.limit ?? 0
+  const limit = Math.min(requested === 0 ? VERSIONS_DEFAULT : requested, VERSIONS_MAX)
+  const token = context.tokenOf(read.keyspace, read.keys[0]!)
+  const deadlineMs = context.deadlineOf(request)
+  const rows: wire.Row.$Properties[] = []
+  let bytes = 0
+  const respond = (complete: boolean): void => {
+    from.respond(request.id, { history: { rows, complete } })
+  }
+  const addRow = (row: ReadRow): void => {
+    if (row.timestamp === 0) {
+      respond(true)
+      return
+    }
+    rows.push(encodeRow(row))
+    if (row.value !== undefined) bytes += valueBytes(row.value)
+    if (rows.length >= limit || bytes >= VALUE_BYTES_MAX) respond(false)
+    else readAt(timestamp(row.timestamp - 1))
+  }
+  const done = (result: RoutedResult): void => {
+    const reply = expectReply(result, 'rows')
+    if (!(reply instanceof RingKvError)) addRow(reply.rows[0]!)
+    // The oldest version may have been garbage collected while the newer ones were read.
+    else if (reply.code === 'SNAPSHOT_TOO_OLD' && rows.length > 0) respond(true)
+    else context.respondError(from, request.id, reply)
+  }
+  const readAt = (at: Timestamp): void => {
+    context.router.send({
+      token,
+      command: undefined,
+      read: { ...read, at },
+      deadlineMs,
+      resent: false,
+      isCommitStep: false,
+      done,
+    })
+  }
+  readAt(read.at)
+}

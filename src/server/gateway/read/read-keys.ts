@@ -1,0 +1,162 @@
+/**
+ * Scatter-gather for point reads: groups keys by shard, reads the shards in parallel and
+ * reassembles the rows.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
+import type { PointRead } from '../../../net/wire/read-codec.ts'
+import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
+import { rowBytes } from '../../calls/row-bytes.ts'
+import type { RoutedRequest, RoutedResult } from '../../routing/routed-request.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { isSingleShard } from '../shared/shard-fragments.ts'
+import { expectReply } from '../../routing/replies.ts'
+
+/** The rows, in the order of the requested keys, or an error. */
+export type ReadKeysResult =
+  | {
+      readonly rows: readonly ReadRow[]
+      /** The greatest read timestamp of any shard. */
+      readonly readAt: Timestamp
+      /** For each row, the read timestamp of its shard. */
+      readonly rowsReadAt: readonly Timestamp[]
+    }
+  | { readonly error: RingKvError }
+
+/**
+ * The result is not a consistent snapshot across shards unless `read.at` is set. Never throws: if
+ * the keyspace has been dropped, `done` receives the error.
+ */
+export function readKeys(
+  context: GatewayContext,
+  read: PointRead,
+  deadlineMs: number,
+  done: (result: ReadKeysResult) => void,
+): void {
+  new MultiKeyRead(context, read, deadlineMs, done).start()
+}
+
+class MultiKeyRead {
+  readonly context: GatewayContext
+  readonly read: PointRead
+  readonly deadlineMs: number
+  private readonly done: (result: ReadKeysResult) => void
+  private readonly rows: ReadRow[]
+  private readonly rowsReadAt: Timestamp[]
+  private readAt = 0
+  private bytes = 0
+  /** Number of shards that have not responded yet. */
+  private pending = 0
+  private failed = false
+
+  constructor(
+    context: GatewayContext,
+    read: PointRead,
+    deadlineMs: number,
+    done: (result: ReadKeysResult) => void,
+  ) {
+    this.context = context
+    this.read = read
+    this.deadlineMs = deadlineMs
+    this.done = done
+    this.rows = new Array<ReadRow>(read.keys.length)
+    this.rowsReadAt = new Array<Timestamp>(read.keys.length)
+  }
+
+  start(): void {
+    const { keyspace, keys, at } = this.read
+    if (keys.length === 0) {
+      this.done({ rows: [], readAt: at, rowsReadAt: [] })
+      return
+    }
+    let tokens: readonly Token[]
+    try {
+      tokens = keys.map((key) => this.context.tokenOf(keyspace, key))
+    } catch (error) {
+      if (!(error instanceof RingKvError)) throw error
+      this.fail(error)
+      return
+    }
+    this.dispatch(tokens, keys, [...keys.keys()])
+  }
+
+  /** @param positions the indexes of these keys in the result */
+  dispatch(tokens: readonly Token[], keys: readonly Key[], positions: readonly number[]): void {
+    const { shards } = this.context
+    const requests = new Map<number, ShardKeysRequest>()
+    tokens.forEach((token, i) => {
+      const slot = shards.slotOf(token)
+      let request = requests.get(slot)
+      if (request === undefined) requests.set(slot, (request = new ShardKeysRequest(this, token)))
+      request.tokens.push(token)
+      request.read.keys.push(keys[i]!)
+      request.positions.push(positions[i]!)
+    })
+    this.pending += requests.size
+    for (const request of requests.values()) this.context.router.send(request)
+  }
+
+  onResult(request: ShardKeysRequest, result: RoutedResult): void {
+    if (this.failed) return
+    if (result.kind === 'spans-shards') {
+      this.pending--
+      this.dispatch(request.tokens, request.read.keys, request.positions)
+      return
+    }
+    const reply = expectReply(result, 'rows')
+    if (reply instanceof RingKvError) this.fail(reply)
+    else this.addRows(request, reply)
+  }
+
+  private addRows(
+    { positions }: ShardKeysRequest,
+    { rows, readAt }: Extract<ReadReply, { kind: 'rows' }>,
+  ): void {
+    for (const row of rows) this.bytes += rowBytes(row)
+    if (this.bytes > RESPONSE_BYTES_MAX) {
+      this.fail(responseTooLarge(this.bytes))
+      return
+    }
+    positions.forEach((position, i) => {
+      this.rows[position] = rows[i]!
+      this.rowsReadAt[position] = readAt
+    })
+    this.readAt = Math.max(this.readAt, readAt)
+    if (--this.pending > 0) return
+    this.done({ rows: this.rows, readAt: timestamp(this.readAt), rowsReadAt: this.rowsReadAt })
+  }
+
+  private fail(error: RingKvError): void {
+    this.failed = true
+    this.done({ error })
+  }
+}
+
+/** The request for the keys that one shard owns. */
+class ShardKeysRequest implements RoutedRequest {
+  readonly command = undefined
+  readonly resent = false
+  readonly isCommitStep = false
+  readonly token: Token
+  readonly deadlineMs: number
+  readonly read: PointRead & { readonly keys: Key[] }
+  readonly tokens: Token[] = []
+  readonly positions: number[] = []
+  private readonly parent: MultiKeyRead
+
+  constructor(parent: MultiKeyRead, token: Token) {
+    this.parent = parent
+    this.token = token
+    this.deadlineMs = parent.deadlineMs
+    this.read = { ...parent.read, keys: [] }
+  }
+
+  isSingleShard(): boolean {
+    return isSingleShard(this.parent.context.shards, this.tokens)
+  }
+
+  done(result: RoutedResult): void {
+    this.parent.onResult(this, result)
+  }
+}

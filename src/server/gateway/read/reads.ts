@@ -1,0 +1,150 @@
+/**
+ * The gateway's handlers for point reads, batch reads and scans. They decode the request and choose
+ * its read timestamp.
+ */
+import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import type { Timestamp, Token } from '../../../base/ids.ts'
+import { wire } from '../../../net/wire/protobuf.ts'
+import {
+  decodeBatchGet,
+  decodeGet,
+  decodeScan,
+  encodeRow,
+  type PointRead,
+  type ScanPage,
+} from '../../../net/wire/read-codec.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
+import { readSnapshot } from './read-snapshot.ts'
+import { expectReply } from '../../routing/replies.ts'
+import { ScanCoordinator } from './scan-coordinator.ts'
+import type { RoutedRequest, RoutedResult } from '../../routing/routed-request.ts'
+
+/** The first cluster version whose nodes can scan in descending order. */
+const REVERSE_SINCE_VERSION = 7
+
+export class GatewayReads {
+  private readonly context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.context = context
+  }
+
+  get(from: Requester, request: wire.Request, body: wire.GetRequest.$Properties): void {
+    const { context } = this
+    const read = decodeGet(context.cluster, body)
+    context.checkReadTime(read.at)
+    const token = context.tokenOf(read.keyspace, read.keys[0]!)
+    const routed = isStrict(body)
+      ? read
+      : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
+    context.router.send(new PointGet(context, from, request, routed, token))
+  }
+
+  batchGet(from: Requester, request: wire.Request, body: wire.BatchGetRequest.$Properties): void {
+    const { context } = this
+    const requested = decodeBatchGet(context.cluster, body)
+    context.checkReadTime(requested.at)
+    let read = requested
+    if (!isStrict(body)) {
+      const tokens = requested.keys.map((key) => context.tokenOf(requested.keyspace, key))
+      read = anyReplicaAt(requested, chooseReadTimestamp(context, body, tokens))
+    }
+    readSnapshot(context, read, context.deadlineOf(request), (result) => {
+      if ('error' in result) context.respondError(from, request.id, result.error)
+      else {
+        const { rows, readAt } = result
+        from.respond(request.id, { batchGet: { rows: rows.map(encodeRow), readAt } })
+      }
+    })
+  }
+
+  /** Reads one page from as many shards as needed, all at the same timestamp. */
+  scan(from: Requester, request: wire.Request, body: wire.ScanRequest.$Properties): void {
+    const { context } = this
+    const page = decodeScan(context.cluster, body)
+    if (page.reverse) checkReverseIsEnabled(context)
+    context.checkReadTime(page.at)
+    new ScanCoordinator(context, from, request, this.withReadTimestamp(page, body)).start()
+  }
+
+  /**
+   * Chooses the read timestamp of a non-strict scan. Later pages reuse the timestamp of the first.
+   */
+  private withReadTimestamp(page: ScanPage, body: wire.ScanRequest.$Properties): ScanPage {
+    const { context } = this
+    if (isStrict(body)) {
+      // A multi-shard scan takes its timestamp from this node's clock.
+      if (page.at === 0 && page.token === undefined) checkClockIsCurrent(context)
+      return page
+    }
+    if (page.after !== undefined) return { ...page, anyReplica: true }
+    const { shards } = context.cluster.view
+    const tokens =
+      page.token === undefined
+        ? shards
+            .overlapping({ start: 0, end: 2 ** 32 })
+            .map((slot) => shards.descriptorAt(slot).range.start)
+        : [page.token]
+    return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
+  }
+}
+
+/**
+ * An older replica cannot decode a reverse read, and an older gateway cannot continue the scan.
+ * @throws RingKvError UNIMPLEMENTED
+ */
+function checkReverseIsEnabled({ cluster }: GatewayContext): void {
+  const version = cluster.view.clusterVersion.number
+  if (version >= REVERSE_SINCE_VERSION) return
+  throw rejectionError(
+    'UNIMPLEMENTED',
+    `a reverse scan requires cluster version ${REVERSE_SINCE_VERSION}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,
+  )
+}
+
+function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {
+  return { ...read, at, anyReplica: true }
+}
+
+/** A single-key read. This is the hot path, so each request allocates just this one object. */
+class PointGet implements RoutedRequest {
+  readonly command = undefined
+  readonly resent = false
+  readonly isCommitStep = false
+  readonly token: Token
+  readonly read: PointRead
+  readonly deadlineMs: number
+  private readonly context: GatewayContext
+  private readonly from: Requester
+  private readonly id: number
+
+  constructor(
+    context: GatewayContext,
+    from: Requester,
+    request: wire.Request,
+    read: PointRead,
+    token: Token,
+  ) {
+    this.context = context
+    this.from = from
+    this.id = request.id
+    this.read = read
+    this.token = token
+    this.deadlineMs = context.deadlineOf(request)
+  }
+
+  done(result: RoutedResult): void {
+    const reply = expectReply(result, 'rows')
+    if (reply instanceof RingKvError) {
+      this.context.respondError(this.from, this.id, reply)
+      return
+    }
+    const row = encodeRow(reply.rows[0]!)
+    const { readAt } = reply
+    const { at, keyspace } = this.read
+    const get = at === 0 ? { row, readAt } : { row, readAt, keyspaceId: keyspace }
+    this.from.respond(this.id, { get })
+  }
+}

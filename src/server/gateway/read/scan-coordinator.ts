@@ -1,0 +1,340 @@
+/**
+ * Reads one page of a scan from as many shards as needed, all at one timestamp, and merges the rows
+ * in ring order. Several shards are read in parallel, because an idle shard must first raise its
+ * read-timestamp bound, which costs a Raft round.
+ *
+ * The read-ahead window starts small and grows by one for each shard that does not fill the page.
+ * If the previous page ended inside a shard, that shard is first read alone, since it usually fills
+ * the page. Rows beyond the end of the page are discarded and read again for the next page.
+ *
+ * A full page shows how much of the ring yields one page. The response divides the remainder into
+ * segments of that size (`parts` on the wire), which the client can read in parallel.
+ *
+ * A shard bounds its own work for a page. To bound the sum over many shards without matching rows,
+ * the page also ends at a shard boundary once half of the request's time has passed.
+ *
+ * A shard may split while it is being read. Ranges only shrink, so a reply covers at least the
+ * range that the _current_ map assigns to the shard at the sub-scan's first token. Rows beyond that
+ * range are discarded, and a new sub-scan reads the remainder.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
+import { tokenOf } from '../../../base/token.ts'
+import { encodePartition } from '../../../net/wire/partition-codec.ts'
+import { wire } from '../../../net/wire/protobuf.ts'
+import {
+  encodeCursor,
+  encodeRow,
+  SCAN_ROWS_DEFAULT,
+  type ScanPage,
+  type ScanPosition,
+} from '../../../net/wire/read-codec.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { expectReply } from '../../routing/replies.ts'
+import { rowBytes } from '../../calls/row-bytes.ts'
+import type { RoutedResult } from '../../routing/routed-request.ts'
+
+/** Byte limit of a page, and of one shard's reply. The last row may exceed it. */
+const PAGE_BYTES = 1 << 20
+/**
+ * Initial and maximum number of shards read in parallel. In the worst case each returns a full
+ * page.
+ */
+const WINDOW_INITIAL = 4
+const WINDOW_MAX = 16
+const RING_END = 2 ** 32
+/**
+ * Maximum number of segments in a response. The last one covers the whole remainder, and the client
+ * cannot read past it until it arrives, so this exceeds the client's parallelism.
+ */
+const SEGMENTS_MAX = 16
+/**
+ * Size of a segment relative to the token span of the last page. It is below 1 so that a segment
+ * rarely needs a second page for a few rows.
+ */
+const SEGMENT_SHARE = 0.9
+/** The first cluster version whose nodes understand segment cursors. */
+const SEGMENTS_SINCE_VERSION = 2
+
+type Page = Extract<ReadReply, { kind: 'page' }>
+
+/** The read of one shard for a page. */
+interface SubScan {
+  /** The first token; the sub-scan extends to the end of the shard that owns it. */
+  readonly token: number
+  readonly after: ScanPosition | undefined
+  /** The first token of the next sub-scan. */
+  readonly end: number
+  result: RoutedResult | undefined
+}
+
+export class ScanCoordinator {
+  private readonly context: GatewayContext
+  private readonly from: Requester
+  private readonly request: wire.Request
+  private readonly page: ScanPage
+  private readonly deadlineMs: number
+  /** Monotonic time after which the page ends at the next shard boundary, in milliseconds. */
+  private readonly lateMs: number
+  private readonly until: number
+  private readonly rows: ReadRow[] = []
+  private bytes = 0
+  private at: Timestamp
+  /** Sub-scans that are in flight or not yet merged, in ring order. */
+  private subScans: SubScan[] = []
+  private window: number
+  /** The first token that no sub-scan covers. */
+  private nextToken: number
+  /** Another partition has the same token, and its rows use up a shard's row limit. */
+  private sharesToken = false
+  private isMerging = false
+  private finished = false
+
+  constructor(context: GatewayContext, from: Requester, request: wire.Request, page: ScanPage) {
+    this.context = context
+    this.from = from
+    this.request = request
+    this.page = page
+    this.deadlineMs = context.deadlineOf(request)
+    this.lateMs = (context.options.monotonic.monotonicMs() + this.deadlineMs) / 2
+    this.until = page.until ?? RING_END
+    // A scan that resumes inside a shard usually finds a full page there, and so does a segment.
+    const isResumed =
+      page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
+    this.window = isResumed ? 1 : WINDOW_INITIAL
+    this.nextToken = page.after?.token ?? page.token ?? 0
+    // A partition belongs to one shard, whose leader can choose the timestamp. A multi-shard scan
+    // needs a common one.
+    this.at = page.at === 0 && page.token === undefined ? context.options.clock.now() : page.at
+  }
+
+  start(): void {
+    const { after, token } = this.page
+    if (token === undefined) this.readAhead(after)
+    else this.readPartition(token, after)
+  }
+
+  private readPartition(token: number, after: ScanPosition | undefined): void {
+    this.nextToken = RING_END
+    const subScan: SubScan = { token, after, end: RING_END, result: undefined }
+    this.subScans.push(subScan)
+    this.send(subScan)
+  }
+
+  /**
+   * Starts sub-scans until the window is full.
+   * @param after the start position within the first of them
+   */
+  private readAhead(after?: ScanPosition): void {
+    let position = after
+    while (this.subScans.length < this.window && this.nextToken < this.until && !this.finished) {
+      const token = this.nextToken
+      this.nextToken = this.endOfShard(token)
+      const subScan: SubScan = { token, after: position, end: this.nextToken, result: undefined }
+      position = undefined
+      // Enqueue before sending: a local leader may respond synchronously.
+      this.subScans.push(subScan)
+      this.send(subScan)
+    }
+  }
+
+  private send(subScan: SubScan): void {
+    const { keyspace, token, start, end, keysOnly, reverse, limit, anyReplica } = this.page
+    const read = {
+      kind: 'scan' as const,
+      keyspace,
+      token,
+      start,
+      end,
+      after: subScan.after,
+      until: this.until,
+      at: this.at,
+      limit: this.sharesToken ? SCAN_ROWS_DEFAULT : limit - this.rows.length,
+      maxBytes: PAGE_BYTES,
+      keysOnly,
+      reverse,
+      anyReplica,
+    }
+    this.context.router.send({
+      token: subScan.token,
+      command: undefined,
+      read,
+      deadlineMs: this.deadlineMs,
+      resent: false,
+      isCommitStep: false,
+      done: (result) => {
+        subScan.result = result
+        this.mergeInOrder()
+      },
+    })
+  }
+
+  /** Merges completed sub-scans in ring order, up to the first one that is still in flight. */
+  private mergeInOrder(): void {
+    if (this.finished || this.isMerging) return
+    this.isMerging = true
+    for (
+      let subScan = this.subScans[0];
+      subScan?.result !== undefined;
+      subScan = this.subScans[0]
+    ) {
+      this.subScans.shift()
+      this.merge(subScan, subScan.result)
+      if (this.isFinished()) return
+      if (this.window < WINDOW_MAX) this.window++
+    }
+    this.isMerging = false
+    this.readAhead()
+  }
+
+  private merge(subScan: SubScan, result: RoutedResult): void {
+    const reply = expectReply(result, 'page')
+    if (reply instanceof RingKvError) this.fail(reply)
+    else this.mergePage(subScan, reply)
+  }
+
+  private mergePage(subScan: SubScan, { rows, next, readAt }: Page): void {
+    this.at = readAt
+    const shardEnd = this.page.token === undefined ? this.endOfShard(subScan.token) : subScan.end
+    const coveredEnd = Math.min(shardEnd, this.until)
+    const isTruncated = coveredEnd < subScan.end
+    for (const row of isTruncated ? rows.slice(0, this.countBefore(coveredEnd, rows)) : rows) {
+      if (!this.page.isOfPartition(row.key)) continue
+      if (this.isFull) {
+        this.respond(this.positionOf(this.rows[this.rows.length - 1]!))
+        return
+      }
+      this.rows.push(row)
+      this.bytes += rowBytes(row)
+    }
+    if (next !== undefined && next.token < coveredEnd) {
+      if (this.wasCutByOtherPartition(rows)) {
+        this.sharesToken = true
+        this.readPartition(subScan.token, next)
+      } else this.respond(next)
+      return
+    }
+    if (isTruncated && coveredEnd < this.until) {
+      const remainder: SubScan = {
+        token: coveredEnd,
+        after: undefined,
+        end: subScan.end,
+        result: undefined,
+      }
+      this.subScans.unshift(remainder)
+      if (!this.isFull) this.send(remainder)
+    }
+    const remainder =
+      coveredEnd < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
+    if (remainder >= this.until) this.respond(undefined)
+    else if (this.isFull || this.isLate) this.respond({ token: remainder, key: '' as Key })
+  }
+
+  /**
+   * Whether the shard stopped at a small row limit, although the page is not full. The partition is
+   * then read once more with the default limit.
+   */
+  private wasCutByOtherPartition(rows: readonly ReadRow[]): boolean {
+    const { limit } = this.page
+    return !this.isFull && !this.sharesToken && limit < SCAN_ROWS_DEFAULT && rows.length === limit
+  }
+
+  private get isLate(): boolean {
+    return this.context.options.monotonic.monotonicMs() >= this.lateMs
+  }
+
+  /**
+   * A method rather than a field access, because the compiler's narrowing ignores that other calls
+   * change the field.
+   */
+  private isFinished(): boolean {
+    return this.finished
+  }
+
+  private get isFull(): boolean {
+    return this.rows.length >= this.page.limit || this.bytes >= PAGE_BYTES
+  }
+
+  /** The exclusive end token of the shard that owns `token` in the current map. */
+  private endOfShard(token: number): number {
+    return this.context.cluster.view.shards.byToken(token as Token)?.range.end ?? RING_END
+  }
+
+  /** The number of rows before `token`. The rows are in ring order. */
+  private countBefore(token: number, rows: readonly ReadRow[]): number {
+    let [low, high] = [0, rows.length]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if (this.tokenOf(rows[middle]!) < token) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  private positionOf(row: ReadRow): ScanPosition {
+    return { token: this.tokenOf(row), key: row.key }
+  }
+
+  /**
+   * Uses the partition rule captured with the request, because the keyspace may have been dropped
+   * since.
+   */
+  private tokenOf({ key }: ReadRow): number {
+    const { token, keyspace, rule } = this.page
+    return token ?? tokenOf(keyspace, key, rule)
+  }
+
+  private fail(error: unknown): void {
+    this.finished = true
+    this.context.respondError(this.from, this.request.id, error)
+  }
+
+  /** Sends the page. The next page, if any, continues after `position`. */
+  private respond(position: ScanPosition | undefined): void {
+    this.finished = true
+    const { keyspace, token, rule, until, reverse } = this.page
+    this.from.respond(this.request.id, {
+      scan: {
+        rows: this.rows.map(encodeRow),
+        cursor: position === undefined ? null : encodeCursor(this.page, position, this.at, until),
+        parts: position === undefined ? [] : this.segmentsFrom(position),
+        readAt: timestamp(this.at),
+        keyspaceId: keyspace,
+        partition: token === undefined ? null : encodePartition(rule),
+        reverse,
+      },
+    })
+  }
+
+  /**
+   * Cursors that divide the remainder of the scan into segments; empty if dividing would not help.
+   */
+  private segmentsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
+    const { token, after } = this.page
+    const supportsSegments =
+      this.context.cluster.view.clusterVersion.number >= SEGMENTS_SINCE_VERSION
+    const pageTokens = position.token - (after?.token ?? 0)
+    const segmentTokens = Math.floor(pageTokens * SEGMENT_SHARE)
+    const isDivisible = token === undefined && this.until === RING_END && segmentTokens > 0
+    if (!supportsSegments || !isDivisible || !this.isFull) return []
+    const segments: wire.ScanPart.$Properties[] = []
+    const add = (begin: ScanPosition, end: number): void => {
+      const cursor = encodeCursor(this.page, begin, this.at, end)
+      segments.push({ cursor, token: begin.token })
+    }
+    let begin = position
+    for (
+      let end = position.token + segmentTokens;
+      segments.length < SEGMENTS_MAX - 1;
+      end += segmentTokens
+    ) {
+      if (end >= RING_END) break
+      add(begin, end)
+      begin = { token: end, key: '' as Key }
+    }
+    add(begin, RING_END)
+    return segments
+  }
+}

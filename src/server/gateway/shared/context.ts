@@ -1,0 +1,261 @@
+/**
+ * State and helpers shared by all request handlers of the gateway: clocks and deadlines, operation
+ * ids, routing, and the encoding of errors for clients.
+ */
+import { assert } from '../../../base/assert.ts'
+import type { Clock } from '../../../base/clock.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import type { HybridClock } from '../../../base/hybrid-clock.ts'
+import {
+  type Key,
+  type KeyspaceId,
+  type OperationId,
+  type Timestamp,
+  type Token,
+} from '../../../base/ids.ts'
+import { EXPIRY_MICROS_MAX, OperationIds } from '../../../base/operation-ids.ts'
+import { tokenOf } from '../../../base/token.ts'
+import type { Meters } from '../../../metrics/meters.ts'
+import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
+import { decodeHeader, type WriteHeader } from '../../../net/wire/operation-id-codec.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { actorOf } from '../../../net/wire/request-context.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { ShardMap } from '../../../placement/map/shard-map.ts'
+import type { CommitBacklog } from '../../calls/commit-backlog.ts'
+import type { ClusterState } from '../../cluster/cluster-state.ts'
+import type { AccessControl } from '../../access/access-control.ts'
+import { boundId } from '../../access/bound-ids.ts'
+import type { ShardRouter } from '../../routing/shard-router.ts'
+import type { KeyRef } from './shard-fragments.ts'
+import type { TransactionRunner } from './transaction-runner.ts'
+import { UnaryWriter } from './unary-writer.ts'
+import { maxSkewMicros } from '../../../base/clock-skew.ts'
+import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspaces.ts'
+
+/** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */
+const TIMEOUT_MS_MAX = 24 * 86_400_000
+const NO_LOCATIONS: readonly KeyLocation[] = []
+const EXPIRY_ADVICE =
+  'expired values stop counting toward the quota automatically, usually within a minute or two'
+
+export interface GatewayOptions {
+  readonly cluster: ClusterState
+  readonly access: AccessControl
+  readonly router: ShardRouter
+  readonly transactions: TransactionRunner
+  readonly commitBacklog: CommitBacklog
+  readonly meters: Meters
+  readonly clock: HybridClock
+  /** Whether this node has established cluster time. */
+  readonly timeKnown: () => boolean
+  /**
+   * Whether cluster time is only an estimate: no reachable node has seen a majority of clocks
+   * agree.
+   */
+  readonly timeGuessed: () => boolean
+  /** Upper bound on how far `clock` may lag after a machine suspend, in microseconds. */
+  readonly possibleLagMicros: () => number
+  /**
+   * The node's time source: monotonic time, and a wall clock that reports cluster time instead of
+   * the local machine's time.
+   */
+  readonly monotonic: Clock
+  readonly requestTimeoutMs: number
+  /**
+   * Memory limit for in-flight client requests on this node, in bytes. Each watch keeps one request
+   * open.
+   */
+  readonly requestBytesMax: number
+  readonly clusterId: string
+  /**
+   * The client id in operation ids that this gateway mints: 32 hexadecimal digits, random for each
+   * process run.
+   */
+  readonly clientId: string
+  /** Called when a request fails with an internal error. */
+  readonly onBug: (error: unknown) => void
+}
+
+/**
+ * Identifies one write request for deduplication. `lowWater` is the sequence number below which the
+ * client has seen every outcome, so that shards can discard those outcomes.
+ */
+export interface WriteIdentity {
+  readonly id: OperationId
+  readonly lowWater: number
+  readonly resent: boolean
+  readonly author: string
+  /** Set if the gateway minted the id; the response must then include it. */
+  readonly minted: OperationId | undefined
+  /** The keys in keyspaces that have lost their names, but that an earlier attempt may have used. */
+  readonly former: readonly KeyLocation[]
+}
+
+export class GatewayContext {
+  readonly options: GatewayOptions
+  readonly formerKeyspaces: FormerKeyspaces
+  /** Mints operation ids for unary calls that supply none. */
+  private readonly ids: OperationIds
+
+  constructor(options: GatewayOptions) {
+    this.options = options
+    this.formerKeyspaces = new FormerKeyspaces(options.cluster.view)
+    const { clientId, monotonic, clock } = options
+    this.ids = new OperationIds(Buffer.from(clientId, 'hex'), monotonic, () => clock.peek())
+  }
+
+  get cluster(): ClusterState {
+    return this.options.cluster
+  }
+
+  get shards(): ShardMap {
+    return this.options.cluster.view.shards
+  }
+
+  get router(): ShardRouter {
+    return this.options.router
+  }
+
+  deadlineOf(request: { readonly timeoutMs?: number | null }): number {
+    const timeoutMs = Math.min(request.timeoutMs ?? 0, TIMEOUT_MS_MAX)
+    const now = this.options.monotonic.monotonicMs()
+    return now + (timeoutMs === 0 ? this.options.requestTimeoutMs : timeoutMs)
+  }
+
+  /**
+   * The error for a client timestamp that is too far in the future. A node that only estimates
+   * cluster time cannot blame the client, because the cluster may have issued that timestamp.
+   */
+  futureTimestampError(message: string): RingKvError {
+    return this.options.timeGuessed()
+      ? new RingKvError(
+          'NO_QUORUM',
+          'this node cannot determine cluster time: too few other nodes are reachable',
+        )
+      : new RingKvError('CLOCK_AHEAD', message)
+  }
+
+  /**
+   * Wraps the sender of a write for use with `identify`. Every response must be sent through the
+   * returned object.
+   */
+  writerOf(from: Requester): Requester {
+    return from.client === '' ? new UnaryWriter(from, this.ids) : from
+  }
+
+  /**
+   * Determines the operation id and author of a write, and mints an id if the request has none.
+   * @param from the result of `writerOf`
+   * @param keys every key that the request uses, and a key of each range's partition
+   * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM, KEYSPACE_UNKNOWN
+   */
+  identify(
+    from: Requester,
+    header: wire.WriteHeader.$Properties | null | undefined,
+    actor: string | null | undefined,
+    keys: readonly KeyRef[],
+  ): WriteIdentity {
+    const expected = header?.keyspaceId ?? 0
+    if (expected !== 0 && keys.some(({ keyspace }) => keyspace !== expected)) {
+      const message = `the keyspace was replaced: its name does not belong to keyspace ${expected}`
+      throw new RingKvError('KEYSPACE_UNKNOWN', message)
+    }
+    const decoded: WriteHeader = decodeHeader(header, from.client)
+    const author = from.client === '' ? actorOf(actor) : from.actor
+    const { lowWater, resent } = decoded
+    if (decoded.id !== undefined) {
+      // A gRPC library may repeat a unary call without marking it.
+      const mayBeRetry = resent || from.client === ''
+      const former = mayBeRetry ? this.formerLocations(decoded.id, keys) : NO_LOCATIONS
+      return {
+        id: this.storedId(from, decoded.id),
+        lowWater,
+        resent,
+        author,
+        minted: undefined,
+        former,
+      }
+    }
+    assert(from instanceof UnaryWriter, 'a write on a session has no operation id')
+    const sent = from.mint()
+    const minted = this.ids.operationId(sent)
+    const id = this.storedId(from, minted)
+    return {
+      id,
+      lowWater: this.ids.lowWater(sent),
+      resent: false,
+      author,
+      minted,
+      former: NO_LOCATIONS,
+    }
+  }
+
+  private formerLocations(id: OperationId, keys: readonly KeyRef[]): KeyLocation[] {
+    return keys.flatMap(({ keyspace, key }) => {
+      const { name } = this.cluster.view.keyspace(keyspace)!
+      return locationsIn(this.formerKeyspaces.named(name, id), key)
+    })
+  }
+
+  /**
+   * The id under which shards store this caller's operation; in a secure cluster it is bound to the
+   * user. Every id from a request must pass through here.
+   * @throws RingKvError CLOCK_AHEAD, NO_QUORUM
+   */
+  storedId(from: Requester, id: OperationId): OperationId {
+    const { access, clock, cluster } = this.options
+    if (id.expiry > clock.peek() + EXPIRY_MICROS_MAX) {
+      throw this.futureTimestampError(
+        'the operation id expires more than 10 minutes from now; derive its expiry from cluster time',
+      )
+    }
+    if (!access.isSecure) return id
+    return boundId(id, from.identity!.user, cluster.view.clusterVersion.idBinding)
+  }
+
+  /** @throws RingKvError KEYSPACE_UNKNOWN if the keyspace was dropped */
+  tokenOf(keyspace: KeyspaceId, key: Key): Token {
+    const rules = this.cluster.rules(keyspace)
+    if (rules === undefined) {
+      throw new RingKvError('KEYSPACE_UNKNOWN', `keyspace ${keyspace} was dropped`)
+    }
+    return tokenOf(keyspace, key, rules.partition)
+  }
+
+  /** @throws RingKvError CLOCK_AHEAD, NO_QUORUM if the read timestamp is too far in the future */
+  checkReadTime(at: Timestamp): void {
+    const { clock, cluster } = this.options
+    if (!clock.isNear(at, maxSkewMicros(cluster.limits))) {
+      throw this.futureTimestampError(
+        `timestamp ${at} is more than ${maxSkewMicros(cluster.limits) / 1000} ms ahead of this node's clock; use a timestamp issued by the cluster`,
+      )
+    }
+  }
+
+  /**
+   * @param operation the request's operation id, which `OUTCOME_UNKNOWN` includes so that the
+   *   client can resolve it
+   */
+  respondError(from: Requester, id: number, error: unknown, operation?: OperationId): void {
+    const known = asRingKvError(error)
+    if (known.code === 'INTERNAL') this.options.onBug(error)
+    from.respond(id, { error: this.encodeError(known, operation) })
+  }
+
+  /**
+   * Encodes an error for a client, adding keyspace names and, for an unknown outcome, the operation
+   * id.
+   */
+  encodeError(error: RingKvError, operation?: OperationId): wire.Error.$Properties {
+    const names = (keyspace: KeyspaceId): string => this.cluster.keyspaceName(keyspace)
+    // The advice is added here because the shard's message is replicated state and must be
+    // identical in every release.
+    if (error.code === 'QUOTA_EXCEEDED') {
+      return { ...encodeError(error), message: `${error.message}; ${EXPIRY_ADVICE}` }
+    }
+    return operation !== undefined && error.code === 'OUTCOME_UNKNOWN'
+      ? encodeError(new RingKvError(error.code, error.message, { operation }), names)
+      : encodeError(error, names)
+  }
+}

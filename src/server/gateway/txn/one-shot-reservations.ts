@@ -1,0 +1,143 @@
+/**
+ * Reserves the keys of a multi-shard one-shot transaction before it runs, if its client asks for
+ * that or if a transaction has just lost on one of its keys. Whatever goes wrong here, the
+ * transaction still runs, because only its commit can give it a final outcome.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes, timestamp, type Token } from '../../../base/ids.ts'
+import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { ReservedKey } from '../../../shard/messages/request.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { KeyAcquisition, keysByShard, waitLeftMs, type ShardKeys } from './key-acquisition.ts'
+import { releaseKeys, reservationProblem } from './reservation-steps.ts'
+import { isSingleShard, qualifiedKey, type KeyRef } from '../shared/shard-fragments.ts'
+import type { TransactionCall } from './transaction-call.ts'
+import type { Transaction } from './transaction-plan.ts'
+import { isWrite } from './transaction-results.ts'
+
+/** How long a key counts as contended after a transaction has lost on it, in milliseconds. */
+const CONTENDED_MS = 1000
+const CONTENDED_KEYS_MAX = 1024
+/** The share of its timeout for which a transaction may wait. The rest is for its commit. */
+const WAIT_SHARE = 0.75
+const NO_FLOOR = timestamp(0)
+
+export class OneShotReservations {
+  private readonly context: GatewayContext
+  /** The monotonic time until which each key counts as contended. */
+  private readonly contended = new Map<string, number>()
+
+  constructor(context: GatewayContext) {
+    this.context = context
+  }
+
+  /** Calls `run` once the transaction has its keys, or needs none. */
+  start(from: Requester, call: TransactionCall, isRequested: boolean, run: () => void): void {
+    const { transaction, tokens } = call.request
+    const isContended = (): boolean =>
+      this.contended.size > 0 && keysOf(transaction).some((key) => this.isContended(key))
+    if (isSingleShard(this.context.shards, tokens) || call.writeIdentity.resent) run()
+    else if ((isRequested || isContended()) && reservationProblem(this.context) === undefined) {
+      this.reserve(from, call, run)
+    } else {
+      call.caller.onResponse = (error) => this.recordLoss(transaction, error)
+      run()
+    }
+  }
+
+  /** Call once per second. */
+  forgetExpired(): void {
+    const nowMs = this.nowMs
+    for (const [name, untilMs] of this.contended) if (untilMs < nowMs) this.contended.delete(name)
+  }
+
+  private get nowMs(): number {
+    return this.context.options.monotonic.monotonicMs()
+  }
+
+  private isContended({ keyspace, key }: KeyRef): boolean {
+    return (this.contended.get(qualifiedKey(keyspace, key)) ?? 0) > this.nowMs
+  }
+
+  private recordLoss(transaction: Transaction, error: unknown): void {
+    if (!(error instanceof RingKvError) || error.code !== 'RETRY') return
+    for (const { keyspace, key, mode } of keysOf(transaction)) {
+      if (mode === 'read' || this.contended.size >= CONTENDED_KEYS_MAX) continue
+      this.contended.set(qualifiedKey(keyspace, key), this.nowMs + CONTENDED_MS)
+    }
+  }
+
+  private reserve(from: Requester, call: TransactionCall, run: () => void): void {
+    const { context } = this
+    const { caller, request, writeIdentity } = call
+    const { id } = writeIdentity
+    const keys = keysOf(request.transaction).filter((key) => this.mayWrite(from, key))
+    const shards = this.shardsOf(keys)
+    const tokens = shards.map(firstToken)
+    // A commit ends the reservations in its participants. Those are all shards only if the
+    // transaction has one branch, and writes.
+    const { compares, then } = request.transaction
+    const endsWithCommit = compares.length === 0 && then.some(isWrite)
+    caller.onResponse = (error) => {
+      this.recordLoss(request.transaction, error)
+      if (error !== undefined || !endsWithCommit) releaseKeys(context, id, tokens)
+    }
+    const age = request.age > 0 ? request.age : context.options.clock.peek()
+    const deadlineMs = this.nowMs + (caller.deadlineMs - this.nowMs) * WAIT_SHARE
+    const acquisition = { id, age, shards, isOrdered: true, floor: NO_FLOOR, deadlineMs }
+    const acquire = (): void => {
+      new KeyAcquisition(context, acquisition, ({ kind }) => {
+        const isCurrent = shards.every((shard) => isSingleShard(context.shards, shard.tokens))
+        // Without time to wait, a local leader responds at once, and repeating would never yield.
+        if (kind === 'waiting' && isCurrent && waitLeftMs(context, deadlineMs) > 0) acquire()
+        else runOrFail(call, run)
+      }).start()
+    }
+    acquire()
+  }
+
+  /** A transaction that is too large to reserve may still be able to run. */
+  private shardsOf(keys: readonly ReservedKey[]): readonly ShardKeys[] {
+    try {
+      return keysByShard(this.context, keys.slice(0, RESERVED_KEYS_MAX))
+    } catch (error) {
+      if (error instanceof RingKvError && error.code === 'TXN_TOO_LARGE') return []
+      throw error
+    }
+  }
+
+  private mayWrite({ identity }: Requester, { keyspace, key }: KeyRef): boolean {
+    const { access, cluster } = this.context.options
+    if (!access.isSecure) return true
+    const { permissions } = access.authorizerFor(identity)
+    return permissions.coversKey('write', cluster.keyspaceName(keyspace), keyBytes(key))
+  }
+}
+
+function firstToken({ tokens }: ShardKeys): Token {
+  return tokens[0]!
+}
+
+function runOrFail({ caller }: TransactionCall, run: () => void): void {
+  try {
+    run()
+  } catch (error) {
+    // A keyspace was dropped during the wait.
+    if (!(error instanceof RingKvError)) throw error
+    caller.fail(error)
+  }
+}
+
+/** Each key once. A key that either branch writes is exclusive. */
+function keysOf({ compares, then, otherwise }: Transaction): ReservedKey[] {
+  const keys = new Map<string, ReservedKey>()
+  const operations = [...then, ...otherwise]
+  const add = ({ keyspace, key }: KeyRef, mode: ReservedKey['mode']): void => {
+    const name = qualifiedKey(keyspace, key)
+    if (!keys.has(name)) keys.set(name, { keyspace, key, mode, withRow: false })
+  }
+  for (const write of operations.filter(isWrite)) add(write, 'update')
+  for (const read of [...compares, ...operations]) add(read, 'read')
+  return [...keys.values()]
+}

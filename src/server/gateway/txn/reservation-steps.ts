@@ -1,0 +1,55 @@
+/** Renews and releases reservations at the shards that hold them. */
+import { RingKvError } from '../../../base/errors.ts'
+import { timestamp, type OperationId, type Token } from '../../../base/ids.ts'
+import { RESERVATION_LEASE_MS } from '../../../base/reservation-limits.ts'
+import { RESERVATIONS_SINCE, versionProblem } from '../../../placement/commands/feature-gates.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { expectReply } from '../../routing/replies.ts'
+import { participantsOf } from '../shared/shard-fragments.ts'
+
+/** Why this cluster takes no reservations; undefined if it does. */
+export function reservationProblem({ cluster: { view } }: GatewayContext): string | undefined {
+  return view.settings.reservationMaxMs === 0
+    ? 'reservations are disabled, because the setting reservationMaxMs is 0'
+    : versionProblem(RESERVATIONS_SINCE, view.clusterVersion.number)
+}
+
+/**
+ * Sends one request to each shard of these tokens. `done` receives whether the operation still
+ * holds a key in all of them, or the first error.
+ */
+export function sendToHolders(
+  context: GatewayContext,
+  { kind, id }: { readonly kind: 'renew' | 'release'; readonly id: OperationId },
+  tokens: readonly Token[],
+  deadlineMs: number,
+  done: (isHeld: boolean | RingKvError) => void,
+): void {
+  const shards = participantsOf(context.shards, tokens)
+  const results: (boolean | RingKvError)[] = []
+  for (const { token } of shards) {
+    context.router.send({
+      token,
+      command: undefined,
+      read: { kind, id, at: timestamp(0) },
+      deadlineMs,
+      resent: false,
+      isCommitStep: false,
+      done: (result) => {
+        const reply = expectReply(result, 'reserved')
+        if (results.push(reply instanceof RingKvError ? reply : reply.isHeld) < shards.length)
+          return
+        done(results.find((each) => each instanceof RingKvError) ?? !results.includes(false))
+      },
+    })
+  }
+}
+
+export function releaseKeys(
+  context: GatewayContext,
+  id: OperationId,
+  tokens: readonly Token[],
+): void {
+  const deadlineMs = context.options.monotonic.monotonicMs() + RESERVATION_LEASE_MS
+  sendToHolders(context, { kind: 'release', id }, tokens, deadlineMs, () => undefined)
+}

@@ -1,0 +1,355 @@
+/**
+ * Reconstructs the results of a committed transaction for a deduplicated retry. The outcome record
+ * has the commit timestamp and the outcome of each write, but no values. The values are recomputed
+ * from MVCC reads just before and at the commit timestamp, so later versions of a row are never
+ * visible.
+ *
+ * The response either equals the original byte for byte or reports that the results are no longer
+ * available. That happens when the history has been garbage collected, or when an intermediate
+ * value between two writes to one key cannot be computed from the stored versions.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { timestamp, type OperationId, type Timestamp } from '../../../base/ids.ts'
+import type {
+  PopOperation,
+  TransactOperation,
+  WriteOperation,
+} from '../../../shard/messages/command.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
+import type { Participant, ParticipantResponse, WriteResult } from '../../../txn/types.ts'
+import { asList, popList } from '../../../versions/list-access.ts'
+import { editValue } from '../../../versions/operations.ts'
+import type { Value } from '../../../versions/value.ts'
+import type { WriteOutcome } from '../../../versions/version.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import {
+  keysByKeyspace,
+  qualifiedKey,
+  groupByShard,
+  type KeyRef,
+} from '../shared/shard-fragments.ts'
+import { readKeys } from '../read/read-keys.ts'
+import { valueSeenAt } from '../lists/recall-pop.ts'
+import { expectReply } from '../../routing/replies.ts'
+import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
+
+type Results = readonly (WriteResult | ReadRow)[]
+type Outcomes = readonly WriteOutcome[]
+/**
+ * Why the results are unavailable: they cannot be reconstructed, or they exceed the response size
+ * limit.
+ */
+type Unavailable = 'forgotten' | 'too-large'
+
+export interface CommittedTransaction {
+  readonly id: OperationId
+  readonly at: Timestamp
+  /** Empty for a one-phase commit. */
+  readonly participants: readonly Participant[]
+  /** The operations of the branch that ran. */
+  readonly operations: readonly TransactOperation[]
+  readonly deadlineMs: number
+}
+
+export class ResultRebuilder {
+  private readonly context: GatewayContext
+  private readonly transaction: CommittedTransaction
+
+  constructor(context: GatewayContext, transaction: CommittedTransaction) {
+    this.context = context
+    this.transaction = transaction
+  }
+
+  /**
+   * @param recorded the outcome of each write, in order; undefined = query the shards for them
+   * @throws RingKvError KEYSPACE_UNKNOWN
+   */
+  rebuild(recorded: Outcomes | undefined, done: (results: Results | Unavailable) => void): void {
+    const writes = this.transaction.operations.filter(isWrite)
+    const found = (outcomes: Outcomes | undefined): void => {
+      if (outcomes?.length !== writes.length) done('forgotten')
+      else this.rebuildFromHistory(outcomes, done)
+    }
+    if (recorded !== undefined) found(recorded)
+    else if (!writes.some(hasContext)) found(writes.map(() => 'APPLIED'))
+    else this.fetchOutcomes(writes, found)
+  }
+
+  /** Queries the shards that own the writes for their recorded outcomes. */
+  private fetchOutcomes(
+    writes: readonly WriteOperation[],
+    done: (outcomes: Outcomes | undefined) => void,
+  ): void {
+    const { id, participants, deadlineMs } = this.transaction
+    const fragments = groupByShard(this.context, [], [], writes)
+    const outcomes = new Array<WriteOutcome | undefined>(writes.length).fill(undefined)
+    let pending = fragments.length
+    for (const { participant, positions } of fragments) {
+      const { token } = participant
+      this.context.router.send({
+        token,
+        command: { kind: 'resolve', id, participants, tokens: [token] },
+        read: undefined,
+        deadlineMs,
+        resent: true,
+        isCommitStep: false,
+        done: (result) => {
+          const reply = expectReply(result, 'participant')
+          const state = reply instanceof RingKvError ? undefined : reply.response
+          mergeOutcomes(outcomes, positions, outcomesOf(state))
+          if (--pending > 0) return
+          done(outcomes.includes(undefined) ? undefined : (outcomes as Outcomes))
+        },
+      })
+    }
+  }
+
+  private rebuildFromHistory(
+    outcomes: Outcomes,
+    done: (results: Results | Unavailable) => void,
+  ): void {
+    const { operations, at, participants } = this.transaction
+    this.readRows(timestamp(at - 1), keysToReadBefore(operations, outcomes), (before) => {
+      if (before === 'too-large') {
+        done(before)
+        return
+      }
+      this.readRows(at, keysToReadAfter(operations, outcomes), (after) => {
+        if (after === 'too-large') {
+          done(after)
+          return
+        }
+        const written = rebuildWriteResults(this.transaction, outcomes, before, after)
+        if (written === undefined) done('forgotten')
+        else if (participants.length > 0) {
+          done(multiShardResults(operations, written, before, at) ?? 'forgotten')
+        } else done(singleShardResults(operations, written, before, after) ?? 'forgotten')
+      })
+    })
+  }
+
+  /** Rows that cannot be read are missing from the result. */
+  private readRows(
+    at: Timestamp,
+    refs: readonly KeyRef[],
+    done: (rows: Rows | 'too-large') => void,
+  ): void {
+    const rows = new Map<string, ReadRow>()
+    const byKeyspace = keysByKeyspace(refs)
+    let pending = byKeyspace.size
+    let isTooLarge = false
+    if (pending === 0) done(rows)
+    for (const [keyspace, keys] of byKeyspace) {
+      const read = { kind: 'get', keyspace, keys: [...keys], at } as const
+      readKeys(this.context, read, this.transaction.deadlineMs, (found) => {
+        if ('rows' in found) {
+          for (const row of found.rows) rows.set(qualifiedKey(keyspace, row.key), row)
+        } else if (found.error.code === 'ANSWER_TOO_LARGE') isTooLarge = true
+        if (--pending === 0) done(isTooLarge ? 'too-large' : rows)
+      })
+    }
+  }
+}
+
+/** The outcome of each write; undefined if the shard has no record of the transaction. */
+function outcomesOf(state: ParticipantResponse | undefined): Outcomes | undefined {
+  if (state?.kind === 'committed') return state.outcomes
+  return state?.kind === 'prepared' ? state.results.map(({ outcome }) => outcome) : undefined
+}
+
+/**
+ * Copies one shard's outcomes into the transaction's list.
+ * @param positions the indexes of the writes whose keys the shard owns now
+ * @param found one outcome for each write that the shard owned at commit time
+ */
+function mergeOutcomes(
+  outcomes: (WriteOutcome | undefined)[],
+  positions: readonly number[],
+  found: Outcomes | undefined,
+): void {
+  if (found === undefined) return
+  const coversTransaction = found.length === outcomes.length
+  const coversFragment = found.length === positions.length
+  // After a split, the record covers more writes than the shard still owns, and does not identify
+  // them.
+  const isUniform = found.every((outcome) => outcome === 'APPLIED')
+  positions.forEach((position, i) => {
+    if (coversFragment) outcomes[position] = found[i]
+    else if (coversTransaction) outcomes[position] = found[position]
+    else if (isUniform && found.length > positions.length) outcomes[position] = 'APPLIED'
+  })
+}
+
+/**
+ * The keys to read before the commit: those of gets and pops, and the inputs of computed values.
+ */
+function keysToReadBefore(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
+  const isWrittenLater = laterWrites(operations)
+  let write = 0
+  return operations.filter((operation, i) => {
+    if (operation.op === 'get') return true
+    const isComputed = returnsValue(operation, outcomes[write++]!) && isWrittenLater[i]!
+    return isComputed || operation.op === 'pop'
+  })
+}
+
+/**
+ * The keys to read at the commit timestamp: those whose last write returns a value, may be a
+ * duplicate, or is followed by a get.
+ */
+function keysToReadAfter(operations: readonly TransactOperation[], outcomes: Outcomes): KeyRef[] {
+  const isWrittenLater = laterWrites(operations)
+  let write = 0
+  return operations.filter((operation, i) => {
+    if (operation.op === 'get') return !isWrittenLater[i]!
+    const isNeeded = returnsValue(operation, outcomes[write++]!) || mayBeDuplicate(operation)
+    return isNeeded && !isWrittenLater[i]!
+  })
+}
+
+/** For each operation, whether a later operation writes its key. */
+function laterWrites(operations: readonly TransactOperation[]): boolean[] {
+  const written = new Set<string>()
+  const isWrittenLater = new Array<boolean>(operations.length).fill(false)
+  for (let i = operations.length - 1; i >= 0; i--) {
+    const operation = operations[i]!
+    const name = qualifiedKey(operation.keyspace, operation.key)
+    isWrittenLater[i] = written.has(name)
+    if (isWrite(operation)) written.add(name)
+  }
+  return isWrittenLater
+}
+
+/** A key's value partway through the transaction; `lost` = it cannot be computed. */
+type IntermediateValue = Value | 'absent' | 'lost'
+
+/** The result of each write as in the original response; undefined if any of them is unknown. */
+function rebuildWriteResults(
+  { operations, participants, at }: CommittedTransaction,
+  outcomes: Outcomes,
+  before: Rows,
+  after: Rows,
+): WriteResult[] | undefined {
+  const intermediate = new Map<string, IntermediateValue>()
+  const isWrittenLater = laterWrites(operations)
+  const written: WriteResult[] = []
+  for (const [i, operation] of operations.entries()) {
+    if (operation.op === 'get') continue
+    const outcome = outcomes[written.length]!
+    const name = qualifiedKey(operation.keyspace, operation.key)
+    const found = intermediate.get(name) ?? valueIn(before.get(name), at)
+    if (operation.op === 'pop') {
+      const list = found === 'lost' ? undefined : asList(found === 'absent' ? undefined : found)
+      if (list === undefined) return undefined
+      const { taken, rest } = popList(list, operation)
+      intermediate.set(name, rest ?? found)
+      written.push({ outcome, timestamp: at, value: taken })
+      continue
+    }
+    const value = valueAfter(operation, found)
+    intermediate.set(name, value)
+    const row = after.get(name)
+    if (!returnsValue(operation, outcome)) {
+      // For a write that had already been applied, a one-phase commit returns the original
+      // timestamp.
+      const mayPredateCommit = participants.length === 0 && mayBeDuplicate(operation)
+      if (mayPredateCommit && (row === undefined || isWrittenLater[i]!)) return undefined
+      written.push({ outcome, timestamp: mayPredateCommit ? row!.timestamp : at, value: undefined })
+      continue
+    }
+    const returned = isWrittenLater[i]! ? value : row?.timestamp === at ? valueIn(row, at) : 'lost'
+    if (returned === 'lost' || returned === 'absent') return undefined
+    written.push({ outcome, timestamp: at, value: returned })
+  }
+  return written
+}
+
+function valueIn(row: ReadRow | undefined, at: Timestamp): IntermediateValue {
+  return row === undefined ? 'lost' : (valueSeenAt(row, at) ?? 'absent')
+}
+
+function valueAfter(
+  operation: Exclude<WriteOperation, PopOperation>,
+  intermediate: IntermediateValue,
+): IntermediateValue {
+  switch (operation.op) {
+    case 'put':
+      return isBlind(operation) && !operation.ifAbsent ? operation.value : 'lost'
+    case 'delete':
+      return isBlind(operation) ? 'absent' : 'lost'
+    case 'increment':
+    case 'append':
+    case 'prepend':
+    case 'remove': {
+      if (intermediate === 'lost') return 'lost'
+      const edited = editValue(
+        intermediate === 'absent' ? undefined : intermediate,
+        operation,
+        Infinity,
+      )
+      return edited.kind === 'edited' ? edited.value : 'lost'
+    }
+  }
+}
+
+function isBlind({ context, ownDots }: Extract<WriteOperation, { op: 'put' | 'delete' }>): boolean {
+  return context.length === 0 && ownDots.length === 0
+}
+
+/** Whether the write carries a context, so that its outcome may be other than `APPLIED`. */
+function hasContext(operation: WriteOperation): boolean {
+  return (operation.op === 'put' || operation.op === 'delete') && !isBlind(operation)
+}
+
+/** Whether the write may have been applied earlier under another operation id. */
+function mayBeDuplicate(operation: WriteOperation): boolean {
+  return (operation.op === 'put' || operation.op === 'delete') && operation.ownDots.length > 0
+}
+
+/** Whether the write's result has the key's new value. */
+function returnsValue(operation: WriteOperation, outcome: WriteOutcome): boolean {
+  const { op } = operation
+  if (op === 'put' || op === 'delete') return outcome === 'MERGED'
+  return op !== 'pop' && !('omitValue' in operation)
+}
+
+/**
+ * As in the gateway's original response, a get returns the row before the commit, overlaid with the
+ * transaction's own writes.
+ */
+function multiShardResults(
+  operations: readonly TransactOperation[],
+  written: readonly WriteResult[],
+  before: Rows,
+  at: Timestamp,
+): Results | undefined {
+  const isAvailable = (operation: TransactOperation): boolean =>
+    isWrite(operation) || before.has(qualifiedKey(operation.keyspace, operation.key))
+  return operations.every(isAvailable) ? resultsOf(operations, written, before, at) : undefined
+}
+
+/**
+ * As in the shard's original reply, a get returns the complete stored row, even after the
+ * transaction's own write.
+ */
+function singleShardResults(
+  operations: readonly TransactOperation[],
+  written: readonly WriteResult[],
+  before: Rows,
+  after: Rows,
+): Results | undefined {
+  const isWrittenLater = laterWrites(operations)
+  const writtenKeys = new Set<string>()
+  let write = 0
+  const results = operations.map((operation, i) => {
+    const name = qualifiedKey(operation.keyspace, operation.key)
+    if (isWrite(operation)) {
+      writtenKeys.add(name)
+      return written[write++]
+    }
+    if (!writtenKeys.has(name)) return before.get(name)
+    // An intermediate value between two writes is not stored in any version.
+    return isWrittenLater[i]! ? undefined : after.get(name)
+  })
+  return results.includes(undefined) ? undefined : (results as Results)
+}

@@ -1,0 +1,162 @@
+/**
+ * The state of one client transaction from request to response, shared by all execution strategies.
+ *
+ * The request may be a duplicate, possibly of one sent through another gateway, whether or not it
+ * is marked `resent`. The response must then repeat the original one or report that its results are
+ * no longer available. This class therefore keeps everything that the response needs, for every
+ * branch that another attempt may have taken.
+ */
+import type { RingKvError } from '../../../base/errors.ts'
+import type { Timestamp, Token } from '../../../base/ids.ts'
+import { responseTooLarge } from '../../../net/wire/response-size.ts'
+import type { TransactOutcome } from '../../../net/wire/transaction-codec.ts'
+import type { Participant } from '../../../txn/types.ts'
+import type { WriteOutcome } from '../../../versions/version.ts'
+import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
+import { participantsOf } from '../shared/shard-fragments.ts'
+import { explainConflicts } from '../write/explain-conflicts.ts'
+import { ResultRebuilder } from './result-rebuilder.ts'
+import { errorOfOutcome, isWrite } from './transaction-results.ts'
+import type { TransactionCaller } from './transaction-caller.ts'
+import {
+  isReadOnly,
+  type ResolvePlan,
+  type Transaction,
+  type TransactionPlan,
+} from './transaction-plan.ts'
+import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
+
+/** A decoded transaction request. */
+export interface TransactionRequest {
+  readonly transaction: Transaction
+  /** The tokens (ring positions) of every key that any branch compares, reads or writes. */
+  readonly tokens: readonly Token[]
+  /** Start time of the first attempt, which is the transaction's wait-die priority; 0 = now. */
+  readonly age: Timestamp
+}
+
+/** The record of a committed transaction. */
+interface CommitRecord {
+  readonly at: Timestamp
+  readonly succeeded: boolean
+  /** Empty for a one-phase commit. */
+  readonly participants: readonly Participant[]
+}
+
+/** Lets one execution strategy hand the transaction over to another. */
+export interface TransactionExecutor {
+  /** Plans the whole transaction with the current shard map, and executes the plan. */
+  start(call: TransactionCall): void
+  run(call: TransactionCall, plan: TransactionPlan): void
+}
+
+export class TransactionCall {
+  readonly context: GatewayContext
+  readonly caller: TransactionCaller
+  readonly writeIdentity: WriteIdentity
+  readonly request: TransactionRequest
+
+  constructor(
+    context: GatewayContext,
+    caller: TransactionCaller,
+    writeIdentity: WriteIdentity,
+    request: TransactionRequest,
+  ) {
+    this.context = context
+    this.caller = caller
+    this.writeIdentity = writeIdentity
+    this.request = request
+  }
+
+  /** Calls `run` unless an earlier attempt may have committed in a keyspace that lost its name. */
+  unlessAttempted(run: () => void): void {
+    const { id, former } = this.writeIdentity
+    const { transaction, tokens } = this.request
+    if (former.length === 0 || isReadOnly(transaction)) {
+      run()
+      return
+    }
+    const { deadlineMs } = this.caller
+    findEarlierAttempt(this.context, { id, tokens, former, deadlineMs }, (attempt) => {
+      try {
+        if (attempt === undefined) run()
+        else this.recoverOutcome()
+      } catch (error) {
+        this.caller.fail(error)
+      }
+    })
+  }
+
+  /** Responds with success. Results that exceed the response size limit are omitted. */
+  respondCommitted(outcome: TransactOutcome): void {
+    if (outcome.resultsTooLarge !== true && this.caller.fits(outcome)) {
+      this.caller.succeed(outcome)
+      return
+    }
+    // A read-only branch has no effect, so without its rows there is no success to report.
+    if (this.operationsOf(outcome).some(isWrite)) {
+      this.caller.succeed({ ...outcome, results: [], resultsTooLarge: true })
+    } else this.caller.fail(responseTooLarge())
+  }
+
+  respondRejected(error: RingKvError): void {
+    const { then, otherwise } = this.request.transaction
+    const writes = [...then, ...otherwise].filter(isWrite)
+    const { deadlineMs } = this.caller
+    const request = { id: this.writeIdentity.id, writes, deadlineMs }
+    explainConflicts(this.context, request, error, (explained) => this.caller.fail(explained))
+  }
+
+  /**
+   * Determines the outcome of a transaction that was sent before or may be in a Raft log, by
+   * running recovery for its operation id. The recorded outcome, which includes the branch that
+   * ran, becomes the response. The client may start over only if no attempt has committed.
+   */
+  recoverOutcome({ fallbackError }: Omit<ResolvePlan, 'kind'> = {}): void {
+    const { id, former } = this.writeIdentity
+    const tokens = [...this.request.tokens, ...former.map(({ token }) => token)]
+    const participants = participantsOf(this.context.shards, tokens)
+    const { transactions } = this.context.options
+    transactions.recover(id, participants, 'keys', this.caller.deadlineMs, (outcome) => {
+      if (outcome.kind === 'committed') this.respondFromRecord(outcome)
+      else {
+        const error = errorOfOutcome(outcome, [])
+        this.respondRejected(error.code === 'RETRY' ? (fallbackError ?? error) : error)
+      }
+    })
+  }
+
+  /**
+   * Responds for a transaction that has already committed, rebuilding its results.
+   * @param outcomes the outcome of each write, in order; undefined = query the participants
+   */
+  respondFromRecord(committed: CommitRecord, outcomes?: readonly WriteOutcome[]): void {
+    const { at, succeeded, participants } = committed
+    if (this.writeIdentity.former.length > 0) {
+      // The record does not say which keyspace's history has the results.
+      this.respondCommitted({ succeeded, timestamp: at, results: [], resultsForgotten: true })
+      return
+    }
+    const operations = this.operationsOf(committed)
+    const { deadlineMs } = this.caller
+    const transaction = { id: this.writeIdentity.id, at, participants, operations, deadlineMs }
+    try {
+      new ResultRebuilder(this.context, transaction).rebuild(outcomes, (results) => {
+        const isKnown = typeof results !== 'string'
+        this.respondCommitted({
+          ...{ succeeded, timestamp: at, results: isKnown ? results : [] },
+          resultsForgotten: results === 'forgotten',
+          resultsTooLarge: results === 'too-large',
+        })
+      })
+    } catch (error) {
+      // A keyspace has been dropped in the meantime.
+      this.caller.fail(error)
+    }
+  }
+
+  private operationsOf({ succeeded }: { readonly succeeded: boolean }) {
+    const { then, otherwise } = this.request.transaction
+    return succeeded ? then : otherwise
+  }
+}

@@ -1,0 +1,205 @@
+/**
+ * The gateway's transaction handlers. They decode a request, plan it (transaction-plan.ts) and
+ * execute the plan. Each strategy has its own class: `OnePhaseCommit`, `TransactionReadPhase`,
+ * `TwoPhaseCommit` and `ReadOnlyValidation`. Their shared state is in `TransactionCall`.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyOfBytes, timestamp, type OperationId } from '../../../base/ids.ts'
+import { decodePop } from '../../../net/wire/list-codec.ts'
+import { decodeOperationId } from '../../../net/wire/operation-id-codec.ts'
+import { wire } from '../../../net/wire/protobuf.ts'
+import {
+  bytesOf,
+  DEFAULT_KEYSPACE_NAME,
+  invalid,
+  type KeyspaceRef,
+} from '../../../net/wire/request-context.ts'
+import {
+  decodeCommit,
+  decodeResolveKeys,
+  decodeTransact,
+} from '../../../net/wire/transaction-codec.ts'
+import { encodeValue } from '../../../net/wire/value-codec.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import { ReadOnlyValidation } from './read-only-validation.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { OnePhaseCommit } from './one-phase-commit.ts'
+import type { OneShotReservations } from './one-shot-reservations.ts'
+import { recallPop } from '../lists/recall-pop.ts'
+import { participantsOf, tokensOf } from '../shared/shard-fragments.ts'
+import { TransactionReadPhase } from './transaction-read-phase.ts'
+import { TwoPhaseCommit } from './two-phase-commit.ts'
+import { unknownOutcome } from './transaction-results.ts'
+import { TransactionCall, type TransactionExecutor } from './transaction-call.ts'
+import { TransactionCaller } from './transaction-caller.ts'
+import { planValidation, planTransaction, type TransactionPlan } from './transaction-plan.ts'
+import { maxSkewMicros } from '../../../base/clock-skew.ts'
+import { locationsIn } from '../shared/former-keyspaces.ts'
+
+export class GatewayTransactions implements TransactionExecutor {
+  private readonly context: GatewayContext
+  private readonly reservations: OneShotReservations
+
+  constructor(context: GatewayContext, reservations: OneShotReservations) {
+    this.context = context
+    this.reservations = reservations
+  }
+
+  start(call: TransactionCall): void {
+    const { transaction, tokens } = call.request
+    this.run(call, planTransaction(this.context, transaction, tokens, call.writeIdentity.resent))
+  }
+
+  run(call: TransactionCall, plan: TransactionPlan): void {
+    switch (plan.kind) {
+      case 'one-shard':
+        new OnePhaseCommit(this, call, plan).start()
+        break
+      case 'read-first':
+        new TransactionReadPhase(this, call).start()
+        break
+      case 'multi-shard':
+        new TwoPhaseCommit(call, plan).start()
+        break
+      case 'confirm':
+        new ReadOnlyValidation(this.context, call.caller, plan).start()
+        break
+      case 'resolve':
+        call.recoverOutcome(plan)
+        break
+    }
+  }
+
+  /**
+   * Returns the read timestamp for a new interactive transaction. Clients also use this request as
+   * a latency probe; with `behindCommits` it waits behind the commit backlog.
+   */
+  begin(from: Requester, request: wire.Request, body: wire.BeginRequest.$Properties): void {
+    const { clock, commitBacklog, monotonic, router } = this.context.options
+    const minTimestamp = timestamp(body.floor ?? 0)
+    this.context.checkReadTime(minTimestamp)
+    clock.mergeNear(minTimestamp, maxSkewMicros(this.context.cluster.limits))
+    const respond = (): void => from.respond(request.id, { begin: { timestamp: clock.now() } })
+    if (body.behindCommits !== true || !commitBacklog.isQueueing) {
+      respond()
+      return
+    }
+    const remainingMs = this.context.deadlineOf(request) - monotonic.monotonicMs()
+    const cancelWait = commitBacklog.wait(() => {
+      timer.cancel()
+      respond()
+    })
+    const timer = router.options.scheduler.after(remainingMs, () => {
+      cancelWait()
+      respond()
+    })
+  }
+
+  transact(from: Requester, request: wire.Request, body: wire.TransactRequest.$Properties): void {
+    const { context } = this
+    const decoded = decodeTransact(context.cluster, body)
+    const { compares, then, age } = decoded
+    // Without compares the `otherwise` branch can never run, so its keys are ignored.
+    const otherwise = compares.length > 0 ? decoded.otherwise : []
+    const refs = [...compares, ...then, ...otherwise]
+    if (refs.length === 0) throw invalid('a transaction needs at least one operation')
+    const writeIdentity = context.identify(from, body.header, body.actor, refs)
+    const caller = new TransactionCaller(context, from, request, writeIdentity)
+    const transaction = { reads: [], ranges: [], compares, then, otherwise }
+    const tokens = tokensOf(context, refs)
+    const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
+    call.unlessAttempted(() =>
+      this.reservations.start(from, call, body.reserve === true, () => this.start(call)),
+    )
+  }
+
+  commit(from: Requester, request: wire.Request, body: wire.CommitRequest.$Properties): void {
+    const { context } = this
+    const { reads, ranges, writes, age, outdated } = decodeCommit(context.cluster, body)
+    if (reads.length + ranges.length + writes.length === 0) {
+      throw invalid('the transaction has no reads or writes to commit')
+    }
+    if (writes.length === 0) {
+      if (outdated !== undefined) throw outdated
+      const plan = planValidation(context, reads, ranges)
+      context.checkReadTime(plan.outcome.timestamp)
+      new ReadOnlyValidation(context, new TransactionCaller(context, from, request), plan).start()
+      return
+    }
+    const partitions = ranges.map(({ keyspace }, i) => ({
+      keyspace,
+      key: keyOfBytes(bytesOf(body.ranges![i]!.partitionOf)),
+    }))
+    const refs = [...reads, ...writes, ...partitions]
+    const writeIdentity = context.identify(from, body.header, body.actor, refs)
+    const caller = new TransactionCaller(context, from, request, writeIdentity)
+    const transaction = { reads, ranges, compares: [], then: writes, otherwise: [] }
+    const tokens = tokensOf(context, [...reads, ...writes])
+    for (const { token } of ranges) tokens.push(token)
+    const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
+    if (outdated === undefined) call.unlessAttempted(() => this.start(call))
+    else this.run(call, { kind: 'resolve', fallbackError: outdated })
+  }
+
+  /** Reports the outcome of a transaction by its operation id. */
+  resolve(from: Requester, request: wire.Request, body: wire.ResolveRequest.$Properties): void {
+    const { context } = this
+    const id = context.storedId(from, decodeOperationId(body.id, from.client))
+    const { tokens, pop, locations } = locateOperation(context, id, body)
+    const participants = participantsOf(context.shards, tokens)
+    const { transactions } = context.options
+    const deadlineMs = context.deadlineOf(request)
+    transactions.recover(id, participants, 'keys', deadlineMs, (outcome) => {
+      if (outcome.kind === 'unknown') {
+        context.respondError(from, request.id, unknownOutcome(), id)
+        return
+      }
+      const { Outcome: codes } = wire.ResolveResponse
+      const code = {
+        committed: codes.OUTCOME_COMMITTED,
+        aborted: codes.OUTCOME_ABORTED,
+        expired: codes.OUTCOME_EXPIRED,
+      }[outcome.kind]
+      const at = outcome.kind === 'committed' ? outcome.at : timestamp(0)
+      const resolve = { outcome: code, timestamp: at }
+      if (!pop || outcome.kind !== 'committed') {
+        from.respond(request.id, { resolve })
+        return
+      }
+      recallPop(context, { pop, locations, at, deadlineMs }, (taken) => {
+        if (taken instanceof RingKvError) context.respondError(from, request.id, taken, id)
+        else from.respond(request.id, { resolve: { ...resolve, popped: encodeValue(taken).list! } })
+      })
+    })
+  }
+}
+
+/**
+ * Locates the keys of a `Resolve` in every keyspace that the operation may have reached, even if no
+ * keyspace has the name now. `locations` are those of the pop's key.
+ */
+function locateOperation(
+  { cluster, formerKeyspaces }: GatewayContext,
+  id: OperationId,
+  body: wire.ResolveRequest.$Properties,
+) {
+  const holdersOf = (given: string | null | undefined): KeyspaceRef[] => {
+    const name = given || DEFAULT_KEYSPACE_NAME
+    const current = cluster.keyspace(name)
+    return [...(current ? [current] : []), ...formerKeyspaces.named(name, id)]
+  }
+  const decoding = {
+    keyspace: (name: string) => holdersOf(name)[0],
+    wasDropped: (name: string) => cluster.wasDropped(name),
+    limits: cluster.limits,
+    view: cluster.view,
+  }
+  const keys = decodeResolveKeys(decoding, body)
+  const pop = body.pop && decodePop(decoding, body.pop)
+  if (pop && !keys.some(({ keyspace, key }) => keyspace === pop.keyspace && key === pop.key))
+    throw invalid('the keys of a resolve must include the key of its pop')
+  const tokens = keys
+    .flatMap(({ key }, i) => locationsIn(holdersOf(body.keys![i]!.keyspace), key))
+    .map(({ token }) => token)
+  return { tokens, pop, locations: pop ? locationsIn(holdersOf(body.pop!.keyspace), pop.key) : [] }
+}

@@ -1,0 +1,240 @@
+/**
+ * Long-polls one shard's leader for the events of a watch. It pauses while it holds events that
+ * have not been taken, which applies backpressure. The protocol is in calls/watch-protocol.ts.
+ *
+ * A leader of an earlier release reuses response numbers when it restarts a watcher. If such a
+ * leader executes two copies of a request, it can mistake the acknowledgment of one response for
+ * that of the other, and skip events. So when a request may have been duplicated and its response
+ * has a reusable number, the poller continues from its resolved timestamp under a new watcher name.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import type { ResolvedRange, Watch } from '../../../net/wire/watch-codec.ts'
+import type { Read, ReadReply, ReadRow } from '../../../shard/messages/request.ts'
+import { rowBytes } from '../../calls/row-bytes.ts'
+import { CANCEL_BYTES, isUniqueResponseNumber, LONG_POLL_MS } from '../../calls/watch-protocol.ts'
+import type { RoutedResult } from '../../routing/routed-request.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { expectReply } from '../../routing/replies.ts'
+
+/** Timeout of a request, in milliseconds. */
+const POLL_TIMEOUT_MS = LONG_POLL_MS + 5_000
+/**
+ * Timeout of the request that determines the start timestamp, in milliseconds. The client's first
+ * response waits for it.
+ */
+const START_TIMEOUT_MS = 300
+const CANCEL_TIMEOUT_MS = 2_000
+/** A live leader responds within this many milliseconds, even if nothing changes. */
+const LEADER_UNRESPONSIVE_MS = LONG_POLL_MS + 1_000
+/** Delay before retrying a failed request, in milliseconds. */
+const RETRY_DELAY_MS = 200
+const NO_ROWS: readonly ReadRow[] = []
+
+type Changes = Extract<ReadReply, { kind: 'changes' }>
+
+/** The set that a poller belongs to. */
+export interface PollerOwner {
+  readonly context: GatewayContext
+  readonly watch: Watch
+  /** Bytes of events to request at a time. */
+  readonly pollBytes: number
+  /** A timestamp below every one that any leader will assign from now on. */
+  readonly fallbackStart: Timestamp
+  /** A watcher name that no gateway has used. */
+  newName(): string
+  /** Reports that the shard now ends at `end`, before the end of the poller's range. */
+  split(poller: ShardPoller, end: number): void
+  /** Reports that the poller has started or has received events. */
+  changed(poller: ShardPoller): void
+  failed(error: RingKvError): void
+}
+
+export class ShardPoller {
+  readonly start: number
+  end: number
+  /** Every event at or below this timestamp has been received. */
+  at: Timestamp
+  /**
+   * Every event at or below this timestamp has been taken; 0 = the start timestamp is not known
+   * yet.
+   */
+  takenUpTo: Timestamp
+  /** The greatest timestamp of any event received. It can be above `at`. */
+  maxEventTimestamp = 0
+  /** Events that have not been taken, and their estimated bytes. */
+  rows = NO_ROWS
+  bytes = 0
+  private readonly owner: PollerOwner
+  private name: string
+  /** Number of the last response. */
+  private lastResponseNumber = 0
+  /** Some request under this name may have been executed twice. */
+  private mayBeDuplicated = false
+  private hasResponded = false
+  /** When the request in flight was sent, in monotonic milliseconds; undefined = there is none. */
+  private sentMs: number | undefined
+  private isDropped = false
+  private isClosed = false
+
+  constructor(owner: PollerOwner, { start, end, resolved }: ResolvedRange) {
+    this.owner = owner
+    this.start = start
+    this.end = end
+    this.at = this.takenUpTo = resolved
+    this.name = owner.newName()
+  }
+
+  /** Whether the shard currently has no leader that is known to respond. */
+  isUncovered(nowMs: number): boolean {
+    const { sentMs } = this
+    return !this.hasResponded || (sentMs !== undefined && nowMs - sentMs >= LEADER_UNRESPONSIVE_MS)
+  }
+
+  poll(): void {
+    if (this.isClosed) return
+    const { context, pollBytes } = this.owner
+    let copies = 0
+    this.sentMs = context.options.monotonic.monotonicMs()
+    context.router.send({
+      token: this.start,
+      command: undefined,
+      read: this.changesRead(this.at, pollBytes),
+      deadlineMs: this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS),
+      resent: false,
+      isCommitStep: false,
+      // The router gives up when this returns false, which ends the leader search of a closed
+      // watch.
+      isSingleShard: () => !this.isClosed,
+      onForward: () => {
+        if (++copies > 1) this.mayBeDuplicated = true
+      },
+      done: (result) => this.done(result),
+    })
+  }
+
+  /**
+   * Removes and returns the buffered events. If there were any, the caller must call `poll`
+   * afterwards.
+   */
+  take(): readonly ReadRow[] {
+    const { rows } = this
+    this.takenUpTo = this.at
+    this.rows = NO_ROWS
+    this.bytes = 0
+    return rows
+  }
+
+  /** Frees the events that have not been taken; `refill` fetches them again. */
+  drop(): void {
+    this.at = this.takenUpTo
+    this.take()
+    this.restartUnderNewName()
+    this.isDropped = true
+  }
+
+  refill(): void {
+    if (!this.isDropped) return
+    this.isDropped = false
+    this.poll()
+  }
+
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.cancelWatcher()
+  }
+
+  private done(result: RoutedResult): void {
+    this.sentMs = undefined
+    if (result.kind === 'spans-shards') return
+    const reply = expectReply(result, 'changes')
+    if (!(reply instanceof RingKvError)) this.receive(reply)
+    else if (this.isClosed) return
+    else if (result.kind === 'failed' && isTransient(reply)) this.retry(result.retryAfterMs)
+    else this.owner.failed(reply)
+  }
+
+  private retry(retryAfterMs: number): void {
+    const { context, fallbackStart } = this.owner
+    const isStarting = this.takenUpTo === 0
+    this.hasResponded = false
+    // The failed request may still reach the leader.
+    this.mayBeDuplicated = true
+    if (isStarting) this.at = this.takenUpTo = fallbackStart
+    context.router.options.scheduler.after(Math.max(RETRY_DELAY_MS, retryAfterMs), () =>
+      this.poll(),
+    )
+    if (isStarting) this.owner.changed(this)
+  }
+
+  private receive({ rows, readAt, sent, end }: Changes): void {
+    this.lastResponseNumber = sent
+    if (this.isClosed) {
+      this.cancelWatcher()
+      return
+    }
+    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.restartUnderNewName()
+    this.hasResponded = true
+    if (end < this.end) this.owner.split(this, end)
+    const isStarting = this.takenUpTo === 0
+    if (isStarting) this.takenUpTo = readAt
+    this.at = readAt
+    this.rows = rows
+    for (const row of rows) {
+      this.bytes += rowBytes(row)
+      this.maxEventTimestamp = Math.max(this.maxEventTimestamp, row.timestamp)
+    }
+    if (isStarting || rows.length > 0) this.owner.changed(this)
+    if (rows.length === 0) this.poll()
+  }
+
+  private restartUnderNewName(): void {
+    this.cancelWatcher()
+    this.name = this.owner.newName()
+    this.lastResponseNumber = 0
+    this.mayBeDuplicated = false
+  }
+
+  /** Best effort: a leader also expires a watcher that stops polling. */
+  private cancelWatcher(): void {
+    if (!isUniqueResponseNumber(this.lastResponseNumber)) return
+    const { router, options } = this.owner.context
+    router.send({
+      token: this.start,
+      command: undefined,
+      // Timestamp 0, so that a new leader of an earlier release responds without searching history.
+      read: this.changesRead(timestamp(0), CANCEL_BYTES),
+      deadlineMs: options.monotonic.monotonicMs() + CANCEL_TIMEOUT_MS,
+      resent: false,
+      isCommitStep: false,
+      done: () => undefined,
+    })
+  }
+
+  private changesRead(since: Timestamp, maxBytes: number): Read {
+    const { keyspace, start, end, progressMs } = this.owner.watch
+    const range = { start: this.start, end: this.end }
+    const { name: watcher, lastResponseNumber } = this
+    return {
+      kind: 'changes',
+      keyspace,
+      range,
+      start,
+      end,
+      at: since,
+      watcher,
+      received: lastResponseNumber,
+      maxBytes,
+      progressMs,
+    }
+  }
+}
+
+/**
+ * `OVERLOADED` means that the leader's watcher limit is reached. That may persist, so it is
+ * reported to the client.
+ */
+function isTransient({ retry, code }: RingKvError): boolean {
+  return retry !== 'no' && code !== 'OVERLOADED'
+}

@@ -1,0 +1,157 @@
+/**
+ * Executes a range delete. Applying the command reads the whole range on every replica, so the
+ * gateway counts the rows first, and a range far above the limit never reaches the state machine.
+ *
+ * That rejection still goes through the Raft log, as an `abort` command that fences the operation
+ * id. It is therefore final even if the request was sent twice. If an earlier attempt has already
+ * deleted the range, the `abort` returns that outcome.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { timestamp, type Key } from '../../../base/ids.ts'
+import type { DeleteRange } from '../../../net/wire/delete-range-codec.ts'
+import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import { rangeTooLargeMessage } from '../../../shard/commands/delete-range.ts'
+import type { Command } from '../../../shard/messages/command.ts'
+import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
+import { errorOfRejection, expectReply } from '../../routing/replies.ts'
+import type { RoutedResult } from '../../routing/routed-request.ts'
+import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
+
+const PAGE_BYTES = 1 << 20
+
+export class RangeDeletion {
+  private readonly context: GatewayContext
+  private readonly from: Requester
+  private readonly request: wire.Request
+  private readonly range: DeleteRange
+  private readonly writeIdentity: WriteIdentity
+  private readonly deadlineMs: number
+  private rowCount = 0
+
+  constructor(
+    context: GatewayContext,
+    from: Requester,
+    request: wire.Request,
+    range: DeleteRange,
+    writeIdentity: WriteIdentity,
+  ) {
+    this.context = context
+    this.from = from
+    this.request = request
+    this.range = range
+    this.writeIdentity = writeIdentity
+    this.deadlineMs = context.deadlineOf(request)
+  }
+
+  start(): void {
+    const { id, former } = this.writeIdentity
+    const retry = { id, tokens: [this.range.token], former, deadlineMs: this.deadlineMs }
+    findEarlierAttempt(this.context, retry, (attempt) => {
+      if (attempt === undefined) this.countRows(undefined)
+      else if (attempt instanceof RingKvError) this.fail(attempt)
+      else this.respond(attempt.at, undefined)
+    })
+  }
+
+  private countRows(after: { readonly token: number; readonly key: Key } | undefined): void {
+    const { keyspace, token, start, end } = this.range
+    const limit = this.context.cluster.limits.transactionOperations + 1
+    const read = {
+      kind: 'scan',
+      ...{ keyspace, token, start, end, after, limit },
+      at: timestamp(0),
+      maxBytes: PAGE_BYTES,
+      keysOnly: true,
+      anyReplica: false,
+    } as const
+    const { deadlineMs } = this
+    this.context.router.send({
+      ...{ token, command: undefined, read, deadlineMs, resent: false, isCommitStep: false },
+      done: (result) => this.onPage(result),
+    })
+  }
+
+  private onPage(result: RoutedResult): void {
+    const reply = expectReply(result, 'page')
+    if (reply instanceof RingKvError) {
+      this.onCountFailed(reply)
+      return
+    }
+    const { rows, next } = reply
+    this.rowCount += rows.length
+    const { id, lowWater, author } = this.writeIdentity
+    const limit = this.context.cluster.limits.transactionOperations
+    if (this.rowCount > limit) {
+      const rejection = {
+        code: 'TXN_TOO_LARGE',
+        message: rangeTooLargeMessage(this.rowCount, limit),
+      } as const
+      this.submit({ kind: 'abort', id, participants: [], abortRecord: rejection })
+    } else if (next !== undefined) this.countRows(next)
+    else this.submit({ kind: 'delete-range', id, lowWater, author, ...this.range })
+  }
+
+  /** Counting failed. This attempt has no effect, but an earlier one may have deleted the range. */
+  private onCountFailed(error: RingKvError): void {
+    const { id, resent } = this.writeIdentity
+    const details = { operation: id }
+    this.fail(resent ? new RingKvError('OUTCOME_UNKNOWN', error.message, details) : error)
+  }
+
+  private submit(command: Command): void {
+    const { token } = this.range
+    const { deadlineMs } = this
+    const { resent } = this.writeIdentity
+    this.context.router.send({
+      ...{ token, command, read: undefined, deadlineMs, resent, isCommitStep: false },
+      done: (result) => this.onResult(result),
+    })
+  }
+
+  private onResult(result: RoutedResult): void {
+    const reply = expectReply(result, 'range-deleted', 'recorded', 'rejected', 'participant')
+    if (reply instanceof RingKvError) {
+      this.fail(reply)
+      return
+    }
+    switch (reply.kind) {
+      case 'range-deleted':
+        this.respond(reply.timestamp, reply.deleted)
+        break
+      case 'recorded':
+        this.respond(reply.at, undefined)
+        break
+      case 'rejected':
+        this.fail(errorOfRejection(reply.rejection))
+        break
+      case 'participant':
+        if (reply.response.kind === 'committed') this.respond(reply.response.at, undefined)
+        else if (reply.response.kind === 'rejected')
+          this.fail(errorOfRejection(reply.response.rejection))
+        else {
+          const message =
+            'the operation id has expired or its outcome was acknowledged; this request had no effect'
+          this.fail(new RingKvError('OUTCOME_EXPIRED', message))
+        }
+        break
+    }
+  }
+
+  private respond(at: number, deleted: number | undefined): void {
+    const { minted } = this.writeIdentity
+    this.from.respond(this.request.id, {
+      rangeDeleted: {
+        timestamp: at,
+        deleted: deleted ?? 0,
+        counted: deleted !== undefined,
+        id: minted === undefined ? null : encodeOperationId(minted),
+      },
+    })
+  }
+
+  private fail(error: RingKvError): void {
+    this.context.respondError(this.from, this.request.id, error, this.writeIdentity.id)
+  }
+}

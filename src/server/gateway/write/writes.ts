@@ -1,0 +1,255 @@
+/**
+ * The gateway's handlers for non-transactional writes: single-key writes, batch puts and range
+ * deletes.
+ */
+import { decodeDeleteRange } from '../../../net/wire/delete-range-codec.ts'
+import { keyOfBytes, type Token } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { bytesOf, invalid } from '../../../net/wire/request-context.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import { decodePut, encodeWriteResult } from '../../../net/wire/write-codec.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import type { Command, WriteOperation } from '../../../shard/messages/command.ts'
+import type { CommandReply } from '../../../shard/messages/request.ts'
+import type { Rejection, WriteResult } from '../../../txn/types.ts'
+import { RangeDeletion } from './range-deletion.ts'
+import type { KeyLocation } from '../shared/former-keyspaces.ts'
+import { recallPop } from '../lists/recall-pop.ts'
+import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
+import { errorOfRejection, expectReply } from '../../routing/replies.ts'
+import { explainConflicts } from './explain-conflicts.ts'
+import type { RoutedRequest, RoutedResult } from '../../routing/routed-request.ts'
+import { findEarlierAttempt, findWrittenVersion } from '../shared/earlier-attempt.ts'
+
+/** Maximum number of puts in one `BatchPut`. */
+const BATCH_PUTS_MAX = 10_000
+
+/** The fields common to all single-write requests. */
+export interface WriteBody {
+  readonly header?: wire.WriteHeader.$Properties | null
+  readonly actor?: string | null
+}
+
+export class GatewayWrites {
+  private readonly context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.context = context
+  }
+
+  write(from: Requester, request: wire.Request, body: WriteBody, operation: WriteOperation): void {
+    const { context } = this
+    const writeIdentity = context.identify(from, body.header, body.actor, [operation])
+    const token = context.tokenOf(operation.keyspace, operation.key)
+    const deadlineMs = context.deadlineOf(request)
+    const { id } = request
+    new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
+      if (result instanceof RingKvError) {
+        context.respondError(from, id, result, writeIdentity.id)
+      } else from.respond(id, { written: encodeWriteResult(result, writeIdentity.minted) })
+    }).start()
+  }
+
+  /** Deletes all keys in a range within one partition. */
+  deleteRange(
+    from: Requester,
+    request: wire.Request,
+    body: wire.DeleteRangeRequest.$Properties,
+  ): void {
+    const { context } = this
+    const range = decodeDeleteRange(context.cluster, body)
+    const partition = { keyspace: range.keyspace, key: keyOfBytes(bytesOf(body.partitionOf)) }
+    const writeIdentity = context.identify(from, body.header, body.actor, [partition])
+    new RangeDeletion(context, from, request, range, writeIdentity).start()
+  }
+
+  /** Executes many puts, not atomically: each has its own operation id and outcome. */
+  batchPut(from: Requester, request: wire.Request, body: wire.BatchPutRequest.$Properties): void {
+    const { context } = this
+    const puts = body.puts ?? []
+    if (puts.length > BATCH_PUTS_MAX) {
+      throw invalid(`${puts.length} puts in one request, more than the limit of ${BATCH_PUTS_MAX}`)
+    }
+    const deadlineMs = context.deadlineOf(request)
+    const results = new Array<wire.BatchPutResult.$Properties>(puts.length)
+    let pending = puts.length
+    const respond = (): void => from.respond(request.id, { batchPut: { results } })
+    if (pending === 0) respond()
+    const queues = new PerKeyQueues(context)
+    puts.forEach((put, position) => {
+      const finish = (result: WriteResult | RingKvError, writeIdentity?: WriteIdentity): void => {
+        results[position] =
+          result instanceof RingKvError
+            ? { error: context.encodeError(result, writeIdentity?.id) }
+            : { written: encodeWriteResult(result, writeIdentity?.minted) }
+        if (--pending === 0) respond()
+      }
+      try {
+        const operation = decodePut(context.cluster, put)
+        const writeIdentity = context.identify(from, put.header, put.actor, [operation])
+        const token = context.tokenOf(operation.keyspace, operation.key)
+        queues.add(operation, (done) => {
+          if (done instanceof RingKvError) {
+            finish(writeIdentity.resent ? notResentError() : done, writeIdentity)
+            return
+          }
+          new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
+            finish(result, writeIdentity)
+            done(result)
+          }).start()
+        })
+      } catch (error) {
+        if (!(error instanceof RingKvError)) throw error
+        finish(error)
+      }
+    })
+  }
+}
+
+/**
+ * Sends a put and calls `done` with its result. If it is given an error instead, the put must not
+ * be sent.
+ */
+type Send = (done: ((result: WriteResult | RingKvError) => void) | RingKvError) => void
+
+/**
+ * Serializes the puts to the same key within a batch, so that the last one wins regardless of
+ * retries.
+ */
+class PerKeyQueues {
+  private readonly context: GatewayContext
+  /** For each key with a put in flight, the puts that are queued behind it. */
+  private readonly queues = new Map<string, Send[]>()
+
+  constructor(context: GatewayContext) {
+    this.context = context
+  }
+
+  add({ keyspace, key }: WriteOperation, send: Send): void {
+    const id = `${keyspace}/${key}`
+    const queue = this.queues.get(id)
+    if (queue === undefined) this.start(id, send)
+    else queue.push(send)
+  }
+
+  private start(id: string, send: Send): void {
+    if (!this.queues.has(id)) this.queues.set(id, [])
+    send((result) => this.onFinished(id, result))
+  }
+
+  private onFinished(id: string, result: WriteResult | RingKvError): void {
+    const queue = this.queues.get(id)!
+    if (result instanceof RingKvError && result.code === 'OUTCOME_UNKNOWN') {
+      const rejection = new RingKvError('DEADLINE', NOT_SENT)
+      for (const send of queue.splice(0)) send(rejection)
+    }
+    const next = queue.shift()
+    if (next === undefined) this.queues.delete(id)
+    // Deferred, because a long run of synchronous rejections would overflow the stack.
+    else this.context.router.options.scheduler.after(0, () => this.start(id, next))
+  }
+}
+
+const NOT_SENT =
+  'this put was not sent: an earlier put to the same key in the batch has an unknown outcome and could overwrite it'
+
+/**
+ * The error for a resent put that is withheld now, but whose earlier copy may have been applied.
+ */
+function notResentError(): RingKvError {
+  return new RingKvError(
+    'OUTCOME_UNKNOWN',
+    'this put was not resent, because an earlier put to the same key in the batch has an unknown outcome; its first copy may have been applied',
+  )
+}
+
+/** One single-key write in flight. */
+class WriteRequest implements RoutedRequest {
+  readonly read = undefined
+  readonly isCommitStep = false
+  readonly token: Token
+  readonly command: Extract<Command, { kind: 'write' }>
+  readonly resent: boolean
+  readonly deadlineMs: number
+  private readonly context: GatewayContext
+  private readonly write: WriteOperation
+  private readonly former: readonly KeyLocation[]
+  private readonly finish: (result: WriteResult | RingKvError) => void
+
+  constructor(
+    context: GatewayContext,
+    token: Token,
+    write: WriteOperation,
+    writeIdentity: WriteIdentity,
+    deadlineMs: number,
+    finish: (result: WriteResult | RingKvError) => void,
+  ) {
+    this.context = context
+    this.token = token
+    this.write = write
+    const { id, lowWater, author } = writeIdentity
+    this.command = { kind: 'write', id, lowWater, author, write }
+    this.resent = writeIdentity.resent
+    this.deadlineMs = deadlineMs
+    this.former = writeIdentity.former
+    this.finish = finish
+  }
+
+  start(): void {
+    const { context, former, deadlineMs } = this
+    if (former.length === 0) {
+      context.router.send(this)
+      return
+    }
+    const retry = { id: this.command.id, tokens: [this.token], former, deadlineMs }
+    findEarlierAttempt(context, retry, (attempt) => {
+      if (attempt === undefined) context.router.send(this)
+      else if (attempt instanceof RingKvError) this.finish(attempt)
+      else this.onDuplicate(attempt)
+    })
+  }
+
+  done(result: RoutedResult): void {
+    const reply = expectReply(result, 'written', 'recorded', 'rejected')
+    if (reply instanceof RingKvError) this.finish(reply)
+    else if (reply.kind === 'written') this.finish(reply.result)
+    else if (reply.kind === 'recorded') this.onDuplicate(reply)
+    else this.onRejected(reply.rejection)
+  }
+
+  private onRejected(rejection: Rejection): void {
+    const { command, deadlineMs } = this
+    const request = { id: command.id, writes: [this.write], deadlineMs }
+    explainConflicts(this.context, request, errorOfRejection(rejection), this.finish)
+  }
+
+  /**
+   * Handles a deduplicated write. The outcome record has no value, so a computed value is read back
+   * at the original write timestamp.
+   */
+  private onDuplicate(
+    reply: Pick<Extract<CommandReply, { kind: 'recorded' }>, 'at' | 'outcomes'>,
+  ): void {
+    const outcome = reply.outcomes[0] ?? 'APPLIED'
+    const at = reply.at
+    const withoutValue: WriteResult = { outcome, timestamp: at, value: undefined }
+    const isPutOrDelete = this.write.op === 'put' || this.write.op === 'delete'
+    if (isPutOrDelete ? outcome !== 'MERGED' : 'omitValue' in this.write) {
+      this.finish(withoutValue)
+      return
+    }
+    const { write, token, deadlineMs } = this
+    const locations = [{ keyspace: write.keyspace, token }, ...this.former]
+    if (write.op === 'pop') {
+      recallPop(this.context, { pop: write, locations, at, deadlineMs }, (value) =>
+        this.finish(value instanceof RingKvError ? value : { ...withoutValue, value }),
+      )
+      return
+    }
+    findWrittenVersion(this.context, { key: write.key, locations, at, deadlineMs }, (found) => {
+      // If that version has been garbage collected, the response has no value.
+      const value = found instanceof RingKvError ? undefined : found?.row.value
+      this.finish({ ...withoutValue, value })
+    })
+  }
+}
