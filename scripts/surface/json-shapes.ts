@@ -12,6 +12,9 @@ const PRINTERS: readonly (readonly [call: RegExp, file: RegExp])[] = [
   [/^JSON\.stringify$/, /src\/(cli\/kvbench|config\/print)/],
 ]
 
+/** The files in which a printed value is traced to its source. Elsewhere its type is used. */
+const FOLLOWED = /src\/(cli|doctor|load|revert|syntax)\//
+
 /** Whether the entry `current` has every key of the entry `recorded`. */
 export function covers(current: string, recorded: string): boolean {
   const words = new Set(current.split(' '))
@@ -101,7 +104,7 @@ class Shapes {
       ? this.checker.getShorthandAssignmentValueSymbol(node.parent)
       : this.checker.getSymbolAtLocation(node)
     const declaration = symbol && resolved(this.checker, symbol).valueDeclaration
-    if (declaration === undefined || !declaration.getSourceFile().fileName.includes('src/cli/'))
+    if (declaration === undefined || !FOLLOWED.test(declaration.getSourceFile().fileName))
       return undefined
     if (ts.isFunctionDeclaration(declaration)) return [declaration]
     return ts.isVariableDeclaration(declaration) &&

@@ -1,7 +1,5 @@
 /** `kvctl doctor` rules for failure domains. */
 import type { wire } from '../net/wire/protobuf.ts'
-import { DOMAINS } from '../cli/kvctl/layouts/node.ts'
-import type { Shard } from '../cli/kvctl/layouts/shard.ts'
 import { counted } from '../syntax/counted.ts'
 import {
   finding,
@@ -11,6 +9,8 @@ import {
   votersOf,
   type Cluster,
   type Finding,
+  DOMAINS,
+  type Shard,
 } from './finding.ts'
 
 type Reported = wire.DomainFinding.$Properties

@@ -1,8 +1,12 @@
 /** The finding type of `kvctl doctor`, and helpers shared by its rules. */
 import { truncated } from '../base/text.ts'
 import type { wire } from '../net/wire/protobuf.ts'
-import type { Node } from '../cli/kvctl/layouts/node.ts'
-import type { Shard } from '../cli/kvctl/layouts/shard.ts'
+
+export type Node = wire.NodeInfo.$Properties
+export type Shard = wire.ShardInfo.$Properties
+
+/** Labels that name failure domains, the widest first. */
+export const DOMAINS = ['zone', 'rack', 'host'] as const
 
 export const SEVERITIES = ['error', 'warning', 'note'] as const
 

@@ -3,7 +3,6 @@
  */
 import { quoted } from '../base/printable.ts'
 import { truncated } from '../base/text.ts'
-import { DOMAINS, type Node } from '../cli/kvctl/layouts/node.ts'
 import { counted } from '../syntax/counted.ts'
 import {
   enumerated,
@@ -12,6 +11,8 @@ import {
   votersOf,
   type Cluster,
   type Finding,
+  DOMAINS,
+  type Node,
 } from './finding.ts'
 import { unremovableNodes } from './recovery-findings.ts'
 

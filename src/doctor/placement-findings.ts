@@ -1,6 +1,4 @@
 /** `kvctl doctor` rules for the placement of replicas and leaders. */
-import type { Node } from '../cli/kvctl/layouts/node.ts'
-import type { Shard } from '../cli/kvctl/layouts/shard.ts'
 import {
   finding,
   lastFailure,
@@ -9,6 +7,8 @@ import {
   votersOf,
   type Cluster,
   type Finding,
+  type Node,
+  type Shard,
 } from './finding.ts'
 import { domainFindings } from './domain-findings.ts'
 import { hasMajority, liveNodeIds } from './recovery-findings.ts'

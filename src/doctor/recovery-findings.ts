@@ -1,5 +1,4 @@
 /** `kvctl doctor` rules for quorum loss: which procedure of docs/operations/recovery.md applies. */
-import type { Shard } from '../cli/kvctl/layouts/shard.ts'
 import {
   finding,
   lastFailure,
@@ -8,6 +7,7 @@ import {
   votersOf,
   type Cluster,
   type Finding,
+  type Shard,
 } from './finding.ts'
 
 export function recoveryFindings(cluster: Cluster): Finding[] {

@@ -17,7 +17,7 @@ import { isOutcomeUnknown, type UnresolvedOperation } from '../client/wire/error
 import type { PutOptions } from '../client/index.ts'
 import { toKey, type KeyInput } from '../client/wire/keys.ts'
 import type { Value } from '../client/wire/values.ts'
-import { exitCodeOf } from '../base/exit.ts'
+import { CliError, exitCodeOf } from '../base/exit.ts'
 import type { InputRecord } from './record.ts'
 import type { LoadRow } from './row.ts'
 
@@ -184,7 +184,7 @@ export class Loader {
     } catch (error) {
       if (error instanceof RingKvError && BAD_ROW.has(error.code)) {
         this.badLine(number, record, error)
-      } else this.failure ??= new LoadFailure(record.line, error)
+      } else this.failure ??= loadFailure(error, { before: `line ${record.line}: ` })
     }
   }
 
@@ -264,12 +264,8 @@ export async function resolveOutcome(
   }
 }
 
-/** The failure of one line's put, which aborts the load. */
-class LoadFailure extends Error {
-  readonly exitCode: number
-
-  constructor(line: number, error: unknown) {
-    super(`line ${line}: ${error instanceof Error ? error.message : String(error)}`)
-    this.exitCode = exitCodeOf(error)
-  }
+/** The error that aborts a load: the exit code of its cause, and text around the message. */
+export function loadFailure(error: unknown, { before = '', after = '' }): CliError {
+  const message = error instanceof Error ? error.message : String(error)
+  return new CliError(exitCodeOf(error), before + message + after)
 }

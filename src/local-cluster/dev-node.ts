@@ -4,7 +4,6 @@ import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } fr
 import { join } from 'node:path'
 import { FATAL_EXIT_CODES } from '../base/errors.ts'
 import type { CredentialFiles } from '../security/credentials.ts'
-import { kvdCommand } from '../cli/kvctl/kvd-command.ts'
 
 export interface NodePlan {
   /** The number in its directory name. The node id, which placement assigns, may differ. */
@@ -94,9 +93,8 @@ export class DevNode {
     return existsSync(file) && Number(readFileSync(file, 'utf8')) === this.pid
   }
 
-  start(): void {
+  start([program, ...leading]: readonly string[]): void {
     this.stderr = ''
-    const [program, ...leading] = kvdCommand()
     const child = spawn(program!, [...leading, ...nodeFlags(this.plan)], {
       // The IPC channel lets the node detect the death of this process.
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

@@ -5,11 +5,14 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { RingKvError } from '../base/errors.ts'
-import { DEFAULT_KEYSPACE, keyOfBytes, type Key, type KeyspaceId } from '../base/ids.ts'
+import { usageError } from '../base/exit.ts'
+import { DEFAULT_KEYSPACE, keyOfBytes, keyspaceId, type Key, type KeyspaceId } from '../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../base/token.ts'
+import type { AdminClient } from '../client/api/admin-client.ts'
 import type { KeyedEntry, RingKvClient } from '../client/index.ts'
 import type { wire } from '../net/wire/protobuf.ts'
-import { formatTimestamp } from '../syntax/times.ts'
+import { formatTimestamp, parseTime } from '../syntax/times.ts'
+import { formatSeconds } from '../syntax/units.ts'
 
 export interface RevertScope {
   readonly keyspace: {
@@ -38,6 +41,38 @@ export interface RevertStep {
   readonly current: KeyedEntry | undefined
   /** The key had a value at the earlier time, but that value has expired since. */
   readonly hasExpired: boolean
+}
+
+export async function scopeOf(
+  admin: AdminClient,
+  kv: RingKvClient,
+  prefix: Uint8Array,
+  times: { readonly to: string; readonly plannedAt?: string },
+): Promise<RevertScope> {
+  // Imported lazily, like everything that loads protobuf.
+  const { decodePartitionRule } = await import('../client/dispatch/routes.ts')
+  const name = kv.core.keyspaceOf({}) || 'default'
+  const info = (await admin.showKeyspace(name)).keyspace!
+  const now = await currentTimestamp(kv, name, prefix)
+  const to = parseTime(times.to, now)
+  const plannedAt = times.plannedAt === undefined ? now : parseTime(times.plannedAt, now)
+  if (to > now) throw usageError(`--to ${formatTimestamp(to)} is in the future`)
+  if (plannedAt > now)
+    throw usageError(`--planned-at ${formatTimestamp(plannedAt)} is in the future`)
+  if (to > plannedAt) throw usageError('--to must not be after --planned-at')
+  const retentionMs = info.retentionMs ?? 0
+  const oldest = now - retentionMs * 1000
+  if (to < oldest) {
+    throw new RingKvError(
+      'SNAPSHOT_TOO_OLD',
+      `cannot revert to ${formatTimestamp(to)}: keyspace "${name}" retains ${formatSeconds(retentionMs / 1000)} of history, back to ${formatTimestamp(oldest)}; restore a backup instead`,
+    )
+  }
+  checkSameKeyspace(info, to)
+  const hasQuota = (info.quotaBytes ?? 0) > 0
+  const partition = decodePartitionRule(info.partition)
+  const keyspace = { name, id: keyspaceId(info.id!), partition, hasQuota }
+  return { keyspace, prefix, to, plannedAt }
 }
 
 /** A timestamp at or after every write that has been acknowledged. */
@@ -94,8 +129,8 @@ export async function* planRevert(
     let then = (await earlier.next()).value
     let now = (await later.next()).value
     // From here on, their cursors tie the scans to one keyspace.
-    const { keyspaceId } = await probe(kv, scope.keyspace.name, scope.prefix)
-    if (keyspaceId !== scope.keyspace.id) throw replacedError()
+    const probed = await probe(kv, scope.keyspace.name, scope.prefix)
+    if (probed.keyspaceId !== scope.keyspace.id) throw replacedError()
     while (then !== undefined || now !== undefined) {
       const order = then === undefined ? 1 : now === undefined ? -1 : compare(then, now)
       const step = stepOf(

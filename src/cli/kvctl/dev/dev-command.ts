@@ -7,16 +7,13 @@ import { dirname, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
 import { quotedWord } from '../../../base/hints.ts'
-import type { AdminClient } from '../../../client/api/admin-client.ts'
 import type { ConsoleServer } from '../../../console/server/http/console-server.ts'
-import type { wire } from '../../../net/wire/protobuf.ts'
 import { FATAL_EXIT_CODES } from '../../../base/errors.ts'
 import { ensureCertificates } from '../../../local-cluster/dev-certificates.ts'
-import { describeExit, DevNode, type NodeExit } from '../../../local-cluster/dev-node.ts'
+import { describeExit, type DevNode, type NodeExit } from '../../../local-cluster/dev-node.ts'
 import {
   checkPorts,
   createDataDirectory,
-  markRemoved,
   planCluster,
   planJoin,
   withoutRunning,
@@ -28,11 +25,9 @@ import { parsePort } from '../console/port.ts'
 import { Output } from '../output/output.ts'
 import { DEFAULT_ENDPOINTS, ENDPOINTS_FILE, type Environment } from '../common/session.ts'
 import { parseCount } from '../../../syntax/units.ts'
-
-/** Startup fails if it makes no progress for this long. */
-const STUCK_AFTER_MS = 60_000
-const POLL_MS = 100
-const STOP_GRACE_MS = 10_000
+import { LocalCluster } from '../../../local-cluster/local-cluster.ts'
+import { kvdCommand } from '../kvd-command.ts'
+import { counted } from '../../../syntax/counted.ts'
 
 interface DevFlags {
   readonly nodes?: string
@@ -98,24 +93,17 @@ function outputOf({ isTerminal, write, isColored }: Environment): Output {
 class DevCluster {
   private readonly plan: DevPlan
   private readonly output: Output
-  private nodes: readonly DevNode[]
+  private readonly cluster: LocalCluster
   private console: ConsoleServer | undefined
   private ready = false
-  private stopping = false
   /** Whether standard input has closed. */
   private isInputClosed = false
-  /**
-   * Set when a node dies during startup, or when all nodes are dead and standard input has closed.
-   */
-  private failure: string | undefined
   private endRun: () => void = () => undefined
 
   constructor(plan: DevPlan, output: Output) {
     this.plan = plan
     this.output = output
-    this.nodes = plan.nodes.map(
-      (node) => new DevNode(node, (ended, exit) => this.died(ended, exit)),
-    )
+    this.cluster = new LocalCluster(plan, (node, exit) => this.died(node, exit))
   }
 
   /**
@@ -130,27 +118,29 @@ class DevCluster {
     const onSignal = (): void => this.interrupted()
     for (const signal of signals) process.on(signal, onSignal)
     // However this process exits, it must not leave nodes behind.
-    const killAll = (): void => this.nodes.forEach((node) => node.kill())
+    const killAll = (): void => this.cluster.nodes.forEach((node) => node.kill())
     process.on('exit', killAll)
     try {
       // A chosen port may be taken, so it is tried first. Otherwise the nodes go first, because
       // the console loads slowly.
       if (consolePort !== undefined && consolePort > 0) await this.startConsole(consolePort)
-      await this.startNodes()
+      await this.cluster.startNodes(kvdCommand())
       if (consolePort === 0) await this.startConsole(consolePort)
       await this.waitUntilReady()
-      if (!this.stopping) {
+      if (!this.cluster.stopping) {
         this.ready = true
         writeEndpoints(this.plan)
         this.printSummary()
         const keyboard = this.listenToKeyboard()
         await ended
         keyboard.close()
-        if (this.failure !== undefined) throw new CliError(EXIT_FAILED, this.failure)
+        if (this.cluster.failure !== undefined)
+          throw new CliError(EXIT_FAILED, this.cluster.failure)
       }
     } finally {
       await this.console?.close()
-      await this.stopAll()
+      await this.cluster.stop()
+      if (this.cluster.failure === undefined) this.output.line(this.output.paint('dim', 'stopped'))
       process.removeListener('exit', killAll)
       for (const signal of signals) process.removeListener(signal, onSignal)
     }
@@ -158,107 +148,35 @@ class DevCluster {
 
   // ---- start ------------------------------------------------------------------------------------
 
-  /** Joining nodes start one at a time, so that node ids match the directory names. */
-  private async startNodes(): Promise<void> {
-    const joining: DevNode[] = []
-    for (const node of this.nodes) {
-      if (node.plan.id > this.plan.bootstrap.nodes && !node.isMember) joining.push(node)
-      else node.start()
-    }
-    const giveUpAt = performance.now() + STUCK_AFTER_MS
-    for (const node of joining) {
-      if (this.hasFailed()) return
-      node.start()
-      while (!node.isMember) {
-        if (this.hasFailed() || performance.now() > giveUpAt) return
-        await new Promise((wake) => setTimeout(wake, POLL_MS))
-      }
-    }
-  }
-
   private async startConsole(port: number): Promise<void> {
     const { startDevConsole } = await import('./dev-console.ts')
-    this.console = await startDevConsole(this.plan, () => this.nodes, port)
-  }
-
-  /** A method, because both fields can change across an `await`. */
-  private hasFailed(): boolean {
-    return this.stopping || this.failure !== undefined
+    this.console = await startDevConsole(this.plan, () => this.cluster.nodes, port)
   }
 
   private async waitUntilReady(): Promise<void> {
-    const count = this.nodes.length
-    // These modules load slowly, so import them after the nodes have been started.
+    const count = this.cluster.nodes.length
+    // This module loads slowly, so import it after the nodes have been started.
     const { default: ora } = await import('ora')
-    const { AdminClient } = await import('../../../client/api/admin-client.ts')
     const spinner = ora({
-      text: `${this.plan.action === 'bootstrap' ? 'bootstrapping' : 'starting'} ${count} ${count === 1 ? 'node' : 'nodes'}`,
+      text: `${this.plan.action === 'bootstrap' ? 'bootstrapping' : 'starting'} ${counted(count, 'node')}`,
       isEnabled: this.output.isTerminal,
       isSilent: !this.output.isTerminal,
       discardStdin: false,
     }).start()
-    const { nodes, tls } = this.plan
-    const admins = nodes.map(({ listen }) => new AdminClient([listen], { timeoutMs: 2000, tls }))
-    try {
-      let giveUpAt = performance.now() + STUCK_AFTER_MS
-      const progress = (text: string): void => {
-        if (text !== spinner.text) giveUpAt = performance.now() + STUCK_AFTER_MS
-        spinner.text = text
-      }
-      while (!this.stopping && !(await this.isReady(admins, progress))) {
-        if (this.failure !== undefined) throw new CliError(EXIT_FAILED, this.failure)
-        if (performance.now() > giveUpAt) {
-          throw new CliError(
-            EXIT_FAILED,
-            `the cluster did not become ready: no progress for ${STUCK_AFTER_MS / 1000} s ` +
-              `(${spinner.text}); see the logs in ${this.plan.data}`,
-          )
-        }
-        await new Promise((wake) => setTimeout(wake, POLL_MS))
-      }
-    } finally {
-      spinner.stop()
-      for (const admin of admins) admin.close()
-    }
-  }
-
-  /** Whether every node reports the cluster ready, since the next command may use any of them. */
-  private async isReady(
-    admins: readonly AdminClient[],
-    progress: (text: string) => void,
-  ): Promise<boolean> {
-    if (!this.nodes.every(({ hasData }) => hasData)) return false
-    try {
-      const views = await Promise.all(admins.map((admin) => admin.status()))
-      const { nodesUp, nodes, shards, shardsWithLeader } = views[0]!
-      progress(
-        `${nodesUp} of ${nodes} nodes up, ${shardsWithLeader} of ${shards} shards have a leader`,
-      )
-      if (!views.every((view) => view.nodesUp >= this.nodes.length && isAvailable(view)))
-        return false
-      // After a restart on different ports, every node must advertise the new addresses.
-      const lists = await Promise.all(admins.map((admin) => admin.listNodes()))
-      return lists.every((list) => {
-        const addresses = new Set(list.map(({ address }) => address))
-        return this.nodes.every(({ plan }) => addresses.has(plan.listen))
-      })
-    } catch {
-      // Not listening yet.
-      return false
-    }
+    await this.cluster.waitUntilReady(spinner).finally(() => spinner.stop())
   }
 
   private printSummary(): void {
     const { output, plan } = this
-    const count = this.nodes.length
+    const count = this.cluster.nodes.length
     const isWhole = plan.action !== 'join'
     const what = isWhole
-      ? `RingKV is running: ${plan.endpoints.length} ${plan.endpoints.length === 1 ? 'node' : 'nodes'}`
-      : `node ${this.nodes[0]!.id} has joined`
+      ? `RingKV is running: ${counted(plan.endpoints.length, 'node')}`
+      : `node ${this.cluster.nodes[0]!.id} has joined`
     output.line(
       `${output.paint('green', '✔')} ${output.paint('bold', what)}  (cluster ${plan.clusterId})`,
     )
-    for (const { plan: node, id, pid } of this.nodes) {
+    for (const { plan: node, id, pid } of this.cluster.nodes) {
       output.line(`  node ${id}  ${node.listen}  http://${node.http}  pid ${pid ?? 0}`)
     }
     output.line(`  data and logs in ${plan.data}`)
@@ -272,11 +190,12 @@ class DevCluster {
     }
     output.line('Try these commands in another terminal:')
     const commands = ['put greeting hello', 'get greeting', 'status'].map((it) => `npx kvctl ${it}`)
-    if (!this.isFoundByDefault) {
+    const isInDefaultDirectory = plan.data === dirname(resolve(ENDPOINTS_FILE))
+    if (!isInDefaultDirectory && !DEFAULT_ENDPOINTS.includes(plan.endpoints[0]!)) {
       commands.unshift(`export RINGKV_ENDPOINTS=${quotedWord(plan.endpoints.join(','))}`)
     }
     const { tls } = plan
-    if (tls !== undefined && plan.data !== dirname(resolve(ENDPOINTS_FILE))) {
+    if (tls !== undefined && !isInDefaultDirectory) {
       const { ca, certificate, key } = tls
       commands.unshift(
         `export RINGKV_TLS_CA=${quotedWord(ca)} RINGKV_TLS_CERT=${quotedWord(certificate)} RINGKV_TLS_KEY=${quotedWord(key)}`,
@@ -288,14 +207,6 @@ class DevCluster {
     const stops = isAll ? 'the cluster' : count === 1 ? 'this node' : 'these nodes'
     // Scripts wait for "ctrl-C", in this spelling, to know that the cluster is ready.
     output.line(output.paint('dim', `ctrl-C stops ${stops}; the data is kept for the next start`))
-  }
-
-  /** Whether kvctl finds this cluster without options when run in the same directory. */
-  private get isFoundByDefault(): boolean {
-    return (
-      this.plan.data === dirname(resolve(ENDPOINTS_FILE)) ||
-      DEFAULT_ENDPOINTS.includes(this.plan.endpoints[0]!)
-    )
   }
 
   // ---- supervision ----
@@ -322,16 +233,16 @@ class DevCluster {
   }
 
   private restartDead(): void {
-    const dead = this.nodes.filter((node) => !node.running)
+    const dead = this.cluster.nodes.filter((node) => !node.running)
     if (dead.length === 0) this.output.line('all nodes are running')
     for (const node of dead) {
-      node.start()
+      node.start(kvdCommand())
       this.output.line(`node ${node.id} restarted, pid ${node.pid ?? 0}`)
     }
   }
 
   private died(node: DevNode, exit: NodeExit): void {
-    if (this.stopping) return
+    if (this.cluster.stopping) return
     if (exit.code === FATAL_EXIT_CODES['node-removed']) {
       this.removed(node)
       return
@@ -339,57 +250,43 @@ class DevCluster {
     const lines = node.lastOutput().map((line) => `    ${line}`)
     const what = `node ${node.id} died: ${describeExit(exit)}`
     if (!this.ready) {
-      this.failure ??= [`${what}. Last output:`, ...lines].join('\n')
+      this.cluster.failure ??= [`${what}. Last output:`, ...lines].join('\n')
       return
     }
     const { output } = this
     output.line(output.paint('red', what))
     for (const line of lines) output.line(output.paint('dim', line))
-    const left = this.nodes.filter(({ running }) => running).length
-    const dead = this.nodes.length - left
+    const left = this.cluster.nodes.filter(({ running }) => running).length
+    const dead = this.cluster.nodes.length - left
     const which = dead === 1 ? 'it' : `the ${dead} dead nodes`
     output.line(
-      `  ${left} of ${this.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to restart ${which}`,
+      `  ${left} of ${this.cluster.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to restart ${which}`,
     )
     this.endIfLost()
   }
 
   private endIfLost(): void {
-    if (this.stopping || !this.isInputClosed || this.nodes.some(({ running }) => running)) return
-    this.failure = 'all nodes have died'
+    const { stopping, nodes } = this.cluster
+    if (stopping || !this.isInputClosed || nodes.some(({ running }) => running)) return
+    this.cluster.failure = 'all nodes have died'
     this.endRun()
   }
 
   private removed(node: DevNode): void {
-    markRemoved(this.plan, node.plan)
-    this.nodes = this.nodes.filter((other) => other !== node)
+    this.cluster.remove(node)
     const { data } = node.plan
     this.output.line(`node ${node.id} was removed from the cluster; ${data} can be deleted`)
-    if (this.nodes.length === 0) this.interrupted()
+    if (this.cluster.nodes.length === 0) this.interrupted()
   }
 
   private interrupted(): void {
-    if (this.stopping) {
+    if (this.cluster.stopping) {
       // A second interrupt kills the nodes.
-      for (const node of this.nodes) node.kill()
+      for (const node of this.cluster.nodes) node.kill()
       return
     }
-    this.stopping = true
+    this.cluster.stopping = true
     this.output.line(this.output.paint('dim', 'stopping …'))
     this.endRun()
   }
-
-  private async stopAll(): Promise<void> {
-    this.stopping = true
-    await Promise.all(this.nodes.map((node) => node.stop(STOP_GRACE_MS)))
-    if (this.failure === undefined) this.output.line(this.output.paint('dim', 'stopped'))
-  }
-}
-
-/** Whether all shards and the placement group have leaders, according to the responding node. */
-function isAvailable(status: wire.StatusResponse): boolean {
-  const { shards, shardsWithLeader, placementLeader, problems, timeAgreed } = status
-  const hasPlacementLeader =
-    placementLeader > 0 && !problems.some(({ kind }) => kind === 'no-reports')
-  return shards > 0 && shardsWithLeader >= shards && hasPlacementLeader && timeAgreed
 }

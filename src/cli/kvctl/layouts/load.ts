@@ -1,8 +1,9 @@
 /** Output layout for the replicas, leaders and data on each node. */
 import type { Layout } from '../output/output.ts'
 import { formatBytes } from '../../../syntax/units.ts'
-import { DOMAINS, leadersText, stateText, type Node } from './node.ts'
+import { leadersText, stateText, type Node } from './node.ts'
 import type { Shard } from './shard.ts'
+import { DOMAINS } from '../../../doctor/finding.ts'
 
 interface Load {
   readonly node: Node

@@ -7,9 +7,6 @@ import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export type Node = wire.NodeInfo.$Properties
 
-/** Labels that name failure domains, the widest first. */
-export const DOMAINS = ['zone', 'rack', 'host'] as const
-
 export const NODES: Layout<Node> = {
   columns: [
     { title: 'node', text: (node) => String(node.id), right: true },

@@ -1,28 +1,20 @@
 /** `kvctl load`: resumable bulk import of JSON or CSV rows from a file or standard input. */
 import { accessSync, constants, createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
-import { setTimeout } from 'node:timers/promises'
 import { Option, type Command } from 'commander'
 import { systemClock } from '../../../base/clock.ts'
-import { ERROR_TABLE } from '../../../base/errors.ts'
 import { printable } from '../../../base/printable.ts'
-import type { RingKvClient } from '../../../client/index.ts'
-import {
-  CliError,
-  EXIT_FAILED,
-  EXIT_INTERRUPTED,
-  exitCodeOf,
-  usageError,
-} from '../../../base/exit.ts'
+import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, usageError } from '../../../base/exit.ts'
 import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
-import { LoadCheckpoint, type LoadState } from '../../../load/load-checkpoint.ts'
-import { Loader, resolveOutcome } from '../../../load/loader.ts'
+import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
+import { Loader, loadFailure } from '../../../load/loader.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
 import { formatSeconds, parseCount } from '../../../syntax/units.ts'
+import { Checkpointer, resolveEarlierWrites, targetOf } from '../../../load/checkpointer.ts'
 
 interface LoadFlags extends InputOptions {
   readonly dryRun?: boolean
@@ -34,9 +26,6 @@ interface LoadFlags extends InputOptions {
 
 /** Number of distinct warnings that are printed. Every row could have new field names. */
 const WARNINGS_MAX = 100
-const CHECKPOINT_MS = 1000
-/** Maximum wait for the puts of a killed load. After this time their operation ids have expired. */
-const WAIT_MS_MAX = 600_000
 
 export function addLoadCommand(program: Command, run: RunCommand): void {
   program
@@ -123,10 +112,15 @@ async function load(
   const idOf = (name: string) => kv?.dispatcher.routes.keyspaceIdOf(name)
   const checkpoint =
     kv && file !== undefined
-      ? new LoadCheckpoint(file, targetOf(session, kv, flags), idOf)
+      ? new LoadCheckpoint(file, targetOf(session.endpoints, kv, flags), idOf)
       : undefined
   const earlier = checkpoint?.read()
-  if (kv && earlier) await resolveEarlierWrites(kv, earlier, output)
+  if (kv && earlier) {
+    await resolveEarlierWrites(kv, earlier, (waitMs) => {
+      const text = `an earlier load was killed; waiting ${formatSeconds(waitMs / 1000)} for its in-flight writes`
+      if (!output.structured) output.line(output.paint('dim', text))
+    })
+  }
   const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
   const loader = new Loader(kv ?? dryRunTarget(output), skip, {
     inFlight,
@@ -152,12 +146,11 @@ async function load(
     await runLoader(loader, checkpointer, stream, records)
   } catch (error) {
     checkpointer.ended()
-    const message = error instanceof Error ? error.message : String(error)
-    throw new CliError(loadExitCode(error), `${message}\n${position()}`)
+    throw loadFailure(error, { after: `\n${position()}` })
   } finally {
     progress.end()
   }
-  checkpointer.drop()
+  checkpoint?.drop()
   report(output, loader, progress.elapsedMs, kv === undefined)
   if (checkpointer.hadBadLines) {
     throw new CliError(
@@ -176,62 +169,6 @@ function distinctWarnings(print: (text: string) => void): (text: string) => void
   }
 }
 
-/** Periodically writes the checkpoint of a load. */
-class Checkpointer {
-  /** Whether running the same command again resumes this load. */
-  isResumable: boolean
-  /** Whether an earlier run of this load rejected lines. */
-  hadBadLines = false
-  private readonly loader: Loader
-  private readonly checkpoint: LoadCheckpoint | undefined
-  private readonly timeoutMs: number
-  private readonly warn: (text: string) => void
-
-  constructor(
-    loader: Loader,
-    checkpoint: LoadCheckpoint | undefined,
-    timeoutMs: number,
-    warn: (text: string) => void,
-  ) {
-    this.loader = loader
-    this.checkpoint = checkpoint
-    this.timeoutMs = timeoutMs
-    this.warn = warn
-    this.isResumable = checkpoint !== undefined
-  }
-
-  /**
-   * Called periodically during the load. A put sent before the next call may be in flight until it
-   * times out.
-   */
-  running(): void {
-    const untilMs = Math.ceil(wallMs()) + 2 * CHECKPOINT_MS + this.timeoutMs
-    this.save(untilMs)
-  }
-
-  /** Call when the load has ended and no put is in flight. */
-  ended(): void {
-    this.save(0)
-  }
-
-  drop(): void {
-    this.checkpoint?.drop()
-  }
-
-  private save(untilMs: number): void {
-    if (!this.isResumable) return
-    const { doneThrough, unresolved } = this.loader
-    const hadBadLines = this.hadBadLines || this.loader.counts.bad > 0
-    try {
-      this.checkpoint!.save({ line: doneThrough, hadBadLines, unresolved, untilMs })
-    } catch (error) {
-      this.isResumable = false
-      const why = error instanceof Error ? error.message : String(error)
-      this.warn(`cannot save a checkpoint next to the input file: ${why}`)
-    }
-  }
-}
-
 /** Runs to the end, writing checkpoints. Throws a `CliError` when the user interrupts it. */
 async function runLoader(
   loader: Loader,
@@ -246,70 +183,15 @@ async function runLoader(
     // Close the input: a terminal may never send another line.
     stream.destroy()
   }
-  process.once('SIGINT', interrupt)
-  process.once('SIGTERM', interrupt)
-  // Checkpoint before the first put, so that the next run detects a load that was killed early.
-  checkpointer.running()
-  const timer = setInterval(() => checkpointer.running(), CHECKPOINT_MS)
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt)
   try {
-    await loader.run(records)
+    await checkpointer.run(records)
   } catch (error) {
     throw interruption ?? error
   } finally {
-    clearInterval(timer)
-    process.removeListener('SIGINT', interrupt)
-    process.removeListener('SIGTERM', interrupt)
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt)
   }
   if (interruption !== undefined) throw interruption
-}
-
-/** Waits until no put of an earlier load can be applied, since it could overwrite a newer row. */
-async function resolveEarlierWrites(
-  kv: RingKvClient,
-  { unresolved, untilMs }: LoadState,
-  output: Output,
-): Promise<void> {
-  const waitMs = Math.min(untilMs - wallMs(), WAIT_MS_MAX)
-  if (waitMs > 0) {
-    if (!output.structured) {
-      const text = `an earlier load was killed; waiting ${formatSeconds(waitMs / 1000)} for its in-flight writes`
-      output.line(output.paint('dim', text))
-    }
-    await setTimeout(waitMs)
-  }
-  for (const operation of unresolved) {
-    if ((await resolveOutcome(kv, operation)) !== 'unknown') continue
-    throw new CliError(
-      ERROR_TABLE.OUTCOME_UNKNOWN.exit,
-      'the outcome of a write from an earlier load is still unknown; run the same command again later',
-    )
-  }
-}
-
-/** Identifies the destination. It includes the parsing options, since they change the rows. */
-function targetOf({ endpoints }: CliSession, kv: RingKvClient, flags: LoadFlags): string {
-  const { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn } = flags
-  const reading = JSON.stringify({
-    keyColumn,
-    valueColumn,
-    delimiter,
-    int,
-    bytes,
-    json,
-    quotes,
-    ignoreColumn,
-  })
-  const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
-  return reading === '{}' ? place : `${place} ${reading}`
-}
-
-function wallMs(): number {
-  return systemClock.wallMicros() / 1000
-}
-
-function loadExitCode(error: unknown): number {
-  const code = (error as { exitCode?: unknown }).exitCode
-  return typeof code === 'number' ? code : exitCodeOf(error)
 }
 
 function resumeAdvice(

@@ -1,21 +1,13 @@
 /** `kvctl revert`: returns the keys with a prefix to an earlier time, from MVCC history. */
 import type { Command } from 'commander'
-import { RingKvError } from '../../../base/errors.ts'
-import { keyspaceId } from '../../../base/ids.ts'
 import type { RingKvClient } from '../../../client/index.ts'
 import { CliError, EXIT_CONFLICT, EXIT_INTERRUPTED, usageError } from '../../../base/exit.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
-import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
-import { formatSeconds } from '../../../syntax/units.ts'
+import { formatTimestamp } from '../../../syntax/times.ts'
 import { withProtectedHistory } from '../../../revert/protected-history.ts'
-import {
-  checkSameKeyspace,
-  currentTimestamp,
-  planRevert,
-  type RevertScope,
-} from '../../../revert/revert-plan.ts'
+import { planRevert, scopeOf, type RevertScope } from '../../../revert/revert-plan.ts'
 import { NOT_ATOMIC, RevertReport, stepLine } from './revert-report.ts'
 
 /** Number of keys that the confirmation prompt lists. */
@@ -62,7 +54,7 @@ async function revert(session: CliSession, flags: RevertFlags): Promise<void> {
   if (prefix.length > 0 === (flags.all === true))
     throw usageError('specify either --prefix or --all')
   const kv = await session.kv()
-  const scope = await scopeOf(session, kv, prefix, flags)
+  const scope = await scopeOf(session.admin(), kv, prefix, flags)
   const abort = new AbortController()
   const protection = { keyspace: scope.keyspace.name, at: scope.to }
   await withProtectedHistory(session.admin(), protection, abort, async () => {
@@ -73,42 +65,6 @@ async function revert(session: CliSession, flags: RevertFlags): Promise<void> {
     if (flags.yes !== true) await confirm(session, kv, scope, abort)
     await interruptibly(abort, () => apply(session, kv, scope, abort.signal))
   })
-}
-
-async function scopeOf(
-  session: CliSession,
-  kv: RingKvClient,
-  prefix: Uint8Array,
-  flags: RevertFlags,
-): Promise<RevertScope> {
-  // Imported lazily, like everything that loads protobuf.
-  const { decodePartitionRule } = await import('../../../client/dispatch/routes.ts')
-  const name = kv.core.keyspaceOf({}) || 'default'
-  const info = (await session.admin().showKeyspace(name)).keyspace!
-  const now = await currentTimestamp(kv, name, prefix)
-  const to = parseTime(flags.to, now)
-  const plannedAt = flags.plannedAt === undefined ? now : parseTime(flags.plannedAt, now)
-  if (to > now) throw usageError(`--to ${formatTimestamp(to)} is in the future`)
-  if (plannedAt > now)
-    throw usageError(`--planned-at ${formatTimestamp(plannedAt)} is in the future`)
-  if (to > plannedAt) throw usageError('--to must not be after --planned-at')
-  const retentionMs = info.retentionMs ?? 0
-  const oldest = now - retentionMs * 1000
-  if (to < oldest) {
-    throw new RingKvError(
-      'SNAPSHOT_TOO_OLD',
-      `cannot revert to ${formatTimestamp(to)}: keyspace "${name}" retains ${formatSeconds(retentionMs / 1000)} of history, back to ${formatTimestamp(oldest)}; restore a backup instead`,
-    )
-  }
-  checkSameKeyspace(info, to)
-  const hasQuota = (info.quotaBytes ?? 0) > 0
-  const partition = decodePartitionRule(info.partition)
-  return {
-    keyspace: { name, id: keyspaceId(info.id!), partition, hasQuota },
-    prefix,
-    to,
-    plannedAt,
-  }
 }
 
 async function printPlan(

@@ -6,6 +6,7 @@ import { nameOfKey } from '../../../syntax/key-names.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import type { RevertScope, RevertStep } from '../../../revert/revert-plan.ts'
 import type { RevertWriter } from '../../../revert/revert-writer.ts'
+import { counted } from '../../../syntax/counted.ts'
 
 export const NOT_ATOMIC = 'A revert is not atomic across keys: readers can see it partly applied.'
 
@@ -28,7 +29,7 @@ export class RevertReport {
   /** `2 keys to restore, 1 to overwrite, 0 to delete`. */
   get planText(): string {
     const { counts } = this
-    return `${keys(counts.restore)} to restore, ${count(counts.overwrite)} to overwrite, ${count(counts.delete)} to delete`
+    return `${counted(counts.restore, 'key')} to restore, ${count(counts.overwrite)} to overwrite, ${count(counts.delete)} to delete`
   }
 
   /** Counts and prints one step. A table omits the steps that were applied. */
@@ -75,7 +76,7 @@ export class RevertReport {
       print(this.nothingText)
       return
     }
-    const done = `${keys(counts.restore)} restored, ${count(counts.overwrite)} overwritten, ${count(counts.delete)} deleted, ${count(counts.skipped)} skipped`
+    const done = `${counted(counts.restore, 'key')} restored, ${count(counts.overwrite)} overwritten, ${count(counts.delete)} deleted, ${count(counts.skipped)} skipped`
     if (finish !== undefined) print(`Incomplete: ${done}. To finish it: ${finish}`)
     else print(counts.skipped > 0 ? done : `${output.paint('green', 'OK')} ${done}`)
     if (undo === undefined) return
@@ -121,10 +122,6 @@ export function stepLine({ action, key, hasExpired }: RevertStep): string {
 
 function skippedLine({ key }: RevertStep): string {
   return `skipped    ${nameOfKey(key)}  (changed since the plan)`
-}
-
-function keys(number: number): string {
-  return number === 1 ? '1 key' : `${count(number)} keys`
 }
 
 function count(number: number): string {
