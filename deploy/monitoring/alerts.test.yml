@@ -416,6 +416,23 @@ tests:
         eval_time: 70m
         exp_samples: [{ labels: '{alertname="RingKVBackupStale", cluster="c"}', value: 1 }]
 
+  - name: a backup is broken for two minutes
+    interval: 1m
+    input_series:
+      - *scraped
+      - series: ringkv_backups_broken{cluster="c", instance="a"}
+        values: 0x4 1 1 0x15
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{ labels: '{alertname="RingKVBackupBroken", cluster="c"}', value: 1 }]
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: []
+
   - name: a protected timestamp passes half of its maximum age
     interval: 1m
     input_series:

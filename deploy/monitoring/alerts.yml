@@ -213,6 +213,14 @@ groups:
           summary: 'The latest backup of {{ $labels.cluster }} is {{ $value | humanizeDuration }} old.'
           runbook: docs/operations/monitoring.md#ringkvbackupstale
 
+      # No waiting period: a new snapshot may soon end the condition, but not its cause.
+      - alert: RingKVBackupBroken
+        expr: max by (cluster) (max_over_time(ringkv_backups_broken[10m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'A backup of {{ $labels.cluster }} could not restore current data in the last 10 min.'
+          runbook: docs/operations/monitoring.md#ringkvbackupbroken
+
       - alert: RingKVProtectedTimestampAging
         expr: max by (cluster) (ringkv_backup_protection_age_ratio) > 0.5
         for: 5m
