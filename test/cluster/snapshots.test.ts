@@ -138,6 +138,21 @@ describe('a follower far behind', () => {
     cluster.assertHealthy()
   })
 
+  it('has an alarm while it needs a snapshot of the placement group', async () => {
+    const { cluster, leader, follower } = await laggingCluster(9)
+    const { placement } = leader.node.membership
+    const alarms = async () => {
+      await cluster.time.pass(5_000)
+      const { nodes } = await cluster.waitFor(placement.reports())
+      return nodes.flatMap((node) => node.alarms.map(({ text }) => text)).join()
+    }
+    await cluster.waitFor(placement.propose({ kind: 'set-settings', changes: { keyBytes: 100 } }))
+    await write(cluster, leader, 'to truncate the log of placement')
+    assert.match(await alarms(), /waits for a snapshot of .*the placement group/)
+    await cluster.start(follower.id)
+    assert.equal(await alarms(), '')
+  })
+
   it('receives its snapshot no faster than the rate limit of the sender', async () => {
     const { cluster, shard, follower } = await laggingCluster(9, { snapshotRate: 100_000 })
     let begun: number | undefined

@@ -73,6 +73,15 @@ describe('the status of a cluster', () => {
     })
   })
 
+  it('does not show a size of 0 for data that is too small to be measured', async () => {
+    const cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 1 } })
+    await cluster.time.pass(3_000)
+    await cluster.waitFor(cluster.client(1).put('key', 'x'.repeat(1000)))
+    await cluster.time.pass(3_000)
+    const map = await cluster.waitFor(readMap(new RigAdmin(cluster, cluster.node(1))))
+    assert(overviewOf(snapshotOf(map), []).bytes! >= 1000)
+  })
+
   it('does not report a node as up after two seconds of silence, through any node', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     await cluster.time.pass(3_000)

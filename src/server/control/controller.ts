@@ -158,7 +158,10 @@ export class PlacementController {
       }
     })
     const shards = [...this.usage].map(([shard, { usage }]) => {
-      return { shard, approximateBytes: this.shardBytes.get(shard) ?? 0, usage }
+      // A shard that is small or not measured yet has at least the bytes of its latest versions.
+      const measured = this.shardBytes.get(shard)
+      const approximateBytes = measured ?? usage.reduce((sum, { bytes }) => sum + bytes, 0)
+      return { shard, approximateBytes, usage }
     })
     const rejectedNodes = this.rejectedNodes.list(nowMs)
     const replicasWanted = replica.machine.cluster?.replicas ?? 0

@@ -18,7 +18,7 @@ const SINCE_VERSION = 8
  * @param firstIndexOf the index of the oldest entry in this node's log of a shard
  */
 export function catchUpAlarms(
-  replicas: Iterable<KvReplica>,
+  replicas: Iterable<Pick<KvReplica, 'raft' | 'shard' | 'descriptor'>>,
   firstIndexOf: (shard: ShardId) => number,
   clusterVersion: number,
 ): ReplicaAlarm[] {

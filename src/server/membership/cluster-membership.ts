@@ -223,7 +223,7 @@ export class ClusterMembership {
         ...maintenance.checks.alarms(),
         ...store.alarms(),
         ...catchUpAlarms(
-          store.replicas(),
+          [...store.replicas(), ...(store.placement ? [store.placement] : [])],
           (shard) => environment.raftLog.shard(shard).firstIndex(),
           cluster.view.clusterVersion.number,
         ),
