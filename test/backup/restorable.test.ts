@@ -37,6 +37,7 @@ describe('a backup repository', () => {
     const faults: Record<string, () => unknown> = {
       'the snapshot is deleted': () => remove(/^snapshots/),
       'all data is deleted': () => remove(/^(snapshots|changes)/),
+      'a segment is deleted': () => rig.store.files.delete(first(/^changes.*manifest$/)),
       'a data file is archived': () => rig.store.archived.add(first(/rows$/)),
       'a manifest is archived': () => rig.store.archived.add(first(/^snapshots.*manifest$/)),
       'a segment is truncated': () => rig.store.files.set(first(/^changes/), Buffer.alloc(3)),
@@ -165,6 +166,31 @@ describe('a backup repository', () => {
       await rig.fill(keyspace, 20)
       assert.deepEqual(await compared(), [true, 14, 14])
       assert.deepEqual(await compared(to), [true, 11, 11])
+    })
+
+    it('matches on three nodes while shards split and a node fails', async () => {
+      rig = await BackupRig.start({ nodes: 3, settings: { initialShards: 1 } })
+      await rig.admin('CreateKeyspace', { name: keyspace })
+      await rig.propagated()
+      await rig.fill(keyspace, 50)
+      await create()
+      const { client, runtime, progress } = rig.kvctl()
+      const context = { repository: await open(), client, runtime, progress }
+      const faults = { haveEnded: false }
+      const results = new Set<boolean>()
+      const comparing = (async () => {
+        while (!faults.haveEnded) {
+          for (const it of (await compareWithCluster(context)).keyspaces) results.add(it.matches)
+        }
+      })()
+      const [shard] = rig.cluster.shards
+      await rig.admin('SplitShard', { shard })
+      await rig.cluster.time.until(() => rig.cluster.shards.length === 2, 'the split')
+      rig.cluster.crash(rig.cluster.leader(shard!).node.id)
+      faults.haveEnded = true
+      await rig.wait(comparing)
+      assert.deepEqual([...results], [true])
+      assert.deepEqual(await compared(), [true, 50, 50])
     })
 
     it('differs if the export lost keys', async () => {
