@@ -157,6 +157,14 @@ describe('an offline edit whose clock entry may have been pruned', () => {
     assert.equal(session.pending.length, 1)
   })
 
+  it('redoes the delete of a key that was deleted and collected', async () => {
+    const session = restarted((await editing(0n, (edits) => edits.delete(key))).export())
+    await run(home.delete(key))
+    await cluster.time.pass(60_000)
+    await redoAfterConflict(session)
+    assert.deepEqual([await stored(), session.pending], [undefined, []])
+  })
+
   it('is applied once with the least value of clockActors', async () => {
     await place({ kind: 'set-settings', changes: { clockActors: 1 } })
     const session = await commitAndCrash(await editing(0n, add))

@@ -32,6 +32,8 @@ export async function storedDot(
   const known = counterOf(clockOf(read), actor)
   const dates = doubtfulDates(state)
   if (known > 0 || dates.length === 0) return known
+  // Deleting a key that has no value does no harm, even for the second time.
+  if (read.value === undefined && state.edit?.operations.at(-1)?.op === 'delete') return 0
   // The key was deleted and garbage-collected, and its clock with it.
   if (read.timestamp === 0 && state.read.timestamp > 0) throw undetermined(state)
   const droppedAtBase = clockOf(state.read).dropped
