@@ -40,7 +40,7 @@ export async function decideTransaction(
   const at = prepares.map(({ preparedAt }) => preparedAt).reduce((a, b) => (a > b ? a : b))
   const rejection = { code: 'RETRY', message: 'an administrator aborted the transaction' } as const
   for (const { id, token } of prepares) {
-    const abort: Command = { kind: 'abort', id, participants: [], abortRecord: rejection }
+    const abort = { kind: 'abort', id, participants: [], abortRecord: rejection } as const
     await submit(node, token, commit ? { kind: 'commit', id, at } : abort)
   }
   return { shards: prepares.map(({ shard }) => shard) }
@@ -80,16 +80,16 @@ async function queryLeader(
   )
 }
 
-function submit(node: Node, token: number, command: Command): Promise<void> {
+function submit(
+  node: Node,
+  token: number,
+  command: Extract<Command, { kind: 'commit' | 'abort' }>,
+): Promise<void> {
   return new Promise((resolve, reject) => {
-    node.requests.router.send({
-      ...{ token, command, read: undefined, resent: false, isCommitStep: false },
-      deadlineMs: node.environment.clock.monotonicMs() + DECIDE_TIMEOUT_MS,
-      done: (result) => {
-        if (result.kind === 'reply') resolve()
-        else if (result.kind === 'failed') reject(new RingKvError(result.code, result.message))
-        else reject(new RingKvError('RETRY', 'the shard was split just now: try again'))
-      },
+    const deadlineMs = node.environment.clock.monotonicMs() + DECIDE_TIMEOUT_MS
+    node.requests.router.propose(token, command, deadlineMs, (reply) => {
+      if (reply instanceof RingKvError) reject(new RingKvError(reply.code, reply.message))
+      else resolve()
     })
   })
 }

@@ -1,11 +1,10 @@
 /** Sends the reads and commands of exports and imports to shards, as promises. */
-import { assert } from '../../base/assert.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Command } from '../../shard/messages/command.ts'
-import type { CommandReply, ExportRead, ReadReply } from '../../shard/messages/request.ts'
+import type { CommandReply, ExportRead, Read, ReadReply } from '../../shard/messages/request.ts'
 import type { ScanPage, ScanRead } from '../../shard/reads/scan.ts'
-import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
+import type { ResultOf, RoutingError } from '../routing/replies.ts'
 
 export type ExportReply = Extract<ReadReply, { kind: 'export' }>
 
@@ -29,16 +28,12 @@ export class ShardCalls {
 
   /** @throws RingKvError */
   async read(read: ExportRead): Promise<ExportReply> {
-    const result = await this.send({ token: read.from.token, command: undefined, read })
-    assert(result.kind === 'read' && result.reply.kind === 'export', 'an export got another reply')
-    return result.reply
+    return orThrow(await this.send(read.from.token, read))
   }
 
   /** @throws RingKvError */
   async scan(token: number, read: ScanRead): Promise<ScanPage> {
-    const result = await this.send({ token, command: undefined, read })
-    assert(result.kind === 'read' && result.reply.kind === 'page', 'a scan got another reply')
-    return result.reply
+    return orThrow(await this.send(token, read))
   }
 
   /**
@@ -48,30 +43,21 @@ export class ShardCalls {
    */
   async apply(
     token: number,
-    command: Command,
+    command: Extract<Command, { kind: 'import' | 'finish-import' }>,
     isSingleShard: () => boolean,
   ): Promise<CommandReply | undefined> {
-    const result = await this.send({ token, command, read: undefined, isSingleShard })
-    if (result.kind !== 'reply') return undefined
-    if (result.reply.kind !== 'rejected') return result.reply
-    const { code, message } = result.reply.rejection
-    throw new RingKvError(code, message)
+    const result = await new Promise<ResultOf<typeof command.kind> | undefined>((resolve) => {
+      const span = { isSingleShard, onSplit: () => resolve(undefined) }
+      this.router.propose(token, command, this.deadlineMs, resolve, { span })
+    })
+    const reply = orThrow(result)
+    if (reply?.kind !== 'rejected') return reply
+    throw new RingKvError(reply.rejection.code, reply.rejection.message)
   }
 
-  private send(
-    request: Pick<RoutedRequest, 'token' | 'command' | 'read' | 'isSingleShard'>,
-  ): Promise<Exclude<RoutedResult, { kind: 'failed' }>> {
-    return new Promise((resolve, reject) => {
-      this.router.send({
-        ...request,
-        deadlineMs: this.deadlineMs,
-        resent: false,
-        isCommitStep: false,
-        done: (result) => {
-          if (result.kind !== 'failed') resolve(result)
-          else reject(errorOf(result))
-        },
-      })
+  private send<Kind extends Read['kind']>(token: number, read: Read & { readonly kind: Kind }) {
+    return new Promise<ResultOf<Kind>>((resolve) => {
+      this.router.read<Kind>(token, read, this.deadlineMs, resolve)
     })
   }
 }
@@ -79,8 +65,9 @@ export class ShardCalls {
 /** A request starts no further page after this time, in milliseconds. */
 const WORK_MS_MAX = 1000
 
-function errorOf({ code, message, retryAfterMs }: Extract<RoutedResult, { kind: 'failed' }>) {
+function orThrow<Reply>(result: Reply | RoutingError): Reply {
+  if (!(result instanceof RingKvError)) return result
   // These commands are idempotent and have no operation id to resolve.
-  const text = message.replace('resolve its operation id', 'repeat it')
-  return new RingKvError(code, text, { retryAfterMs })
+  const text = result.message.replace('resolve its operation id', 'repeat it')
+  throw new RingKvError(result.code, text, { retryAfterMs: 0, ...result.details })
 }

@@ -7,7 +7,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
 import type { Release } from '../../base/release.ts'
-import { FatalError } from '../../base/errors.ts'
+import { FatalError, RingKvError } from '../../base/errors.ts'
 import { unknownRequest, VERSION } from '../../base/version.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type {
@@ -204,19 +204,10 @@ function notLeader(placement: PlacementReplica | undefined): PlacementResponse {
 function splitRequester(router: ShardRouter, clock: Clock): SendSplit {
   return (command, token) =>
     new Promise((resolve) => {
-      router.send({
-        token,
-        command,
-        read: undefined,
-        deadlineMs: clock.monotonicMs() + SPLIT_TIMEOUT_MS,
-        resent: false,
-        isCommitStep: true,
-        done: (result) => {
-          if (result.kind === 'failed') resolve(result.message)
-          else if (result.kind === 'reply' && result.reply.kind === 'rejected') {
-            resolve(result.reply.rejection.message)
-          } else resolve('')
-        },
+      const deadlineMs = clock.monotonicMs() + SPLIT_TIMEOUT_MS
+      router.proposeStep(token, command, deadlineMs, (result) => {
+        if (result instanceof RingKvError) resolve(result.message)
+        else resolve(result.kind === 'rejected' ? result.rejection.message : '')
       })
     })
 }

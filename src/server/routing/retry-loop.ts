@@ -15,7 +15,13 @@
  */
 import { backoffMs } from '../../base/backoff.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
-import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
+import {
+  ERROR_TABLE,
+  errorCodeOfWire,
+  rejectionError,
+  RingKvError,
+  type ErrorCode,
+} from '../../base/errors.ts'
 import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
@@ -41,8 +47,9 @@ import type {
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { LocalShards } from './local-shards.ts'
-import type { RoutedRequest, RoutedResult } from './routed-request.ts'
+import type { RoutedRequest } from './routed-request.ts'
 import type { RequestClass, WaitingRequest, WaitingRequests } from './waiting-requests.ts'
+import type { Reply, RoutingError } from './replies.ts'
 
 /**
  * Initial and maximum backoff between rounds, in milliseconds. It doubles each round, and half of
@@ -150,11 +157,11 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   get mustLog(): boolean {
-    return this.maybeLogged || this.request.resent
+    return this.maybeLogged || this.request.options?.resent === true
   }
 
   get age(): number | undefined {
-    return this.request.age
+    return this.request.options?.age
   }
 
   private get isCommand(): boolean {
@@ -214,6 +221,11 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     return this.attempt
   }
 
+  private recordRejection(code: ErrorCode): void {
+    this.attempt!.endMs ??= this.routing.options.clock.monotonicMs()
+    this.attempt!.rejection = code
+  }
+
   // ---- choosing a node
 
   /** Whether the leader is local. A local leader may not know yet that it has a successor. */
@@ -263,7 +275,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.relayedTo = relayedTo
     if ((relayedTo ?? node) !== leader || !isReachable(node)) this.startGuessTimeout(node)
     const { command, read } = this.request
-    this.request.onForward?.()
+    this.request.options?.onForward?.()
     transport.forward(
       node,
       {
@@ -274,7 +286,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         read: read === undefined ? undefined : encodeRead(read),
         log: this.mustLog,
         relay: relayedTo !== undefined,
-        age: this.request.age,
+        age: this.request.options?.age,
         trace: this.scope?.timing?.isTraced ?? false,
       },
       (response) =>
@@ -346,12 +358,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     const consequence = isOutcomeUnknown
       ? 'the request may still take effect: resolve its operation id'
       : 'the request had no effect'
-    this.finish({
-      kind: 'failed',
-      code,
-      message: `shard ${this.shard} did not respond in time (${reason}); ${consequence}`,
-      retryAfterMs: 0,
-    })
+    const message = `shard ${this.shard} did not respond in time (${reason}); ${consequence}`
+    this.finish(rejectionError(code, message))
   }
 
   // ---- responses
@@ -364,7 +372,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   onReadOutcome(outcome: ReadOutcome): void {
     if (outcome.kind === 'rejected') this.onRejection(this.routing.options.self, outcome)
-    else this.finish(outcome)
+    else this.finish(outcome.reply)
   }
 
   /** @param relayed the response may come from the leader behind `node` */
@@ -376,7 +384,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         break
       case 'read-reply':
         if (!relayed) this.routing.observeLeader(this.shard, node, response.leaderTerm)
-        this.finish({ kind: 'read', reply: decodeReadReply(response.reply) })
+        this.finish(decodeReadReply(response.reply))
         break
       case 'error': {
         const code = errorCodeOfWire(response.code)
@@ -392,11 +400,10 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   private onReply(reply: CommandReply): void {
     if (reply.kind !== 'stale-epoch' || this.request.isCommitStep) {
-      this.finish({ kind: 'reply', reply })
+      this.finish(reply)
       return
     }
-    this.attempt!.endMs ??= this.routing.options.clock.monotonicMs()
-    this.attempt!.rejection = 'STALE_EPOCH'
+    this.recordRejection('STALE_EPOCH')
     this.target = undefined
     this.endRound("the shard's token range has changed")
   }
@@ -406,8 +413,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     if (rejection.maybeLogged) this.maybeLogged = true
     // Another node has been tried since, and its response is the one that counts.
     if (this.target !== node) return
-    this.attempt!.endMs ??= this.routing.options.clock.monotonicMs()
-    this.attempt!.rejection = rejection.code
+    if (node === this.routing.options.self) this.recordRejection(rejection.code)
     this.target = undefined
     this.timer?.cancel()
     this.lastFailure = rejection.message
@@ -423,7 +429,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       return
     }
     const { message, retryAfterMs } = rejection
-    this.finish({ kind: 'failed', code, message, retryAfterMs })
+    this.finish(rejectionError(code, message, retryAfterMs > 0 ? { retryAfterMs } : undefined))
   }
 
   /** Handles a node that is not the leader, is not serving yet, or is unavailable. */
@@ -472,9 +478,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.triedNodes = NO_NODES
     this.setSearching(false)
     if (this.finished) return
-    if (this.request.isSingleShard?.() === false) {
-      this.finish({ kind: 'spans-shards', maybeLogged: this.mustLog })
-    } else this.dispatch()
+    if (this.request.options?.span?.isSingleShard() === false) this.finish('split')
+    else this.dispatch()
   }
 
   /** Retries without delay through the scheduler, by default with a new round. */
@@ -505,19 +510,24 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.routing.waiting.add(this)
   }
 
-  private finish(result: RoutedResult): void {
+  private finish(result: Reply | RoutingError | 'split'): void {
     if (this.finished) return
     this.finished = true
     this.timer?.cancel()
     this.setSearching(false)
     if (this.registered) this.routing.waiting.remove(this)
-    const { route, attempt } = this
+    const { request, route, attempt } = this
     route.endMs = this.routing.options.clock.monotonicMs()
-    if (result.kind !== 'failed') {
+    if (!(result instanceof RingKvError)) {
       if (attempt?.marks !== undefined) attempt.endMs ??= route.endMs
       this.routing.waiting.served(this.shard, this.requestClass)
     }
-    runInScope(this.scope, () => this.request.done(result))
+    runInScope(this.scope, () => {
+      if (result === 'split') request.options!.span!.onSplit(this.mustLog)
+      else if (result instanceof RingKvError || request.replies?.includes(result.kind) !== false) {
+        request.done(result)
+      } else request.done(new RingKvError('INTERNAL', `unexpected reply ${result.kind}`))
+    })
   }
 }
 

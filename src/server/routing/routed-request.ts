@@ -1,49 +1,38 @@
-/**
- * A request for a shard's leader, local or remote, and its result. Exactly one of `command` and
- * `read` is set.
- */
-import type { ErrorCode } from '../../base/errors.ts'
+/** A request for a shard's leader, local or remote. */
 import type { Command } from '../../shard/messages/command.ts'
-import type { CommandReply, Read, ReadReply } from '../../shard/messages/request.ts'
+import type { Read } from '../../shard/messages/request.ts'
+import type { Reply, RoutingError } from './replies.ts'
 
+export interface RouteOptions {
+  /** The operation id has been sent before, by another gateway or attempt. */
+  readonly resent?: boolean
+  /** See `CommandCall.age`. */
+  readonly age?: number | undefined
+  /** Set if the request concerns more than one token. */
+  readonly span?: {
+    /** Whether one shard still owns all requested keys. Must not throw. */
+    isSingleShard(): boolean
+    /**
+     * Called instead of `done` once the keys span several shards. If `maybeLogged` is set, an
+     * attempt may still be in a Raft log, and the recorded outcome of the operation id decides.
+     */
+    onSplit(maybeLogged: boolean): void
+  }
+  /** Called each time the request is sent to another node. Every copy may be executed. */
+  onForward?(): void
+}
+
+/** Exactly one of `command` and `read` is set. */
 export interface RoutedRequest {
   /** A position on the hash ring. The request is sent to the shard that currently owns it. */
   readonly token: number
-  readonly command: Command | undefined
-  readonly read: Read | undefined
+  readonly command?: Command
+  readonly read?: Read
+  /** The kinds of reply that `done` accepts, if not all. Any other indicates a bug. */
+  readonly replies?: readonly Reply['kind'][]
   readonly deadlineMs: number
-  /** The operation id has been sent before, by another gateway or attempt. */
-  readonly resent: boolean
-  /**
-   * True for a message of the two-phase commit protocol. The coordinator has its own retry logic,
-   * so the router reports rejections and range changes to it immediately instead of retrying.
-   */
-  readonly isCommitStep: boolean
-  /** See `CommandCall.age`. */
-  readonly age?: number | undefined
-  /**
-   * Whether one shard still owns all requested keys. Must not throw. A request without this method
-   * concerns a single token.
-   */
-  isSingleShard?(): boolean
-  /** Called each time the request is sent to another node. Every copy may be executed. */
-  onForward?(): void
-  /** Called exactly once. */
-  done(result: RoutedResult): void
+  /** See `ShardRouter.proposeStep`. */
+  readonly isCommitStep?: true
+  readonly options?: RouteOptions | undefined
+  done(result: Reply | RoutingError): void
 }
-
-export type RoutedResult =
-  | { readonly kind: 'reply'; readonly reply: CommandReply }
-  | { readonly kind: 'read'; readonly reply: ReadReply }
-  /** The deadline has passed, or the error is not retryable. */
-  | {
-      readonly kind: 'failed'
-      readonly code: ErrorCode
-      readonly message: string
-      readonly retryAfterMs: number
-    }
-  /**
-   * After a split, the requested keys span several shards. If `maybeLogged` is set, an attempt may
-   * still be in a Raft log, and the recorded outcome of the operation id decides.
-   */
-  | { readonly kind: 'spans-shards'; readonly maybeLogged: boolean }

@@ -12,9 +12,12 @@
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { scopedScheduler } from '../../base/request-scope.ts'
+import type { Command } from '../../shard/messages/command.ts'
+import type { CommandReply, Read } from '../../shard/messages/request.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
 import { RetryLoop, type Routing, type RoutingOptions } from './retry-loop.ts'
-import type { RoutedRequest } from './routed-request.ts'
+import { COMMAND_REPLIES, READ_REPLIES, type ResultOf, type RoutingError } from './replies.ts'
+import type { RouteOptions } from './routed-request.ts'
 import { WaitingRequests } from './waiting-requests.ts'
 
 export interface ShardRouterOptions extends RoutingOptions {
@@ -38,8 +41,39 @@ export class ShardRouter implements Routing {
     })
   }
 
-  send(request: RoutedRequest): void {
-    new RetryLoop(this, request).dispatch()
+  read<Kind extends Read['kind']>(
+    token: number,
+    read: Read & { readonly kind: Kind },
+    deadlineMs: number,
+    done: (result: ResultOf<Kind>) => void,
+    options?: RouteOptions,
+  ): void {
+    const replies = READ_REPLIES[read.kind]
+    new RetryLoop(this, { token, read, replies, deadlineMs, options, done }).dispatch()
+  }
+
+  propose<Kind extends keyof typeof COMMAND_REPLIES>(
+    token: number,
+    command: Command & { readonly kind: Kind },
+    deadlineMs: number,
+    done: (result: ResultOf<Kind>) => void,
+    options?: RouteOptions,
+  ): void {
+    const replies = COMMAND_REPLIES[command.kind]
+    new RetryLoop(this, { token, command, replies, deadlineMs, options, done }).dispatch()
+  }
+
+  /**
+   * Proposes a step of a two-phase commit or a split. Its sender has its own retry logic, so
+   * rejections and range changes are reported immediately instead of being retried.
+   */
+  proposeStep(
+    token: number,
+    command: Command,
+    deadlineMs: number,
+    done: (result: CommandReply | RoutingError) => void,
+  ): void {
+    new RetryLoop(this, { token, command, deadlineMs, isCommitStep: true, done }).dispatch()
   }
 
   /**

@@ -197,7 +197,7 @@ export const COMMIT: MutantGroup = {
       name: 'replaced-keyspace-denies-a-commit',
       rule: 'a commit to a dropped and recreated keyspace is rejected only if no earlier attempt has committed',
       where: 'src/server/gateway/txn/transactions.ts',
-      find: "    else this.run(call, { kind: 'resolve', fallbackError: outdated })",
+      find: '    else call.recoverOutcome(outdated)',
       put: '    else throw outdated',
       caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
     },

@@ -108,8 +108,8 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       name: 'turned-away-commit-not-fenced',
       rule: 'a commit that a reservation rejects is fenced before its client starts over',
       where: 'src/server/gateway/txn/one-phase-commit.ts',
-      find: 'this.call.recoverOutcome({ fallbackError: error })',
-      put: 'this.call.caller.fail(error)',
+      find: 'call.recoverOutcome(error)',
+      put: 'call.fail(error)',
       caughtBy: { tests: [CLUSTER] },
     },
     {

@@ -8,6 +8,7 @@ import {
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import type { ReserveRead } from '../../../src/shard/messages/request.ts'
 import { int, KEYSPACE, operationId } from '../../shard/replica.ts'
+import { fakeRouter } from './fake-router.ts'
 
 /** A shard's grant: when its key was written (undefined = the row is too large), and when read. */
 type Reply = readonly [writtenAt: number | undefined, readAt: number]
@@ -22,13 +23,10 @@ function acquire(replies: Readonly<Record<'a' | 'b', Reply[]>>) {
     const [writtenAt, readAt] = withRow ? replies[key as 'a'].shift()! : [undefined, 1]
     const row = { key, value: int(1), expiry: timestamp(0), author: '', context: Buffer.alloc(0) }
     const rows = writtenAt === undefined ? [] : [{ ...row, timestamp: timestamp(writtenAt) }]
-    routed.done({
-      kind: 'read',
-      reply: { kind: 'reserved', isHeld: true, rows, readAt: timestamp(readAt) },
-    })
+    routed.done({ kind: 'reserved', isHeld: true, rows, readAt: timestamp(readAt) })
   }
   const context = {
-    router: { send },
+    router: fakeRouter(send),
     options: { clock: { now: () => 3 }, monotonic: { monotonicMs: () => 0 } },
   }
   const shards = ['a', 'b'].map((name, i) => ({

@@ -7,6 +7,7 @@ import { reservedReply } from '../../../src/server/replica/reservation-grants.ts
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import type { ReserveRead } from '../../../src/shard/messages/request.ts'
 import { KEYSPACE, operationId } from '../../shard/replica.ts'
+import { fakeRouter } from './fake-router.ts'
 
 /**
  * Starts a transaction on two shards, at a leader that never grants its keys. Like a real one, the
@@ -20,10 +21,12 @@ function startWithin(timeoutMs: number) {
     const { waitMs } = request.read as ReserveRead
     assert.ok(waits.push(waitMs) < 100, 'the gateway keeps asking')
     nowMs += waitMs
-    request.done(reservedReply(false) as never)
+    const outcome = reservedReply(false)
+    assert(outcome.kind === 'read')
+    request.done(outcome.reply)
   }
   const context = {
-    router: { send },
+    router: fakeRouter(send),
     shards: { slotOf: (token: number) => token },
     tokenOf: (_keyspace: number, key: string) => (key === 'a' ? 0 : 1),
     cluster: {
@@ -34,7 +37,7 @@ function startWithin(timeoutMs: number) {
   }
   const then = ['a', 'b'].map((key) => ({ kind: 'get', keyspace: KEYSPACE, key: keyOfText(key) }))
   const call = {
-    caller: { deadlineMs: timeoutMs },
+    deadlineMs: timeoutMs,
     request: { transaction: { compares: [], then, otherwise: [] }, tokens: [0, 1], age: 1 },
     writeIdentity: { id: operationId(1), resent: false },
   }

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
+import { RingKvError } from '../../../src/base/errors.ts'
 import { keyOfText, keyText, timestamp } from '../../../src/base/ids.ts'
 import type { GatewayContext } from '../../../src/server/gateway/shared/context.ts'
 import { readKeys, type ReadKeysResult } from '../../../src/server/gateway/read/read-keys.ts'
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import { KEYSPACE } from '../../shard/replica.ts'
 import { NumericKeyLocator } from './numeric-key-locator.ts'
+import { fakeRouter } from './fake-router.ts'
 
 describe('a multi-key read across shards', () => {
   let locator: NumericKeyLocator
@@ -21,7 +23,7 @@ describe('a multi-key read across shards', () => {
     const context = {
       shards: locator.shards,
       tokenOf: locator.tokenOf.bind(locator),
-      router: { send: (request: RoutedRequest) => asked.push(request) },
+      router: fakeRouter((request: RoutedRequest) => asked.push(request)),
     } as unknown as GatewayContext
     const keys = names.map(keyOfText)
     const wanted = { kind: 'get', keyspace: KEYSPACE, keys, at: timestamp(0) } as const
@@ -35,7 +37,7 @@ describe('a multi-key read across shards', () => {
       ...{ key, timestamp: timestamp(Number(keyText(key))), value: undefined },
       ...{ expiry: timestamp(0), author: '', context: new Uint8Array(0) },
     }))
-    request.done({ kind: 'read', reply: { kind: 'rows', rows, readAt: timestamp(readAt) } })
+    request.done({ kind: 'rows', rows, readAt: timestamp(readAt) })
   }
 
   function versions(): readonly number[] {
@@ -58,8 +60,8 @@ describe('a multi-key read across shards', () => {
     read('1', '50', '101')
     locator.dropped = true
     locator.cut(25, 100)
-    assert.equal(asked[0]!.isSingleShard?.(), false)
-    asked[0]!.done({ kind: 'spans-shards', maybeLogged: false })
+    assert.equal(asked[0]!.options!.span!.isSingleShard(), false)
+    asked[0]!.options!.span!.onSplit(false)
     assert.equal(asked.length, 4)
     for (const request of asked.slice(1)) respond(request, 5)
     assert.deepEqual(versions(), [1, 50, 101])
@@ -76,7 +78,7 @@ describe('a multi-key read across shards', () => {
   it('fails with the first error', () => {
     read('1', '101')
     const message = 'the disk is full'
-    asked[0]!.done({ kind: 'failed', code: 'OVERLOADED', message, retryAfterMs: 7 })
+    asked[0]!.done(new RingKvError('OVERLOADED', message, { retryAfterMs: 7 }))
     respond(asked[1]!, 5)
     assert.equal(results.length, 1)
     assert('error' in results[0]! && results[0].error.code === 'OVERLOADED')

@@ -25,6 +25,7 @@ import { ScanCoordinator } from '../../../src/server/gateway/read/scan-coordinat
 import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
 import type { Read, ReadReply } from '../../../src/shard/messages/request.ts'
 import { runs } from '../../properties.ts'
+import { fakeRouter } from './fake-router.ts'
 
 type ScanRead = Extract<Read, { kind: 'scan' }>
 type Place = { readonly token: number; readonly key: Key }
@@ -76,7 +77,7 @@ class ScannedRing {
         clock: { now: () => timestamp(77) },
         monotonic: { monotonicMs: () => this.nowMs },
       },
-      router: { send: (request: RoutedRequest) => this.send(request) },
+      router: fakeRouter((request: RoutedRequest) => this.send(request)),
       deadlineOf: () => this.nowMs + 1_000,
       // The keyspace may be dropped while the scan is in progress.
       tokenOf: () => assert.fail('the cluster does not know the rule any more'),
@@ -95,7 +96,7 @@ class ScannedRing {
 
   /** Responds to the request as the shard that currently owns its token. */
   respond(request: RoutedRequest): void {
-    request.done({ kind: 'read', reply: this.replyTo(request) })
+    request.done(this.replyTo(request))
   }
 
   replyTo(request: RoutedRequest): ReadReply {
@@ -198,7 +199,7 @@ describe('a scan over many shards', () => {
               // The response is computed before the split and delivered after it.
               const reply = ring.replyTo(next)
               ring.split(random.integer(0, TOKEN_END - 1))
-              next.done({ kind: 'read', reply })
+              next.done(reply)
             }
           }
           // Responses to read-ahead arrive after the page is complete and have no effect.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { ERROR_TABLE, type ErrorCode } from '../../../src/base/errors.ts'
+import { RingKvError, ERROR_TABLE, type ErrorCode } from '../../../src/base/errors.ts'
 import {
   DEFAULT_KEYSPACE,
   keyOfText,
@@ -18,7 +18,7 @@ import { rejected, type CommandCall, type ReadCall } from '../../../src/server/c
 import { ClusterState } from '../../../src/server/cluster/cluster-state.ts'
 import type { KnownLeader } from '../../../src/server/cluster/leader-table.ts'
 import type { LocalShards } from '../../../src/server/routing/local-shards.ts'
-import type { RoutedRequest, RoutedResult } from '../../../src/server/routing/routed-request.ts'
+import type { RoutedRequest, RouteOptions } from '../../../src/server/routing/routed-request.ts'
 import { ShardRouter } from '../../../src/server/routing/shard-router.ts'
 import { encodeCommand } from '../../../src/shard/entries/command-codec.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
@@ -26,12 +26,18 @@ import { encodeCommandReply, encodeReadReply } from '../../../src/shard/messages
 import type { CommandReply } from '../../../src/shard/messages/request.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 import { operationId, put, write } from '../../shard/replica.ts'
+import type { Reply } from '../../../src/server/routing/replies.ts'
 
 const SHARD = shardId(1)
 const SELF = nodeId(9)
-const DONE: CommandReply = { kind: 'done' }
+const WRITTEN: CommandReply = {
+  kind: 'written',
+  result: { outcome: 'APPLIED', timestamp: timestamp(1), value: undefined },
+}
 const COMMAND: Command = write(operationId(1), put('key', 'value'))
 const BYTES = Buffer.from(encodeCommand(COMMAND))
+
+type Fields = Pick<RoutedRequest, 'command' | 'read' | 'isCommitStep'> & RouteOptions
 
 interface Forwarded {
   readonly to: NodeId
@@ -114,27 +120,23 @@ describe('the shard router', () => {
     })
   }
 
-  function send(fields: Partial<RoutedRequest> = {}, timeoutMs = 1_000) {
-    const done = sinon.fake<[RoutedResult], unknown>()
-    router.send({
-      token: 7,
-      command: COMMAND,
-      read: undefined,
-      deadlineMs: time.monotonicMs() + timeoutMs,
-      resent: false,
-      isCommitStep: false,
-      ...fields,
-      done,
-    })
+  function send(fields: Fields = {}, timeoutMs = 1_000) {
+    const done = sinon.fake<[Reply | RingKvError], unknown>()
+    const { command = COMMAND, read, isCommitStep, ...options } = fields
+    const deadlineMs = time.monotonicMs() + timeoutMs
+    assert(command.kind === 'write')
+    if (read) router.read(7, read, deadlineMs, done, options)
+    else if (isCommitStep) router.proposeStep(7, command, deadlineMs, done)
+    else router.propose(7, command, deadlineMs, done, options)
     return {
       done,
       /** The request's result. Asserts that there is exactly one. */
-      get result(): RoutedResult {
+      get result(): Reply | RingKvError {
         sinon.assert.calledOnce(done)
         return done.firstCall.args[0]
       },
       get code(): ErrorCode | 'ok' {
-        return this.result.kind === 'failed' ? this.result.code : 'ok'
+        return this.result instanceof RingKvError ? this.result.code : 'ok'
       },
     }
   }
@@ -163,7 +165,7 @@ describe('the shard router', () => {
     })
   }
 
-  function reply(commandReply = DONE, leaderTerm = 0): void {
+  function reply(commandReply = WRITTEN, leaderTerm = 0): void {
     last().respond({ kind: 'reply', reply: encodeCommandReply(commandReply), leaderTerm })
   }
 
@@ -171,8 +173,8 @@ describe('the shard router', () => {
     it('hands requests to the local leader without encoding them', () => {
       placeOn(9, 2, 3)
       local.leads.returns(true)
-      local.submit.callsFake((_, call) => call.onOutcome({ kind: 'reply', reply: DONE }))
-      assert.deepEqual(send().result, { kind: 'reply', reply: DONE })
+      local.submit.callsFake((_, call) => call.onOutcome({ kind: 'reply', reply: WRITTEN }))
+      assert.deepEqual(send().result, WRITTEN)
       assert.equal(forwarded.length, 0)
     })
 
@@ -263,7 +265,7 @@ describe('the shard router', () => {
         responded = 0
       })
 
-      function crowd(fields: Partial<RoutedRequest> = {}) {
+      function crowd(fields: Fields = {}) {
         return Array.from({ length: CROWD }, () => send(fields, 60_000))
       }
 
@@ -393,7 +395,7 @@ describe('the shard router', () => {
         ['old', 3],
       ] as const) {
         router.leaderFound(SHARD, nodeId(1), term)
-        const sent = send({ command: undefined, read })
+        const sent = send({ read })
         const old = last()
         assert.equal(old.to, 1)
         router.leaderFound(SHARD, nodeId(2), term + 1)
@@ -402,7 +404,7 @@ describe('the shard router', () => {
         const respond = { kind: 'read-reply', reply: encodeReadReply(rows), leaderTerm: 0 } as const
         if (first === 'new') last().respond(respond)
         else old.respond(respond)
-        assert.deepEqual(sent.result, { kind: 'read', reply: rows })
+        assert.deepEqual(sent.result, rows)
         if (first === 'new') old.respond(respond)
         else last().respond(respond)
         sinon.assert.calledOnce(sent.done)
@@ -412,7 +414,7 @@ describe('the shard router', () => {
     it('ignores a rejection from the old leader after it resumes', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(1), 1)
-      const sent = send({ command: undefined, read })
+      const sent = send({ read })
       const old = last()
       router.leaderFound(SHARD, nodeId(2), 2)
       await time.pass(1)
@@ -533,7 +535,7 @@ describe('the shard router', () => {
     it('learns leaders from responses and rejections by term, and reports each change', async () => {
       placeOn(1, 2, 3)
       send()
-      reply(DONE, 5)
+      reply(WRITTEN, 5)
       assert.deepEqual(router.leaderOf(SHARD), { ...leader(1, 5), hasSteppedDown: false })
       send()
       reject('NOT_LEADER', { leader: 3, term: 4 })
@@ -546,11 +548,18 @@ describe('the shard router', () => {
 
     it('does not resend a request without new routing information', async () => {
       placeOn(1, 2)
-      send({ command: undefined, read })
+      send({ read })
       router.leaderFound(SHARD, nodeId(1), 1)
       await time.pass(1)
       assert.deepEqual(asked(), [1])
     })
+  })
+
+  it('reports a reply that does not fit the request as an internal error', () => {
+    placeOn(1)
+    const sent = send()
+    reply({ kind: 'done' })
+    assert.equal(sent.code, 'INTERNAL')
   })
 
   describe('retries', () => {
@@ -628,7 +637,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'RETRY')
       const stale = send({ isCommitStep: true })
       reply({ kind: 'stale-epoch' })
-      assert.deepEqual(stale.result, { kind: 'reply', reply: { kind: 'stale-epoch' } })
+      assert.deepEqual(stale.result, { kind: 'stale-epoch' })
     })
 
     it('treat local and remote rejections alike', async () => {
@@ -691,7 +700,7 @@ describe('the shard router', () => {
 
     it('reports DEADLINE if a leader did not respond to a read', async () => {
       placeOn(1)
-      const sent = send({ command: undefined, read }, 40)
+      const sent = send({ read }, 40)
       await time.pass(100)
       assert.equal(sent.code, 'DEADLINE')
     })

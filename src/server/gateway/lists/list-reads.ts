@@ -10,7 +10,6 @@ import type { ReadRow } from '../../../shard/messages/request.ts'
 import { notAList, type ListBounds } from '../../../versions/list-access.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { chooseReadTimestamp, isStrict } from '../read/read-timestamp.ts'
-import { expectReply } from '../../routing/replies.ts'
 
 export function readListRange(
   context: GatewayContext,
@@ -26,25 +25,17 @@ export function readListRange(
   const read = isStrict(body)
     ? get
     : { ...get, at: chooseReadTimestamp(context, body, [token]), anyReplica: true }
-  context.router.send({
-    token,
-    command: undefined,
-    read,
-    deadlineMs: context.deadlineOf(request),
-    resent: false,
-    isCommitStep: false,
-    done: (result) => {
-      const reply = expectReply(result, 'rows')
-      if (reply instanceof RingKvError) {
-        context.respondError(from, request.id, reply)
-        return
-      }
-      const row = reply.rows[0]!
-      const range = encodeListRange(row, bounds)
-      const keyspaceId = read.at === 0 ? 0 : read.keyspace
-      if (range === undefined) context.respondError(from, request.id, typeMismatch('the read', row))
-      else from.respond(request.id, { listRange: { ...range, readAt: reply.readAt, keyspaceId } })
-    },
+  const deadlineMs = context.deadlineOf(request)
+  context.router.read(token, read, deadlineMs, (reply) => {
+    if (reply instanceof RingKvError) {
+      context.respondError(from, request.id, reply)
+      return
+    }
+    const row = reply.rows[0]!
+    const range = encodeListRange(row, bounds)
+    const keyspaceId = read.at === 0 ? 0 : read.keyspace
+    if (range === undefined) context.respondError(from, request.id, typeMismatch('the read', row))
+    else from.respond(request.id, { listRange: { ...range, readAt: reply.readAt, keyspaceId } })
   })
 }
 

@@ -13,7 +13,6 @@ import type { ReadRow } from '../../../shard/messages/request.ts'
 import { asList } from '../../../versions/list-access.ts'
 import { listLength } from '../../../versions/types/list.ts'
 import { typeMismatch } from './list-reads.ts'
-import { expectReply } from '../../routing/replies.ts'
 import { ShardPollerSet, type PollerPool } from '../watch/shard-poller-set.ts'
 import type { SourceListener } from '../watch/watch-source.ts'
 
@@ -107,18 +106,11 @@ export class ListWaitQueue implements SourceListener {
     if (this.isClosed) return
     const { router, options } = this.pool.context
     const { keyspace, key, token } = this.list
-    router.send({
-      token,
-      command: undefined,
-      read: { kind: 'get', keyspace, keys: [key], at: timestamp(0) },
-      deadlineMs: options.monotonic.monotonicMs() + READ_TIMEOUT_MS,
-      resent: false,
-      isCommitStep: false,
-      done: (result) => {
-        const reply = expectReply(result, 'rows')
-        if (reply instanceof RingKvError) this.failed(reply)
-        else this.onRead(reply.rows[0]!)
-      },
+    const read = { kind: 'get', keyspace, keys: [key], at: timestamp(0) } as const
+    const deadlineMs = options.monotonic.monotonicMs() + READ_TIMEOUT_MS
+    router.read(token, read, deadlineMs, (reply) => {
+      if (reply instanceof RingKvError) this.failed(reply)
+      else this.onRead(reply.rows[0]!)
     })
   }
 

@@ -14,7 +14,6 @@ import type { ListValue, Value } from '../../../versions/value.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { KeyLocation } from '../shared/former-keyspaces.ts'
 import { typeMismatch } from './list-reads.ts'
-import { expectReply } from '../../routing/replies.ts'
 import { findWrittenVersion, type RecordedWrite } from '../shared/earlier-attempt.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 
@@ -53,23 +52,15 @@ function repeatPop(
   { keyspace, token }: KeyLocation,
   done: Done,
 ): void {
-  context.router.send({
-    token,
-    command: undefined,
-    read: { kind: 'get', keyspace, keys: [pop.key], at: timestamp(at - 1) },
-    deadlineMs,
-    resent: false,
-    isCommitStep: false,
-    done: (result) => {
-      const reply = expectReply(result, 'rows')
-      if (reply instanceof RingKvError) {
-        done(unreadable(at, reply))
-        return
-      }
-      const row = reply.rows[0]!
-      const list = asList(valueSeenAt(row, at))
-      done(list === undefined ? typeMismatch('pop', row) : popList(list, pop).taken)
-    },
+  const read = { kind: 'get', keyspace, keys: [pop.key], at: timestamp(at - 1) } as const
+  context.router.read(token, read, deadlineMs, (reply) => {
+    if (reply instanceof RingKvError) {
+      done(unreadable(at, reply))
+      return
+    }
+    const row = reply.rows[0]!
+    const list = asList(valueSeenAt(row, at))
+    done(list === undefined ? typeMismatch('pop', row) : popList(list, pop).taken)
   })
 }
 

@@ -14,7 +14,6 @@ import type { ReadReply } from '../../../shard/messages/request.ts'
 import type { ConflictSide } from '../../../versions/version.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { readKeys, type ReadKeysResult } from './read-keys.ts'
-import { expectReply } from '../../routing/replies.ts'
 
 type ConflictsReply = Extract<ReadReply, { kind: 'conflicts' }>
 
@@ -29,19 +28,11 @@ export class GatewayConflicts {
     const { context } = this
     const read = decodeConflictsRead(context.cluster, body)
     const deadlineMs = context.deadlineOf(request)
-    context.router.send({
-      token: context.tokenOf(read.keyspace, read.key),
-      command: undefined,
-      read,
-      deadlineMs,
-      resent: false,
-      isCommitStep: false,
-      done: (result) => {
-        const reply = expectReply(result, 'conflicts')
-        if (reply instanceof RingKvError) context.respondError(from, request.id, reply)
-        else if (read.at === 0) this.respond(from, request.id, reply)
-        else this.respondInFull(from, request.id, reply, deadlineMs)
-      },
+    const token = context.tokenOf(read.keyspace, read.key)
+    context.router.read(token, read, deadlineMs, (reply) => {
+      if (reply instanceof RingKvError) context.respondError(from, request.id, reply)
+      else if (read.at === 0) this.respond(from, request.id, reply)
+      else this.respondInFull(from, request.id, reply, deadlineMs)
     })
   }
 

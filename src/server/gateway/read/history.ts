@@ -11,8 +11,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { expectReply } from '../../routing/replies.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
+import type { ResultOf } from '../../routing/replies.ts'
 
 const VERSIONS_DEFAULT = 20
 const VERSIONS_MAX = 100
@@ -46,23 +45,14 @@ export function readHistory(
     if (rows.length >= limit || bytes >= VALUE_BYTES_MAX) respond(false)
     else readAt(timestamp(row.timestamp - 1))
   }
-  const done = (result: RoutedResult): void => {
-    const reply = expectReply(result, 'rows')
+  const done = (reply: ResultOf<'get'>): void => {
     if (!(reply instanceof RingKvError)) addRow(reply.rows[0]!)
     // The oldest version may have been garbage collected while the newer ones were read.
     else if (reply.code === 'SNAPSHOT_TOO_OLD' && rows.length > 0) respond(true)
     else context.respondError(from, request.id, reply)
   }
   const readAt = (at: Timestamp): void => {
-    context.router.send({
-      token,
-      command: undefined,
-      read: { ...read, at },
-      deadlineMs,
-      resent: false,
-      isCommitStep: false,
-      done,
-    })
+    context.router.read(token, { ...read, at }, deadlineMs, done)
   }
   readAt(read.at)
 }

@@ -6,12 +6,11 @@ import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
 import type { PointRead } from '../../../net/wire/read-codec.ts'
-import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
-import type { RoutedRequest, RoutedResult } from '../../routing/routed-request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { isSingleShard } from '../shared/shard-fragments.ts'
-import { expectReply } from '../../routing/replies.ts'
+import type { ResultOf, ReplyTo } from '../../routing/replies.ts'
 
 /** The rows, in the order of the requested keys, or an error. */
 export type ReadKeysResult =
@@ -38,9 +37,9 @@ export function readKeys(
 }
 
 class MultiKeyRead {
-  readonly context: GatewayContext
-  readonly read: PointRead
-  readonly deadlineMs: number
+  private readonly context: GatewayContext
+  private readonly read: PointRead
+  private readonly deadlineMs: number
   private readonly done: (result: ReadKeysResult) => void
   private readonly rows: ReadRow[]
   private readonly rowsReadAt: Timestamp[]
@@ -82,37 +81,45 @@ class MultiKeyRead {
   }
 
   /** @param positions the indexes of these keys in the result */
-  dispatch(tokens: readonly Token[], keys: readonly Key[], positions: readonly number[]): void {
+  private dispatch(
+    tokens: readonly Token[],
+    keys: readonly Key[],
+    positions: readonly number[],
+  ): void {
     const { shards } = this.context
-    const requests = new Map<number, ShardKeysRequest>()
+    const requests = new Map<number, ShardKeys>()
     tokens.forEach((token, i) => {
       const slot = shards.slotOf(token)
       let request = requests.get(slot)
-      if (request === undefined) requests.set(slot, (request = new ShardKeysRequest(this, token)))
+      if (request === undefined)
+        requests.set(slot, (request = { tokens: [], keys: [], positions: [] }))
       request.tokens.push(token)
-      request.read.keys.push(keys[i]!)
+      request.keys.push(keys[i]!)
       request.positions.push(positions[i]!)
     })
     this.pending += requests.size
-    for (const request of requests.values()) this.context.router.send(request)
+    for (const request of requests.values()) this.send(request)
   }
 
-  onResult(request: ShardKeysRequest, result: RoutedResult): void {
-    if (this.failed) return
-    if (result.kind === 'spans-shards') {
-      this.pending--
-      this.dispatch(request.tokens, request.read.keys, request.positions)
-      return
+  private send({ tokens, keys, positions }: ShardKeys): void {
+    const { context, read, deadlineMs } = this
+    const span = {
+      isSingleShard: () => isSingleShard(context.shards, tokens),
+      onSplit: () => {
+        if (this.failed) return
+        this.pending--
+        this.dispatch(tokens, keys, positions)
+      },
     }
-    const reply = expectReply(result, 'rows')
-    if (reply instanceof RingKvError) this.fail(reply)
-    else this.addRows(request, reply)
+    const done = (reply: ResultOf<'get'>): void => {
+      if (this.failed) return
+      if (reply instanceof RingKvError) this.fail(reply)
+      else this.addRows(positions, reply)
+    }
+    context.router.read(tokens[0]!, { ...read, keys }, deadlineMs, done, { span })
   }
 
-  private addRows(
-    { positions }: ShardKeysRequest,
-    { rows, readAt }: Extract<ReadReply, { kind: 'rows' }>,
-  ): void {
+  private addRows(positions: readonly number[], { rows, readAt }: ReplyTo<'get'>): void {
     for (const row of rows) this.bytes += rowBytes(row)
     if (this.bytes > RESPONSE_BYTES_MAX) {
       this.fail(responseTooLarge(this.bytes))
@@ -133,30 +140,9 @@ class MultiKeyRead {
   }
 }
 
-/** The request for the keys that one shard owns. */
-class ShardKeysRequest implements RoutedRequest {
-  readonly command = undefined
-  readonly resent = false
-  readonly isCommitStep = false
-  readonly token: Token
-  readonly deadlineMs: number
-  readonly read: PointRead & { readonly keys: Key[] }
-  readonly tokens: Token[] = []
-  readonly positions: number[] = []
-  private readonly parent: MultiKeyRead
-
-  constructor(parent: MultiKeyRead, token: Token) {
-    this.parent = parent
-    this.token = token
-    this.deadlineMs = parent.deadlineMs
-    this.read = { ...parent.read, keys: [] }
-  }
-
-  isSingleShard(): boolean {
-    return isSingleShard(this.parent.context.shards, this.tokens)
-  }
-
-  done(result: RoutedResult): void {
-    this.parent.onResult(this, result)
-  }
+/** The keys that one shard owns, and their indexes in the result. */
+interface ShardKeys {
+  readonly tokens: Token[]
+  readonly keys: Key[]
+  readonly positions: number[]
 }

@@ -3,7 +3,7 @@
  * its read timestamp.
  */
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
-import type { Timestamp, Token } from '../../../base/ids.ts'
+import type { Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
@@ -17,9 +17,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { readSnapshot } from './read-snapshot.ts'
-import { expectReply } from '../../routing/replies.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
-import type { RoutedRequest, RoutedResult } from '../../routing/routed-request.ts'
 
 /** The first cluster version whose nodes can scan in descending order. */
 const REVERSE_SINCE_VERSION = 7
@@ -39,7 +37,17 @@ export class GatewayReads {
     const routed = isStrict(body)
       ? read
       : anyReplicaAt(read, chooseReadTimestamp(context, body, [token]))
-    context.router.send(new PointGet(context, from, request, routed, token))
+    const { id } = request
+    context.router.read(token, routed, context.deadlineOf(request), (reply) => {
+      if (reply instanceof RingKvError) {
+        context.respondError(from, id, reply)
+        return
+      }
+      const row = encodeRow(reply.rows[0]!)
+      const { readAt } = reply
+      const get = routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: routed.keyspace }
+      from.respond(id, { get })
+    })
   }
 
   batchGet(from: Requester, request: wire.Request, body: wire.BatchGetRequest.$Properties): void {
@@ -106,45 +114,4 @@ function checkReverseIsEnabled({ cluster }: GatewayContext): void {
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {
   return { ...read, at, anyReplica: true }
-}
-
-/** A single-key read. This is the hot path, so each request allocates just this one object. */
-class PointGet implements RoutedRequest {
-  readonly command = undefined
-  readonly resent = false
-  readonly isCommitStep = false
-  readonly token: Token
-  readonly read: PointRead
-  readonly deadlineMs: number
-  private readonly context: GatewayContext
-  private readonly from: Requester
-  private readonly id: number
-
-  constructor(
-    context: GatewayContext,
-    from: Requester,
-    request: wire.Request,
-    read: PointRead,
-    token: Token,
-  ) {
-    this.context = context
-    this.from = from
-    this.id = request.id
-    this.read = read
-    this.token = token
-    this.deadlineMs = context.deadlineOf(request)
-  }
-
-  done(result: RoutedResult): void {
-    const reply = expectReply(result, 'rows')
-    if (reply instanceof RingKvError) {
-      this.context.respondError(this.from, this.id, reply)
-      return
-    }
-    const row = encodeRow(reply.rows[0]!)
-    const { readAt } = reply
-    const { at, keyspace } = this.read
-    const get = at === 0 ? { row, readAt } : { row, readAt, keyspaceId: keyspace }
-    this.from.respond(this.id, { get })
-  }
 }

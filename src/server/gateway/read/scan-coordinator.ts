@@ -32,9 +32,8 @@ import {
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { expectReply } from '../../routing/replies.ts'
+import type { ResultOf } from '../../routing/replies.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
 
 /** Byte limit of a page, and of one shard's reply. The last row may exceed it. */
 const PAGE_BYTES = 1 << 20
@@ -67,7 +66,7 @@ interface SubScan {
   readonly after: ScanPosition | undefined
   /** The first token of the next sub-scan. */
   readonly end: number
-  result: RoutedResult | undefined
+  result: ResultOf<'scan'> | undefined
 }
 
 export class ScanCoordinator {
@@ -157,17 +156,9 @@ export class ScanCoordinator {
       reverse,
       anyReplica,
     }
-    this.context.router.send({
-      token: subScan.token,
-      command: undefined,
-      read,
-      deadlineMs: this.deadlineMs,
-      resent: false,
-      isCommitStep: false,
-      done: (result) => {
-        subScan.result = result
-        this.mergeInOrder()
-      },
+    this.context.router.read(subScan.token, read, this.deadlineMs, (result) => {
+      subScan.result = result
+      this.mergeInOrder()
     })
   }
 
@@ -181,18 +172,13 @@ export class ScanCoordinator {
       subScan = this.subScans[0]
     ) {
       this.subScans.shift()
-      this.merge(subScan, subScan.result)
+      if (subScan.result instanceof RingKvError) this.fail(subScan.result)
+      else this.mergePage(subScan, subScan.result)
       if (this.isFinished()) return
       if (this.window < WINDOW_MAX) this.window++
     }
     this.isMerging = false
     this.readAhead()
-  }
-
-  private merge(subScan: SubScan, result: RoutedResult): void {
-    const reply = expectReply(result, 'page')
-    if (reply instanceof RingKvError) this.fail(reply)
-    else this.mergePage(subScan, reply)
   }
 
   private mergePage(subScan: SubScan, { rows, next, readAt }: Page): void {

@@ -9,7 +9,7 @@ import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { ParticipantResponse } from '../../../txn/types.ts'
 import type { GatewayContext } from './context.ts'
 import type { KeyLocation } from './former-keyspaces.ts'
-import { expectReply } from '../../routing/replies.ts'
+import type { ResultOf } from '../../routing/replies.ts'
 import { participantsOf } from './shard-fragments.ts'
 
 interface Retry {
@@ -37,21 +37,14 @@ export function findEarlierAttempt(
   let found: EarlierAttempt
   if (pending === 0) done(undefined)
   for (const { token } of participants) {
-    router.send({
-      token,
-      command: { kind: 'resolve', id, participants: [], tokens: [token] },
-      read: undefined,
-      deadlineMs,
-      resent: true,
-      isCommitStep: false,
-      done: (result) => {
-        const reply = expectReply(result, 'participant')
-        const response = reply instanceof RingKvError ? undefined : reply.response
-        if (response?.kind === 'committed') found = response
-        else if (response?.kind !== 'rejected') found ??= inconclusive(response)
-        if (--pending === 0) done(found)
-      },
-    })
+    const command = { kind: 'resolve', id, participants: [], tokens: [token] } as const
+    const onReply = (reply: ResultOf<'resolve'>): void => {
+      const response = reply instanceof RingKvError ? undefined : reply.response
+      if (response?.kind === 'committed') found = response
+      else if (response?.kind !== 'rejected') found ??= inconclusive(response)
+      if (--pending === 0) done(found)
+    }
+    router.propose(token, command, deadlineMs, onReply, { resent: true })
   }
 }
 
@@ -86,19 +79,11 @@ export function findWrittenVersion(
   let found: WrittenVersion
   if (pending === 0) done(undefined)
   for (const { keyspace, token } of locations) {
-    router.send({
-      token,
-      command: undefined,
-      read: { kind: 'get', keyspace, keys: [key], at },
-      deadlineMs,
-      resent: false,
-      isCommitStep: false,
-      done: (result) => {
-        const reply = expectReply(result, 'rows')
-        if (reply instanceof RingKvError) found ??= reply
-        else if (reply.rows[0]?.timestamp === at) found = { keyspace, token, row: reply.rows[0] }
-        if (--pending === 0) done(found)
-      },
+    const read = { kind: 'get', keyspace, keys: [key], at } as const
+    router.read(token, read, deadlineMs, (reply) => {
+      if (reply instanceof RingKvError) found ??= reply
+      else if (reply.rows[0]?.timestamp === at) found = { keyspace, token, row: reply.rows[0] }
+      if (--pending === 0) done(found)
     })
   }
 }

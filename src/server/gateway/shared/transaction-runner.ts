@@ -8,6 +8,7 @@
  */
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
+import { RingKvError } from '../../../base/errors.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
 import type { Random } from '../../../base/random.ts'
 import { currentScope, runInScope } from '../../../base/request-scope.ts'
@@ -31,7 +32,6 @@ import type {
   WriteResult,
 } from '../../../txn/types.ts'
 import { Deadlines, type Expiring } from '../../calls/deadlines.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
 import type { ShardRouter } from '../../routing/shard-router.ts'
 
 /**
@@ -297,15 +297,9 @@ export class TransactionRunner {
     for (const { token, ids } of byShard.values()) {
       // A lost `forget` is not retried. After the id expires, the leaders of the shards that still
       // have the record trigger a redelivery of the commit.
-      router.send({
-        token,
-        command: { kind: 'forget', ids },
-        read: undefined,
-        deadlineMs: clock.monotonicMs() + STEP_TIMEOUT_MS,
-        resent: false,
-        isCommitStep: true,
-        done: () => undefined,
-      })
+      const command = { kind: 'forget', ids } as const
+      const deadlineMs = clock.monotonicMs() + STEP_TIMEOUT_MS
+      router.proposeStep(token, command, deadlineMs, () => undefined)
     }
   }
 }
@@ -428,21 +422,16 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   }
 
   private send(ticket: number, participant: Participant, command: Command): void {
-    this.runner.options.router.send({
-      token: participant.token,
-      command,
-      read: undefined,
-      deadlineMs: this.now + STEP_TIMEOUT_MS,
-      resent: false,
-      isCommitStep: true,
-      done: (result) => this.event(() => this.onResult(ticket, result)),
-    })
+    const deadlineMs = this.now + STEP_TIMEOUT_MS
+    this.runner.options.router.proposeStep(participant.token, command, deadlineMs, (result) =>
+      this.event(() => this.onResult(ticket, result)),
+    )
   }
 
-  private onResult(ticket: number, result: RoutedResult): void {
+  private onResult(ticket: number, result: CommandReply | RingKvError): void {
     const { machine, now } = this
-    if (result.kind === 'reply') this.onReply(ticket, result.reply)
-    else if (result.kind === 'failed' && isRejection(result) && machine instanceof Coordinator) {
+    if (!(result instanceof RingKvError)) this.onReply(ticket, result)
+    else if (isRejection(result) && machine instanceof Coordinator) {
       const rejection: Rejection = { code: result.code, message: result.message, conflicts: [] }
       machine.rejectedUnlogged(now, ticket, rejection)
     } else machine.failed(now, ticket)
@@ -477,6 +466,6 @@ class ProtocolExecution implements RecoveryActions, Expiring {
 }
 
 /** Whether a leader rejected the request, as opposed to no leader responding. */
-function isRejection(result: Extract<RoutedResult, { kind: 'failed' }>): boolean {
+function isRejection(result: RingKvError): boolean {
   return !['NO_QUORUM', 'DEADLINE', 'OUTCOME_UNKNOWN', 'INTERNAL'].includes(result.code)
 }

@@ -10,10 +10,9 @@ import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
 import { RESERVATION_WAIT_MS } from '../../../base/reservation-limits.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../../shard/messages/request.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { lastChangeOf } from '../read/read-snapshot.ts'
-import { expectReply } from '../../routing/replies.ts'
+import type { ResultOf } from '../../routing/replies.ts'
 import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
 
 /** Rows that keep changing are not reserved any more, so the request starts over. */
@@ -170,25 +169,25 @@ export class KeyAcquisition {
       0,
       Math.ceil(this.waitUntilMs - context.options.monotonic.monotonicMs()),
     )
-    context.router.send({
-      token: shard.tokens[0]!,
-      command: undefined,
-      read: { kind: 'reserve', id, age, waitMs, ...terms },
-      deadlineMs,
-      resent: false,
-      isCommitStep: false,
+    const read = { kind: 'reserve', id, age, waitMs, ...terms } as const
+    const span = {
       isSingleShard: () => isSingleShard(context.shards, shard.tokens),
-      done: (result) => {
-        if (this.accept(shard, terms.keys.filter(isRead), result)) onGranted()
-      },
-    })
+      onSplit: () => this.finish({ kind: 'waiting' }),
+    }
+    const done = (reply: ResultOf<'reserve'>): void => {
+      if (this.accept(shard, terms.keys.filter(isRead), reply)) onGranted()
+    }
+    context.router.read(shard.tokens[0]!, read, deadlineMs, done, { span })
   }
 
   /** Returns whether the shard has granted its keys. Otherwise the acquisition ends. */
-  private accept(shard: ShardKeys, keys: readonly ReservedKey[], result: RoutedResult): boolean {
-    const reply = result.kind === 'spans-shards' ? undefined : expectReply(result, 'reserved')
+  private accept(
+    shard: ShardKeys,
+    keys: readonly ReservedKey[],
+    reply: ResultOf<'reserve'>,
+  ): boolean {
     if (reply instanceof RingKvError) this.finish({ kind: 'failed', error: reply })
-    else if (reply?.isHeld !== true) this.finish({ kind: 'waiting' })
+    else if (!reply.isHeld) this.finish({ kind: 'waiting' })
     else if (keys.length > 0) this.addRows(shard, { keys, rows: reply.rows, readAt: reply.readAt })
     return this.done !== undefined
   }

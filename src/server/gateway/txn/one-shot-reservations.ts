@@ -41,7 +41,7 @@ export class OneShotReservations {
     else if ((isRequested || isContended()) && reservationProblem(this.context) === undefined) {
       this.reserve(from, call, run)
     } else {
-      call.caller.onResponse = (error) => this.recordLoss(transaction, error)
+      call.onResponse = (error) => this.recordLoss(transaction, error)
       run()
     }
   }
@@ -70,7 +70,7 @@ export class OneShotReservations {
 
   private reserve(from: Requester, call: TransactionCall, run: () => void): void {
     const { context } = this
-    const { caller, request, writeIdentity } = call
+    const { request, writeIdentity } = call
     const { id } = writeIdentity
     const keys = keysOf(request.transaction).filter((key) => this.mayWrite(from, key))
     const shards = this.shardsOf(keys)
@@ -79,12 +79,12 @@ export class OneShotReservations {
     // transaction has one branch, and writes.
     const { compares, then } = request.transaction
     const endsWithCommit = compares.length === 0 && then.some(isWrite)
-    caller.onResponse = (error) => {
+    call.onResponse = (error) => {
       this.recordLoss(request.transaction, error)
       if (error !== undefined || !endsWithCommit) releaseKeys(context, id, tokens)
     }
     const age = request.age > 0 ? request.age : context.options.clock.peek()
-    const deadlineMs = this.nowMs + (caller.deadlineMs - this.nowMs) * WAIT_SHARE
+    const deadlineMs = this.nowMs + (call.deadlineMs - this.nowMs) * WAIT_SHARE
     const acquisition = { id, age, shards, isOrdered: true, floor: NO_FLOOR, deadlineMs }
     const acquire = (): void => {
       new KeyAcquisition(context, acquisition, ({ kind }) => {
@@ -119,13 +119,13 @@ function firstToken({ tokens }: ShardKeys): Token {
   return tokens[0]!
 }
 
-function runOrFail({ caller }: TransactionCall, run: () => void): void {
+function runOrFail(call: TransactionCall, run: () => void): void {
   try {
     run()
   } catch (error) {
     // A keyspace was dropped during the wait.
     if (!(error instanceof RingKvError)) throw error
-    caller.fail(error)
+    call.fail(error)
   }
 }
 

@@ -6,77 +6,46 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { isSingleShard, groupByShard, type ShardFragment } from '../shared/shard-fragments.ts'
-import { expectReply } from '../../routing/replies.ts'
-import type { TransactionCaller } from './transaction-caller.ts'
+import type { ResultOf } from '../../routing/replies.ts'
 import type { ValidationPlan } from './transaction-plan.ts'
 
-export class ReadOnlyValidation {
-  private readonly context: GatewayContext
-  private readonly caller: TransactionCaller
-  private readonly plan: ValidationPlan
-  /** Number of fragments that are not confirmed yet. */
-  private pending: number
-  private isDone = false
-
-  constructor(context: GatewayContext, caller: TransactionCaller, plan: ValidationPlan) {
-    this.context = context
-    this.caller = caller
-    this.plan = plan
-    this.pending = plan.fragments.length
+/** @param done called once, with undefined if every read is confirmed */
+export function validateReads(
+  context: GatewayContext,
+  plan: ValidationPlan,
+  deadlineMs: number,
+  done: (error: unknown) => void,
+): void {
+  let pending = plan.fragments.length
+  let isDone = false
+  const finish = (error: unknown): void => {
+    if (isDone) return
+    isDone = true
+    done(error)
   }
-
-  start(): void {
-    for (const fragment of this.plan.fragments) this.validate(fragment)
-  }
-
-  private validate(fragment: ShardFragment): void {
-    const { reads, ranges, tokens } = fragment
-    this.context.router.send({
-      token: fragment.participant.token,
-      command: undefined,
-      read: { kind: 'confirm', at: this.plan.outcome.timestamp, reads, ranges },
-      deadlineMs: this.caller.deadlineMs,
-      resent: false,
-      isCommitStep: false,
-      isSingleShard: () => isSingleShard(this.context.shards, tokens),
-      done: (result) => this.onResult(fragment, result),
-    })
-  }
-
-  private onResult(fragment: ShardFragment, result: RoutedResult): void {
-    if (result.kind === 'spans-shards') {
-      this.regroup(fragment)
-      return
-    }
-    const reply = expectReply(result, 'confirmed')
-    if (reply instanceof RingKvError) this.finish(reply)
+  const onReply = (reply: ResultOf<'confirm'>): void => {
+    if (reply instanceof RingKvError) finish(reply)
     else if (reply.changed !== undefined) {
       const name = describeValue(keyText(reply.changed))
-      this.finish(
-        new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`),
-      )
-    } else if (--this.pending === 0) this.finish(undefined)
+      finish(new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`))
+    } else if (--pending === 0) finish(undefined)
   }
-
-  /** Regroups a fragment that spans several shards after a split. */
-  private regroup({ reads, ranges }: ShardFragment): void {
-    try {
-      const fragments = groupByShard(this.context, reads, ranges, [])
-      this.pending += fragments.length - 1
-      for (const fragment of fragments) this.validate(fragment)
-    } catch (error) {
-      // A keyspace has been dropped in the meantime.
-      this.finish(error)
+  const validate = ({ participant, reads, ranges, tokens }: ShardFragment): void => {
+    const onSplit = (): void => {
+      try {
+        const fragments = groupByShard(context, reads, ranges, [])
+        pending += fragments.length - 1
+        fragments.forEach(validate)
+      } catch (error) {
+        // A keyspace has been dropped in the meantime.
+        finish(error)
+      }
     }
+    const read = { kind: 'confirm', at: plan.outcome.timestamp, reads, ranges } as const
+    const span = { isSingleShard: () => isSingleShard(context.shards, tokens), onSplit }
+    context.router.read(participant.token, read, deadlineMs, onReply, { span })
   }
-
-  private finish(error: unknown): void {
-    if (this.isDone) return
-    this.isDone = true
-    if (error === undefined) this.caller.succeed(this.plan.outcome)
-    else this.caller.fail(error)
-  }
+  plan.fragments.forEach(validate)
 }

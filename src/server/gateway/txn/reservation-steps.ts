@@ -4,7 +4,6 @@ import { timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { RESERVATION_LEASE_MS } from '../../../base/reservation-limits.ts'
 import { RESERVATIONS_SINCE, versionProblem } from '../../../placement/commands/feature-gates.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { expectReply } from '../../routing/replies.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 
 /** Why this cluster takes no reservations; undefined if it does. */
@@ -28,19 +27,10 @@ export function sendToHolders(
   const shards = participantsOf(context.shards, tokens)
   const results: (boolean | RingKvError)[] = []
   for (const { token } of shards) {
-    context.router.send({
-      token,
-      command: undefined,
-      read: { kind, id, at: timestamp(0) },
-      deadlineMs,
-      resent: false,
-      isCommitStep: false,
-      done: (result) => {
-        const reply = expectReply(result, 'reserved')
-        if (results.push(reply instanceof RingKvError ? reply : reply.isHeld) < shards.length)
-          return
-        done(results.find((each) => each instanceof RingKvError) ?? !results.includes(false))
-      },
+    const read = { kind, id, at: timestamp(0) } as const
+    context.router.read(token, read, deadlineMs, (reply) => {
+      if (results.push(reply instanceof RingKvError ? reply : reply.isHeld) < shards.length) return
+      done(results.find((each) => each instanceof RingKvError) ?? !results.includes(false))
     })
   }
 }

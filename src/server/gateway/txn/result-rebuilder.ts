@@ -30,7 +30,7 @@ import {
 } from '../shared/shard-fragments.ts'
 import { readKeys } from '../read/read-keys.ts'
 import { valueSeenAt } from '../lists/recall-pop.ts'
-import { expectReply } from '../../routing/replies.ts'
+import type { ResultOf } from '../../routing/replies.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
 
 type Results = readonly (WriteResult | ReadRow)[]
@@ -86,21 +86,14 @@ export class ResultRebuilder {
     let pending = fragments.length
     for (const { participant, positions } of fragments) {
       const { token } = participant
-      this.context.router.send({
-        token,
-        command: { kind: 'resolve', id, participants, tokens: [token] },
-        read: undefined,
-        deadlineMs,
-        resent: true,
-        isCommitStep: false,
-        done: (result) => {
-          const reply = expectReply(result, 'participant')
-          const state = reply instanceof RingKvError ? undefined : reply.response
-          mergeOutcomes(outcomes, positions, outcomesOf(state))
-          if (--pending > 0) return
-          done(outcomes.includes(undefined) ? undefined : (outcomes as Outcomes))
-        },
-      })
+      const command = { kind: 'resolve', id, participants, tokens: [token] } as const
+      const onReply = (reply: ResultOf<'resolve'>): void => {
+        const state = reply instanceof RingKvError ? undefined : reply.response
+        mergeOutcomes(outcomes, positions, outcomesOf(state))
+        if (--pending > 0) return
+        done(outcomes.includes(undefined) ? undefined : (outcomes as Outcomes))
+      }
+      this.context.router.propose(token, command, deadlineMs, onReply, { resent: true })
     }
   }
 

@@ -8,22 +8,23 @@
  */
 import type { RingKvError } from '../../../base/errors.ts'
 import type { Timestamp, Token } from '../../../base/ids.ts'
-import { responseTooLarge } from '../../../net/wire/response-size.ts'
-import type { TransactOutcome } from '../../../net/wire/transaction-codec.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
+import {
+  encodeTransactOutcome,
+  returnedResults,
+  type TransactOutcome,
+} from '../../../net/wire/transaction-codec.ts'
 import type { Participant } from '../../../txn/types.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
+import { resultsBytes } from '../../calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 import { explainConflicts } from '../write/explain-conflicts.ts'
 import { ResultRebuilder } from './result-rebuilder.ts'
 import { errorOfOutcome, isWrite } from './transaction-results.ts'
-import type { TransactionCaller } from './transaction-caller.ts'
-import {
-  isReadOnly,
-  type ResolvePlan,
-  type Transaction,
-  type TransactionPlan,
-} from './transaction-plan.ts'
+import { isReadOnly, type Transaction } from './transaction-plan.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
 
 /** A decoded transaction request. */
@@ -43,29 +44,50 @@ interface CommitRecord {
   readonly participants: readonly Participant[]
 }
 
-/** Lets one execution strategy hand the transaction over to another. */
-export interface TransactionExecutor {
-  /** Plans the whole transaction with the current shard map, and executes the plan. */
-  start(call: TransactionCall): void
-  run(call: TransactionCall, plan: TransactionPlan): void
-}
-
 export class TransactionCall {
   readonly context: GatewayContext
-  readonly caller: TransactionCaller
   readonly writeIdentity: WriteIdentity
   readonly request: TransactionRequest
+  readonly deadlineMs: number
+  /** Called before the response is sent, with the error if there is one. */
+  onResponse: ((error: unknown) => void) | undefined = undefined
+  private readonly from: Requester
+  private readonly message: wire.Request
 
   constructor(
     context: GatewayContext,
-    caller: TransactionCaller,
+    from: Requester,
+    message: wire.Request,
     writeIdentity: WriteIdentity,
     request: TransactionRequest,
   ) {
     this.context = context
-    this.caller = caller
+    this.from = from
+    this.message = message
     this.writeIdentity = writeIdentity
     this.request = request
+    this.deadlineMs = context.deadlineOf(message)
+  }
+
+  succeed(outcome: TransactOutcome): void {
+    this.onResponse?.(undefined)
+    const { message, writeIdentity } = this
+    const transact = encodeTransactOutcome(outcome, writeIdentity.minted, message.transact)
+    this.from.respond(message.id, { transact })
+  }
+
+  fail(error: unknown): void {
+    this.onResponse?.(error)
+    this.context.respondError(this.from, this.message.id, error, this.writeIdentity.id)
+  }
+
+  /** Continues after a wait, during which a keyspace may have been dropped. */
+  resume(step: () => void): void {
+    try {
+      step()
+    } catch (error) {
+      this.fail(error)
+    }
   }
 
   /** Calls `run` unless an earlier attempt may have committed in a keyspace that lost its name. */
@@ -76,48 +98,44 @@ export class TransactionCall {
       run()
       return
     }
-    const { deadlineMs } = this.caller
+    const { deadlineMs } = this
     findEarlierAttempt(this.context, { id, tokens, former, deadlineMs }, (attempt) => {
-      try {
-        if (attempt === undefined) run()
-        else this.recoverOutcome()
-      } catch (error) {
-        this.caller.fail(error)
-      }
+      this.resume(attempt === undefined ? run : () => this.recoverOutcome())
     })
   }
 
   /** Responds with success. Results that exceed the response size limit are omitted. */
   respondCommitted(outcome: TransactOutcome): void {
-    if (outcome.resultsTooLarge !== true && this.caller.fits(outcome)) {
-      this.caller.succeed(outcome)
+    if (outcome.resultsTooLarge !== true && this.fits(outcome)) {
+      this.succeed(outcome)
       return
     }
     // A read-only branch has no effect, so without its rows there is no success to report.
     if (this.operationsOf(outcome).some(isWrite)) {
-      this.caller.succeed({ ...outcome, results: [], resultsTooLarge: true })
-    } else this.caller.fail(responseTooLarge())
+      this.succeed({ ...outcome, results: [], resultsTooLarge: true })
+    } else this.fail(responseTooLarge())
   }
 
   respondRejected(error: RingKvError): void {
     const { then, otherwise } = this.request.transaction
     const writes = [...then, ...otherwise].filter(isWrite)
-    const { deadlineMs } = this.caller
+    const { deadlineMs } = this
     const request = { id: this.writeIdentity.id, writes, deadlineMs }
-    explainConflicts(this.context, request, error, (explained) => this.caller.fail(explained))
+    explainConflicts(this.context, request, error, (explained) => this.fail(explained))
   }
 
   /**
    * Determines the outcome of a transaction that was sent before or may be in a Raft log, by
    * running recovery for its operation id. The recorded outcome, which includes the branch that
    * ran, becomes the response. The client may start over only if no attempt has committed.
+   * @param fallbackError the error to return if no earlier attempt took effect
    */
-  recoverOutcome({ fallbackError }: Omit<ResolvePlan, 'kind'> = {}): void {
+  recoverOutcome(fallbackError?: RingKvError): void {
     const { id, former } = this.writeIdentity
     const tokens = [...this.request.tokens, ...former.map(({ token }) => token)]
     const participants = participantsOf(this.context.shards, tokens)
     const { transactions } = this.context.options
-    transactions.recover(id, participants, 'keys', this.caller.deadlineMs, (outcome) => {
+    transactions.recover(id, participants, 'keys', this.deadlineMs, (outcome) => {
       if (outcome.kind === 'committed') this.respondFromRecord(outcome)
       else {
         const error = errorOfOutcome(outcome, [])
@@ -138,9 +156,9 @@ export class TransactionCall {
       return
     }
     const operations = this.operationsOf(committed)
-    const { deadlineMs } = this.caller
+    const { deadlineMs } = this
     const transaction = { id: this.writeIdentity.id, at, participants, operations, deadlineMs }
-    try {
+    this.resume(() => {
       new ResultRebuilder(this.context, transaction).rebuild(outcomes, (results) => {
         const isKnown = typeof results !== 'string'
         this.respondCommitted({
@@ -149,10 +167,15 @@ export class TransactionCall {
           resultsTooLarge: results === 'too-large',
         })
       })
-    } catch (error) {
-      // A keyspace has been dropped in the meantime.
-      this.caller.fail(error)
-    }
+    })
+  }
+
+  /** Whether the results are within the response size limit. Lists are cut only if that matters. */
+  private fits(outcome: TransactOutcome): boolean {
+    return (
+      resultsBytes(outcome.results) <= RESPONSE_BYTES_MAX ||
+      resultsBytes(returnedResults(outcome, this.message.transact)) <= RESPONSE_BYTES_MAX
+    )
   }
 
   private operationsOf({ succeeded }: { readonly succeeded: boolean }) {

@@ -13,7 +13,6 @@
  *   versions at one point in time.
  */
 import { timestamp, type Timestamp, type Token } from '../../../base/ids.ts'
-import type { RingKvError } from '../../../base/errors.ts'
 import type { TransactOutcome } from '../../../net/wire/transaction-codec.ts'
 import { evaluateCompare } from '../../../shard/evaluation/compare.ts'
 import type { Command, Compare, TransactOperation } from '../../../shard/messages/command.ts'
@@ -65,14 +64,8 @@ export interface ValidationPlan {
   readonly outcome: TransactOutcome
 }
 
-export interface ResolvePlan {
-  readonly kind: 'resolve'
-  /** The error to return if no earlier attempt took effect. */
-  readonly fallbackError?: RingKvError
-}
-
 export type TransactionPlan =
-  OneShardPlan | MultiShardPlan | ValidationPlan | ResolvePlan | { readonly kind: 'read-first' }
+  OneShardPlan | MultiShardPlan | ValidationPlan | { readonly kind: 'resolve' | 'read-first' }
 
 /** The result of the read phase: the latest rows needed to choose the branch. */
 export interface ReadPhaseResult {

@@ -1,7 +1,7 @@
 /**
  * The gateway's transaction handlers. They decode a request, plan it (transaction-plan.ts) and
- * execute the plan. Each strategy has its own class: `OnePhaseCommit`, `TransactionReadPhase`,
- * `TwoPhaseCommit` and `ReadOnlyValidation`. Their shared state is in `TransactionCall`.
+ * execute the plan. Only `execute` leads from one strategy to another, and `TransactionCall` sends
+ * the response.
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, timestamp, type OperationId } from '../../../base/ids.ts'
@@ -18,56 +18,36 @@ import {
   decodeCommit,
   decodeResolveKeys,
   decodeTransact,
+  encodeTransactOutcome,
 } from '../../../net/wire/transaction-codec.ts'
 import { encodeValue } from '../../../net/wire/value-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import { ReadOnlyValidation } from './read-only-validation.ts'
+import { validateReads } from './read-only-validation.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { OnePhaseCommit } from './one-phase-commit.ts'
+import { commitOnePhase } from './one-phase-commit.ts'
 import type { OneShotReservations } from './one-shot-reservations.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import { participantsOf, tokensOf } from '../shared/shard-fragments.ts'
-import { TransactionReadPhase } from './transaction-read-phase.ts'
-import { TwoPhaseCommit } from './two-phase-commit.ts'
+import { runReadPhase } from './transaction-read-phase.ts'
+import { commitTwoPhase } from './two-phase-commit.ts'
 import { unknownOutcome } from './transaction-results.ts'
-import { TransactionCall, type TransactionExecutor } from './transaction-call.ts'
-import { TransactionCaller } from './transaction-caller.ts'
-import { planValidation, planTransaction, type TransactionPlan } from './transaction-plan.ts'
+import { TransactionCall } from './transaction-call.ts'
+import {
+  planBranch,
+  planValidation,
+  planTransaction,
+  type TransactionPlan,
+} from './transaction-plan.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { locationsIn } from '../shared/former-keyspaces.ts'
 
-export class GatewayTransactions implements TransactionExecutor {
+export class GatewayTransactions {
   private readonly context: GatewayContext
   private readonly reservations: OneShotReservations
 
   constructor(context: GatewayContext, reservations: OneShotReservations) {
     this.context = context
     this.reservations = reservations
-  }
-
-  start(call: TransactionCall): void {
-    const { transaction, tokens } = call.request
-    this.run(call, planTransaction(this.context, transaction, tokens, call.writeIdentity.resent))
-  }
-
-  run(call: TransactionCall, plan: TransactionPlan): void {
-    switch (plan.kind) {
-      case 'one-shard':
-        new OnePhaseCommit(this, call, plan).start()
-        break
-      case 'read-first':
-        new TransactionReadPhase(this, call).start()
-        break
-      case 'multi-shard':
-        new TwoPhaseCommit(call, plan).start()
-        break
-      case 'confirm':
-        new ReadOnlyValidation(this.context, call.caller, plan).start()
-        break
-      case 'resolve':
-        call.recoverOutcome(plan)
-        break
-    }
   }
 
   /**
@@ -103,13 +83,12 @@ export class GatewayTransactions implements TransactionExecutor {
     const otherwise = compares.length > 0 ? decoded.otherwise : []
     const refs = [...compares, ...then, ...otherwise]
     if (refs.length === 0) throw invalid('a transaction needs at least one operation')
-    const writeIdentity = context.identify(from, body.header, body.actor, refs)
-    const caller = new TransactionCaller(context, from, request, writeIdentity)
+    const identity = context.identify(from, body.header, body.actor, refs)
     const transaction = { reads: [], ranges: [], compares, then, otherwise }
     const tokens = tokensOf(context, refs)
-    const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
+    const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
     call.unlessAttempted(() =>
-      this.reservations.start(from, call, body.reserve === true, () => this.start(call)),
+      this.reservations.start(from, call, body.reserve === true, () => start(call)),
     )
   }
 
@@ -123,7 +102,10 @@ export class GatewayTransactions implements TransactionExecutor {
       if (outdated !== undefined) throw outdated
       const plan = planValidation(context, reads, ranges)
       context.checkReadTime(plan.outcome.timestamp)
-      new ReadOnlyValidation(context, new TransactionCaller(context, from, request), plan).start()
+      validateReads(context, plan, context.deadlineOf(request), (error) => {
+        if (error !== undefined) context.respondError(from, request.id, error)
+        else from.respond(request.id, { transact: encodeTransactOutcome(plan.outcome, undefined) })
+      })
       return
     }
     const partitions = ranges.map(({ keyspace }, i) => ({
@@ -131,14 +113,13 @@ export class GatewayTransactions implements TransactionExecutor {
       key: keyOfBytes(bytesOf(body.ranges![i]!.partitionOf)),
     }))
     const refs = [...reads, ...writes, ...partitions]
-    const writeIdentity = context.identify(from, body.header, body.actor, refs)
-    const caller = new TransactionCaller(context, from, request, writeIdentity)
+    const identity = context.identify(from, body.header, body.actor, refs)
     const transaction = { reads, ranges, compares: [], then: writes, otherwise: [] }
     const tokens = tokensOf(context, [...reads, ...writes])
     for (const { token } of ranges) tokens.push(token)
-    const call = new TransactionCall(context, caller, writeIdentity, { transaction, tokens, age })
-    if (outdated === undefined) call.unlessAttempted(() => this.start(call))
-    else this.run(call, { kind: 'resolve', fallbackError: outdated })
+    const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
+    if (outdated === undefined) call.unlessAttempted(() => start(call))
+    else call.recoverOutcome(outdated)
   }
 
   /** Reports the outcome of a transaction by its operation id. */
@@ -171,6 +152,36 @@ export class GatewayTransactions implements TransactionExecutor {
         else from.respond(request.id, { resolve: { ...resolve, popped: encodeValue(taken).list! } })
       })
     })
+  }
+}
+
+/** Plans the whole transaction with the current shard map, and executes the plan. */
+function start(call: TransactionCall): void {
+  const { transaction, tokens } = call.request
+  execute(call, planTransaction(call.context, transaction, tokens, call.writeIdentity.resent))
+}
+
+function execute(call: TransactionCall, plan: TransactionPlan): void {
+  const { context, request } = call
+  switch (plan.kind) {
+    case 'read-first':
+      runReadPhase(call, (found) => execute(call, planBranch(context, request.transaction, found)))
+      break
+    case 'one-shard':
+      commitOnePhase(call, plan, () => start(call))
+      break
+    case 'multi-shard':
+      commitTwoPhase(call, plan)
+      break
+    case 'confirm':
+      validateReads(context, plan, call.deadlineMs, (error) => {
+        if (error === undefined) call.succeed(plan.outcome)
+        else call.fail(error)
+      })
+      break
+    case 'resolve':
+      call.recoverOutcome()
+      break
   }
 }
 

@@ -15,84 +15,77 @@ import type {
   TransactionResult,
 } from '../shared/transaction-runner.ts'
 
-export class TwoPhaseCommit {
-  private readonly call: TransactionCall
-  private readonly plan: MultiShardPlan
-
-  constructor(call: TransactionCall, plan: MultiShardPlan) {
-    this.call = call
-    this.plan = plan
-  }
-
-  /** @throws RingKvError TXN_TOO_LARGE */
-  start(): void {
-    const { context, writeIdentity, request, caller } = this.call
-    const { fragments, digest, anchor } = this.plan
-    const { transactionParticipants: max } = context.cluster.limits
-    if (fragments.length > max) {
-      throw new RingKvError(
-        'TXN_TOO_LARGE',
-        `${fragments.length} shards in one transaction, more than the limit of ${max}`,
-      )
-    }
-    context.options.meters.transactionStarted(fragments.length)
-    const age = request.age > 0 ? request.age : context.options.clock.peek()
-    const participants = fragments.map(({ participant }) => participant)
-    const planned: PlannedTransaction = {
-      id: writeIdentity.id,
-      participants,
-      plan: digest,
-      anchor,
-      prepares: fragments.map((fragment) => this.prepareOf(fragment, participants, age)),
-    }
-    context.options.transactions.commit(planned, caller.deadlineMs, (result) =>
-      this.onResult(result),
+/** @throws RingKvError TXN_TOO_LARGE */
+export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): void {
+  const { context, writeIdentity, request } = call
+  const { fragments, digest, anchor } = plan
+  const { transactionParticipants: max } = context.cluster.limits
+  if (fragments.length > max) {
+    throw new RingKvError(
+      'TXN_TOO_LARGE',
+      `${fragments.length} shards in one transaction, more than the limit of ${max}`,
     )
   }
-
-  private prepareOf(
-    fragment: ShardFragment,
-    participants: readonly Participant[],
-    age: Timestamp,
-  ): ParticipantPrepare {
-    const { context, writeIdentity } = this.call
-    const { id, lowWater, author } = writeIdentity
-    const { succeeded, digest: plan } = this.plan
-    const { participant, tokens, reads, ranges, writes } = fragment
-    return {
-      participant,
-      prepare: {
-        kind: 'prepare',
-        id,
-        lowWater,
-        author,
-        age,
-        succeeded,
-        plan,
-        participants,
-        reads,
-        ranges,
-        writes,
-      },
-      isSingleShard: () => isSingleShard(context.shards, tokens),
-    }
+  context.options.meters.transactionStarted(fragments.length)
+  const age = request.age > 0 ? request.age : context.options.clock.peek()
+  const participants = fragments.map(({ participant }) => participant)
+  const planned: PlannedTransaction = {
+    id: writeIdentity.id,
+    participants,
+    plan: digest,
+    anchor,
+    prepares: fragments.map((fragment) => prepareOf(call, plan, fragment, participants, age)),
   }
+  context.options.transactions.commit(planned, call.deadlineMs, (result) =>
+    respond(call, plan, result),
+  )
+}
 
-  private onResult({ outcome, results, conflicts }: TransactionResult): void {
-    const { call } = this
-    if (outcome.kind !== 'committed') {
-      call.respondRejected(errorOfOutcome(outcome, conflicts))
-      return
-    }
-    const { fragments, succeeded, operations, rows } = this.plan
-    const { at } = outcome
-    const written = gatherWriteResults(fragments, results)
-    // Some votes were not seen, or belong to another attempt. This attempt's reads may not be the
-    // ones that committed, so the results are rebuilt from the record.
-    if (written === undefined) call.respondFromRecord(outcome)
-    else {
-      const operationResults = resultsOf(operations, written, rows, at)
-      call.respondCommitted({ succeeded, results: operationResults, timestamp: at })
-    }
+function prepareOf(
+  { context, writeIdentity }: TransactionCall,
+  { succeeded, digest: plan }: MultiShardPlan,
+  fragment: ShardFragment,
+  participants: readonly Participant[],
+  age: Timestamp,
+): ParticipantPrepare {
+  const { id, lowWater, author } = writeIdentity
+  const { participant, tokens, reads, ranges, writes } = fragment
+  return {
+    participant,
+    prepare: {
+      kind: 'prepare',
+      id,
+      lowWater,
+      author,
+      age,
+      succeeded,
+      plan,
+      participants,
+      reads,
+      ranges,
+      writes,
+    },
+    isSingleShard: () => isSingleShard(context.shards, tokens),
+  }
+}
+
+function respond(
+  call: TransactionCall,
+  plan: MultiShardPlan,
+  { outcome, results, conflicts }: TransactionResult,
+): void {
+  if (outcome.kind !== 'committed') {
+    call.respondRejected(errorOfOutcome(outcome, conflicts))
+    return
+  }
+  const { fragments, succeeded, operations, rows } = plan
+  const { at } = outcome
+  const written = gatherWriteResults(fragments, results)
+  // Some votes were not seen, or belong to another attempt. This attempt's reads may not be the
+  // ones that committed, so the results are rebuilt from the record.
+  if (written === undefined) call.respondFromRecord(outcome)
+  else {
+    const operationResults = resultsOf(operations, written, rows, at)
+    call.respondCommitted({ succeeded, results: operationResults, timestamp: at })
   }
 }

@@ -13,9 +13,8 @@ import type { ResolvedRange, Watch } from '../../../net/wire/watch-codec.ts'
 import type { Read, ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
 import { CANCEL_BYTES, isUniqueResponseNumber, LONG_POLL_MS } from '../../calls/watch-protocol.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { expectReply } from '../../routing/replies.ts'
+import type { ResultOf } from '../../routing/replies.ts'
 
 /** Timeout of a request, in milliseconds. */
 const POLL_TIMEOUT_MS = LONG_POLL_MS + 5_000
@@ -96,20 +95,15 @@ export class ShardPoller {
     const { context, pollBytes } = this.owner
     let copies = 0
     this.sentMs = context.options.monotonic.monotonicMs()
-    context.router.send({
-      token: this.start,
-      command: undefined,
-      read: this.changesRead(this.at, pollBytes),
-      deadlineMs: this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS),
-      resent: false,
-      isCommitStep: false,
+    const read = this.changesRead(this.at, pollBytes)
+    const deadlineMs = this.sentMs + (this.takenUpTo === 0 ? START_TIMEOUT_MS : POLL_TIMEOUT_MS)
+    context.router.read(this.start, read, deadlineMs, (reply) => this.done(reply), {
       // The router gives up when this returns false, which ends the leader search of a closed
       // watch.
-      isSingleShard: () => !this.isClosed,
+      span: { isSingleShard: () => !this.isClosed, onSplit: () => (this.sentMs = undefined) },
       onForward: () => {
         if (++copies > 1) this.mayBeDuplicated = true
       },
-      done: (result) => this.done(result),
     })
   }
 
@@ -145,13 +139,11 @@ export class ShardPoller {
     this.cancelWatcher()
   }
 
-  private done(result: RoutedResult): void {
+  private done(reply: ResultOf<'changes'>): void {
     this.sentMs = undefined
-    if (result.kind === 'spans-shards') return
-    const reply = expectReply(result, 'changes')
     if (!(reply instanceof RingKvError)) this.receive(reply)
     else if (this.isClosed) return
-    else if (result.kind === 'failed' && isTransient(reply)) this.retry(result.retryAfterMs)
+    else if (isTransient(reply)) this.retry(reply.details?.retryAfterMs ?? 0)
     else this.owner.failed(reply)
   }
 
@@ -200,19 +192,13 @@ export class ShardPoller {
   private cancelWatcher(): void {
     if (!isUniqueResponseNumber(this.lastResponseNumber)) return
     const { router, options } = this.owner.context
-    router.send({
-      token: this.start,
-      command: undefined,
-      // Timestamp 0, so that a new leader of an earlier release responds without searching history.
-      read: this.changesRead(timestamp(0), CANCEL_BYTES),
-      deadlineMs: options.monotonic.monotonicMs() + CANCEL_TIMEOUT_MS,
-      resent: false,
-      isCommitStep: false,
-      done: () => undefined,
-    })
+    // Timestamp 0, so that a new leader of an earlier release responds without searching history.
+    const read = this.changesRead(timestamp(0), CANCEL_BYTES)
+    const deadlineMs = options.monotonic.monotonicMs() + CANCEL_TIMEOUT_MS
+    router.read(this.start, read, deadlineMs, () => undefined)
   }
 
-  private changesRead(since: Timestamp, maxBytes: number): Read {
+  private changesRead(since: Timestamp, maxBytes: number): Extract<Read, { kind: 'changes' }> {
     const { keyspace, start, end, progressMs } = this.owner.watch
     const range = { start: this.start, end: this.end }
     const { name: watcher, lastResponseNumber } = this

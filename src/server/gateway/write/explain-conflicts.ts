@@ -11,12 +11,10 @@ import { operationKey, timestamp, type OperationId, type Timestamp } from '../..
 import { RingKvError } from '../../../base/errors.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
-import type { Read } from '../../../shard/messages/request.ts'
 import type { RejectedWrite } from '../../../txn/types.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
 import { qualifiedKey } from '../shared/shard-fragments.ts'
-import { errorOfRejection, expectReply } from '../../routing/replies.ts'
+import { errorOfRejection } from '../../routing/replies.ts'
 
 /** Number of a key's most recent conflicts that are searched for the rejected write. */
 const CONFLICTS_SEARCHED = 1000
@@ -89,26 +87,14 @@ function lookUpConflict(
     return
   }
   const token = context.tokenOf(keyspace, key)
-  const sendRead = (read: Read, onResult: (result: RoutedResult) => void): void => {
-    const request = {
-      token,
-      command: undefined,
-      read,
-      deadlineMs,
-      resent: false,
-      isCommitStep: false,
-    }
-    context.router.send({ ...request, done: onResult })
-  }
   const newestAt = (at: Timestamp, then: (newest: Uint8Array | undefined) => void): void => {
-    sendRead({ kind: 'get', keyspace, keys: [key], at }, (result) => {
-      const reply = expectReply(result, 'rows')
+    context.router.read(token, { kind: 'get', keyspace, keys: [key], at }, deadlineMs, (reply) => {
       then(reply instanceof RingKvError ? undefined : reply.rows[0]!.context)
     })
   }
   const limit = CONFLICTS_SEARCHED
-  sendRead({ kind: 'conflicts', keyspace, key, at: timestamp(0), limit }, (result) => {
-    const reply = expectReply(result, 'conflicts')
+  const read = { kind: 'conflicts', keyspace, key, at: timestamp(0), limit } as const
+  context.router.read(token, read, deadlineMs, (reply) => {
     const logged = (reply instanceof RingKvError ? [] : reply.records).find(
       (record) => record.outcome === undefined && operationKey(record.id) === operationKey(id),
     )

@@ -15,8 +15,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import { rangeTooLargeMessage } from '../../../shard/commands/delete-range.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
-import { errorOfRejection, expectReply } from '../../routing/replies.ts'
-import type { RoutedResult } from '../../routing/routed-request.ts'
+import { errorOfRejection, type ResultOf } from '../../routing/replies.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
 
 const PAGE_BYTES = 1 << 20
@@ -66,15 +65,10 @@ export class RangeDeletion {
       keysOnly: true,
       anyReplica: false,
     } as const
-    const { deadlineMs } = this
-    this.context.router.send({
-      ...{ token, command: undefined, read, deadlineMs, resent: false, isCommitStep: false },
-      done: (result) => this.onPage(result),
-    })
+    this.context.router.read(token, read, this.deadlineMs, (reply) => this.onPage(reply))
   }
 
-  private onPage(result: RoutedResult): void {
-    const reply = expectReply(result, 'page')
+  private onPage(reply: ResultOf<'scan'>): void {
     if (reply instanceof RingKvError) {
       this.onCountFailed(reply)
       return
@@ -100,18 +94,14 @@ export class RangeDeletion {
     this.fail(resent ? new RingKvError('OUTCOME_UNKNOWN', error.message, details) : error)
   }
 
-  private submit(command: Command): void {
+  private submit(command: Extract<Command, { kind: 'delete-range' | 'abort' }>): void {
     const { token } = this.range
-    const { deadlineMs } = this
+    const { context, deadlineMs } = this
     const { resent } = this.writeIdentity
-    this.context.router.send({
-      ...{ token, command, read: undefined, deadlineMs, resent, isCommitStep: false },
-      done: (result) => this.onResult(result),
-    })
+    context.router.propose(token, command, deadlineMs, (reply) => this.onResult(reply), { resent })
   }
 
-  private onResult(result: RoutedResult): void {
-    const reply = expectReply(result, 'range-deleted', 'recorded', 'rejected', 'participant')
+  private onResult(reply: ResultOf<'delete-range' | 'abort'>): void {
     if (reply instanceof RingKvError) {
       this.fail(reply)
       return

@@ -16,9 +16,8 @@ import { RangeDeletion } from './range-deletion.ts'
 import type { KeyLocation } from '../shared/former-keyspaces.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
-import { errorOfRejection, expectReply } from '../../routing/replies.ts'
+import { errorOfRejection, type ResultOf } from '../../routing/replies.ts'
 import { explainConflicts } from './explain-conflicts.ts'
-import type { RoutedRequest, RoutedResult } from '../../routing/routed-request.ts'
 import { findEarlierAttempt, findWrittenVersion } from '../shared/earlier-attempt.ts'
 
 /** Maximum number of puts in one `BatchPut`. */
@@ -164,13 +163,11 @@ function notResentError(): RingKvError {
 }
 
 /** One single-key write in flight. */
-class WriteRequest implements RoutedRequest {
-  readonly read = undefined
-  readonly isCommitStep = false
-  readonly token: Token
-  readonly command: Extract<Command, { kind: 'write' }>
-  readonly resent: boolean
-  readonly deadlineMs: number
+class WriteRequest {
+  private readonly token: Token
+  private readonly command: Extract<Command, { kind: 'write' }>
+  private readonly resent: boolean
+  private readonly deadlineMs: number
   private readonly context: GatewayContext
   private readonly write: WriteOperation
   private readonly former: readonly KeyLocation[]
@@ -198,23 +195,26 @@ class WriteRequest implements RoutedRequest {
   start(): void {
     const { context, former, deadlineMs } = this
     if (former.length === 0) {
-      context.router.send(this)
+      this.propose()
       return
     }
     const retry = { id: this.command.id, tokens: [this.token], former, deadlineMs }
     findEarlierAttempt(context, retry, (attempt) => {
-      if (attempt === undefined) context.router.send(this)
+      if (attempt === undefined) this.propose()
       else if (attempt instanceof RingKvError) this.finish(attempt)
       else this.onDuplicate(attempt)
     })
   }
 
-  done(result: RoutedResult): void {
-    const reply = expectReply(result, 'written', 'recorded', 'rejected')
-    if (reply instanceof RingKvError) this.finish(reply)
-    else if (reply.kind === 'written') this.finish(reply.result)
-    else if (reply.kind === 'recorded') this.onDuplicate(reply)
-    else this.onRejected(reply.rejection)
+  private propose(): void {
+    const { context, token, command, deadlineMs, resent } = this
+    const done = (reply: ResultOf<'write'>): void => {
+      if (reply instanceof RingKvError) this.finish(reply)
+      else if (reply.kind === 'written') this.finish(reply.result)
+      else if (reply.kind === 'recorded') this.onDuplicate(reply)
+      else this.onRejected(reply.rejection)
+    }
+    context.router.propose(token, command, deadlineMs, done, { resent })
   }
 
   private onRejected(rejection: Rejection): void {

@@ -1,0 +1,10 @@
+import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
+import type { ShardRouter } from '../../../src/server/routing/shard-router.ts'
+
+/** A router that hands every read to `send`. */
+export function fakeRouter(send: (request: RoutedRequest) => void): Pick<ShardRouter, 'read'> {
+  return {
+    read: (token, read, deadlineMs, done, options) =>
+      send({ token, read, deadlineMs, done, options }),
+  }
+}
