@@ -45,7 +45,3 @@ export function isBackupError(error: unknown, ...kinds: BackupErrorKind[]): erro
 export function damagedFile(path: string, why: string): BackupError {
   return new BackupError('damaged', `${path} is damaged: ${why}`, path)
 }
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}

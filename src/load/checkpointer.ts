@@ -1,5 +1,6 @@
 /** Makes a load resumable: writes its checkpoints, and waits for the puts of an earlier run. */
 import { setTimeout } from 'node:timers/promises'
+import { messageOf } from '../base/message-of.ts'
 import { systemClock } from '../base/clock.ts'
 import { ERROR_TABLE } from '../base/errors.ts'
 import { CliError } from '../base/exit.ts'
@@ -57,7 +58,7 @@ export class Checkpointer {
       this.checkpoint!.save({ line: doneThrough, hadBadLines, unresolved, untilMs })
     } catch (error) {
       this.isResumable = false
-      const why = error instanceof Error ? error.message : String(error)
+      const why = messageOf(error)
       this.warn(`cannot save a checkpoint next to the input file: ${why}`)
     }
   }

@@ -2,6 +2,7 @@
  * Splits JSON input into records without parsing it, so that the size limit applies before the
  * parser runs and an invalid record does not affect the others.
  */
+import { messageOf } from '../base/message-of.ts'
 import { parseExactJson } from '../syntax/exact-json.ts'
 import { usageError } from '../base/exit.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
@@ -18,7 +19,7 @@ export function parseLoadLine(line: string, options: RowOptions = {}): LoadRow |
   try {
     json = parseExactJson(text)
   } catch (error) {
-    throw usageError(`not JSON: ${error instanceof Error ? error.message : ''}`)
+    throw usageError(`not JSON: ${messageOf(error)}`)
   }
   return rowOfJson(json, options)
 }

@@ -11,6 +11,7 @@
  * admitted. A put that fails because the cluster is unreachable aborts the load.
  */
 import { setTimeout as pause } from 'node:timers/promises'
+import { messageOf } from '../base/message-of.ts'
 import { RingKvError } from '../base/errors.ts'
 import type { Key } from '../base/ids.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../client/wire/errors.ts'
@@ -266,6 +267,6 @@ export async function resolveOutcome(
 
 /** The error that aborts a load: the exit code of its cause, and text around the message. */
 export function loadFailure(error: unknown, { before = '', after = '' }): CliError {
-  const message = error instanceof Error ? error.message : String(error)
+  const message = messageOf(error)
   return new CliError(exitCodeOf(error), before + message + after)
 }

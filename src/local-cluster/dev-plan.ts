@@ -14,6 +14,7 @@ import {
 import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
 import { z } from 'zod'
+import { messageOf } from '../base/message-of.ts'
 import { defaultInitialShards } from '../config/initial-shards.ts'
 import type { CredentialFiles } from '../security/credentials.ts'
 import { isSecure, nodeFiles, userFiles } from './dev-certificates.ts'
@@ -225,7 +226,7 @@ export function createDataDirectory({ data, clusterId, bootstrap }: DevPlan): vo
     writeIfMissing(join(data, CLUSTER_ID_FILE), clusterId)
     writeIfMissing(join(data, BOOTSTRAP_FILE), JSON.stringify(bootstrap))
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     throw new CliError(
       EXIT_FAILED,
       `cannot create the data directory ${data}: ${reason}; choose another one with --data`,

@@ -5,6 +5,7 @@
  * would reject all clients.
  */
 import { unwatchFile, watchFile } from 'node:fs'
+import { messageOf } from '../base/message-of.ts'
 import type { CredentialFiles, Credentials } from './credentials.ts'
 
 export interface RenewalOptions {
@@ -89,7 +90,7 @@ export class RenewedCredentials {
   }
 
   private reject(error: unknown): void {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     if (reason !== this.lastRejection) this.options.onRejected(reason)
     this.lastRejection = reason
   }

@@ -13,6 +13,7 @@
  * sends this id in its join request, which makes joining idempotent: every retry yields the same
  * node id.
  */
+import { messageOf } from '../base/message-of.ts'
 import { assert } from '../base/assert.ts'
 import { FatalError } from '../base/errors.ts'
 import { type NodeId, nodeId } from '../base/ids.ts'
@@ -24,7 +25,6 @@ import type { Engine } from './engine.ts'
 import {
   directoryOf,
   errorCodeOf,
-  fileErrorText,
   type FileSystem,
   isDiskFull,
   joinPath,
@@ -394,10 +394,7 @@ async function withDirectoryErrors<Result>(
         : isDiskFull(error)
           ? 'free space on its disk'
           : 'check the path and the disk'
-    throw unusable(
-      `data directory ${path} cannot be used: ${fileErrorText(error)}; ${advice}`,
-      error,
-    )
+    throw unusable(`data directory ${path} cannot be used: ${messageOf(error)}; ${advice}`, error)
   }
 }
 

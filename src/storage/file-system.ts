@@ -88,11 +88,6 @@ export function writeFully(
   })
 }
 
-/** A file operation's failure as text. */
-export function fileErrorText(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}
-
 export function joinPath(directory: string, name: string): string {
   return directory.endsWith('/') ? directory + name : `${directory}/${name}`
 }

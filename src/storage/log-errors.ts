@@ -2,8 +2,8 @@
  * The fatal errors of the Raft log. Each message states in one line what happened, where, and what
  * to do.
  */
+import { messageOf } from '../base/message-of.ts'
 import { FatalError } from '../base/errors.ts'
-import { fileErrorText } from './file-system.ts'
 
 const REBUILD =
   'move its data directory away, start it on an empty one with --join (without --node-id and --members), ' +
@@ -32,7 +32,7 @@ export function logWriteFailed(path: string, error: unknown): FatalError {
   if (error instanceof FatalError) return error
   return new FatalError(
     'log-write-failed',
-    `cannot write the Raft log at ${path}: ${fileErrorText(error)}; the disk may have lost data, so this process ` +
+    `cannot write the Raft log at ${path}: ${messageOf(error)}; the disk may have lost data, so this process ` +
       'stops and acknowledges nothing more: check the disk, then restart the node',
     { cause: error },
   )

@@ -3,12 +3,12 @@
  * after a restart, and when a shard's log is relocated. Every entry's checksum is verified. A
  * corrupt entry is fatal (`log-corrupt`), because it may have been acknowledged.
  */
+import { messageOf } from '../base/message-of.ts'
 import { assert } from '../base/assert.ts'
 import { ByteReader, MalformedBytes } from '../base/bytes.ts'
 import type { ReplicaId, ShardId } from '../base/ids.ts'
 import type { Entry } from '../raft/messages.ts'
 import type { EntryIndex } from './entry-index.ts'
-import { fileErrorText } from './file-system.ts'
 import { logCorrupt } from './log-errors.ts'
 import type { WalFile } from './wal-files.ts'
 import { encodedEntryBytes, readEntry } from './wal-records.ts'
@@ -133,7 +133,7 @@ async function readPlan(
   try {
     count = await file.file.read(bytes, plan.from)
   } catch (error) {
-    throw logCorrupt(file.path, plan.from, `it cannot be read: ${fileErrorText(error)}`)
+    throw logCorrupt(file.path, plan.from, `it cannot be read: ${messageOf(error)}`)
   }
   if (count < bytes.length) throw logCorrupt(file.path, plan.from + count, 'unexpected end of file')
   // If other bytes make up most of the buffer, copy the entries, so that they do not keep all of it

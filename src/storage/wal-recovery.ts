@@ -7,8 +7,8 @@
  * Frames are written one at a time, so none can follow a torn one. If one does, durable data has
  * been lost, possibly an acknowledged entry or a vote, and the node must not start.
  */
+import { messageOf } from '../base/message-of.ts'
 import { ByteReader, MalformedBytes } from '../base/bytes.ts'
-import { fileErrorText } from './file-system.ts'
 import { logCorrupt } from './log-errors.ts'
 import type { WalFile } from './wal-files.ts'
 import { FIRST_FRAME_OFFSET, findFrame, frameAt, roundUpToPage } from './wal-format.ts'
@@ -85,7 +85,7 @@ class RecoveryReader {
     try {
       count = await file.file.read(content, 0)
     } catch (error) {
-      throw logCorrupt(file.path, 0, `it cannot be read: ${fileErrorText(error)}`)
+      throw logCorrupt(file.path, 0, `it cannot be read: ${messageOf(error)}`)
     }
     if (count < file.bytes) throw logCorrupt(file.path, count, 'unexpected end of file')
     return content

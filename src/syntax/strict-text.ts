@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
+import { messageOf } from '../base/message-of.ts'
 import { encodingOf, REPLACEMENT } from '../base/text-encoding.ts'
 import { usageError } from '../base/exit.ts'
 
@@ -39,7 +40,7 @@ export function readInput(path: string): Buffer {
   try {
     return readFileSync(path === '-' ? 0 : path)
   } catch (error) {
-    throw usageError(`cannot read ${path}: ${error instanceof Error ? error.message : ''}`)
+    throw usageError(`cannot read ${path}: ${messageOf(error)}`)
   }
 }
 

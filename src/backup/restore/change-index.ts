@@ -8,7 +8,8 @@ import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { xxh3 } from '@node-rs/xxhash'
-import { BackupError, messageOf } from '../errors.ts'
+import { messageOf } from '../../base/message-of.ts'
+import { BackupError } from '../errors.ts'
 
 const HASH_BYTES = 16
 /** The hash, then the timestamp as a double; 0 marks a free slot. */

@@ -8,7 +8,8 @@ import { constants } from 'node:fs'
 import { link, lstat, mkdir, open, readdir, rmdir, unlink } from 'node:fs/promises'
 import { constants as system } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
-import { BackupError, damagedFile, messageOf } from '../errors.ts'
+import { messageOf } from '../../base/message-of.ts'
+import { BackupError, damagedFile } from '../errors.ts'
 import { FILE_BYTES_MAX, type Store, type StoredFile } from './store.ts'
 
 /** A repository holds all data and the password hashes, so only its owner may read it. */

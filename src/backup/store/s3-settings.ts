@@ -4,8 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { messageOf } from '../../base/message-of.ts'
 import { quoted } from '../../base/printable.ts'
-import { BackupError, messageOf } from '../errors.ts'
+import { BackupError } from '../errors.ts'
 import { parseProfiles, type Section } from './aws-profile.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>

@@ -1,11 +1,12 @@
 /** A store under a prefix of an S3 bucket. Files are small enough to need no multipart upload. */
 import { createHash } from 'node:crypto'
 import type { XmlElement } from '@rgrove/parse-xml'
+import { messageOf } from '../../base/message-of.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import type { Timer } from '../../base/clock.ts'
 import { printable, quoted } from '../../base/printable.ts'
 import { randomJitter } from '../../client/dispatch/random.ts'
-import { BackupError, messageOf } from '../errors.ts'
+import { BackupError } from '../errors.ts'
 import { checkInterrupted, sleep, type Runtime } from '../runtime.ts'
 import { RotatingSettings } from './rotating-settings.ts'
 import { childrenOf, rootOf, sendS3Request, textOf } from './s3-request.ts'

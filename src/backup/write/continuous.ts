@@ -3,8 +3,9 @@
  * data. Periodic snapshots and the read-back before expiry run in the background, so that they do
  * not delay the segments.
  */
+import { messageOf } from '../../base/message-of.ts'
 import { hasCode } from '../cluster.ts'
-import { isBackupError, messageOf } from '../errors.ts'
+import { isBackupError } from '../errors.ts'
 import { Catalog, type Damage } from '../repository/catalog.ts'
 import { planExpiry } from '../repository/garbage.ts'
 import type { Manifest } from '../repository/manifest.ts'

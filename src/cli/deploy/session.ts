@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import type { Command } from 'commander'
+import { messageOf } from '../../base/message-of.ts'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { Hints } from '../../base/hints.ts'
 import { quoted } from '../../base/printable.ts'
@@ -261,7 +262,7 @@ export class DeploySession {
       await work()
       this.audit.record({ ends: what, well: true })
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error)
+      const message = messageOf(error)
       this.audit.record({ ends: what, well: false, error: message })
       throw error
     }

@@ -1,5 +1,6 @@
 /** Runs the load in one or more worker processes and collects their results. */
 import { fork } from 'node:child_process'
+import { messageOf } from '../../base/message-of.ts'
 import type { BenchPlan, BenchResult, Progress } from './plan.ts'
 import { runWorker } from './runner.ts'
 
@@ -22,7 +23,7 @@ export function serveAsWorker(): void {
     runWorker(plan, (progress) => process.send!({ progress })).then(
       (result) => sendAndExit({ result }),
       (error: unknown) => {
-        sendAndExit({ error: error instanceof Error ? error.message : String(error) })
+        sendAndExit({ error: messageOf(error) })
       },
     )
   })

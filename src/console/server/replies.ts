@@ -1,4 +1,5 @@
 /** Turns the results and errors of cluster calls into replies for the browser. */
+import { messageOf } from '../../base/message-of.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
 import type { Failure, Reply } from '../api/routes.ts'
@@ -8,7 +9,7 @@ const MESSAGE_LENGTH_MAX = 1000
 
 export function failureOf(error: unknown): Failure {
   const code = error instanceof RingKvError ? error.code : 'INTERNAL'
-  const message = error instanceof Error ? error.message : String(error)
+  const message = messageOf(error)
   return { code, message: shortened(message, MESSAGE_LENGTH_MAX) }
 }
 

@@ -1,4 +1,5 @@
 /** Executes plans and inspects the state of hosts. */
+import { messageOf } from '../../base/message-of.ts'
 import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import type { Host } from '../topology/topology.ts'
@@ -64,8 +65,4 @@ function succeeded<Result>(
   )
   if (failures.length > 0) throw new ExecutionError(failures.join('\n'))
   return results.map((result) => (result as PromiseFulfilledResult<Result>).value)
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

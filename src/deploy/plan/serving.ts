@@ -1,5 +1,6 @@
 /** Waits until a newly started cluster is available. */
 import { setTimeout as pause } from 'node:timers/promises'
+import { messageOf } from '../../base/message-of.ts'
 import { systemClock } from '../../base/clock.ts'
 import { AdminClient } from '../../client/api/admin-client.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
@@ -45,6 +46,6 @@ async function whatIsMissing(admin: AdminClient, nodes: number): Promise<string>
     const isLed = shards > 0 && shardsWithLeader >= shards
     return isLed ? '' : `${shardsWithLeader} of ${shards} shards have a leader`
   } catch (error) {
-    return error instanceof Error ? error.message : String(error)
+    return messageOf(error)
   }
 }

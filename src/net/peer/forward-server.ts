@@ -4,6 +4,7 @@
  * caller does not read its responses.
  */
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js'
+import { messageOf } from '../../base/message-of.ts'
 import type { Scheduler } from '../../base/clock.ts'
 import { nodeId, timestamp, type NodeId } from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
@@ -65,7 +66,7 @@ export class ForwardServer {
     try {
       frame = wire.ForwardFrame.decode(bytes)
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = messageOf(error)
       this.options.log({ kind: 'malformed-frame', peer: this.call.getPeer(), reason })
       this.call.emit('error', new Error(reason))
       return

@@ -12,6 +12,7 @@ import {
   type ServerUnaryCall,
   type ServerWritableStream,
 } from '@grpc/grpc-js'
+import { messageOf } from '../../base/message-of.ts'
 import { decodeMembersRequest } from './members-codec.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
@@ -71,7 +72,7 @@ function raftHandlers(services: NodeServices): Handlers<typeof RAFT_SERVICE> {
         .snapshot(decodeSnapshotRequest(call.request))
         .then((source) => sendSnapshot(call, source))
         .catch((error: unknown) => {
-          const details = error instanceof Error ? error.message : String(error)
+          const details = messageOf(error)
           const coded = error instanceof RingKvError ? statusOfError(encodeError(error)) : undefined
           call.emit('error', coded ?? { code: status.UNAVAILABLE, details })
         })
@@ -135,7 +136,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
         .then(
           (response) => callback(null, response),
           (error: unknown) => {
-            const details = error instanceof Error ? error.message : String(error)
+            const details = messageOf(error)
             callback({ code: status.UNAVAILABLE, details })
           },
         )

@@ -3,6 +3,7 @@
  * redials with exponential backoff (100 ms to 1 s) whenever it ends. Each attempt uses a new
  * connection with its own timeout, because grpc-js has no connect timeout.
  */
+import { messageOf } from '../../base/message-of.ts'
 import { AssertionError } from '../../base/assert.ts'
 import type { Client, ClientReadableStream } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
@@ -92,7 +93,7 @@ export class Redialer<Call extends PeerCall> {
       // Malformed bytes end the stream. A failed assertion is a local bug and must not be mistaken
       // for that.
       if (error instanceof AssertionError) throw error
-      this.lost(call, error instanceof Error ? error.message : String(error))
+      this.lost(call, messageOf(error))
     }
   }
 

@@ -10,6 +10,7 @@
  * A session accepts no requests and reports no frames until its node is known to belong to the
  * expected cluster.
  */
+import { messageOf } from '../../base/message-of.ts'
 import { HighChurnMap } from '../../base/high-churn-map.ts'
 import { Metadata, status, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
@@ -209,7 +210,7 @@ class GrpcSession implements ClientSession {
     try {
       this.requests.add(CLIENT_FRAME_REQUESTS, wire.Request, request, ONE_REQUEST_BYTES_MAX)
     } catch (error) {
-      throw invalid(`the request cannot be sent: ${error instanceof Error ? error.message : ''}`)
+      throw invalid(`the request cannot be sent: ${messageOf(error)}`)
     }
   }
 
@@ -250,7 +251,7 @@ class GrpcSession implements ClientSession {
     try {
       frame = wire.ServerFrame.decode(bytes)
     } catch (error) {
-      this.fail(`the node sent a malformed frame: ${error instanceof Error ? error.message : ''}`)
+      this.fail(`the node sent a malformed frame: ${messageOf(error)}`)
       return
     }
     if (frame.leaving) this.events.leaving()

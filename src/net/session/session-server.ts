@@ -12,6 +12,7 @@
  * an open request, it gets an error response, under its own id if that is usable and otherwise
  * under 0. Only a structurally invalid frame ends the session.
  */
+import { messageOf } from '../../base/message-of.ts'
 import { HighChurnMap } from '../../base/high-churn-map.ts'
 import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js'
 import { responseMarginMs } from '../../base/response-margin.ts'
@@ -231,7 +232,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
       // Also yield at the end of a frame: handling the next one would delay these responses.
       if (handled >= REQUESTS_PER_TURN / 2) this.deferRemainder(frame.subarray(reader.pos))
     } catch (error) {
-      const reason = textOf(error)
+      const reason = messageOf(error)
       this.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
       this.abort(
         error instanceof RingKvError ? error : invalid(`the frame cannot be decoded: ${reason}`),
@@ -502,8 +503,4 @@ function idOf(request: Uint8Array): number {
 
 function noHello(): RingKvError {
   return invalid('the first frame of a session must carry a hello')
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

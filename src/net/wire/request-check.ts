@@ -4,6 +4,7 @@
  * generated from the proto files, so they cover new fields and enums automatically.
  */
 import { isUtf8 } from 'node:buffer'
+import { messageOf } from '../../base/message-of.ts'
 import { ENUMS, MESSAGES, REQUESTS } from '../../gen/schema.js'
 import { RingKvError } from '../../base/errors.ts'
 import { wireReader, type WireReader } from './protobuf.ts'
@@ -68,7 +69,7 @@ export function tooLarge(size: number, bytesMax: number): RingKvError {
  * is invalid.
  */
 export function undecodable(type: string, bytes: Uint8Array, error: unknown): RingKvError {
-  const reason = error instanceof Error ? error.message : String(error)
+  const reason = messageOf(error)
   return invalid(scalarProblem(type, bytes) ?? `the request cannot be decoded: ${reason}`)
 }
 

@@ -6,6 +6,7 @@
  * An address is probed once per process run of a node, and then repeatedly while the probe fails or
  * no peer heartbeats arrive from that node.
  */
+import { messageOf } from '../../base/message-of.ts'
 import type { Clock } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
@@ -94,7 +95,7 @@ export class Reachability {
       target.failures = 0
     } catch (error) {
       target.failures++
-      target.lastError = error instanceof Error ? error.message : String(error)
+      target.lastError = messageOf(error)
     }
     target.isVerified = target.failures === 0
     target.nextProbeMs = clock.monotonicMs() + PROBE_INTERVAL_MS

@@ -3,6 +3,7 @@
  * and the advertised address, then registers the node with the placement group, which assigns its
  * node id.
  */
+import { messageOf } from '../../base/message-of.ts'
 import type { Scheduler } from '../../base/clock.ts'
 import { NO_CONTACTS } from '../../base/contacts.ts'
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
@@ -98,7 +99,7 @@ export class JoinService {
         return nodes.length === 0 ? undefined : 'another node of this cluster responds there'
       }
       void dial()
-        .catch((error: unknown) => (error instanceof Error ? error.message : String(error)))
+        .catch((error: unknown) => messageOf(error))
         .then(resolve)
         .finally(() => timer.cancel())
     })

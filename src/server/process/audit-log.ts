@@ -2,6 +2,7 @@
  * Opens the audit log of this process according to its configuration, and raises an alarm while the
  * log cannot be written.
  */
+import { messageOf } from '../../base/message-of.ts'
 import { systemClock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
@@ -36,7 +37,7 @@ export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined
     append: (line) => file.append(line),
     required: auditRequired,
     failing: (error) => {
-      reason = error instanceof Error ? error.message : String(error)
+      reason = messageOf(error)
       log('error', 'the audit file cannot be written', { reason })
     },
   })

@@ -6,6 +6,7 @@
  */
 import { isIP } from 'node:net'
 import { X509Certificate } from 'node:crypto'
+import { messageOf } from '../../base/message-of.ts'
 import { hostOfAddress } from '../../base/address.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
@@ -16,7 +17,6 @@ import { decodePacket, decodeToken, hashOfSecret, type Packet } from '../../secu
 import { readPrivate } from '../../security/private-file.ts'
 import {
   errorCodeOf,
-  fileErrorText,
   joinPath,
   replaceSmallFile,
   type FileSystem,
@@ -146,7 +146,7 @@ async function storeFiles(
     await fileSystem.syncDirectory(config.data)
   } catch (error) {
     if (errorCodeOf(error) === '') throw error
-    const message = `cannot store the certificate in ${folder}: ${fileErrorText(error)}`
+    const message = `cannot store the certificate in ${folder}: ${messageOf(error)}`
     throw new FatalError('data-directory-unusable', `${message}; start the node again`)
   }
 }

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
 import { logVerbosity, setLogVerbosity, type Server, type ServerCredentials } from '@grpc/grpc-js'
+import { messageOf } from '../../base/message-of.ts'
 import { ByteBudget } from '../../base/byte-budget.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -28,7 +29,7 @@ import { kvService } from '../../net/session/kv-service.ts'
 import { OpenRequests } from '../../net/session/open-requests.ts'
 import { systemSecrets } from '../../security/secrets.ts'
 import { openDataDirectory, type DataDirectory } from '../../storage/data-directory.ts'
-import { fileErrorText, type FileSystem } from '../../storage/file-system.ts'
+import { type FileSystem } from '../../storage/file-system.ts'
 import { nodeFileSystem } from '../../storage/node-files.ts'
 import { RaftLog } from '../../storage/raft-log.ts'
 import { openRocksEngine } from '../../storage/rocks-engine.ts'
@@ -240,7 +241,7 @@ async function createAndStartNode(
   const clientLimits = clientLimitsOf(config, netLog, security, descriptors)
   const server = new IsolatingServer(clientLimits.serverOptions, netLog)
   const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
-    log('error', 'cannot store the list of revoked certificates', { reason: fileErrorText(error) })
+    log('error', 'cannot store the list of revoked certificates', { reason: messageOf(error) })
   })
   const resources = new ResourceMonitor(config.data)
   await resources.measure()

@@ -12,6 +12,7 @@
  * A shard receives one snapshot at a time. A transfer is abandoned as soon as it can no longer
  * succeed (incoming.ts), and the offer of a new leader then replaces it.
  */
+import { messageOf } from '../../base/message-of.ts'
 import { assert } from '../../base/assert.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -189,7 +190,7 @@ export class SnapshotReceiver {
       this.options.step(shard, { ...message, snapshot })
       await this.waitForInstall(incoming, snapshot)
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = messageOf(error)
       this.options.log('warn', 'failed to receive a snapshot', { shard, peerNode: from, reason })
     }
     this.incoming.delete(shard)

@@ -1,5 +1,5 @@
 /** `kvctl backup list`, `verify` and `status`. */
-import { messageOf } from '../../../backup/errors.ts'
+import { messageOf } from '../../../base/message-of.ts'
 import { Catalog, type Entry } from '../../../backup/repository/catalog.ts'
 import { supersededEntries } from '../../../backup/repository/garbage.ts'
 import { absentNames } from '../../../backup/repository/manifest.ts'

@@ -13,6 +13,7 @@
  * In a file, a condition starts with `if`, an operation of the else branch with `else`, and a
  * comment with `#`.
  */
+import { messageOf } from '../../../base/message-of.ts'
 import type { Compare, Operation, Relation } from '../../../client/index.ts'
 import { intOfText } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
@@ -138,7 +139,7 @@ export function parseScript(text: string): Script {
       else if (/^else\s/.test(line)) script.else.push(parseOperation(line.slice(5)))
       else script.then.push(parseOperation(line))
     } catch (error) {
-      throw usageError(`line ${index + 1}: ${error instanceof Error ? error.message : ''}`)
+      throw usageError(`line ${index + 1}: ${messageOf(error)}`)
     }
   })
   return script

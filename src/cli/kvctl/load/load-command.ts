@@ -2,6 +2,7 @@
 import { accessSync, constants, createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { Option, type Command } from 'commander'
+import { messageOf } from '../../../base/message-of.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable } from '../../../base/printable.ts'
 import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, usageError } from '../../../base/exit.ts'
@@ -128,9 +129,7 @@ async function load(
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
     onPut: (keyspace) => checkpoint?.writesTo(keyspace ?? kv!.core.defaults.keyspace),
     onBadLine: (line, error) => {
-      progress.printAbove(
-        `line ${line}: ${printable(error instanceof Error ? error.message : String(error))}`,
-      )
+      progress.printAbove(`line ${line}: ${printable(messageOf(error))}`)
     },
   })
   const progress = new ProgressLine(process.stderr, (elapsedMs) => {
@@ -254,6 +253,6 @@ function fileSize(file: string): number {
     accessSync(file, constants.R_OK)
     return stats.size
   } catch (error) {
-    throw usageError(`cannot read ${file}: ${error instanceof Error ? error.message : ''}`)
+    throw usageError(`cannot read ${file}: ${messageOf(error)}`)
   }
 }

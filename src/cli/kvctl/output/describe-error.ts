@@ -1,4 +1,5 @@
 /** Converts any error into a message that states what happened and what to do next. */
+import { messageOf } from '../../../base/message-of.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import type { Hints } from '../../../base/hints.ts'
 import { printableLines } from '../../../base/printable.ts'
@@ -45,7 +46,7 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
       lacksPermission ? `${errorLine(error)}\n${PERMISSION_ADVICE}` : errorLine(error),
     )
   }
-  const message = error instanceof Error ? error.message : String(error)
+  const message = messageOf(error)
   return message === '' ? '' : `error: ${hints.within(message)}`
 }
 
