@@ -2,7 +2,7 @@
 import { printableJson } from '../base/printable.ts'
 import { textPrefix } from '../base/text.ts'
 import { describeValue } from '../base/describe-value.ts'
-import { isList, type Scalar, type Value } from '../client/wire/values.ts'
+import { isList, type Scalar, type Value, type ValueType } from '../client/wire/values.ts'
 import { bytesOfBase64, intOfText, parseExactJson } from './exact-json.ts'
 import { usageError } from '../base/exit.ts'
 
@@ -78,16 +78,31 @@ export function valueCell(value: Value): string {
  * or an array of those. Throws a usage error for anything else.
  */
 export function valueOfJson(json: unknown): Value {
-  return Array.isArray(json) ? json.map(scalarOfJson) : scalarOfJson(json)
+  return readJson(json, VALUE_READERS)
 }
 
-function scalarOfJson(json: unknown): Scalar {
-  if (typeof json === 'string') return json
-  if (typeof json === 'number') return BigInt(json)
-  if (typeof json === 'object' && json !== null && Object.keys(json).length === 1) {
-    const { bytes, int } = json as { bytes?: unknown; int?: unknown }
-    if (typeof bytes === 'string') return bytesOfBase64(bytes)
-    if (typeof int === 'string') return intOfText(int)
+/** Returns undefined if the JSON is not a form of the reader's type. */
+type JsonReader = (json: unknown) => Value | undefined
+
+const JSON_READERS: Readonly<Record<ValueType, JsonReader>> = {
+  string: (json) => (typeof json === 'string' ? json : undefined),
+  int: (json) => (typeof json === 'number' ? BigInt(json) : tagged(json, 'int', intOfText)),
+  bytes: (json) => tagged(json, 'bytes', bytesOfBase64),
+  list: (json) =>
+    Array.isArray(json) ? json.map((each) => readJson(each, SCALAR_READERS) as Scalar) : undefined,
+}
+const VALUE_READERS = Object.values(JSON_READERS)
+const SCALAR_READERS = [JSON_READERS.string, JSON_READERS.int, JSON_READERS.bytes]
+
+function tagged(json: unknown, tag: string, parse: (text: string) => Scalar): Scalar | undefined {
+  const text = (json as Record<string, unknown> | null | undefined)?.[tag]
+  return typeof text === 'string' && Object.keys(json!).length === 1 ? parse(text) : undefined
+}
+
+function readJson(json: unknown, readers: readonly JsonReader[]): Value {
+  for (const read of readers) {
+    const value = read(json)
+    if (value !== undefined) return value
   }
   throw usageError(
     `${printableJson(describeValue(JSON.stringify(json)))} is not a value: expected a string, an integer, {"bytes":"<base64>"}, or a list of those`,

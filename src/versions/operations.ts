@@ -8,22 +8,11 @@
  */
 import { assert } from '../base/assert.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
-import type { Edit, EditResult } from './edit.ts'
+import { INITIAL_VALUES, type Edit, type EditResult } from './edit.ts'
 import { storeVersion } from './store-version.ts'
 import { typeOf } from './types/index.ts'
 import type { Value } from './value.ts'
 import type { Version } from './version.ts'
-
-const ZERO: Value = { type: 'int', value: 0n }
-const NO_ELEMENTS: Value = { type: 'list', value: [] }
-
-/** The value that each operation starts from if the key is absent or deleted. */
-const INITIAL_VALUES: { readonly [Op in Edit['op']]: Value } = {
-  increment: ZERO,
-  append: NO_ELEMENTS,
-  prepend: NO_ELEMENTS,
-  remove: NO_ELEMENTS,
-}
 
 const NEVER = timestamp(0)
 

@@ -101,33 +101,53 @@ const LIST_EDIT = new KnownKeys<Extract<Operation, { elements: unknown }>>('a li
   elements: 1,
   omitValue: 1,
 })
-const OPERATION_KEYS: Readonly<Record<Operation['op'], Pick<KnownKeys<Operation>, 'require'>>> = {
-  put: new KnownKeys<Extract<Operation, { op: 'put' }>>('a put', {
-    ...OPERATION,
-    value: 1,
-    ...PUT_KEYS,
-  }),
-  delete: new KnownKeys<Extract<Operation, { op: 'delete' }>>('a delete', {
-    ...OPERATION,
-    ...OVERWRITE_KEYS,
-  }),
-  increment: new KnownKeys<Extract<Operation, { op: 'increment' }>>('an increment', {
-    ...OPERATION,
-    by: 1,
-  }),
-  get: new KnownKeys<Extract<Operation, { op: 'get' }>>('a get', OPERATION),
-  ...{ append: LIST_EDIT, prepend: LIST_EDIT, remove: LIST_EDIT },
-  pop: new KnownKeys<Extract<Operation, { op: 'pop' }>>('a pop', {
-    ...OPERATION,
-    from: 1,
-    count: 1,
-  }),
-  length: new KnownKeys<Extract<Operation, { op: 'length' }>>('a length', OPERATION),
-  range: new KnownKeys<Extract<Operation, { op: 'range' }>>('a range', {
-    ...OPERATION,
-    start: 1,
-    end: 1,
-  }),
+
+interface OperationSpec<Op extends Operation> {
+  readonly fields: KnownKeys<Op>
+  readonly encode: (keyspace: string, key: Key, op: Op, clock: ClusterClock) => WireOperation
+}
+
+const OPERATIONS: { readonly [Op in Operation as Op['op']]: OperationSpec<Op> } = {
+  put: {
+    fields: new KnownKeys('a put', { ...OPERATION, value: 1, ...PUT_KEYS }),
+    encode: (keyspace, key, op, clock) => ({ put: putRequest(keyspace, key, op.value, op, clock) }),
+  },
+  delete: {
+    fields: new KnownKeys('a delete', { ...OPERATION, ...OVERWRITE_KEYS }),
+    encode: (keyspace, key, op) => ({ delete: deleteRequest(keyspace, key, op) }),
+  },
+  increment: {
+    fields: new KnownKeys('an increment', { ...OPERATION, by: 1 }),
+    encode: (keyspace, key, op) => ({ increment: incrementRequest(keyspace, key, op.by) }),
+  },
+  get: {
+    fields: new KnownKeys('a get', OPERATION),
+    encode: (keyspace, key) => ({ get: { keyspace, key: keyBytes(key) } }),
+  },
+  append: {
+    fields: LIST_EDIT,
+    encode: (keyspace, key, op) => ({ listAppend: listRequest(keyspace, key, op.elements, op) }),
+  },
+  prepend: {
+    fields: LIST_EDIT,
+    encode: (keyspace, key, op) => ({ listPrepend: listRequest(keyspace, key, op.elements, op) }),
+  },
+  remove: {
+    fields: LIST_EDIT,
+    encode: (keyspace, key, op) => ({ listRemove: listRequest(keyspace, key, op.elements, op) }),
+  },
+  pop: {
+    fields: new KnownKeys('a pop', { ...OPERATION, from: 1, count: 1 }),
+    encode: (keyspace, key, op) => ({ listPop: popRequest(keyspace, key, popOf(op, op.count)) }),
+  },
+  length: {
+    fields: new KnownKeys('a length', OPERATION),
+    encode: (keyspace, key) => ({ listLength: { keyspace, key: keyBytes(key) } }),
+  },
+  range: {
+    fields: new KnownKeys('a range', { ...OPERATION, start: 1, end: 1 }),
+    encode: (keyspace, key, op) => ({ listRange: rangeRequest(keyspace, key, op) }),
+  },
 }
 const COMPARE_KEYS = new KnownKeys<Compare>('a compare', {
   ...TARGET,
@@ -243,37 +263,18 @@ export function encodeOperation(
   defaultKeyspace: string,
   clock: ClusterClock,
 ): WireOperation {
-  if (!Object.hasOwn(OPERATION_KEYS, operation.op)) {
-    const known = Object.keys(OPERATION_KEYS).join(', ')
+  if (!Object.hasOwn(OPERATIONS, operation.op)) {
+    const known = Object.keys(OPERATIONS).join(', ')
     throw invalid(
       `the "op" of an operation must be one of ${known}, not ${describeValue(operation.op)}`,
     )
   }
-  OPERATION_KEYS[operation.op].require(operation)
+  const { fields, encode } = OPERATIONS[operation.op] as OperationSpec<Operation>
+  fields.require(operation)
   const key = toKey(operation.key)
-  const keyspace = keyspaceOr(operation, defaultKeyspace)
-  switch (operation.op) {
-    case 'put':
-      return { put: putRequest(keyspace, key, operation.value, operation, clock) }
-    case 'delete':
-      return { delete: deleteRequest(keyspace, key, operation) }
-    case 'increment':
-      return { increment: incrementRequest(keyspace, key, operation.by) }
-    case 'append':
-      return { listAppend: listRequest(keyspace, key, operation.elements, operation) }
-    case 'prepend':
-      return { listPrepend: listRequest(keyspace, key, operation.elements, operation) }
-    case 'remove':
-      return { listRemove: listRequest(keyspace, key, operation.elements, operation) }
-    case 'pop':
-      return { listPop: popRequest(keyspace, key, popOf(operation, operation.count)) }
-    case 'length':
-      return { listLength: { keyspace, key: keyBytes(key) } }
-    case 'range':
-      return { listRange: rangeRequest(keyspace, key, operation) }
-    case 'get':
-      return { get: { keyspace, key: keyBytes(key) } }
-  }
+  const { keyspace } = operation
+  const name = keyspace === undefined ? defaultKeyspace : keyspaceName(keyspace)
+  return encode(name, key, operation, clock)
 }
 
 /** The fields of all kinds of compare. One that is undefined counts as absent. */
@@ -317,17 +318,8 @@ export function keyspaceOr(
 /** The keys by which the outcome of these operations can be resolved. */
 export function operationKeys(operations: readonly WireOperation[]): OperationKey[] {
   return operations.map((operation) => {
-    const body =
-      operation.put ??
-      operation.delete ??
-      operation.increment ??
-      operation.listAppend ??
-      operation.listPrepend ??
-      operation.listRemove ??
-      operation.get ??
-      operation.listPop ??
-      operation.listLength ??
-      operation.listRange
+    // An encoded operation has one field.
+    const [body] = Object.values(operation) as WireOperation[NonNullable<WireOperation['kind']>][]
     return { keyspace: body?.keyspace ?? '', key: body?.key ?? NONE }
   })
 }

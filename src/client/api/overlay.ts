@@ -16,18 +16,8 @@ import type { WriteOperation } from './operations.ts'
  * back any other write adds its key to the read set.
  */
 export function isBlind(operation: WriteOperation): boolean {
-  switch (operation.op) {
-    case 'put':
-      return operation.context === undefined && operation.ifAbsent !== true
-    case 'delete':
-      return operation.context === undefined
-    case 'increment':
-    case 'append':
-    case 'prepend':
-    case 'remove':
-    case 'pop':
-      return false
-  }
+  if (operation.op === 'put') return operation.context === undefined && operation.ifAbsent !== true
+  return operation.op === 'delete' && operation.context === undefined
 }
 
 /**

@@ -14,6 +14,7 @@ import { isWellFormedValue } from '../../versions/value-codec.ts'
 import { POLICIES } from '../../versions/version.ts'
 import type { OfflineClockState } from './offline-clock.ts'
 import type { OfflineKeyState } from './offline-key.ts'
+import { LIST_EDITS } from '../../versions/edit.ts'
 
 const FORMAT = 1
 
@@ -35,23 +36,22 @@ function makeSchema() {
     .string()
     .regex(/^-?\d{1,19}$/)
     .transform(BigInt)
-  const scalar = z
-    .union([
-      z.strictObject({ int }).transform((one): Scalar => ({ type: 'int', value: one.int })),
-      z
-        .strictObject({ string: z.string() })
-        .transform((one): Scalar => ({ type: 'string', value: one.string })),
-      z
-        .strictObject({ bytes: base64 })
-        .transform((one): Scalar => ({ type: 'bytes', value: one.bytes })),
-    ])
-    .refine(isWellFormedValue)
-  const value = z.union([
-    scalar,
-    z
+  const scalars: Record<Scalar['type'], z.ZodType<Scalar>> = {
+    int: z.strictObject({ int }).transform((one): Scalar => ({ type: 'int', value: one.int })),
+    string: z
+      .strictObject({ string: z.string() })
+      .transform((one): Scalar => ({ type: 'string', value: one.string })),
+    bytes: z
+      .strictObject({ bytes: base64 })
+      .transform((one): Scalar => ({ type: 'bytes', value: one.bytes })),
+  }
+  const scalar = z.union(Object.values(scalars)).refine(isWellFormedValue)
+  const others: Record<Exclude<Value, Scalar>['type'], z.ZodType<Value>> = {
+    list: z
       .strictObject({ list: z.array(scalar) })
       .transform((one): Value => ({ type: 'list', value: one.list })),
-  ])
+  }
+  const value = z.union([scalar, ...Object.values(others)])
   const absentOr = value.nullable().transform((found) => found ?? undefined)
   const dates = { date: count, firstDate: count.optional() }
   const operation = z.discriminatedUnion('op', [
@@ -62,11 +62,7 @@ function makeSchema() {
       by: int.refine((by) => isWellFormedValue({ type: 'int', value: by })),
       ...dates,
     }),
-    z.strictObject({
-      op: z.enum(['append', 'prepend', 'remove']),
-      elements: z.array(scalar),
-      ...dates,
-    }),
+    z.strictObject({ op: z.enum(LIST_EDITS), elements: z.array(scalar), ...dates }),
   ])
   const rising = z
     .array(count)
@@ -143,7 +139,13 @@ function keyJson(state: OfflineKeyState): object {
   }
 }
 
-function operationJson(each: NonNullable<OfflineKeyState['edit']>['operations'][number]): object {
+/** Only an operation that the schema can import may be exported. */
+type OperationJson = NonNullable<ExportedKey['edit']>['operations'][number]
+type ExportedKey = z.input<ReturnType<typeof makeSchema>>['keys'][number]
+
+function operationJson(
+  each: NonNullable<OfflineKeyState['edit']>['operations'][number],
+): OperationJson {
   switch (each.op) {
     case 'put':
       return { ...each, value: valueJson(each.value) }

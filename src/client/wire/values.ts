@@ -16,6 +16,7 @@ import {
   type Scalar as TypedScalar,
   type Value as TypedValue,
 } from '../../versions/value.ts'
+import { kindOf } from '../../net/wire/oneof.ts'
 
 /**
  * A scalar to write: text, bytes, or an integer in the signed 64-bit range. A `number` must be a
@@ -78,16 +79,11 @@ function encodeScalar(input: ScalarInput): WireScalar {
 /** `undefined` for an absent value. Bytes are copied, since the wire's are views into a frame. */
 export function decodeValue(encoded: WireValue | null | undefined): Value | undefined {
   if (encoded === null || encoded === undefined) return undefined
-  if (encoded.list !== null && encoded.list !== undefined) {
-    return (encoded.list.elements ?? []).map(decodeScalar)
-  }
-  return decodeScalar(encoded)
-}
-
-function decodeScalar(encoded: Omit<WireScalar, 'kind'>): Scalar {
-  if (encoded.string !== null && encoded.string !== undefined) return encoded.string
-  if (encoded.int !== null && encoded.int !== undefined) return encoded.int
-  if (encoded.bytes !== null && encoded.bytes !== undefined) return new Uint8Array(encoded.bytes)
+  const kind = encoded.kind ?? kindOf(encoded)
+  if (kind === 'string' || kind === 'int') return encoded[kind]!
+  if (kind === 'bytes') return new Uint8Array(encoded.bytes!)
+  if (kind === 'list') return (encoded.list!.elements ?? []).map(decodeValue) as Scalar[]
+  kind satisfies undefined
   throw new RingKvError(
     'INTERNAL',
     'the server sent a value of a type that this client does not know; use a newer client',

@@ -26,6 +26,7 @@ import { credentialsOf, type Identity } from '../grpc/caller.ts'
 import { cutOffCall } from '../grpc/grpc-internals.ts'
 import { EncodedResponse, KV_SERVICE, type Handlers } from '../grpc/services.ts'
 import { serveSession, type SessionServerOptions } from './session-server.ts'
+import { WRITE_KINDS, type WriteKind } from '../wire/operations.ts'
 
 export interface KvServiceOptions extends SessionServerOptions {
   readonly clock: Clock
@@ -55,6 +56,8 @@ export function kvService(
       new UnaryRequester(call, response, callback).start(handler, request, options)
     }
   }
+  const methodOf = (kind: WriteKind) => kind[0]!.toUpperCase() + kind.slice(1)
+  const writes = WRITE_KINDS.map((kind) => [methodOf(kind), unary(kind, 'written')])
   return {
     Session: (call: ServerDuplexStream<Buffer, Buffer>) => serveSession(call, handler, options),
     Get: unary('get', 'get'),
@@ -62,13 +65,7 @@ export function kvService(
     ScanPage: unary('scan', 'scan'),
     Scan: (call: ScanCall) => new StreamRequester(call, scanStep).start(handler, options),
     Watch: (call: WatchCall) => new StreamRequester(call, watchStep).start(handler, options),
-    Put: unary('put', 'written'),
-    Delete: unary('delete', 'written'),
-    Increment: unary('increment', 'written'),
-    ListAppend: unary('listAppend', 'written'),
-    ListPrepend: unary('listPrepend', 'written'),
-    ListRemove: unary('listRemove', 'written'),
-    ListPop: unary('listPop', 'written'),
+    ...(Object.fromEntries(writes) as Record<Capitalize<WriteKind>, ReturnType<typeof unary>>),
     ListLength: unary('listLength', 'listRange'),
     ListRange: unary('listRange', 'listRange'),
     ListWait: unary('listWait', 'listWait'),

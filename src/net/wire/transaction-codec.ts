@@ -17,26 +17,16 @@ import type { ReadRow } from '../../shard/messages/request.ts'
 import type { RangeCheck, ReadCheck, WriteResult } from '../../txn/types.ts'
 import { listRange, type ListBounds } from '../../versions/list-access.ts'
 import { isOrdered, valueBytes } from '../../versions/value-codec.ts'
-import {
-  decodeBounds,
-  decodePop,
-  encodeListRange,
-  LENGTH_ONLY,
-  requireQueues,
-  type VersionedContext,
-} from './list-codec.ts'
+import { encodeListRange, requireQueues, type VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeRow } from './read-codec.ts'
 import { wire } from './protobuf.ts'
 import { boundOf, invalid, keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
 import { decodeValue } from './value-codec.ts'
-import {
-  decodeDelete,
-  decodeIncrement,
-  decodeListEdit,
-  decodePut,
-  encodeWriteResult,
-} from './write-codec.ts'
+import { encodeWriteResult } from './write-codec.ts'
+import { READS, WRITES, type ReadKind, type WriteKind } from './operations.ts'
+import { operationBytes } from '../../shard/messages/operation-codec.ts'
+import { kindOf } from './oneof.ts'
 
 export interface OneShot {
   readonly compares: readonly Compare[]
@@ -87,9 +77,7 @@ export function decodeTransact(
   }
   let bytes = 0
   for (const compare of decoded.compares) bytes += compareBytes(compare)
-  for (const operation of decoded.then) bytes += operationBytes(operation)
-  for (const operation of decoded.otherwise) bytes += operationBytes(operation)
-  checkBytes(context, bytes)
+  checkBytes(context, bytes, decoded.then.concat(decoded.otherwise))
   return decoded
 }
 
@@ -118,8 +106,7 @@ export function decodeCommit(
     bytes += range.start.length + range.end.length
     for (const row of range.rows) bytes += row.key.length
   }
-  for (const operation of decoded.writes) bytes += operationBytes(operation)
-  checkBytes(context, bytes)
+  checkBytes(context, bytes, decoded.writes)
   return decoded
 }
 
@@ -160,10 +147,11 @@ function decodeOperation(
   context: VersionedContext,
   operation: wire.Operation.$Properties,
 ): TransactOperation {
+  const kind = operation.kind ?? kindOf(operation)
+  if (kind === undefined || !(kind in READS)) return decodeWrite(context, operation)
   // A length or range is read as a get, whose result `encodeTransactOutcome` cuts down.
-  const get = operation.get ?? operation.listLength ?? operation.listRange
-  if (get === null || get === undefined) return decodeWrite(context, operation)
-  if (get !== operation.get) requireQueues(context, 'a length or range read')
+  const get = operation[kind as ReadKind]!
+  if (kind !== 'get') requireQueues(context, 'a length or range read')
   if ((get.at ?? 0) !== 0) throw invalid('a get inside a transaction cannot specify a read time')
   const keyspace = keyspaceOf(context, get.keyspace).id
   return { op: 'get', keyspace, key: keyOf(context, get.key) }
@@ -173,15 +161,11 @@ function decodeWrite(
   context: VersionedContext,
   operation: wire.Operation.$Properties,
 ): WriteOperation {
-  if (operation.put) return decodePut(context, operation.put)
-  if (operation.delete) return decodeDelete(context, operation.delete)
-  if (operation.increment) return decodeIncrement(context, operation.increment)
-  if (operation.listAppend) return decodeListEdit(context, 'append', operation.listAppend)
-  if (operation.listPrepend) return decodeListEdit(context, 'prepend', operation.listPrepend)
-  if (operation.listRemove) return decodeListEdit(context, 'remove', operation.listRemove)
-  if (operation.listPop) return decodePop(context, operation.listPop)
+  const kind = operation.kind ?? kindOf(operation)
+  if (kind !== undefined && kind in WRITES)
+    return WRITES[kind as WriteKind](context, operation[kind]!)
   throw invalid(
-    (operation.get ?? operation.listLength ?? operation.listRange)
+    kind !== undefined && kind in READS
       ? 'a commit accepts only writes; reads belong in its read set'
       : 'an operation is missing, or of a kind that this server does not know',
   )
@@ -270,7 +254,18 @@ function checkCount(context: RequestContext, count: number): void {
   }
 }
 
-function checkBytes(context: RequestContext, bytes: number): void {
+function checkBytes(
+  context: RequestContext,
+  readBytes: number,
+  operations: readonly TransactOperation[],
+): void {
+  let bytes = readBytes
+  for (const each of operations) {
+    // Unlike a shard, the gateway counts a list's header with the elements of a list edit.
+    if ('elements' in each)
+      bytes += each.key.length + valueBytes({ type: 'list', value: each.elements })
+    else bytes += operationBytes(each)
+  }
   const limit = context.limits.transactionBytes
   if (bytes > limit) {
     throw new RingKvError(
@@ -282,22 +277,6 @@ function checkBytes(context: RequestContext, bytes: number): void {
 
 function compareBytes(compare: Compare): number {
   return compare.key.length + (compare.kind === 'value' ? valueBytes(compare.value) : 0)
-}
-
-function operationBytes(operation: TransactOperation): number {
-  const { key } = operation
-  switch (operation.op) {
-    case 'put':
-      return key.length + operation.context.length + valueBytes(operation.value)
-    case 'delete':
-      return key.length + operation.context.length
-    case 'append':
-    case 'prepend':
-    case 'remove':
-      return key.length + valueBytes({ type: 'list', value: operation.elements })
-    default:
-      return key.length
-  }
 }
 
 /** The outcome of a transaction at the gateway. */
@@ -349,8 +328,8 @@ export function returnedResults(
 }
 
 function listBoundsOf(operation: wire.Operation.$Properties = {}): ListBounds | undefined {
-  if (operation.listLength) return LENGTH_ONLY
-  return operation.listRange ? decodeBounds(operation.listRange) : undefined
+  const kind = operation.kind ?? kindOf(operation)
+  return kind !== undefined && kind in READS ? READS[kind as ReadKind](operation[kind]!) : undefined
 }
 
 function encodeRead(

@@ -7,37 +7,33 @@ import { unreachable } from '../../base/assert.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import type { wire } from './protobuf.ts'
 import { invalid } from './request-context.ts'
+import { kindOf } from './oneof.ts'
 
 /**
  * @throws RingKvError INVALID_ARGUMENT for an absent value or a kind that this server does not know
  */
 export function decodeValue(value: wire.Value.$Properties | null | undefined): Value {
-  const list = value?.list
-  if (list === null || list === undefined) return decodeScalar(value)
-  return { type: 'list', value: decodeScalars(list.elements) }
+  const kind = value?.kind ?? kindOf(value)
+  switch (kind) {
+    case 'int':
+      return { type: kind, value: value!.int! }
+    case 'string':
+      return { type: kind, value: value!.string! }
+    case 'bytes':
+      return { type: kind, value: value!.bytes! }
+    case 'list':
+      return { type: kind, value: decodeScalars(value!.list!.elements) }
+    default:
+      kind satisfies undefined
+      throw invalid('a value is missing, or of a type that this server does not know')
+  }
 }
 
 /** @throws RingKvError INVALID_ARGUMENT */
 export function decodeScalars(
   elements: readonly wire.Scalar.$Properties[] | null | undefined,
 ): Scalar[] {
-  const decoded: Scalar[] = []
-  if (elements !== null && elements !== undefined) {
-    for (const element of elements) decoded.push(decodeScalar(element))
-  }
-  return decoded
-}
-
-function decodeScalar(
-  value: wire.Scalar.$Properties | wire.Value.$Properties | null | undefined,
-): Scalar {
-  if (value !== null && value !== undefined) {
-    const { bytes, string, int } = value
-    if (bytes !== null && bytes !== undefined) return { type: 'bytes', value: bytes }
-    if (string !== null && string !== undefined) return { type: 'string', value: string }
-    if (int !== null && int !== undefined) return { type: 'int', value: int }
-  }
-  throw invalid('a value is missing, or of a type that this server does not know')
+  return (elements ?? []).map(decodeValue) as Scalar[]
 }
 
 export function encodeValue(value: Value): wire.Value.$Properties {

@@ -8,6 +8,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { WriteResult } from '../../txn/types.ts'
+import type { ListEdit } from '../../versions/edit.ts'
 import { expiryProblem } from '../../versions/expiry.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Policy, WriteOutcome } from '../../versions/version.ts'
@@ -107,7 +108,7 @@ export function decodeIncrement(
 /** @throws RingKvError */
 export function decodeListEdit(
   context: VersionedContext,
-  op: 'append' | 'prepend' | 'remove',
+  op: ListEdit['op'],
   request: wire.ListRequest.$Properties,
 ): WriteOperation {
   const keyspace = keyspaceOf(context, request.keyspace).id

@@ -26,7 +26,7 @@ import { Authorizer } from './authorizer.ts'
 import { LoginLimiter } from './login-limiter.ts'
 import { Passwords } from './passwords.ts'
 import { AccessDenials } from './access-denials.ts'
-import { REQUEST_PERMISSIONS } from './request-permissions.ts'
+import { specOf } from './request-table.ts'
 
 export interface AccessControlOptions {
   readonly cluster: ClusterState
@@ -120,9 +120,7 @@ export class AccessControl {
     const { body } = request
     if (body === undefined) return
     try {
-      // `REQUEST_PERMISSIONS` pairs each request kind with a check of that body type.
-      const check = REQUEST_PERMISSIONS[body] as (authorizer: Authorizer, body: unknown) => void
-      check(this.authorizerFor(from.identity), request[body])
+      specOf(body).authorize(this.authorizerFor(from.identity), request[body])
     } catch (error) {
       if (error instanceof RingKvError) {
         this.denials.notify({

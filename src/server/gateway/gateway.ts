@@ -8,7 +8,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { bindToScope, runInScope } from '../../base/request-scope.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
-import { decodeBounds, decodePop, LENGTH_ONLY } from '../../net/wire/list-codec.ts'
+import { decodeBounds, LENGTH_ONLY } from '../../net/wire/list-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
 import { KeyspaceNotInMap } from '../../net/wire/request-context.ts'
@@ -17,19 +17,14 @@ import type {
   SessionHandler,
   SessionRequester,
 } from '../../net/session/request-handler.ts'
-import {
-  decodeDelete,
-  decodeIncrement,
-  decodeListEdit,
-  decodePut,
-} from '../../net/wire/write-codec.ts'
-import type { WriteOperation } from '../../shard/messages/command.ts'
+import { WRITE_KINDS, WRITES, type WriteKind } from '../../net/wire/operations.ts'
+import { REQUESTS } from '../access/request-table.ts'
 import { GatewayContext, type GatewayOptions } from './shared/context.ts'
 import { GatewayConflicts } from './read/conflicts.ts'
 import { readHistory } from './read/history.ts'
 import { readListRange } from './lists/list-reads.ts'
 import { ListWaits } from './lists/list-waits.ts'
-import { MeteredRequest, REQUEST_KINDS, type RequestObserver } from './metered-request.ts'
+import { MeteredRequest, type RequestObserver } from './metered-request.ts'
 import { OneShotReservations } from './txn/one-shot-reservations.ts'
 import { GatewayReservations } from './txn/reservations.ts'
 import { GatewayReads } from './read/reads.ts'
@@ -220,7 +215,7 @@ export class Gateway implements SessionHandler {
     // Every other kind of request counts its own result.
     if (request.body === 'watch' || request.body === 'listWait')
       this.observer.meters.requests.countError(
-        REQUEST_KINDS[request.body],
+        REQUESTS[request.body].metric,
         asRingKvError(error).code,
       )
     this.context.respondError(from, request.id, error)
@@ -313,20 +308,16 @@ function handlersOf(
   const writes = new GatewayWrites(context)
   const transactions = new GatewayTransactions(context, oneShots)
   const conflicts = new GatewayConflicts(context)
-  const write = <Body extends WriteBody>(decode: (body: Body) => WriteOperation): Handler<Body> => {
-    return (from, request, body) => writes.write(from, request, body, decode(body))
+  const write = (kind: WriteKind): Handler<WriteBody> => {
+    const decode = WRITES[kind]
+    return (from, request, body) => writes.write(from, request, body, decode(cluster, body))
   }
+  const singleWrites = Object.fromEntries(WRITE_KINDS.map((kind) => [kind, write(kind)]))
   return {
     get: reads.get.bind(reads),
     batchGet: reads.batchGet.bind(reads),
     scan: reads.scan.bind(reads),
-    put: write((body) => decodePut(cluster, body)),
-    delete: write((body) => decodeDelete(cluster, body)),
-    increment: write((body) => decodeIncrement(cluster, body)),
-    listAppend: write((body) => decodeListEdit(cluster, 'append', body)),
-    listPrepend: write((body) => decodeListEdit(cluster, 'prepend', body)),
-    listRemove: write((body) => decodeListEdit(cluster, 'remove', body)),
-    listPop: write((body) => decodePop(cluster, body)),
+    ...(singleWrites as Record<WriteKind, Handler<WriteBody>>),
     listLength: (from, request, body) => readListRange(context, from, request, body, LENGTH_ONLY),
     listRange: (from, request, body) =>
       readListRange(context, from, request, body, decodeBounds(body)),

@@ -7,42 +7,12 @@ import type { OperationId } from '../../base/ids.ts'
 import { currentScope, type RequestScope } from '../../base/request-scope.ts'
 import type { RequestTiming } from '../../base/request-timing.ts'
 import type { Meters } from '../../metrics/meters.ts'
-import type { KindMeters, RequestKind } from '../../metrics/request-meters.ts'
+import type { KindMeters } from '../../metrics/request-meters.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { traceOf, type FinishedRequest } from './request-trace.ts'
-
-export const REQUEST_KINDS: Readonly<
-  Record<NonNullable<wire.Request['body']> | 'unknown', RequestKind>
-> = {
-  get: 'get',
-  batchGet: 'batch_get',
-  scan: 'scan',
-  put: 'put',
-  delete: 'delete',
-  increment: 'increment',
-  listAppend: 'list_edit',
-  listPrepend: 'list_edit',
-  listRemove: 'list_edit',
-  listPop: 'list_pop',
-  listLength: 'list_read',
-  listRange: 'list_read',
-  listWait: 'list_wait',
-  deleteRange: 'delete_range',
-  batchPut: 'batch_put',
-  transact: 'transact',
-  begin: 'begin',
-  commit: 'commit',
-  resolve: 'resolve',
-  reserve: 'reserve',
-  renew: 'reserve',
-  release: 'reserve',
-  conflicts: 'conflicts',
-  history: 'history',
-  watch: 'watch',
-  unknown: 'unknown',
-}
+import { REQUESTS } from '../access/request-table.ts'
 
 export interface RequestObserver {
   readonly self: number
@@ -73,7 +43,8 @@ export class MeteredRequest implements Requester, RequestScope {
     this.observer = observer
     this.from = from
     this.request = request
-    this.meters = observer.meters.requests.kinds[REQUEST_KINDS[request.body ?? 'unknown']]
+    const metric = request.body ? REQUESTS[request.body].metric : 'unknown'
+    this.meters = observer.meters.requests.kinds[metric]
     this.startMs = observer.clock.monotonicMs()
   }
 

@@ -5,16 +5,12 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { attemptEndMs, timesOf, type FinishedRequest } from './request-trace.ts'
+import { specOf } from '../access/request-table.ts'
 
 /** Shorter stages are left out, in milliseconds. */
 const STAGE_MS_MIN = 0.05
 
 type Part = readonly [name: string, ms: number]
-
-interface KeyRef {
-  readonly keyspace?: string | null
-  readonly key?: Uint8Array | null
-}
 
 /** Divides the request's duration into stages, along the route that took longest. */
 export function slowestPath(
@@ -61,42 +57,11 @@ export function subjectOf(
   request: wire.Request,
   cluster: ClusterState,
 ): Pick<SlowRequest, 'keyspace' | 'key'> {
-  const ref = firstKeyOf(request)
+  const ref = request.body && specOf(request.body).firstKey(request[request.body])
   const keyspace = ref?.keyspace || DEFAULT_KEYSPACE_NAME
   if (!ref || cluster.keyspace(keyspace) === undefined) return { keyspace: '', key: undefined }
   const { key } = ref
   const isValid = key && key.length > 0 && key.length <= cluster.limits.keyBytes
   // Copied, because a view would keep the whole frame in memory.
   return { keyspace, key: isValid ? new Uint8Array(key) : undefined }
-}
-
-function firstKeyOf(request: wire.Request): KeyRef | null | undefined {
-  const { body, batchGet, batchPut, transact, commit } = request
-  switch (body) {
-    case 'batchGet':
-      return { keyspace: batchGet?.keyspace ?? '', key: batchGet?.keys?.[0] ?? null }
-    case 'batchPut':
-      return batchPut?.puts?.[0]
-    case 'transact':
-      return keyOfOperation(transact?.then?.[0]) ?? transact?.compare?.[0]
-    case 'commit':
-      return keyOfOperation(commit?.writes?.[0]) ?? commit?.reads?.[0]
-    case 'resolve':
-    case 'reserve':
-    case 'renew':
-    case 'release':
-      return request[body]?.keys?.[0]
-    case 'begin':
-    case undefined:
-      return undefined
-    default:
-      return request[body]
-  }
-}
-
-function keyOfOperation(operation: wire.Operation.$Properties = {}): KeyRef | null | undefined {
-  const { put, get, increment, listAppend, listPrepend, listRemove } = operation
-  const { listPop, listLength, listRange } = operation
-  const list = listAppend ?? listPrepend ?? listRemove ?? listPop ?? listLength ?? listRange
-  return put ?? operation.delete ?? increment ?? list ?? get
 }

@@ -8,7 +8,7 @@ import type { ClientTraffic } from '../../net/session/client-traffic.ts'
 import { AccessControl } from '../access/access-control.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { Gateway } from '../gateway/gateway.ts'
-import { REQUEST_KINDS, type RequestObserver } from '../gateway/metered-request.ts'
+import type { RequestObserver } from '../gateway/metered-request.ts'
 import { RouteFeed } from '../gateway/route-feed.ts'
 import { slowestPath, subjectOf } from '../gateway/slow-request.ts'
 import { TransactionRunner } from '../gateway/shared/transaction-runner.ts'
@@ -16,6 +16,7 @@ import type { Peers } from '../peers/peers.ts'
 import { ForwardHandler } from '../routing/forward-handler.ts'
 import { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
+import { REQUESTS } from '../access/request-table.ts'
 
 /**
  * A leader reports the stages of a forwarded request from this share of the slow-request threshold.
@@ -44,7 +45,8 @@ export class RequestPath {
     this.slow = new SlowRequests((fields) => log('warn', 'slow request', fields))
     this.traffic = {
       bytes: meters.clientBytes,
-      rejected: (body, code) => meters.requests.countError(REQUEST_KINDS[body ?? 'unknown'], code),
+      rejected: (body, code) =>
+        meters.requests.countError(body ? REQUESTS[body].metric : 'unknown', code),
     }
     const router = new ShardRouter({
       ...{ self, clock, scheduler, random, transport, cluster },

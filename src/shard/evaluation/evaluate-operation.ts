@@ -74,10 +74,9 @@ export function evaluateOperation(
     }
     case 'delete':
       return evaluateCompared(context, write, author, entry, tentative)
-    case 'increment':
-    case 'append':
-    case 'prepend':
-    case 'remove': {
+    case 'pop':
+      return evaluatePop(context, write, author, tentative ?? context.head(entry))
+    default: {
       const current = tentative ?? context.head(entry)
       const edited = editValue(current?.value, write, batch.limits.valueBytes)
       if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
@@ -90,8 +89,6 @@ export function evaluateOperation(
         builtOnExpiry: liveExpiry(current),
       }
     }
-    case 'pop':
-      return evaluatePop(context, write, author, tentative ?? context.head(entry))
   }
 }
 

@@ -20,7 +20,6 @@ import type {
   RejectedWrite,
   WriteResult,
 } from '../../txn/types.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { lockedReply, reject } from './replies.ts'
 import type { CommandOf, Compare, TransactOperation, WriteOperation } from '../messages/command.ts'
@@ -34,6 +33,7 @@ import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
 import { PARTITION_RANGES_SINCE, validateRange, validateRead } from '../reads/validation.ts'
+import { operationBytes } from '../messages/operation-codec.ts'
 
 /** Why a transaction cannot proceed: a key of another shard, a lock, or a rejection. */
 type Stop =
@@ -294,22 +294,4 @@ function validationFailed(what: string): Stop {
 function tooLarge(what: string, limit: number, value: number): Stop {
   const message = `a transaction has at most ${limit} ${what}, this one has ${value}`
   return { kind: 'rejected', rejection: makeRejection('TXN_TOO_LARGE', message) }
-}
-
-/** Bytes of an operation that count toward the transaction size limit. */
-function operationBytes(operation: TransactOperation): number {
-  switch (operation.op) {
-    case 'put':
-      return operation.key.length + operation.context.length + valueBytes(operation.value)
-    case 'delete':
-      return operation.key.length + operation.context.length
-    case 'append':
-    case 'prepend':
-    case 'remove':
-      return operation.elements.reduce((sum, each) => sum + valueBytes(each), operation.key.length)
-    case 'increment':
-    case 'pop':
-    case 'get':
-      return operation.key.length
-  }
 }

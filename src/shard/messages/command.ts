@@ -12,7 +12,8 @@ import type { Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.t
 import type { Epoch, TokenRange } from '../descriptor.ts'
 import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
 import type { Pop } from '../../versions/list-access.ts'
-import type { Scalar, Value } from '../../versions/value.ts'
+import type { Edit } from '../../versions/edit.ts'
+import type { Value } from '../../versions/value.ts'
 import type { Policy } from '../../versions/version.ts'
 
 /** A write to one key. */
@@ -47,21 +48,12 @@ export type WriteOperation =
       readonly ownDots: readonly number[]
       readonly policy: Policy | undefined
     }
-  | {
-      readonly op: 'increment'
+  | (Edit & {
       readonly keyspace: KeyspaceId
       readonly key: Key
-      readonly by: bigint
-    }
-  | {
-      /** Append, prepend (keeping the given order), or remove all equal elements. */
-      readonly op: 'append' | 'prepend' | 'remove'
-      readonly keyspace: KeyspaceId
-      readonly key: Key
-      readonly elements: readonly Scalar[]
-      /** The result omits the new list. Needs evaluation version 3. */
+      /** The result omits the new list. Only for list edits; needs evaluation version 3. */
       readonly omitValue?: true
-    }
+    })
   | PopOperation
 
 /** Removes elements from one end of a list, and returns them. Needs evaluation version 3. */

@@ -5,7 +5,7 @@
 import { unreachable } from '../../base/assert.ts'
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
-import { readScalar, readValue, writeValue } from '../../versions/value-codec.ts'
+import { readScalar, readValue, valueBytes, writeValue } from '../../versions/value-codec.ts'
 import type { Compare, RecordedCommand, TransactOperation, WriteOperation } from './command.ts'
 import {
   policyNumber,
@@ -18,6 +18,7 @@ import {
   writeList,
   writeOperationId,
 } from '../rows/field-codecs.ts'
+import { LIST_EDITS } from '../../versions/edit.ts'
 
 export function writeIdentity(writer: ByteWriter, command: RecordedCommand): void {
   writeOperationId(writer, command.id)
@@ -161,9 +162,9 @@ export function readTransactOperation(reader: ByteReader): TransactOperation {
 }
 
 function readEditWithoutValue(reader: ByteReader): WriteOperation {
-  const op = readMember(reader, OPERATIONS, 'operation')
-  if (op !== 'append' && op !== 'prepend' && op !== 'remove')
-    throw new MalformedBytes(`only a list edit can omit its value, not ${op}`)
+  const name = readMember(reader, OPERATIONS, 'operation')
+  const op = LIST_EDITS.find((edit) => edit === name)
+  if (op === undefined) throw new MalformedBytes(`only a list edit can omit its value, not ${name}`)
   const target = { keyspace: readKeyspace(reader), key: readKey(reader) }
   return { op, ...target, elements: readList(reader, readScalar), omitValue: true }
 }
@@ -177,6 +178,24 @@ export function readWriteOperation(reader: ByteReader): WriteOperation {
 
 function readOwnDots(reader: ByteReader, flags: number): readonly number[] {
   return (flags & HAS_OWN_DOTS) === 0 ? NO_DOTS : readList(reader, (from) => from.varint())
+}
+
+/** Bytes of an operation that count toward the transaction size limit. */
+export function operationBytes(operation: TransactOperation): number {
+  switch (operation.op) {
+    case 'put':
+      return operation.key.length + operation.context.length + valueBytes(operation.value)
+    case 'delete':
+      return operation.key.length + operation.context.length
+    case 'append':
+    case 'prepend':
+    case 'remove':
+      return operation.elements.reduce((sum, each) => sum + valueBytes(each), operation.key.length)
+    case 'increment':
+    case 'pop':
+    case 'get':
+      return operation.key.length
+  }
 }
 
 const COMPARES = ['exists', 'absent', 'value', 'timestamp'] as const

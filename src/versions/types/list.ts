@@ -8,7 +8,7 @@
  */
 import { MalformedBytes } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
-import type { Edit } from '../edit.ts'
+import type { Edit, ListEdit } from '../edit.ts'
 import { mergeLists } from '../merge-list.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { RETAINED_RATIO_MAX } from './bytes.ts'
@@ -172,19 +172,25 @@ function edited(list: ListValue, edit: Edit): ListValue | undefined {
   if (edit.op === 'increment') return undefined
   const chunks = heldChunks(list)
   if (chunks === undefined) return { type: 'list', value: editedArray(list.value, edit) }
-  if (edit.op === 'remove') return chunks.without(edit.elements).toList()
-  const added = encodeChunks(edit.elements)
-  const [front, back] = edit.op === 'append' ? [chunks, added] : [added, chunks]
-  return new Chunks().addAll(front).addAll(back).toList()
+  switch (edit.op) {
+    case 'append':
+      return new Chunks().addAll(chunks).addAll(encodeChunks(edit.elements)).toList()
+    case 'prepend':
+      return new Chunks().addAll(encodeChunks(edit.elements)).addAll(chunks).toList()
+    case 'remove':
+      return chunks.without(edit.elements).toList()
+  }
 }
 
-function editedArray(
-  list: readonly Scalar[],
-  { op, elements }: Exclude<Edit, { op: 'increment' }>,
-): readonly Scalar[] {
-  if (op === 'append') return list.concat(elements)
-  if (op === 'prepend') return elements.concat(list)
-  return list.filter((element) => !elements.some((gone) => scalarsEqual(gone, element)))
+function editedArray(list: readonly Scalar[], { op, elements }: ListEdit): readonly Scalar[] {
+  switch (op) {
+    case 'append':
+      return list.concat(elements)
+    case 'prepend':
+      return elements.concat(list)
+    case 'remove':
+      return list.filter((element) => !elements.some((gone) => scalarsEqual(gone, element)))
+  }
 }
 
 function describeElement(element: Scalar, maxBytes: number): string {

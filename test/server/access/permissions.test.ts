@@ -22,7 +22,7 @@ import { UserPermissions } from '../../../src/placement/state/permissions.ts'
 import type { ClusterView } from '../../../src/placement/map/cluster-view.ts'
 import { ADMIN_PERMISSIONS } from '../../../src/server/access/admin-permissions.ts'
 import { Authorizer } from '../../../src/server/access/authorizer.ts'
-import { REQUEST_PERMISSIONS } from '../../../src/server/access/request-permissions.ts'
+import { REQUESTS, specOf } from '../../../src/server/access/request-table.ts'
 
 type Body = Omit<wire.Request.$Properties, 'id'>
 type Needed =
@@ -51,7 +51,7 @@ function denial(check: () => void): RingKvError | undefined {
 function isAllowed(authorizer: Authorizer, body: Body): boolean {
   const request = wire.Request.decode(encodeMessage(wire.Request, { ...body, id: 1 }))
   const kind = request.body!
-  const check = REQUEST_PERMISSIONS[kind] as (authorizer: Authorizer, body: unknown) => void
+  const check = specOf(kind).authorize
   return denial(() => check(authorizer, request[kind])) === undefined
 }
 
@@ -140,7 +140,7 @@ describe('permissions of client requests', () => {
     const kinds = [...oneof!.matchAll(/\w+ (\w+) = \d+;/g)]
       .map(([, name]) => name!.replaceAll(/_(\w)/g, (_all, letter: string) => letter.toUpperCase()))
       .sort()
-    assert.deepEqual(Object.keys(REQUEST_PERMISSIONS).sort(), kinds)
+    assert.deepEqual(Object.keys(REQUESTS).sort(), kinds)
     const bodies = [...OF_KEY.map(([, of]) => of('x')), ...OF_RANGE.map(([, of]) => of({}))]
     const tested = bodies.map((body) => Object.keys(body)[0])
     const all = new Set([...tested, 'begin', 'resolve', 'renew', 'release'])
@@ -216,11 +216,11 @@ describe('permissions of client requests', () => {
 
   it('of an operation with several kinds at once are those of all kinds', () => {
     const operation = { get: FREE, put: at('secret') }
-    const { transact, commit } = REQUEST_PERMISSIONS
+    const { transact, commit } = REQUESTS
     const authorizer = userWith(ON_FREE)
     const denials = [
-      denial(() => transact(authorizer, new wire.TransactRequest({ then: [operation] }))),
-      denial(() => commit(authorizer, new wire.CommitRequest({ writes: [operation] }))),
+      denial(() => transact.authorize(authorizer, new wire.TransactRequest({ then: [operation] }))),
+      denial(() => commit.authorize(authorizer, new wire.CommitRequest({ writes: [operation] }))),
     ]
     assert.deepEqual(
       denials.map((error) => error?.code),
@@ -247,9 +247,7 @@ describe('permissions of client requests', () => {
   })
 
   it('that are missing are named in the error, which reveals nothing else', () => {
-    const error = denial(() =>
-      REQUEST_PERMISSIONS.get(userWith([]), new wire.GetRequest(at('a:1'))),
-    )
+    const error = denial(() => REQUESTS.get.authorize(userWith([]), new wire.GetRequest(at('a:1'))))
     assert.equal(
       error?.message,
       'user "ada" lacks the permission "read" on key "a:1" of keyspace "users"',

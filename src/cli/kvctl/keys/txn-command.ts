@@ -9,7 +9,13 @@ import type { Output } from '../output/output.ts'
 import type { RunCommand } from '../common/session.ts'
 import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
-import { parseCondition, parseOperation, parseScript, type Script } from './txn-parser.ts'
+import {
+  operationsHelp,
+  parseCondition,
+  parseOperation,
+  parseScript,
+  type Script,
+} from './txn-parser.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
 import { describeWrite } from './write-result.ts'
 import { setOutputRole } from '../output/output-errors.ts'
@@ -22,10 +28,7 @@ interface TxnFlags extends TraceFlags {
 
 const HELP = `
 Operations (each one argument, or one line of a file):
-  put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]
-  get KEY                     del KEY                    incr KEY [BY]
-  append KEY ELEMENT…         prepend KEY ELEMENT…       remove KEY ELEMENT…
-  pop KEY [COUNT] [--back]    length KEY                 range KEY [START [END]]
+${operationsHelp()}
 
 Conditions (--if, all must hold; in a file: lines that begin with "if"):
   'KEY exists'   'KEY absent'   'KEY = VALUE'   'KEY != VALUE'

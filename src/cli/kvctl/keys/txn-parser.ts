@@ -2,10 +2,7 @@
  * The parser of `kvctl txn` scripts. Each line or argument is one operation or condition.
  *
  * ```
- * Operations:  put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]
- *              get KEY | del KEY | incr KEY [BY]
- *              append|prepend|remove KEY ELEMENT… [--int|--bytes|--json]
- *              pop KEY [COUNT] [--back] | length KEY | range KEY [START [END]]
+ * Operations:  see `SYNTAX`
  * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|> TIME
  *              KEY =|!=|<|> VALUE [--int|--bytes|--json]
  * ```
@@ -28,6 +25,27 @@ export interface Script {
   readonly compare: Compare[]
   readonly then: Operation[]
   readonly else: Operation[]
+}
+
+const SYNTAX: Readonly<Record<Operation['op'], string>> = {
+  put: 'put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]',
+  get: 'get KEY',
+  delete: 'del KEY',
+  increment: 'incr KEY [BY]',
+  append: 'append KEY ELEMENT…',
+  prepend: 'prepend KEY ELEMENT…',
+  remove: 'remove KEY ELEMENT…',
+  pop: 'pop KEY [COUNT] [--back]',
+  length: 'length KEY',
+  range: 'range KEY [START [END]]',
+}
+const OPS = Object.keys(SYNTAX) as Operation['op'][]
+
+/** The syntax of a put on one line, and that of the other operations in three columns. */
+export function operationsHelp(): string {
+  const [put, ...others] = Object.values(SYNTAX)
+  const cells = others.map((text, i) => [`\n  ${text.padEnd(28)}`, text.padEnd(27), text][i % 3])
+  return `  ${put!}${cells.join('')}`
 }
 
 const RELATIONS: readonly Relation[] = ['=', '!=', '<', '>']
@@ -60,7 +78,8 @@ export function parseOperation(line: string): Operation {
       if (!names.includes(flag)) throw syntaxError(line, `${name} does not accept ${flag}`)
     }
   }
-  switch (name) {
+  const op = OPS.find((each) => SYNTAX[each].split(' ')[0] === name)
+  switch (op) {
     case 'put':
       allowed('--int', '--bytes', '--json', '--if-absent', '--ttl')
       if (rest.length !== 1)
@@ -75,12 +94,12 @@ export function parseOperation(line: string): Operation {
     case 'length':
       allowed()
       if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
-      return { op: name, key }
-    case 'del':
+      return { op, key }
+    case 'delete':
       allowed()
       if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
       return { op: 'delete', key }
-    case 'incr':
+    case 'increment':
       allowed('--int')
       if (rest.length > 1) throw syntaxError(line, 'incr takes a key and a number')
       return { op: 'increment', key, by: intOfText(rest[0] ?? '1') }
@@ -89,11 +108,7 @@ export function parseOperation(line: string): Operation {
     case 'remove':
       allowed('--int', '--bytes', '--json')
       if (rest.length === 0) throw syntaxError(line, `${name} needs at least one element`)
-      return {
-        op: name,
-        key,
-        elements: rest.map((text) => parseElement(text, valueFlags(flags))),
-      }
+      return { op, key, elements: rest.map((text) => parseElement(text, valueFlags(flags))) }
     case 'pop': {
       allowed('--back')
       if (rest.length > 1) throw syntaxError(line, 'pop takes a key and a count')
@@ -104,7 +119,7 @@ export function parseOperation(line: string): Operation {
       allowed()
       if (rest.length > 2) throw syntaxError(line, 'range takes a key, a start and an end')
       return { op: 'range', key, ...parsePositions(rest[0], rest[1]) }
-    default:
+    case undefined:
       throw syntaxError(line, `unknown operation "${name}"`)
   }
 }

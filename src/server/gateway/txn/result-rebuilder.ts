@@ -270,10 +270,7 @@ function valueAfter(
       return isBlind(operation) && !operation.ifAbsent ? operation.value : 'lost'
     case 'delete':
       return isBlind(operation) ? 'absent' : 'lost'
-    case 'increment':
-    case 'append':
-    case 'prepend':
-    case 'remove': {
+    default: {
       if (intermediate === 'lost') return 'lost'
       const edited = editValue(
         intermediate === 'absent' ? undefined : intermediate,

@@ -1,0 +1,37 @@
+/**
+ * The decoding table of single-key operations, alone or inside a transaction. Every kind of
+ * `wire.Operation` must be in `WRITES` or in `READS`.
+ */
+import type { WriteOperation } from '../../shard/messages/command.ts'
+import type { ListBounds } from '../../versions/list-access.ts'
+import { decodeBounds, decodePop, LENGTH_ONLY, type VersionedContext } from './list-codec.ts'
+import type { wire } from './protobuf.ts'
+import { decodeDelete, decodeIncrement, decodeListEdit, decodePut } from './write-codec.ts'
+
+type OperationKind = NonNullable<wire.Operation['kind']>
+type Body<Kind extends OperationKind> = NonNullable<wire.Operation[Kind]>
+type DecodeWrite<Request> = (context: VersionedContext, request: Request) => WriteOperation
+
+export const WRITES = {
+  put: decodePut,
+  delete: decodeDelete,
+  increment: decodeIncrement,
+  listAppend: (context, body) => decodeListEdit(context, 'append', body),
+  listPrepend: (context, body) => decodeListEdit(context, 'prepend', body),
+  listRemove: (context, body) => decodeListEdit(context, 'remove', body),
+  listPop: decodePop,
+} satisfies { readonly [Kind in OperationKind]?: DecodeWrite<Body<Kind>> }
+
+export type WriteKind = keyof typeof WRITES
+export type ReadKind = Exclude<OperationKind, WriteKind>
+
+/** A shard executes each read as a get. The part of a list to return; undefined = the row. */
+export const READS: { readonly [Kind in ReadKind]: (body: Body<Kind>) => ListBounds | undefined } =
+  {
+    get: () => undefined,
+    listLength: () => LENGTH_ONLY,
+    listRange: decodeBounds,
+  }
+
+export const WRITE_KINDS = Object.keys(WRITES) as WriteKind[]
+export const OPERATION_KINDS = [...(Object.keys(READS) as ReadKind[]), ...WRITE_KINDS]
