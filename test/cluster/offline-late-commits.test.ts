@@ -5,7 +5,7 @@ import { OfflineSession } from '../../src/client/offline/offline-session.ts'
 import type { Value } from '../../src/client/wire/values.ts'
 import type { PlacementCommand } from '../../src/placement/commands/command.ts'
 import { releaseAt } from './rig/releases.ts'
-import { RigCluster } from './rig/rig-cluster.ts'
+import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 
 type Edit = (session: OfflineSession) => void
@@ -231,4 +231,26 @@ describe('the corrected merges', () => {
       assert.equal(await expiryNow(), applies ? 0 : expiry)
     })
   }
+})
+
+describe('an offline edit that loses in a cross-shard transaction', () => {
+  it('leaves the stored value and expiry for a later get', async () => {
+    await start()
+    const [lost, other] = [...keysOfShards(cluster).values()] as [string, string]
+    await run(home.put(lost, 'base'))
+    const { context, timestamp } = (await run(home.get(lost)))!
+    await run(home.put(lost, 'theirs', { ttlMs: 60_000 }))
+    const edit = { context, ownDots: [timestamp + 1], onConflict: 'lww' } as const
+    const then = [
+      { op: 'put', key: lost, value: 'mine', ...edit },
+      { op: 'put', key: other, value: 'v' },
+      { op: 'get', key: lost },
+    ] as const
+    const [written, , read] = (await run(till.transactOnce({ then }))).results!
+    assert(written?.kind === 'written' && read?.kind === 'read')
+    assert.deepEqual(
+      [written.outcome, read.entry?.value, read.entry?.expiry],
+      ['LOST', 'theirs', (await run(home.get(lost)))!.expiry],
+    )
+  })
 })
