@@ -2,6 +2,7 @@
  * Conflict detection and resolution through the shard state machine: every comparison result,
  * outcome, reason and cause. The edge cases of each are tested in test/versions.
  */
+import { maxSkewMicros } from '../../src/base/clock-skew.ts'
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp } from '../../src/base/ids.ts'
 import type { WriteOperation } from '../../src/shard/messages/command.ts'
@@ -181,7 +182,7 @@ describe('conflict detection at apply', () => {
   it('rejects a dot too far in the future and changes nothing', () => {
     const story = new Scenario()
     story.put('a')
-    const ahead = story.shard.now + LIMITS.clockMaxAheadMicros + 10_000
+    const ahead = story.shard.now + maxSkewMicros(LIMITS) + 10_000
     assert.equal(kindOf(story.put('b', { ownDots: [ahead] })), 'CLOCK_AHEAD')
     const absurd = Number.MAX_SAFE_INTEGER
     assert.equal(kindOf(story.put('b', { ownDots: [absurd] })), 'CLOCK_AHEAD')

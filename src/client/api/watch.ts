@@ -127,10 +127,10 @@ const PROGRESS_INTERVAL_MS_MAX = 30_000
 const RETRY_BASE_MS = 50
 const RETRY_MAX_MS = 1_000
 /**
- * How far the node that reported the time may be ahead of a leader: slightly more than twice the
- * default maximum clock offset.
+ * How far the node that reported the time may be ahead of a leader, unless the cluster reports more.
+ * It covers the default settings, because nodes before 0.8.0 report nothing.
  */
-const CLOCK_OFFSET_MAX_MICROS = 2_000_000
+const SKEW_MICROS_MIN = 2_000_000
 const NO_BYTES = new Uint8Array(0)
 
 /** See `RingKvClient.watch`. */
@@ -218,7 +218,8 @@ class Poll {
     this.request = request
     this.interruption = interruption
     this.token = request.token
-    this.retryFrom = Math.max(0, dispatcher.clusterClock.now() - CLOCK_OFFSET_MAX_MICROS)
+    const skew = Math.max(SKEW_MICROS_MIN, dispatcher.routes.maxSkewMicros)
+    this.retryFrom = Math.max(0, dispatcher.clusterClock.now() - skew)
     const waits = request.from === 0 && dispatcher.openAddresses().length === 0
     this.from = waits ? this.retryFrom : request.from
     onAbort(interruption.signal, () => this.cancel())

@@ -30,6 +30,8 @@ interface Keyspace {
 const { KIND_ALL, KIND_FIRST } = wire.PartitionRule.Kind
 
 export class Routes {
+  /** How far one node's time can be ahead of another's; 0 = no node has reported it. */
+  maxSkewMicros = 0
   private readonly nodes = new Map<number, string>()
   private shards = new Map<number, Shard>()
   private readonly keyspaces = new Map<string, Keyspace>()
@@ -38,6 +40,7 @@ export class Routes {
 
   apply(update: WireRoutes): void {
     const before = this.shards
+    if (update.maxSkewMicros) this.maxSkewMicros = update.maxSkewMicros
     if (update.full === true) {
       // A node that has just started has no map yet; keep the known addresses in that case.
       if ((update.nodes?.length ?? 0) > 0) this.nodes.clear()

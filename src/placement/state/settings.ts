@@ -22,8 +22,8 @@ export interface Settings {
   /** The minimum retention of every keyspace, in milliseconds. It limits no transaction. */
   readonly transactionLifetimeMs: number
   /**
-   * How far a node's clock may be from those of a majority, and an offline edit ahead of cluster
-   * time, in milliseconds. Two nodes can differ by twice as much.
+   * How far a node's clock may be from those of a majority, in milliseconds. Two nodes can differ
+   * by twice as much.
    */
   readonly clockMaxAheadMs: number
   /**

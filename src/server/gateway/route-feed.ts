@@ -3,6 +3,7 @@
  * directly to the shard leader. These are only hints: the gateway still routes the requests of a
  * client whose routes are stale or that does not subscribe.
  */
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { ShardId } from '../../base/ids.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
@@ -96,6 +97,7 @@ export class RouteFeed {
     }
     return {
       full: true,
+      maxSkewMicros: maxSkewMicros(this.cluster.limits),
       shards,
       nodes: view.nodes().map(({ id, addresses }) => ({ id, address: addresses.rpc })),
       keyspaces: view

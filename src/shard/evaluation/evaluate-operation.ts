@@ -5,6 +5,7 @@
  * The rejection messages in this file are stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 import { keyText, timestamp, type Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
@@ -44,6 +45,8 @@ export type Evaluated =
 
 /** The first evaluation version without `WriteInput.legacyMerge`. */
 const CORRECTED_MERGES_SINCE = 4
+/** The first evaluation version that lets an offline edit be dated by the fastest accepted clock. */
+const SKEWED_DOTS_SINCE = 4
 
 const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
@@ -161,7 +164,10 @@ function evaluateCompared(
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
     clockActors: Math.max(2, batch.limits.clockActors),
-    clockMaxAheadMicros: batch.limits.clockMaxAheadMicros,
+    clockMaxAheadMicros:
+      batch.evaluationVersion < SKEWED_DOTS_SINCE
+        ? batch.limits.clockMaxAheadMicros
+        : maxSkewMicros(batch.limits),
     valueByteLimit: batch.limits.valueBytes,
     gcPoint: state.gcPoint(keyspace),
     base: 'unfetched',

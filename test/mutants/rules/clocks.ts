@@ -42,6 +42,14 @@ export const CLOCKS: MutantGroup = {
       caughtBy: { tests: [SKEW] },
     },
     {
+      name: 'skewed-dots-in-old-entries',
+      rule: 'an entry below evaluation version 4 keeps its limit on the date of an offline edit',
+      where: 'src/shard/evaluation/evaluate-operation.ts',
+      find: 'const SKEWED_DOTS_SINCE = 4',
+      put: 'const SKEWED_DOTS_SINCE = 1',
+      caughtBy: { tests: ['test/cluster/client-time.test.ts'] },
+    },
+    {
       name: 'clock-offset-allowed-once',
       rule: 'two correct clocks may differ by twice the maximum offset',
       where: 'src/base/clock-skew.ts',

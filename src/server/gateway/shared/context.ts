@@ -205,7 +205,7 @@ export class GatewayContext {
    */
   storedId(from: Requester, id: OperationId): OperationId {
     const { access, clock, cluster } = this.options
-    if (id.expiry > clock.peek() + EXPIRY_MICROS_MAX) {
+    if (id.expiry > clock.peek() + EXPIRY_MICROS_MAX + maxSkewMicros(cluster.limits)) {
       throw this.futureTimestampError(
         'the operation id expires more than 10 minutes from now; derive its expiry from cluster time',
       )

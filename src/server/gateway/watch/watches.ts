@@ -3,6 +3,7 @@
  * token of the last response. As long as it polls this gateway, the watch keeps its state and
  * buffered events. A request with any other token restarts the watch from that token.
  */
+import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { ByteBudget } from '../../../base/byte-budget.ts'
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
@@ -45,7 +46,7 @@ const WINDOW_BYTES = 2 ** 24
 /** Bytes of one range in a resume token. */
 const TOKEN_RANGE_BYTES = 13
 const RETRY_AFTER_MS = 1_000
-/** How far ahead of this node's clock a watch may start, in microseconds. */
+/** How far ahead of this node's clock a watch may always start, in microseconds. */
 const FROM_AHEAD_MICROS = 60_000_000
 
 interface WatchEntry {
@@ -209,7 +210,7 @@ export class GatewayWatches implements WatchHost {
    */
   private checkStartTimestamp(from: number): void {
     const ahead = from - this.context.options.clock.peek()
-    if (ahead <= FROM_AHEAD_MICROS) return
+    if (ahead <= Math.max(FROM_AHEAD_MICROS, maxSkewMicros(this.context.cluster.limits))) return
     throw this.context.futureTimestampError(
       `a watch from ${from} would start ${Math.round(ahead / 1e6)} s in the future; timestamps are in microseconds since 1970`,
     )
