@@ -21,6 +21,25 @@ export function enclosedRows(rawRow: string, columns: number): string[] | undefi
   return lines.every(isRow) ? lines : undefined
 }
 
+/**
+ * Whether a TSV row of several lines shows that its writer quotes cells: its quotes are well
+ * formed, and either a quotation inside is doubled, or a line has no key or too many columns.
+ */
+export function isQuotedRow(
+  cells: readonly string[],
+  rawRow: string,
+  fields: readonly (string | undefined)[],
+): boolean {
+  const multiline = cells.filter((cell) => /[\r\n]/.test(cell))
+  if (!multiline.every((cell) => rawRow.includes(inQuotes(cell)))) return false
+  if (multiline.some((cell) => /"[^"\t\r\n]+"/.test(cell))) return true
+  return rawRow.split(/[\r\n]/).some((line) => {
+    const parts = line.trimEnd().split('\t')
+    const isInvalid = parts.length > fields.length || parts[fields.indexOf('key')] === ''
+    return isInvalid && line.trim() !== ''
+  })
+}
+
 /** Returns the intended content of a cell. Throws a usage error if its quotes are unbalanced. */
 export function checkedCell(cell: string, rawRow: string, delimiter: string): string {
   if (!cell.startsWith('"') || rawRow.includes(inQuotes(cell))) return cell

@@ -5,7 +5,7 @@ import { usageError } from '../base/exit.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
 import { parseValue, type ValueFlags } from '../syntax/values.ts'
 import { parserOptions, type CsvLayout } from './csv-header.ts'
-import { checkedCell, enclosedRows, inQuotes, type QUOTE_MODES } from './csv-quotes.ts'
+import { checkedCell, enclosedRows, inQuotes, isQuotedRow, type QUOTE_MODES } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
 import { rowOf, type Field, type LoadRow, type RowOptions } from './row.ts'
 import { lineEndsIn, type Chunks } from './text-stream.ts'
@@ -28,6 +28,8 @@ const QUOTE_ADVICE = 'put a cell that contains the delimiter in quotes'
 const NEVER_CLOSED = 'a quotation mark is never closed; if it is text, use --quotes literal'
 const QUOTES_KEPT =
   'quotation marks that would join several TSV rows are read as text; --quotes csv joins the rows'
+const LINES_JOINED =
+  'a quoted TSV cell contains tabs and line breaks; if those lines are rows, use --quotes literal'
 const QUOTES_REMOVED =
   'quotation marks around TSV cells are removed; --quotes literal reads them as text'
 /** An integer as data frames export it. Three zeros could be a group of thousands. */
@@ -75,6 +77,7 @@ async function* tsvRows(
   { fields, isPadded }: CsvLayout,
   { warn }: CsvOptions,
 ): AsyncGenerator<ParsedRow> {
+  const needed = neededColumns(fields)
   const literal = (lines: readonly string[]): ParsedRow[] => {
     warn?.(QUOTES_KEPT)
     const unpadded = (cell: string): string => (isPadded ? cell.replace(/^ +/, '') : cell)
@@ -83,16 +86,20 @@ async function* tsvRows(
   try {
     for await (const row of rows) {
       const { record, raw = '' } = row
-      const lines = raw.includes('"') ? enclosedRows(raw, fields.length) : undefined
-      if (lines !== undefined && lines.length > 1) yield* literal(lines)
-      else {
+      // Rows may omit their optional columns, but those of a spreadsheet never do.
+      const columns = record.length < fields.length ? needed : fields.length
+      const lines = raw.includes('"') ? enclosedRows(raw, columns) : undefined
+      if (lines !== undefined && lines.length > 1 && !isQuotedRow(record, raw, fields)) {
+        yield* literal(lines)
+      } else {
+        if (record.some((cell) => cell.includes('\t') && /[\r\n]/.test(cell))) warn?.(LINES_JOINED)
         if (record.join('').split('"').length < raw.split('"').length) warn?.(QUOTES_REMOVED)
         yield row
       }
     }
   } catch (error) {
     const isOpen = error instanceof CsvError && error.code === 'CSV_QUOTE_NOT_CLOSED'
-    const lines = isOpen ? enclosedRows(error['raw'] as string, fields.length) : undefined
+    const lines = isOpen ? enclosedRows(error['raw'] as string, needed) : undefined
     if (lines === undefined) throw error
     yield* literal(lines)
   }
@@ -142,7 +149,7 @@ function loadRowOf(
   const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
   const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
   if (used === 0 || repeatsHeader(cells, header)) return undefined
-  const needed = Math.max(fields.indexOf('key'), fields.indexOf('value')) + 1
+  const needed = neededColumns(fields)
   if (used > fields.length || cells.length < needed) {
     const advice = used > fields.length ? `: ${QUOTE_ADVICE}` : ''
     throw usageError(`expected ${fields.length} columns, found ${used}${advice}`)
@@ -167,6 +174,10 @@ function loadRowOf(
   }
   const value = options.int === true ? texts.value!.replace(WHOLE_DECIMAL, '$1') : texts.value!
   return rowOf(texts.key!, parseValue(value, options), texts, options)
+}
+
+function neededColumns(fields: CsvLayout['fields']): number {
+  return Math.max(fields.indexOf('key'), fields.indexOf('value')) + 1
 }
 
 /** Concatenated files repeat their header, possibly with a byte order mark, in the middle. */

@@ -2,6 +2,7 @@
 import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
+import { CONSUL_EXPORT, mayBecomeConsulExport } from './consul.ts'
 import { DELIMITERS, layoutByHeader, layoutWithoutHeader } from './csv-header.ts'
 import { csvRecords, type CsvOptions } from './csv-records.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
@@ -9,7 +10,7 @@ import type { InputRecord } from './record.ts'
 import type { RowOptions } from './row.ts'
 import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
 
-export const INPUT_FORMATS = ['json', 'csv', 'tsv'] as const
+export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul'] as const
 
 export interface InputOptions extends CsvOptions {
   /** Undefined detects the format from the content. */
@@ -38,15 +39,16 @@ const SOME_JSON_LINE = /^[ \t]*\{/m
  */
 export async function openInput(bytes: Chunks, options: InputOptions): Promise<LoadInput> {
   const { format, header = true, delimiter } = options
-  const isCsv = format === undefined ? !header || delimiter !== undefined : format !== 'json'
+  const mayBeCsv = format !== 'json' && format !== 'consul'
+  const isCsv = format === undefined ? !header || delimiter !== undefined : mayBeCsv
   const isJson = (text: string): boolean =>
     !isCsv && (JSON_LINE.test(text) || (JSON_ARRAY.test(text) && /\[\s*\S/.test(text)))
   // JSON from a slow pipe is loaded as it arrives.
   const { head, all } = await peek(
     await utf8Chunks(bytes),
-    (text) => text.length >= HEAD_BYTES || isJson(text),
+    (text) => text.length >= HEAD_BYTES || (isJson(text) && !mayBecomeConsulExport(text)),
   )
-  if (format !== 'json' && !isJson(head) && head.trim() !== '') {
+  if (mayBeCsv && !isJson(head) && head.trim() !== '') {
     const delimiters = delimitersOf(options)
     // The last line of a long head may be truncated.
     const lines = head.length < HEAD_BYTES ? head : wholeLinesOf(head)
@@ -62,9 +64,12 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   if (options.quotes !== undefined && head.trim() !== '') {
     throw usageError('--quotes is for CSV and TSV only')
   }
+  const isExport = (format ?? options.valueColumn) === undefined && CONSUL_EXPORT.test(head)
+  if (isExport) options.warn?.('decoding the base64 of a Consul export; --format json keeps it')
+  const reading = { ...options, isConsul: isExport || format === 'consul' }
   return JSON_ARRAY.test(head) || MULTILINE_OBJECT.test(head)
-    ? { unit: 'element', records: elementRecords(all(0), options) }
-    : { unit: 'line', records: lineRecords(all(0), options) }
+    ? { unit: 'element', records: elementRecords(all(0), reading) }
+    : { unit: 'line', records: lineRecords(all(0), reading) }
 }
 
 function delimitersOf({ delimiter, format }: InputOptions): readonly string[] {

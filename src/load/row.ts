@@ -11,6 +11,7 @@ import type { Value } from '../client/wire/values.ts'
 import { usageError } from '../base/exit.ts'
 import { parseMoment } from '../syntax/times.ts'
 import { valueOfJson } from '../syntax/values.ts'
+import { consulValue } from './consul.ts'
 
 export interface LoadRow {
   readonly key: KeyInput
@@ -31,6 +32,8 @@ export interface RowOptions {
   readonly ignoreColumn?: readonly string[] | undefined
   /** Receives the same text for every row that a warning applies to. */
   readonly warn?: (text: string) => void
+  /** Whether JSON values are in Consul's encoding. */
+  readonly isConsul?: boolean
   /** The `--keyspace` of the command. */
   readonly keyspace?: string | undefined
 }
@@ -86,10 +89,20 @@ export function rowOfJson(json: unknown, options: RowOptions): LoadRow {
     else if (field in fields) throw usageError(`"${field}" is given twice`)
     else fields[field] = value
   }
+  if (fields.key === undefined && 'header' in json && 'kvs' in json) {
+    throw usageError(
+      'this is the output of etcdctl; convert its "kvs" to rows, and decode their base64',
+    )
+  }
   if (fields.key === undefined) throw usageError(`${quoted(keyColumn)} is missing`)
   if (fields.value === undefined) throw usageError(`${quoted(valueColumn)} is missing`)
   for (const name of unused) if (!OUTPUT_ONLY.includes(name)) warnUnused(name, options)
-  return rowOf(keyOfJson(fields.key), valueOfJson(fields.value), fields, options)
+  const { isConsul = false } = options
+  if (!isConsul && unused.some((name) => normalized(name) === 'flags')) {
+    options.warn?.('if these rows are from Consul, use --format consul to decode their base64')
+  }
+  const value = isConsul ? consulValue(fields.value) : valueOfJson(fields.value)
+  return rowOf(keyOfJson(fields.key, options), value, fields, options)
 }
 
 /** `null` and empty text in an optional field mean that it is not set. */
@@ -134,9 +147,11 @@ function optionalField<Parsed>(
   }
 }
 
-function keyOfJson(json: unknown): KeyInput {
+/** A field that `--key-column` names may be a numeric id, which gives the same key as in CSV. */
+function keyOfJson(json: unknown, { keyColumn }: RowOptions): KeyInput {
   if (typeof json === 'string') return json
-  const key = isRecord(json) ? valueOfJson(json) : undefined
+  const key = isRecord(json) || typeof json === 'number' ? valueOfJson(json) : undefined
+  if (typeof key === 'bigint' && keyColumn !== undefined) return key.toString()
   if (key instanceof Uint8Array) return key
   throw usageError('"key" must be a string or {"bytes":"<base64>"}')
 }

@@ -147,6 +147,54 @@ describe('kvctl load: input', () => {
     assert.deepEqual([literal.pairs, literal.warnings], [[['"a', '"1"']], ''])
   })
 
+  it('keeps a quoted TSV cell whole if its lines have tabs but are not rows', async () => {
+    for (const value of ['all:\n\tmake', 'x\ty\n1\t2', 'say "hi"\nto\tall']) {
+      const { pairs, warnings } = await warned(`key\tvalue\na\t"${value.replaceAll('"', '""')}"\n`)
+      assert.deepEqual(pairs, [['a', value]])
+      assert.match(warnings, /if those lines are rows/)
+    }
+    assert.deepEqual((await read('key\tvalue\tttl\na\t"1\n2"\t5m\n')).pairs, [['a', '1\n2']])
+  })
+
+  it('does not join TSV rows that omit an optional column', async () => {
+    for (const c of ['27"', 'never closed']) {
+      const { pairs } = await warned(`key\tvalue\tttl\na\t"To be\nb\tx\t5m\nc\t${c}\n`)
+      assert.deepEqual(pairs, Object.entries({ a: '"To be', b: 'x', c }))
+    }
+  })
+
+  it('decodes a Consul export, and only warns about rows that resemble one', async () => {
+    const rows = ['ZGIx', '', '/w=='].map((value) => ({ key: 'k', flags: 0, value }))
+    const exported = JSON.stringify(rows, undefined, '\t')
+    for (const text of [exported, exported.replaceAll('\n', '\r\n')]) {
+      const values = (await warned(text, {}, 3)).rows.map(({ value }) => value)
+      assert.deepEqual(values, ['db1', '', Uint8Array.of(255)])
+    }
+    for (const { pairs, warnings } of [
+      await warned(JSON.stringify(rows)),
+      await warned(exported, { format: 'json' }),
+      await warned(exported, { valueColumn: 'value' }),
+    ]) {
+      assert.deepEqual(pairs[0], ['k', 'ZGIx'])
+      assert.match(warnings, /--format consul/)
+    }
+    const api = '[{"Key":"a","Value":"ZGIx"},{"Key":"b","Value":null},{"Key":"c","Value":"?"}]'
+    const { pairs, errors } = await read(api, { format: 'consul' })
+    assert.deepEqual(pairs, Object.entries({ a: 'db1', b: '' }))
+    assert.match(errors, /not base64/)
+  })
+
+  it('names the output of etcdctl when it rejects it', async () => {
+    assert.match((await read('{"header":{},"kvs":[]}')).errors, /etcdctl/)
+  })
+
+  it('takes a numeric id for the key if its field is named', async () => {
+    for (const id of ['1', '9007199254740993']) {
+      const { pairs } = await read(`{"id":${id},"value":"x"}`, { keyColumn: 'id' })
+      assert.deepEqual(pairs, [[id, 'x']])
+    }
+  })
+
   it('reads a row with an extra field, and warns unless the value column is named', async () => {
     for (const [text, warning] of [
       ['{"key":"a","value":"1","note":{"x":[null,1.5]}}', /"note" is ignored/],
