@@ -1,22 +1,14 @@
 /** Converts the cluster's metadata into the parts of a manifest. */
 import type { BackupKeyspace, BackupMetadata } from '../../base/backup-metadata.ts'
 import { ROW_FORMAT } from '../../versions/row-block.ts'
-import { BackupError } from '../errors.ts'
 import type { Keyspace, Manifest } from '../repository/manifest.ts'
 import type { Repository } from '../repository/repository.ts'
 import type { WriteContext } from './export-rows.ts'
+import { checkCluster, isSelected } from '../repository/scope.ts'
 
 /** The cluster no longer has the history that would continue a snapshot or the repository. */
 export class HistoryLost extends Error {
   override readonly name = 'HistoryLost'
-}
-
-export function checkCluster({ descriptor, store }: Repository, clusterId: string): void {
-  if (clusterId === descriptor.clusterId) return
-  throw new BackupError(
-    'wrong-cluster',
-    `${store.location} belongs to cluster ${descriptor.clusterId}, not to ${clusterId}; use a new repository for this cluster`,
-  )
 }
 
 /** Throws `HistoryLost` if a lost quorum was recovered since `lineage` was read. */
@@ -29,10 +21,6 @@ export async function checkLineage(
   checkCluster(repository, metadata.clusterId)
   if (metadata.lineage === lineage) return
   throw new HistoryLost('the cluster was recovered from a lost quorum, which can lose writes')
-}
-
-export function isSelected({ descriptor }: Repository, { name }: BackupKeyspace): boolean {
-  return descriptor.keyspaces?.includes(name) ?? true
 }
 
 export function keyspaceOf(keyspace: BackupKeyspace): Keyspace {

@@ -5,7 +5,7 @@ import type { EncryptionKey } from '../repository/encryption-key.ts'
 import { DESCRIPTOR_PATH } from '../repository/paths.ts'
 import { Repository } from '../repository/repository.ts'
 import type { Store } from '../store/store.ts'
-import { checkCluster } from './metadata.ts'
+import { checkCluster } from '../repository/scope.ts'
 
 export interface OpenOptions {
   readonly store: Store

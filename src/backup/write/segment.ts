@@ -6,7 +6,8 @@ import { directoryOf, type Span } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { commit } from './commit.ts'
 import { exportRows, startCursors, type Export, type WriteContext } from './export-rows.ts'
-import { checkLineage, isSelected, keyspaceOf, manifestOf } from './metadata.ts'
+import { checkLineage, keyspaceOf, manifestOf } from './metadata.ts'
+import { isSelected } from '../repository/scope.ts'
 
 interface History {
   readonly timeline: Manifest['keyspaces']
