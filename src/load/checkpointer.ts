@@ -92,7 +92,7 @@ export function targetOf(
 ): string {
   const { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn } = flags
   const parsing = { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn }
-  const reading = JSON.stringify(parsing)
+  const reading = JSON.stringify({ ...parsing, ...(flags.format === 'consul' && { consul: true }) })
   const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
   return reading === '{}' ? place : `${place} ${reading}`
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { timestamp } from '../../src/base/ids.ts'
 import { LoadCheckpoint } from '../../src/load/load-checkpoint.ts'
+import { targetOf } from '../../src/load/checkpointer.ts'
 
 describe('the checkpoint of a load', () => {
   let folder: string
@@ -21,6 +22,12 @@ describe('the checkpoint of a load', () => {
   })
 
   afterEach(() => rmSync(folder, { recursive: true }))
+
+  it('is not used by a load that adds --format consul', () => {
+    const kv = { core: { defaults: { keyspace: '' } } } as Parameters<typeof targetOf>[1]
+    new LoadCheckpoint(file, targetOf([], kv, {})).save(state)
+    assert.equal(new LoadCheckpoint(file, targetOf([], kv, { format: 'consul' })).read().line, 0)
+  })
 
   it('is read back as saved until it is dropped', () => {
     assert.deepEqual(new LoadCheckpoint(file, 'here').read().line, 0)
