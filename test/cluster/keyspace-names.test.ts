@@ -151,6 +151,36 @@ describe('a name that passes to another keyspace', () => {
     }
   })
 
+  it('repeats the results of a transaction, whichever keyspace it committed in', async () => {
+    await start()
+    const commitAll = async (prefix: string) => {
+      const sent = []
+      for (const key of keysOf(prefix)) {
+        await ask(WRITES.append(client.header(), key))
+        const then = [
+          { listPop: { keyspace, key: Buffer.from('empty') } },
+          { get: { keyspace, key } },
+          { listPop: { keyspace, key } },
+        ]
+        const header = client.header()
+        const first = (await ask({ transact: { header, then } })).transact!
+        sent.push({ transact: { header: { ...header, resent: true }, then }, first })
+      }
+      return sent
+    }
+    const before = await commitAll('before')
+    await swap()
+    const after = await commitAll('after')
+    for (const { transact, first } of [...before, ...after]) {
+      assert.equal(first.results!.length, 3)
+      assert.deepEqual((await ask({ transact })).transact, first)
+    }
+    await drop('old')
+    for (const { transact } of before) assert((await ask({ transact })).transact!.resultsForgotten)
+    for (const { transact, first } of after)
+      assert.deepEqual((await ask({ transact })).transact, first)
+  })
+
   it('applies a retry whose first attempt is delayed, and fences that attempt', async () => {
     await start()
     await swap()

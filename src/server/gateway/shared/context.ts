@@ -191,9 +191,10 @@ export class GatewayContext {
     }
   }
 
-  private formerLocations(id: OperationId, keys: readonly KeyRef[]): KeyLocation[] {
+  /** Where the keys are in the other keyspaces that the operation may have reached by name. */
+  formerLocations(id: OperationId, keys: readonly KeyRef[]): KeyLocation[] {
     return keys.flatMap(({ keyspace, key }) => {
-      const { name } = this.cluster.view.keyspace(keyspace)!
+      const name = this.cluster.view.keyspace(keyspace)?.name ?? ''
       return locationsIn(this.formerKeyspaces.named(name, id), key)
     })
   }

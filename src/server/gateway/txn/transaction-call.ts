@@ -20,9 +20,10 @@ import type { Participant } from '../../../txn/types.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import { resultsBytes } from '../../calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
+import { locateCommit } from './locate-commit.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 import { explainConflicts } from '../write/explain-conflicts.ts'
-import { ResultRebuilder } from './result-rebuilder.ts'
+import { ResultRebuilder, type CommittedTransaction } from './result-rebuilder.ts'
 import { errorOfOutcome, isWrite } from './transaction-results.ts'
 import { isReadOnly, type Transaction } from './transaction-plan.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
@@ -150,14 +151,25 @@ export class TransactionCall {
    */
   respondFromRecord(committed: CommitRecord, outcomes?: readonly WriteOutcome[]): void {
     const { at, succeeded, participants } = committed
-    if (this.writeIdentity.former.length > 0) {
-      // The record does not say which keyspace's history has the results.
-      this.respondCommitted({ succeeded, timestamp: at, results: [], resultsForgotten: true })
-      return
-    }
     const operations = this.operationsOf(committed)
     const { deadlineMs } = this
     const transaction = { id: this.writeIdentity.id, at, participants, operations, deadlineMs }
+    if (this.writeIdentity.former.length === 0) {
+      this.respondRebuilt(transaction, succeeded, outcomes)
+      return
+    }
+    locateCommit(this.context, transaction, (located) => {
+      if (located !== undefined) this.respondRebuilt(located, succeeded, outcomes)
+      else this.respondCommitted({ succeeded, timestamp: at, results: [], resultsForgotten: true })
+    })
+  }
+
+  private respondRebuilt(
+    transaction: CommittedTransaction,
+    succeeded: boolean,
+    outcomes: readonly WriteOutcome[] | undefined,
+  ): void {
+    const { at } = transaction
     this.resume(() => {
       new ResultRebuilder(this.context, transaction).rebuild(outcomes, (results) => {
         const isKnown = typeof results !== 'string'
