@@ -25,8 +25,8 @@ import { boundOf, invalid, keyOf, keyspaceOf, type RequestContext } from './requ
 import { decodeValue } from './value-codec.ts'
 import { encodeWriteResult } from './write-codec.ts'
 import { READS, WRITES, type ReadKind, type WriteKind } from './operations.ts'
-import { operationBytes } from '../../shard/messages/operation-codec.ts'
 import { kindOf } from './oneof.ts'
+import { CODECS } from '../../shard/evaluation/operations.ts'
 
 export interface OneShot {
   readonly compares: readonly Compare[]
@@ -264,7 +264,7 @@ function checkBytes(
     // Unlike a shard, the gateway counts a list's header with the elements of a list edit.
     if ('elements' in each)
       bytes += each.key.length + valueBytes({ type: 'list', value: each.elements })
-    else bytes += operationBytes(each)
+    else bytes += CODECS[each.op].bytes(each)
   }
   const limit = context.limits.transactionBytes
   if (bytes > limit) {

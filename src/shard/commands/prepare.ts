@@ -10,7 +10,7 @@ import { knownVote, participantReply } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { CommandOf } from '../messages/command.ts'
-import { readWriteOperation, writeIdentity, writeOperation } from '../messages/operation-codec.ts'
+import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
 import {
   readBranch,
@@ -27,6 +27,7 @@ import {
   writeReadCheck,
 } from '../rows/field-codecs.ts'
 import type { CommandDefinition } from './definition.ts'
+import { readWriteOperation, writeOperation } from '../evaluation/operations.ts'
 
 type Prepare = CommandOf<'prepare'>
 

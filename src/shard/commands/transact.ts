@@ -7,13 +7,7 @@ import { knownReply, record } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { CommandOf } from '../messages/command.ts'
-import {
-  readCompare,
-  readTransactOperation,
-  writeCompare,
-  writeIdentity,
-  writeOperation,
-} from '../messages/operation-codec.ts'
+import { readCompare, writeCompare, writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
 import {
   readList,
@@ -25,6 +19,7 @@ import {
   writeReadCheck,
 } from '../rows/field-codecs.ts'
 import type { CommandDefinition } from './definition.ts'
+import { readTransactOperation, writeOperation } from '../evaluation/operations.ts'
 
 type Transact = CommandOf<'transact'>
 

@@ -9,13 +9,13 @@ import {
 } from '../evaluation/replies.ts'
 import { conflictRejection } from '../evaluation/conflict-rejection.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { evaluateOperation } from '../evaluation/evaluate-operation.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'
 import type { CommandOf } from '../messages/command.ts'
-import { readWriteOperation, writeIdentity, writeOperation } from '../messages/operation-codec.ts'
+import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readOperationId } from '../rows/field-codecs.ts'
 import type { CommandDefinition } from './definition.ts'
+import { WRITES, readWriteOperation, writeOperation } from '../evaluation/operations.ts'
 
 type Write = CommandOf<'write'>
 
@@ -52,7 +52,7 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
     const block = locks.writeBlocker(write.keyspace, write.key, entry.token)
     if (block !== undefined) return lockedReply(block)
   }
-  const evaluated = evaluateOperation(context, write, command.author, entry, undefined)
+  const evaluated = WRITES[write.op].evaluate(context, write, command.author, entry, undefined)
   switch (evaluated.kind) {
     case 'write': {
       const { version, outcome } = evaluated

@@ -13,6 +13,7 @@ import { lesserExpiry } from '../../txn/participant.ts'
 import { decodeContext, encodeContext } from '../../versions/context.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
+import type { Edit } from '../../versions/edit.ts'
 import { endOfTtl } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { asList, notAList, popList } from '../../versions/list-access.ts'
@@ -21,7 +22,7 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import { sideOf } from '../../versions/explain.ts'
 import type { Context, Version, WriteOutcome } from '../../versions/version.ts'
 import type { WriteInput } from '../../versions/write-input.ts'
-import type { PopOperation, WriteOperation } from '../messages/command.ts'
+import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
@@ -51,56 +52,54 @@ const SKEWED_DOTS_SINCE = 4
 const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
 
-/**
- * @param tentative the version that earlier operations of the same transaction produced for the
- *   key, with a timestamp below the write timestamp; undefined = the operation applies to the head
- */
-export function evaluateOperation(
+export function evaluatePut(
   context: EntryContext,
-  write: WriteOperation,
+  write: OperationOf<'put'>,
+  author: string,
+  entry: HeadEntry,
+  tentative: Version | undefined,
+): Evaluated {
+  const limit = context.batch.limits.valueBytes
+  const size = valueBytes(write.value)
+  if (size > limit)
+    return rejected(
+      write,
+      'VALUE_TOO_LARGE',
+      `a value has at most ${limit} bytes, this one ${size}`,
+    )
+  return evaluateCompared(context, write, author, entry, tentative)
+}
+
+export function evaluateEdit(
+  context: EntryContext,
+  write: WriteOperation & Edit,
   author: string,
   entry: HeadEntry,
   tentative: Version | undefined,
 ): Evaluated {
   const { writeTimestamp, state, batch } = context
-  switch (write.op) {
-    case 'put': {
-      const limit = batch.limits.valueBytes
-      const size = valueBytes(write.value)
-      if (size > limit)
-        return rejected(
-          write,
-          'VALUE_TOO_LARGE',
-          `a value has at most ${limit} bytes, this one ${size}`,
-        )
-      return evaluateCompared(context, write, author, entry, tentative)
-    }
-    case 'delete':
-      return evaluateCompared(context, write, author, entry, tentative)
-    case 'pop':
-      return evaluatePop(context, write, author, tentative ?? context.head(entry))
-    default: {
-      const current = tentative ?? context.head(entry)
-      const edited = editValue(current?.value, write, batch.limits.valueBytes)
-      if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
-      return {
-        kind: 'write',
-        version: editedVersion(current, edited.value, writeTimestamp, state.incarnation, author),
-        outcome: 'APPLIED',
-        storeDot: true,
-        returned: 'omitValue' in write ? undefined : edited.value,
-        builtOnExpiry: liveExpiry(current),
-      }
-    }
+  const current = tentative ?? context.head(entry)
+  const edited = editValue(current?.value, write, batch.limits.valueBytes)
+  if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
+  return {
+    kind: 'write',
+    version: editedVersion(current, edited.value, writeTimestamp, state.incarnation, author),
+    outcome: 'APPLIED',
+    storeDot: true,
+    returned: 'omitValue' in write ? undefined : edited.value,
+    builtOnExpiry: liveExpiry(current),
   }
 }
 
-function evaluatePop(
-  { writeTimestamp, state }: EntryContext,
+export function evaluatePop(
+  context: EntryContext,
   pop: PopOperation,
   author: string,
-  current: Version | undefined,
+  entry: HeadEntry,
+  tentative: Version | undefined,
 ): Evaluated {
+  const { writeTimestamp, state } = context
+  const current = tentative ?? context.head(entry)
   const list = asList(current?.value)
   if (list === undefined) return rejected(pop, 'TYPE_MISMATCH', notAList('pop', current!.value!))
   const { taken, rest } = popList(list, pop)
@@ -117,7 +116,8 @@ function evaluatePop(
 
 type Compared = Extract<WriteOperation, { op: 'put' | 'delete' }>
 
-function evaluateCompared(
+/** Evaluates a put or delete, which is compared with the versions that its writer has seen. */
+export function evaluateCompared(
   context: EntryContext,
   write: Compared,
   author: string,

@@ -27,13 +27,12 @@ import { evaluateCompare } from './compare.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from './entry-context.ts'
 import { conflictRejection } from './conflict-rejection.ts'
-import { evaluateOperation } from './evaluate-operation.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
 import { PARTITION_RANGES_SINCE, validateRange, validateRead } from '../reads/validation.ts'
-import { operationBytes } from '../messages/operation-codec.ts'
+import { WRITES, CODECS } from './operations.ts'
 
 /** Why a transaction cannot proceed: a key of another shard, a lock, or a rejection. */
 type Stop =
@@ -100,7 +99,7 @@ export class TransactionWork {
     const { transactionOperations, transactionBytes } = this.context.batch.limits
     if (count > transactionOperations) return tooLarge('operations', transactionOperations, count)
     let bytes = 0
-    for (const operation of operations) bytes += operationBytes(operation)
+    for (const operation of operations) bytes += CODECS[operation.op].bytes(operation)
     return bytes <= transactionBytes ? undefined : tooLarge('bytes', transactionBytes, bytes)
   }
 
@@ -195,7 +194,7 @@ export class TransactionWork {
       entry.token,
     )
     if (block !== undefined) return { kind: 'locked', block }
-    const evaluated = evaluateOperation(
+    const evaluated = WRITES[operation.op].evaluate(
       context,
       operation,
       this.author,

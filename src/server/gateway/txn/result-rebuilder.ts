@@ -10,16 +10,9 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp } from '../../../base/ids.ts'
-import type {
-  PopOperation,
-  TransactOperation,
-  WriteOperation,
-} from '../../../shard/messages/command.ts'
+import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { Participant, ParticipantResponse, WriteResult } from '../../../txn/types.ts'
-import { asList, popList } from '../../../versions/list-access.ts'
-import { editValue } from '../../../versions/operations.ts'
-import type { Value } from '../../../versions/value.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import {
@@ -32,6 +25,7 @@ import { readKeys } from '../read/read-keys.ts'
 import { valueSeenAt } from '../lists/recall-pop.ts'
 import type { ResultOf } from '../../routing/replies.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
+import { isBlind, WRITES, type IntermediateValue } from '../../../shard/evaluation/operations.ts'
 
 type Results = readonly (WriteResult | ReadRow)[]
 type Outcomes = readonly WriteOutcome[]
@@ -213,9 +207,6 @@ function laterWrites(operations: readonly TransactOperation[]): boolean[] {
   return isWrittenLater
 }
 
-/** A key's value partway through the transaction; `lost` = it cannot be computed. */
-type IntermediateValue = Value | 'absent' | 'lost'
-
 /** The result of each write as in the original response; undefined if any of them is unknown. */
 function rebuildWriteResults(
   { operations, participants, at }: CommittedTransaction,
@@ -231,16 +222,13 @@ function rebuildWriteResults(
     const outcome = outcomes[written.length]!
     const name = qualifiedKey(operation.keyspace, operation.key)
     const found = intermediate.get(name) ?? valueIn(before.get(name), at)
-    if (operation.op === 'pop') {
-      const list = found === 'lost' ? undefined : asList(found === 'absent' ? undefined : found)
-      if (list === undefined) return undefined
-      const { taken, rest } = popList(list, operation)
-      intermediate.set(name, rest ?? found)
-      written.push({ outcome, timestamp: at, value: taken })
+    const { value, result } = WRITES[operation.op].rebuild(operation, found)
+    intermediate.set(name, value)
+    if (result === 'lost') return undefined
+    if (result !== undefined) {
+      written.push({ outcome, timestamp: at, value: result })
       continue
     }
-    const value = valueAfter(operation, found)
-    intermediate.set(name, value)
     const row = after.get(name)
     if (!returnsValue(operation, outcome)) {
       // For a write that had already been applied, a one-phase commit returns the original
@@ -259,31 +247,6 @@ function rebuildWriteResults(
 
 function valueIn(row: ReadRow | undefined, at: Timestamp): IntermediateValue {
   return row === undefined ? 'lost' : (valueSeenAt(row, at) ?? 'absent')
-}
-
-function valueAfter(
-  operation: Exclude<WriteOperation, PopOperation>,
-  intermediate: IntermediateValue,
-): IntermediateValue {
-  switch (operation.op) {
-    case 'put':
-      return isBlind(operation) && !operation.ifAbsent ? operation.value : 'lost'
-    case 'delete':
-      return isBlind(operation) ? 'absent' : 'lost'
-    default: {
-      if (intermediate === 'lost') return 'lost'
-      const edited = editValue(
-        intermediate === 'absent' ? undefined : intermediate,
-        operation,
-        Infinity,
-      )
-      return edited.kind === 'edited' ? edited.value : 'lost'
-    }
-  }
-}
-
-function isBlind({ context, ownDots }: Extract<WriteOperation, { op: 'put' | 'delete' }>): boolean {
-  return context.length === 0 && ownDots.length === 0
 }
 
 /** Whether the write carries a context, so that its outcome may be other than `APPLIED`. */
