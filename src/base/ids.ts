@@ -51,7 +51,7 @@ export const token = (value: number): Token => value as Token
 export const timestamp = (value: number): Timestamp => value as Timestamp
 
 export const PLACEMENT_SHARD = shardId(0)
-/** @internal The id of `default` until a restore replaces that keyspace. */
+/** The id of `default` until a restore replaces that keyspace. */
 export const DEFAULT_KEYSPACE = keyspaceId(1)
 /** End of the token space: exclusive upper bound of the last shard's range. */
 export const TOKEN_END = 2 ** 32

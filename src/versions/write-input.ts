@@ -33,8 +33,8 @@ export interface WriteInput {
   readonly incoming: IncomingWrite
   readonly policy: Policy
   /**
-   * Set for log entries below evaluation version 4. Their merges ignore moves, and take the incoming
-   * expiry even if the writer did not change it.
+   * Set for log entries below evaluation version 4. Their merges ignore moves, and take the
+   * incoming expiry even if the writer did not change it.
    */
   readonly legacyMerge?: boolean
   /** Timestamp of the new version. It must be above the head's. */

@@ -24,7 +24,7 @@ describe('the checkpoint of a load', () => {
   afterEach(() => rmSync(folder, { recursive: true }))
 
   it('is not used by a load that adds --format consul', () => {
-    const kv = { core: { defaults: { keyspace: '' } } } as Parameters<typeof targetOf>[1]
+    const kv = { core: { defaults: { keyspace: '' } } } as unknown as Parameters<typeof targetOf>[1]
     new LoadCheckpoint(file, targetOf([], kv, {})).save(state)
     assert.equal(new LoadCheckpoint(file, targetOf([], kv, { format: 'consul' })).read().line, 0)
   })

@@ -21,7 +21,9 @@ const POLL_MS = 500
 const HOLDER = z.object({
   host: z.string(),
   pid: z.int().min(1),
-  /** Where `pid` is valid, since containers and machines can share a host name. Absent before 0.8. */
+  /**
+   * Where `pid` is valid, since containers and machines can share a host name. Absent before 0.8.
+   */
   pidNamespace: z.string().optional(),
   command: z.string(),
 })

@@ -128,7 +128,9 @@ function vanishedBefore(
   })
 }
 
-/** Whether the data before the snapshot at `at` has a keyspace for which expiry may have kept it. */
+/**
+ * Whether the data before the snapshot at `at` has a keyspace for which expiry may have kept it.
+ */
 function followsLastCopy({ intact }: Catalog, at: number): boolean {
   const snapshot = intact.find((it) => isSnapshot(it) && it.to === at)
   const states = intact.findLast(({ to }) => to < at)?.keyspaces ?? []

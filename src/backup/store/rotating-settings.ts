@@ -1,6 +1,7 @@
 /**
- * The S3 settings of a long-running process. They are read for each request, so that another program
- * can rotate the credentials. If it rewrites a file in place, a read can see any prefix of the file.
+ * The S3 settings of a long-running process. They are read for each request, so that another
+ * program can rotate the credentials. If it rewrites a file in place, a read can see any prefix of
+ * the file.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { isBackupError } from '../errors.ts'

@@ -17,7 +17,9 @@ const PIECE_BYTES = 64 * 1024
  * extends the idle time, up to the number that such buffers hold.
  */
 const BUFFERED = { msPerPiece: 1000, piecesMax: 128 }
-/** The time to connect to one of several addresses. The default of 250 ms fails on distant links. */
+/**
+ * The time to connect to one of several addresses. The default of 250 ms fails on distant links.
+ */
 const ADDRESS_ATTEMPT_MS = 2000
 
 export interface S3Request {

@@ -3,6 +3,7 @@
  * Single-key calls and interactive transactions build their requests here too, so that an operation
  * has the same semantics everywhere.
  */
+import { types } from 'node:util'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import { wire } from '../../net/wire/protobuf.ts'
@@ -216,7 +217,7 @@ function addOverwrite(
 
 /** Converts `PutOptions.expiry`, which JavaScript callers may set to null for "never". */
 export function expiryMicros(expiry: number | Date | null): number {
-  if (expiry instanceof Date) {
+  if (types.isDate(expiry)) {
     // 0 would mean that the value never expires.
     const micros = Math.max(1, expiry.getTime() * 1000)
     if (Number.isSafeInteger(micros) && expiryProblem(micros) === undefined) return micros

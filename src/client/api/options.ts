@@ -131,8 +131,8 @@ export interface PutOptions extends OverwriteOptions {
    */
   readonly ttlMs?: number
   /**
-   * Absolute expiry time: a `Date`, or microseconds since 1970. A number that is evidently in seconds
-   * or milliseconds is rejected. Cannot be combined with `ttlMs`. Default: never.
+   * Absolute expiry time: a `Date`, or microseconds since 1970. A number that is evidently in
+   * seconds or milliseconds is rejected. Cannot be combined with `ttlMs`. Default: never.
    */
   readonly expiry?: number | Date
   /**

@@ -127,8 +127,8 @@ const PROGRESS_INTERVAL_MS_MAX = 30_000
 const RETRY_BASE_MS = 50
 const RETRY_MAX_MS = 1_000
 /**
- * How far the node that reported the time may be ahead of a leader, unless the cluster reports more.
- * It covers the default settings, because nodes before 0.8.0 report nothing.
+ * How far the node that reported the time may be ahead of a leader, unless the cluster reports
+ * more. It covers the default settings, because nodes before 0.8.0 report nothing.
  */
 const SKEW_MICROS_MIN = 2_000_000
 const NO_BYTES = new Uint8Array(0)

@@ -165,7 +165,9 @@ export function withClampedDates(state: OfflineKeyState, now: number): OfflineKe
   return { ...state, edit: { ...edit, operations } }
 }
 
-/** The state after an import. A program exports before it commits, so any edit may have been sent. */
+/**
+ * The state after an import. A program exports before it commits, so any edit may have been sent.
+ */
 export function imported(state: OfflineKeyState): OfflineKeyState {
   return state.edit === undefined ? state : { ...state, maybeSentThrough: dotOf(state.edit) }
 }

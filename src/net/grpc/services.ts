@@ -1,7 +1,7 @@
 /**
- * The gRPC services of proto/ as grpc-js needs them, built from the generated method tables. Streams
- * that carry frames pass bytes through untouched: the owner of the stream encodes each frame once
- * and decodes it by its own rules.
+ * The gRPC services of proto/ as grpc-js needs them, built from the generated method tables.
+ * Streams that carry frames pass bytes through untouched: the owner of the stream encodes each
+ * frame once and decodes it by its own rules.
  */
 import type { MethodDefinition, UntypedServiceImplementation } from '@grpc/grpc-js'
 import { Admin, Internal, Kv, Raft } from '../../gen/methods.js'

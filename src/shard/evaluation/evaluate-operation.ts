@@ -46,7 +46,9 @@ export type Evaluated =
 
 /** The first evaluation version without `WriteInput.legacyMerge`. */
 const CORRECTED_MERGES_SINCE = 4
-/** The first evaluation version that lets an offline edit be dated by the fastest accepted clock. */
+/**
+ * The first evaluation version that lets an offline edit be dated by the fastest accepted clock.
+ */
 const SKEWED_DOTS_SINCE = 4
 
 const NEVER = timestamp(0)

@@ -1,4 +1,6 @@
-/** The operations of a shard: how each is encoded in the log, evaluated, and rebuilt for a retry. */
+/**
+ * The operations of a shard: how each is encoded in the log, evaluated, and rebuilt for a retry.
+ */
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { timestamp, type Key, type KeyspaceId } from '../../base/ids.ts'
 import { LIST_EDITS, type Edit, type ListEdit } from '../../versions/edit.ts'

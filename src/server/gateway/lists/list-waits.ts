@@ -95,7 +95,9 @@ export class ListWaits {
     for (const waiter of this.senders.keys()) waiter.finish(shuttingDownError())
   }
 
-  /** Ends the waits in keyspaces that have lost their names. A client's next wait finds the new one. */
+  /**
+   * Ends the waits in keyspaces that have lost their names. A client's next wait finds the new one.
+   */
   private checkNames(): void {
     const { cluster } = this.context
     for (const { list, waiters } of this.queues.values()) {

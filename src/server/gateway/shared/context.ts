@@ -88,7 +88,9 @@ export interface WriteIdentity {
   readonly author: string
   /** Set if the gateway minted the id; the response must then include it. */
   readonly minted: OperationId | undefined
-  /** The keys in keyspaces that have lost their names, but that an earlier attempt may have used. */
+  /**
+   * The keys in keyspaces that have lost their names, but that an earlier attempt may have used.
+   */
   readonly former: readonly KeyLocation[]
 }
 
