@@ -105,8 +105,11 @@ export function checkSameKeyspace(info: wire.KeyspaceInfo.$Properties, to: numbe
       `the name "${info.name!}" belonged to another keyspace (id ${holder.id!}) until ${formatTimestamp(holder.until!)}; rename that keyspace back, or restore a backup`,
     )
   }
-  // A predecessor may be unrecorded. Only the cluster's first keyspace certainly has none.
-  if (to < info.createdAt! && info.id !== DEFAULT_KEYSPACE) {
+  // Reverting a new keyspace to before its creation empties it, which is right only if its name has
+  // no earlier holder. Without records, that is certain only of the cluster's first keyspace.
+  const isFirstHolder =
+    info.id === DEFAULT_KEYSPACE || (info.recordsFormerHolders === true && holder === undefined)
+  if (to < info.createdAt! && !isFirstHolder) {
     throw refusal(
       `keyspace "${info.name!}" was created or restored at ${formatTimestamp(info.createdAt!)}; if it replaced another, rename that one back or restore a backup`,
     )

@@ -199,9 +199,9 @@ describe('kvctl: error messages', () => {
       '',
       'What you can do:',
       '  - Reapply your change to their value and write it with their context:',
-      "      kvctl put 'ada'\\''s doc' VALUE --context AQL9",
+      "      kvctl put 'ada'\\''s doc' VALUE --json --context AQL9",
       '  - To let the last write win, add --on-conflict lww.',
-      "  - To overwrite their value: kvctl put 'ada'\\''s doc' VALUE, without --context; theirs stays in history.",
+      "  - To overwrite their value: kvctl put 'ada'\\''s doc' VALUE --json, without --context; theirs stays in history.",
     ])
   })
 

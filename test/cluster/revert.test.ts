@@ -172,6 +172,12 @@ describe('a revert', () => {
     for (const to of [100, 199, 300]) checkSameKeyspace(info, to)
   })
 
+  it('goes back before the creation of a keyspace that is known to have no predecessor', () => {
+    const info = { id: 3, name: 'prices', createdAt: 100, formerHolders: [] }
+    assert.doesNotThrow(() => checkSameKeyspace({ ...info, recordsFormerHolders: true }, 99))
+    assert.throws(() => checkSameKeyspace(info, 99), /created or restored/)
+  })
+
   it('brings back values of every type with their expiry, and can be undone', async () => {
     const random = new SeededRandom(1)
     await scramble(random)

@@ -39,6 +39,19 @@ describe('the status of a cluster', () => {
     cluster.assertHealthy()
   })
 
+  it('does not count a hibernating leader that has lost its quorum', async () => {
+    const cluster = await RigCluster.started({
+      nodes: 3,
+      settings: { initialShards: 1, raftHibernateAfter: 1_000 },
+    })
+    await cluster.time.pass(10_000)
+    const survivor = cluster.leader(cluster.shards[0]!).node
+    for (const { id } of cluster.all) if (id !== survivor.id) cluster.crash(id)
+    await cluster.time.pass(25_000)
+    const status = await cluster.waitFor(new RigAdmin(cluster, survivor).status())
+    assert.equal(status.shardsWithLeader, 0)
+  })
+
   it('shows sizes as unknown without placement, and as 0 in an empty cluster', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
     const admin = new RigAdmin(cluster, cluster.node(3))

@@ -270,7 +270,8 @@ export function encodeOperation(
       `the "op" of an operation must be one of ${known}, not ${describeValue(operation.op)}`,
     )
   }
-  const { fields, encode } = OPERATIONS[operation.op] as OperationSpec<Operation>
+  const specs: Record<Operation['op'], unknown> = OPERATIONS
+  const { fields, encode } = specs[operation.op] as OperationSpec<Operation>
   fields.require(operation)
   const key = toKey(operation.key)
   const { keyspace } = operation

@@ -5,7 +5,7 @@ import type { DroppedKeyspace, Keyspace } from '../state/keyspaces.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /** The first cluster version that records former names. */
-const HISTORY_VERSION = 8
+export const HISTORY_VERSION = 8
 /** Number of former names that each keyspace keeps. */
 const FORMER_NAMES_MAX = 32
 

@@ -19,7 +19,7 @@ import {
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { Node } from '../node/node.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
-import { formerHolders } from '../../placement/map/name-history.ts'
+import { formerHolders, HISTORY_VERSION } from '../../placement/map/name-history.ts'
 
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
@@ -58,6 +58,7 @@ export async function showKeyspace(
       ...totalsOf(reports).get(keyspace.id),
       usageUnknown: lacksShards(node, reports),
       formerHolders: formerHolders(node.cluster.view).get(name) ?? [],
+      recordsFormerHolders: node.cluster.view.clusterVersion.number >= HISTORY_VERSION,
       writtenBytes: written?.bytes ?? 0,
       writtenSeconds: written?.seconds ?? 0,
     },

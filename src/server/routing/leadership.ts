@@ -1,6 +1,6 @@
 /** Determines what this node can reliably report about a shard's leader. */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
+import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
 import type { LocalShards } from './local-shards.ts'
 import type { ShardRouter } from './shard-router.ts'
 
@@ -31,6 +31,12 @@ export function leadershipOf(options: LeadershipOptions, descriptor: Descriptor)
   const { self, local, hasReplica, isLive } = options
   const { shard, replicas } = descriptor
   const by = liveLeaderOf(options, shard)
+  if (by === self) {
+    // A hibernating leader does not step down when it loses its quorum.
+    const voting = replicas.filter(({ role }) => isVoting(role))
+    const lost = voting.filter(({ node }) => node !== self && !isLive(node))
+    if (lost.length > voting.length / 2) return { kind: 'unknown' }
+  }
   if (by !== undefined) return { kind: 'led', by }
   const voters = replicas.filter(({ role }) => role === 'voter')
   const liveVoters = voters.filter(({ node }) => node === self || isLive(node))

@@ -1,6 +1,7 @@
 /** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
-import type { Hints } from '../../../base/hints.ts'
+import type { HintOptions, Hints } from '../../../base/hints.ts'
 import { describeConflict, type Conflict } from '../../../client/wire/conflicts.ts'
+import type { Value } from '../../../client/wire/values.ts'
 import type { ConflictWords } from '../../../versions/describe-conflict.ts'
 import { keyspaceFlag } from '../common/hints.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
@@ -23,14 +24,15 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
   const key = nameOfKey(conflict.keyBytes)
   const keyspace = keyspaceFlag(conflict.keyspace)
   const context = contextText(newestContext)
+  const type = typeFlag(conflict.mine.value ?? conflict.theirs?.value)
   const isContextShown = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
   return {
     readAgain: isContextShown
-      ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { keyspace, context })}`
+      ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { ...type, keyspace, context })}`
       : `Read it again with ${hints.command('get', [key], { keyspace, context: true })}, ` +
         'reapply your change to the current value, and write it with that context.',
     overwrite:
-      `To overwrite their value: ${hints.command('put', [key, 'VALUE'], { keyspace })}, ` +
+      `To overwrite their value: ${hints.command('put', [key, 'VALUE'], { ...type, keyspace })}, ` +
       'without --context; theirs stays in history.',
     overwriteExisting: 'To overwrite it, omit --if-absent.',
     lastWins: 'To let the last write win, add --on-conflict lww.',
@@ -38,6 +40,13 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
     merge: 'To merge automatically where possible, add --on-conflict auto.',
     rest: hints.command('why', [key], { keyspace, at }),
   }
+}
+
+/** The flag without which `put` would store this value as text. */
+function typeFlag(value: Value | undefined): HintOptions {
+  if (value === undefined || typeof value === 'string') return {}
+  if (typeof value === 'bigint') return { int: true }
+  return value instanceof Uint8Array ? { bytes: true } : { json: true }
 }
 
 /** Encodes a context for the command line. */

@@ -8,6 +8,7 @@ import { readInput, textOfBytes } from '../../../syntax/strict-text.ts'
 import { parseTime } from '../../../syntax/times.ts'
 import { parseDuration } from '../../../syntax/units.ts'
 import { parseValue, type ValueFlags } from '../../../syntax/values.ts'
+import { expiryProblem } from '../../../versions/expiry.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags } from './trace.ts'
 import {
   addOverwriteFlags,
@@ -74,7 +75,7 @@ Examples:
 function parseExpiry(text: string, kv: RingKvClient): number {
   const now = kv.dispatcher.clusterClock.now()
   const expiry = parseTime(text, now)
-  if (expiry <= now) throw usageError(`--expires ${text} is in the past`)
+  if (expiry <= now) throw usageError(expiryProblem(expiry) ?? `--expires ${text} is in the past`)
   return expiry
 }
 
