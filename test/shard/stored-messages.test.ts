@@ -185,9 +185,13 @@ describe('messages stored in abort records', () => {
     'key "a": an own dot must be above every counter of its context',
   )
   pin(
-    () => write(ID, offline(shard.now + SECOND)),
-    `key "a": the edit is dated 1000000 µs ahead of the store's clock`,
+    () => write(ID, offline(shard.now + 2 * SECOND)),
+    `key "a": the edit is dated 2000000 µs ahead of the store's clock`,
   )
+  pin(() => {
+    shard.batchFields = { evaluationVersion: 3 }
+    return write(ID, offline(shard.now + SECOND))
+  }, `key "a": the edit is dated 1000000 µs ahead of the store's clock`)
 
   it('escapes and truncates keys in the same way in every release', () => {
     shard.batchFields = { limits: { ...LIMITS, keyBytes: 1024 } }

@@ -4,7 +4,7 @@ import type { PeerCertificate, TLSSocket } from 'node:tls'
 import { Server, status, type handleUnaryCall, type ServiceError } from '@grpc/grpc-js'
 import { BaseServerInterceptingCall } from '@grpc/grpc-js/build/src/server-interceptors.js'
 import sinon from 'sinon'
-import { systemScheduler } from '../../../src/base/clock.ts'
+import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { credentialsOf } from '../../../src/net/grpc/caller.ts'
 import { dial } from '../../../src/net/grpc/channel.ts'
 import { receivingOf } from '../../../src/net/grpc/grpc-internals.ts'
@@ -46,7 +46,11 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
     server.addService({ User: methodOf('User') }, { User: whoAmI })
     server.addService(
       service,
-      forNodesOnly<typeof service>({ Peer: whoAmI }, () => undefined, revocations),
+      forNodesOnly<typeof service>(
+        { Peer: whoAmI },
+        { log: () => undefined, clock: systemClock },
+        revocations,
+      ),
     )
     const own = { ca: trusted.certificate, ...(await issue(trusted, NODE, lifetime)) }
     address = await new Promise<string>((resolve, reject) => {
