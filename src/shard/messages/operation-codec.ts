@@ -64,7 +64,7 @@ export function readPut(
   const flags = reader.u8()
   const expiry = (flags & HAS_EXPIRY) === 0 ? timestamp(0) : readTimestamp(reader)
   const context = (flags & HAS_CONTEXT) === 0 ? NO_CONTEXT : reader.bytes()
-  const ownDots = readOwnDots(reader, flags)
+  const ownDots = (flags & HAS_OWN_DOTS) === 0 ? NO_DOTS : readOwnDots(reader)
   const policy = policyOfNumber(flags >> POLICY_SHIFT)
   const value = readValue(reader)
   const ifAbsent = (flags & IF_ABSENT) !== 0
@@ -83,13 +83,13 @@ export function readDelete(
   if ((flags & (HAS_EXPIRY | IF_ABSENT)) !== 0)
     throw new MalformedBytes('a delete has flags that only a put allows')
   const context = (flags & HAS_CONTEXT) === 0 ? NO_CONTEXT : reader.bytes()
-  const ownDots = readOwnDots(reader, flags)
+  const ownDots = (flags & HAS_OWN_DOTS) === 0 ? NO_DOTS : readOwnDots(reader)
   const policy = policyOfNumber(flags >> POLICY_SHIFT)
   return { op: 'delete', keyspace, key, context, ownDots, policy }
 }
 
-function readOwnDots(reader: ByteReader, flags: number): readonly number[] {
-  return (flags & HAS_OWN_DOTS) === 0 ? NO_DOTS : readList(reader, (from) => from.varint())
+function readOwnDots(reader: ByteReader): readonly number[] {
+  return readList(reader, (from) => from.varint())
 }
 
 const COMPARES = ['exists', 'absent', 'value', 'timestamp'] as const
