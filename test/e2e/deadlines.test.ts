@@ -85,8 +85,8 @@ describe('call deadlines at a node that cannot reach its peers', () => {
 
   it('rejects every unary call with a code, and reports an unknown outcome with its id', async () => {
     let unknown = 0
-    const pending = keys.slice(0, 3).flatMap((key) =>
-      calls(key).map(async ([name, method, request, expected]) => {
+    const checks = keys.slice(0, 3).flatMap((key) =>
+      calls(key).map(([name, method, request, expected]) => async () => {
         const error = await rejectionIfAny(
           client.call(method as typeof KV_SERVICE.Put, request, TIMEOUT_MS),
         )
@@ -99,7 +99,15 @@ describe('call deadlines at a node that cannot reach its peers', () => {
         assert((operation?.sequence ?? 0) > 0, `${name}: without the id to resolve`)
       }),
     )
-    await Promise.all(pending)
+    // The node counts a deadline from the call's arrival, so a burst would use up the margin.
+    let turn: Promise<unknown> = Promise.resolve()
+    await Promise.all(
+      checks.map((check) => {
+        const checked = turn.then(check)
+        turn = turn.then(() => client.call(KV_SERVICE.Begin, {}, TIMEOUT_MS))
+        return checked
+      }),
+    )
     assert(unknown > 0, 'no write had reached a log')
   })
 

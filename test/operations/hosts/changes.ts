@@ -30,6 +30,7 @@ export function changes(story: Story): void {
     await administrator.deploy('resume')
     for (const pid of story.pidsOn(2)) assert(!booted.includes(pid), `${pid} was not restarted`)
     assert.deepEqual(story.pidsOn(1), untouched)
+    await story.awaitBackupService()
     assert.equal(await administrator.deploy(...change, '-o', 'name'), '')
     await story.assertLoadHealthy()
   })

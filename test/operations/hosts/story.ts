@@ -94,6 +94,12 @@ export class Story {
     return this.hosts.run(this.backup!.host, command).trim()
   }
 
+  /** After its host has failed, the service starts only when its former lock has expired. */
+  async awaitBackupService(): Promise<void> {
+    if (this.backup === undefined) return
+    await until('the backup service is active', () => this.backupUnit('ActiveState') === 'active')
+  }
+
   /** Waits until the repository has all writes so far. The hosts share this machine's clock. */
   async awaitBackup(): Promise<void> {
     const nowMs = Date.now()
@@ -186,6 +192,7 @@ export class Story {
   async bootAndFinish(id: number, ...args: readonly string[]): Promise<void> {
     await this.hosts.boot(id)
     await this.administrator.deploy(...args)
+    await this.awaitBackupService()
     await this.assertLoadHealthy()
   }
 }
