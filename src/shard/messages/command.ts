@@ -293,4 +293,4 @@ export interface Batch {
  * must check `Batch.evaluationVersion`. An entry with a newer version stops the node with upgrade
  * instructions.
  */
-export const EVALUATION_VERSION = 4
+export const EVALUATION_VERSION = 5
