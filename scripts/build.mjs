@@ -54,6 +54,13 @@ await build({
   outdir: 'dist/client',
   chunkNames: 'index/[name]-[hash]',
 })
+await build({
+  ...SPLIT,
+  entryPoints: ['src/local-cluster/testing.ts'],
+  outdir: 'dist/local-cluster',
+  chunkNames: 'testing/[name]-[hash]',
+  packages: 'external',
+})
 // CommonJS, because the bundled packages call `require`.
 await build({
   ...BUNDLED,

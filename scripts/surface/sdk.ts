@@ -9,17 +9,22 @@ import { isOwn, isPublic, resolved } from './source-program.ts'
 const FORMAT: ts.TypeFormatFlags =
   ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope
 const EXPANDED: ts.TypeFormatFlags = FORMAT | ts.TypeFormatFlags.InTypeAlias
+const ENTRY_POINTS = ['client/index.ts', 'local-cluster/testing.ts']
 const LITERALS = /"[\w-]+"(?: \| "[\w-]+")+/g
 
 export function sdkDeclarations(program: ts.Program): string[] {
+  return ENTRY_POINTS.flatMap((path) => declarationsOf(program, path))
+}
+
+function declarationsOf(program: ts.Program, path: string): string[] {
   const checker = program.getTypeChecker()
-  const index = program
-    .getSourceFiles()
-    .find(({ fileName }) => fileName.endsWith('client/index.ts'))!
+  const index = program.getSourceFiles().find(({ fileName }) => fileName.endsWith(path))!
   const flattener = new Flattener(checker)
   for (const exported of checker.getExportsOfModule(checker.getSymbolAtLocation(index)!)) {
     const symbol = resolved(checker, exported)
-    const isTypeOnly = ts.isTypeOnlyExportDeclaration(exported.declarations![0]!)
+    const isTypeOnly =
+      ts.isTypeOnlyExportDeclaration(exported.declarations![0]!) ||
+      (symbol.flags & ts.SymbolFlags.Value) === 0
     if (!isTypeOnly) flattener.member('export ', symbol)
     if (!isTypeOnly) flattener.members(`${exported.name}.`, checker.getTypeOfSymbol(symbol))
     if ((symbol.flags & ts.SymbolFlags.Type) === 0) continue

@@ -1,7 +1,9 @@
 /** One node of a local cluster: a `kvd` child process, its flags and its exit status. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
+import type { Socket } from 'node:net'
 import { join } from 'node:path'
+import type { Stream } from 'node:stream'
 import { FATAL_EXIT_CODES } from '../base/errors.ts'
 import type { CredentialFiles } from '../security/credentials.ts'
 
@@ -28,6 +30,16 @@ export interface NodeExit {
   readonly signal: NodeJS.Signals | null
 }
 
+/** What a node's process inherits. */
+export interface Inherited {
+  /** Environment variables. Default: those of this process. */
+  readonly variables?: NodeJS.ProcessEnv
+  /** Streams that stay open until the node has exited. Default: none. */
+  readonly streams?: readonly Stream[]
+}
+
+/** A node preallocates two log files, which would take 128 MiB at the default size. */
+const DEFAULT_VARIABLES = { RINGKV_LOG_FILE_SIZE: '2MiB' }
 const STDERR_KEPT = 4000
 const LOG_TAIL_BYTES = 8192
 const LOG_TAIL_LINES = 8
@@ -93,11 +105,13 @@ export class DevNode {
     return existsSync(file) && Number(readFileSync(file, 'utf8')) === this.pid
   }
 
-  start([program, ...leading]: readonly string[]): void {
+  start([program, ...leading]: readonly string[], inherited: Inherited = {}): void {
+    const { variables = process.env, streams = [] } = inherited
     this.stderr = ''
     const child = spawn(program!, [...leading, ...nodeFlags(this.plan)], {
       // The IPC channel lets the node detect the death of this process.
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc', ...streams],
+      env: { ...DEFAULT_VARIABLES, ...variables },
     })
     this.child = child
     child.stderr!.setEncoding('utf8').on('data', (text: string) => {
@@ -127,6 +141,16 @@ export class DevNode {
     const timer = setTimeout(() => child.kill('SIGKILL'), graceMs)
     await this.exited
     clearTimeout(timer)
+  }
+
+  /** Sets whether the running node keeps this process alive, as it does after `start`. */
+  keepParentAlive(keeps: boolean): void {
+    const { child } = this
+    if (child === undefined) return
+    for (const handle of [child, child.channel, child.stderr as Socket | null]) {
+      if (keeps) handle?.ref()
+      else handle?.unref()
+    }
   }
 
   kill(): void {

@@ -52,7 +52,7 @@ export interface DevPlan {
   readonly tls: CredentialFiles | undefined
 }
 
-const HOST = '127.0.0.1'
+export const HOST = '127.0.0.1'
 const HTTP_OFFSET = 100
 const NODES = 3
 const NODES_MAX = 15
@@ -96,17 +96,12 @@ export function planCluster(settings: DevSettings): DevPlan {
   const clusterId = contentOf(join(data, CLUSTER_ID_FILE)) ?? randomBytes(16).toString('hex')
   const listen = (id: number): string => `${HOST}:${basePort + id}`
   const initialMembers = Array.from({ length: bootstrap.nodes }, (_, index) => index + 1)
-  const bootstrapFlags = [
-    ...['--cluster-id', clusterId],
-    ...['--members', initialMembers.map((id) => `${id}=${listen(id)}`).join(',')],
-    ...['--initial-shards', String(bootstrap.shards)],
-    ...['--replicas', String(Math.min(REPLICAS, bootstrap.nodes))],
-  ]
+  const founding = bootstrapFlags(clusterId, initialMembers.map(listen), bootstrap.shards)
   const joining = joiningFlags(clusterId, initialMembers.map(listen))
   const secure = settings.secure || isSecure(data)
   const nodes = ids.map((id) => {
     const membership = initialMembers.includes(id)
-      ? ['--node-id', String(id), ...bootstrapFlags]
+      ? ['--node-id', String(id), ...founding]
       : joining
     return nodeIn(data, id, basePort + id, { membership, secure })
   })
@@ -144,11 +139,25 @@ export function planJoin(directory: string): DevPlan {
   return { clusterId, data, bootstrap, nodes: [node], endpoints: all, action: 'join', tls }
 }
 
+/** @param addresses of the initial members, whose ids count from 1 */
+export function bootstrapFlags(
+  clusterId: string,
+  addresses: readonly string[],
+  shards: number,
+): readonly string[] {
+  return [
+    ...['--cluster-id', clusterId],
+    ...['--members', addresses.map((address, index) => `${index + 1}=${address}`).join(',')],
+    ...['--initial-shards', String(shards)],
+    ...['--replicas', String(Math.min(REPLICAS, addresses.length))],
+  ]
+}
+
 function joiningFlags(clusterId: string, addresses: readonly string[]): readonly string[] {
   return ['--cluster-id', clusterId, '--join', addresses.join(',')]
 }
 
-function nodeIn(
+export function nodeIn(
   data: string,
   id: number,
   port: number,

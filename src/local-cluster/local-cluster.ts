@@ -2,12 +2,12 @@
 import { CliError, EXIT_FAILED } from '../base/exit.ts'
 import type { AdminClient } from '../client/api/admin-client.ts'
 import type { wire } from '../net/wire/protobuf.ts'
-import { DevNode, type NodeExit } from './dev-node.ts'
+import { DevNode, type Inherited, type NodeExit } from './dev-node.ts'
 import { markRemoved, type DevPlan } from './dev-plan.ts'
 
 /** Startup fails if it makes no progress for this long. */
 const STUCK_AFTER_MS = 60_000
-const POLL_MS = 100
+const POLL_MS = 50
 const STOP_GRACE_MS = 10_000
 
 export class LocalCluster {
@@ -23,16 +23,16 @@ export class LocalCluster {
   }
 
   /** Joining nodes start one at a time, so that node ids match the directory names. */
-  async startNodes(kvd: readonly string[]): Promise<void> {
+  async startNodes(kvd: readonly string[], inherited: Inherited = {}): Promise<void> {
     const joining: DevNode[] = []
     for (const node of this.nodes) {
       if (node.plan.id > this.plan.bootstrap.nodes && !node.isMember) joining.push(node)
-      else node.start(kvd)
+      else node.start(kvd, inherited)
     }
     const giveUpAt = performance.now() + STUCK_AFTER_MS
     for (const node of joining) {
       if (this.hasFailed()) return
-      node.start(kvd)
+      node.start(kvd, inherited)
       while (!node.isMember) {
         if (this.hasFailed() || performance.now() > giveUpAt) return
         await new Promise((wake) => setTimeout(wake, POLL_MS))
@@ -48,8 +48,9 @@ export class LocalCluster {
   /** Reports its progress in `status.text`. */
   async waitUntilReady(status: { text: string }): Promise<void> {
     const { AdminClient } = await import('../client/api/admin-client.ts')
-    const { nodes, tls } = this.plan
-    const admins = nodes.map(({ listen }) => new AdminClient([listen], { timeoutMs: 2000, tls }))
+    const { nodes, tls, clusterId } = this.plan
+    const options = { timeoutMs: 2000, tls, clusterId }
+    const admins = nodes.map(({ listen }) => new AdminClient([listen], options))
     try {
       let giveUpAt = performance.now() + STUCK_AFTER_MS
       const progress = (text: string): void => {

@@ -19,12 +19,13 @@ import { eventually } from './harness/eventually.ts'
 import { freeBasePort } from './harness/ports.ts'
 import { kvctlProgram } from './harness/program.ts'
 
-const GUIDES = ['transactions', 'data-model', 'conflicts', 'watch', 'locks', 'queues']
+const GUIDES = ['transactions', 'data-model', 'conflicts', 'watch', 'locks', 'queues', 'testing']
 /** In the order in which they run: some commands depend on what earlier pages wrote. */
 const PAGES = ['README.md', ...GUIDES.map((name) => `docs/guide/${name}.md`)].map((path) => {
   return { path, markdown: readFileSync(join(PROJECT, path), 'utf8') }
 })
 const SDK = pathToFileURL(join(PROJECT, 'dist', 'client', 'index.js')).href
+const TESTING = pathToFileURL(join(PROJECT, 'dist', 'local-cluster', 'testing.js')).href
 
 interface Step {
   readonly command: string
@@ -201,6 +202,7 @@ describe('the README and the guides', () => {
       it(`show the output of example ${index + 1} in ${path}`, async () => {
         const source = code
           .replace("'ringkv-client'", `'${SDK}'`)
+          .replace("'ringkv/testing'", `'${TESTING}'`)
           .replaceAll(/(?<=127\.0\.0\.1:)740(\d)/g, (_, node) => `${basePort + Number(node)}`)
         const file = join(directory, 'example.mjs')
         writeFileSync(file, (await transform(source, { loader: 'ts' })).code)
