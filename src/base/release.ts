@@ -71,6 +71,9 @@ export const RELEASE: Release = releaseOf([
   { software: '0.9.0', evaluation: 5, largeBytes: 65_536, listsChanges: true },
 ])
 
+/** The first cluster version whose nodes keep the key index and scan in key order. */
+export const KEY_INDEX_SINCE = 9
+
 /**
  * The version of a cluster that has none recorded. The software that bootstrapped it had no way to
  * pin the version, so it counts as pinned.

@@ -50,6 +50,14 @@ export function tokenOf(keyspace: KeyspaceId, key: Key, rule: PartitionRule): To
     : token(xxh32(key, 0, ruleEnd(key, rule), keyspace))
 }
 
+/**
+ * Whether all keys that start with `prefix` are in one partition. The rule `first` alone never
+ * guarantees that: `user:17:{x}` is not in the partition `user:17`.
+ */
+export function determinesPartition(prefix: Key, rule: PartitionRule): boolean {
+  return rule.kind === 'all' || tagEnd(prefix, prefix.indexOf('{')) > 0
+}
+
 /** Index of the `}` that closes the tag at `open`; −1 if the tag is missing or empty. */
 function tagEnd(key: string, open: number): number {
   if (open < 0) return -1

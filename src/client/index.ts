@@ -67,6 +67,10 @@ export type {
 export type { ListPart } from './api/lists.ts'
 export type { BatchEntry } from './api/batch.ts'
 export type { ScanOptions } from './api/scan.ts'
+export type { ScanRange } from './api/scan-request.ts'
+export type { ScanPageOptions, ScanPageResult } from './api/scan-page.ts'
+export type { DeletePrefixOptions, DeletePrefixResult } from './api/delete-prefix.ts'
+export { orderedKey, type KeyPart } from './wire/ordered-key.ts'
 export type {
   UncoveredRange,
   WatchChange,

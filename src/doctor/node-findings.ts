@@ -78,6 +78,11 @@ const REPORTED: Readonly<Record<string, Explanation>> = {
     'These replicas cannot acknowledge writes yet, so their shards tolerate one failure fewer.',
     'Wait before you stop another node. The setting snapshotRate limits the transfer.',
   ],
+  'key-index': [
+    'warning',
+    'Scans may have missed keys. They are correct now, but slow until the index is rebuilt.',
+    'Wait for the rebuild, and check the disk of that node for errors.',
+  ],
   stopping: [
     'warning',
     'Its shards will have one replica fewer.',

@@ -233,6 +233,11 @@ const STORAGE = [
     "Memory used by the cache of the keys' latest versions.",
     ({ node }) => node.cacheBytes,
   ),
+  gauge(
+    'ringkv_key_index_built_ratio',
+    'Fraction of the key index that is built; 0 below cluster version 9. Until it is 1, scans by prefix read all keys.',
+    ({ node }) => node.keyIndexRatio,
+  ),
   counter(
     'ringkv_engine_stall_seconds_total',
     'Time for which RocksDB has delayed or stopped writes, because flushes or compactions were behind.',

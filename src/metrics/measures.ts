@@ -26,6 +26,7 @@ export interface NodeMeasures extends ShardMeasures {
   readonly watchLagSeconds: number
   readonly logBytes: number
   readonly cacheBytes: number
+  readonly keyIndexRatio: number
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number

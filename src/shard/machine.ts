@@ -66,10 +66,15 @@ import {
   type ConfirmResult,
   type GetRead,
   type PointsResult,
+  type ReadLocked,
   type ReadTooOld,
   type RulesLookup,
 } from './reads/reads.ts'
-import type { CommandReply, ReadRow } from './messages/request.ts'
+import type { CommandReply, OrderedRead, ReadRow } from './messages/request.ts'
+import type { DenseRanges } from './reads/dense-ranges.ts'
+import { freezeShard, orderedObstacle, type FrozenShard } from './reads/ordered-scan.ts'
+import type { IndexWriter } from './rows/index-rows.ts'
+import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { decodeHead, decodePrepareRecord } from './rows/rows.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
@@ -550,8 +555,12 @@ export class ShardMachine {
    * Adds every row that changed since the last call to `batch`. `sequence` is the batch's number
    * and must increase.
    */
-  stage(sequence: number, batch: WriteBatch): void {
-    stageRows(this.state, sequence, batch)
+  stage(sequence: number, batch: WriteBatch, index?: IndexWriter): void {
+    stageRows(this.state, sequence, batch, index)
+  }
+
+  get extraIndexRows(): ExtraIndexRows {
+    return this.state.extraIndexRows
   }
 
   /**
@@ -602,9 +611,24 @@ export class ShardMachine {
 
   /**
    * Plans a scan at snapshot timestamp `at`. Take the engine snapshot in the same event-loop turn.
+   * @param denseRanges pass it if the key index has all keys of the keyspace
    */
-  planScan(read: ScanRead, at: Timestamp): ScanPlanResult {
-    return planScan(this.state, read, at)
+  planScan(read: ScanRead, at: Timestamp, denseRanges?: DenseRanges): ScanPlanResult {
+    return planScan(this.state, read, at, denseRanges)
+  }
+
+  /** Why a scan in key order cannot read this shard yet, or at all. */
+  orderedScanObstacle(read: OrderedRead): ReadLocked | ReadTooOld | undefined {
+    return orderedObstacle(this.state, read)
+  }
+
+  /**
+   * The shard's part of a scan in key order; undefined if it has an obstacle or has dropped the
+   * keyspace. Take the engine snapshot in the same event-loop turn.
+   */
+  freezeForOrderedScan(read: OrderedRead): FrozenShard | undefined {
+    if (this.wasDropped(read.keyspace) || this.orderedScanObstacle(read)) return undefined
+    return freezeShard(this.state, read)
   }
 
   /**

@@ -43,6 +43,8 @@ export interface ScanRange {
    * reaches it. A page has at least one row, if the range has any.
    */
   readonly maxBytes?: number | undefined
+  /** A hint for ranges of small rows: how many to read per round trip to the engine's threads. */
+  readonly rowsPerTrip?: number | undefined
   /**
    * A hint: whether the caller needs the value of this row. If not, the row is still returned, but
    * possibly with a different value that is cheaper to read, such as `stored`.

@@ -213,7 +213,7 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
       limit,
       // One more than the limit, so that the round trip that reaches the limit also sees the end of
       // the scan.
-      capacity: Math.min(limit + 1, ROWS_PER_SCAN_BATCH),
+      capacity: Math.min(limit + 1, range.rowsPerTrip ?? ROWS_PER_SCAN_BATCH),
     })
     iterator.on('data', (row) => {
       if (rows.length > 0 && bytes >= maxBytes) return

@@ -17,6 +17,8 @@ export interface BatchVisitor {
 const NO_VALUE = Buffer.alloc(0)
 
 export class WriteBatch {
+  /** The first key of each range deletion. */
+  readonly deletedRangeStarts: Buffer[] = []
   private readonly kinds: number[] = []
   private readonly keys: Buffer[] = []
   /** The value of a put, or the end key of a range deletion. */
@@ -47,7 +49,9 @@ export class WriteBatch {
    * range does nothing.
    */
   deleteRange(start: Buffer, end: Buffer): this {
-    return start.compare(end) < 0 ? this.add(DELETE_RANGE, start, end) : this
+    if (start.compare(end) >= 0) return this
+    this.deletedRangeStarts.push(start)
+    return this.add(DELETE_RANGE, start, end)
   }
 
   forEach(visitor: BatchVisitor): void {

@@ -122,11 +122,10 @@ describe('scans in a cluster', () => {
     assert.deepEqual([first.value?.key, ...rest], keysOf(partitionOf, 0, 40).reverse())
   })
 
-  it('reject reverse without a partition, a cursor of the other direction, and bad options', async () => {
+  it('reject reverse in ring order, a cursor of the other direction, and bad options', async () => {
     const invalid = (message: RegExp) => ({ code: 'INVALID_ARGUMENT', message })
     const call = (request: object) => cluster.waitFor(cluster.client(1).ask({ scan: request }))
-    await assert.rejects(scan({ reverse: true }), invalid(/needs partitionOf/))
-    await assert.rejects(call({ reverse: true }), invalid(/needs partition_of/))
+    await assert.rejects(scan({ reverse: true, order: 'ring' }), invalid(/needs key order/))
     await assert.rejects(
       scan({ partitionOf: 'a', reverse: 'no' as never }),
       invalid(/true or false/),

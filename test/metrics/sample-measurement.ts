@@ -10,7 +10,7 @@ export function sampleMeasurement(): Measurement {
       ...{ version: '1.2.3', clusterVersion: 101, replicas: 102, leaders: 103, shards: 104 },
       ...{ shardsWithoutLeader: 105, shardsUnderReplicated: 106, locksHeld: 107 },
       ...{ outcomeBytes: 108, applyLagEntries: 109, closedLagSeconds: 110, sessions: 111 },
-      ...{ watches: 112, watchLagSeconds: 113, logBytes: 114, cacheBytes: 115 },
+      ...{ watches: 112, watchLagSeconds: 113, logBytes: 114, keyIndexRatio: 1, cacheBytes: 115 },
       ...{ diskFreeBytes: 116, diskTotalBytes: 117, memoryBytes: 118, memoryLimitBytes: 119 },
       ...{ clockOffsetSeconds: 120, peersUnreachable: 121, backupAgeSeconds: 122 },
       ...{ backupProtectionRatio: 123, protectedAgeSeconds: 124, backupsBroken: 143 },

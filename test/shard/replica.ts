@@ -39,7 +39,8 @@ import { ShardMachine } from '../../src/shard/machine.ts'
 import type { ConfirmResult, PointsResult } from '../../src/shard/reads/reads.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
 import type { FetchRange, RowFetch } from '../../src/shard/reads/row-fetch.ts'
-import type { EngineReads, ScanPage, ScanRead } from '../../src/shard/reads/scan.ts'
+import type { EngineReads } from '../../src/shard/reads/page-rows.ts'
+import type { ScanPage, ScanRead } from '../../src/shard/reads/scan.ts'
 import { rowBytes, type Row, type ScanRange } from '../../src/storage/engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import {
@@ -130,7 +131,14 @@ export class SyncEngine {
   /** Serves the reads of `reads`, with the page limits of a real engine. */
   run<Result>(reads: EngineReads<Result>): Result {
     let step = reads.next()
-    while (step.done !== true) step = reads.next(step.value.map((range) => this.iterate(range)))
+    while (step.done !== true) {
+      const { value: request } = step
+      const ranges =
+        'length' in request
+          ? request
+          : request.keys.map((gte) => ({ gte, lt: Buffer.concat([gte, Buffer.alloc(1)]) }))
+      step = reads.next(ranges.map((range) => this.iterate(range)))
+    }
     return step.value
   }
 

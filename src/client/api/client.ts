@@ -10,6 +10,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { batchPut, getMany, type BatchEntry } from './batch.ts'
 import { ClientCore } from './client-core.ts'
 import { readConflicts, type ConflictHistory, type ConflictsOptions } from './conflict-history.ts'
+import { deletePrefix, type DeletePrefixOptions, type DeletePrefixResult } from './delete-prefix.ts'
 import { deleteRange, type DeleteRangeOptions, type DeleteRangeResult } from './delete-range.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import {
@@ -48,6 +49,7 @@ import {
 } from './options.ts'
 import { OPTIONS } from './option-keys.ts'
 import { resolveOperation, type Resolution } from './resolve.ts'
+import { scanPage, type ScanPageOptions, type ScanPageResult } from './scan-page.ts'
 import { scan, type ScanOptions } from './scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 import { transact, type TransactOptions } from './transact.ts'
@@ -201,14 +203,28 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Iterates over all matching rows of one consistent snapshot. Rows are ordered by ring position
-   * and then by key, so they are in key order only within a partition. Pages are fetched as the
+   * Iterates over all matching rows of one consistent snapshot. Pass `order: 'key'` to get them
+   * sorted; by default they are in key order only within a partition. Pages are fetched as the
    * iteration proceeds, and `timeoutMs` applies to each page.
    * @throws `SNAPSHOT_TOO_OLD` if the snapshot falls out of the keyspace's retention.
    */
   scan(options: ScanOptions = {}): AsyncGenerator<KeyedEntry, void, undefined> {
     OPTIONS.scan.warn(options)
     return scan(this.core, options)
+  }
+
+  /**
+   * Returns one page of matching rows in key order, and a cursor for the next page. All pages of a
+   * scan read the same snapshot. Needs cluster version 9.
+   * @throws `INVALID_ARGUMENT` if the cursor is damaged, or belongs to another scan or cluster.
+   * @throws `KEYSPACE_UNKNOWN` if the cursor belongs to another keyspace, or to a replaced one.
+   * @throws `SNAPSHOT_TOO_OLD` if the cursor is older than the keyspace's retention. Continue with
+   *   `after` instead.
+   */
+  async scanPage(options: ScanPageOptions = {}): Promise<ScanPageResult> {
+    OPTIONS.scanPage.require(options)
+    const { rows, cursor, readAt } = await scanPage(this.core, options)
+    return { rows, cursor, readAt }
   }
 
   /**
@@ -292,6 +308,20 @@ export class Client implements AsyncDisposable {
       else OPTIONS.deleteRange.warn(options)
       return deleteRange(this.core, options)
     })
+  }
+
+  /**
+   * Deletes all keys with a prefix, in all partitions. This is not atomic: each batch of up to 500
+   * keys of one shard is, but readers can see the prefix partly deleted, and keys that are created
+   * meanwhile may remain. After an error, call it again to delete the rest. Needs cluster version 9.
+   * @throws `KEY_INVALID` if the prefix is empty.
+   */
+  async deletePrefix(
+    prefix: KeyInput,
+    options: DeletePrefixOptions = {},
+  ): Promise<DeletePrefixResult> {
+    OPTIONS.deletePrefix.require(options)
+    return deletePrefix(this.core, prefix, options)
   }
 
   /**

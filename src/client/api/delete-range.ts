@@ -9,6 +9,7 @@ import type { ClientCore } from './client-core.ts'
 import { boundsOf, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import type { KeyspaceOptions } from './options.ts'
 import { scan } from './scan.ts'
+import { warnIfDisjoint } from './scan-warnings.ts'
 
 /** Initial number of keys per batch. */
 const BATCH_KEYS = 1000
@@ -44,6 +45,7 @@ export async function deleteRange(
     try {
       const { deleted, timestamp } = await deleteBatch(core, options, start, bound, keyspaceId)
       total = total === undefined || deleted === undefined ? undefined : total + deleted
+      if (bound === end && total === 0) warnOfNoKeys(core, options, first)
       if (bound === end) return { deleted: total, timestamp }
       start = bound
     } catch (error) {
@@ -55,6 +57,12 @@ export async function deleteRange(
     keyspaceId ??= await keyspaceIdOf(core, options, start, end)
     bound = (await boundAfter(core, options, start, end, batchKeys)) ?? end
   }
+}
+
+function warnOfNoKeys(core: ClientCore, options: DeleteRangeOptions, start: Key): void {
+  const rule = core.dispatcher.routes.ruleOf(core.keyspaceOf(options))
+  if (options.prefix !== undefined && rule !== undefined)
+    warnIfDisjoint(start, toKey(options.partitionOf), rule)
 }
 
 function keyspaceIdOf(

@@ -1,5 +1,6 @@
 /** The keys of each options object of the client. An unknown one causes a warning. */
 import type { ConflictsOptions } from './conflict-history.ts'
+import type { DeletePrefixOptions } from './delete-prefix.ts'
 import type { DeleteRangeOptions } from './delete-range.ts'
 import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS, RANGE_KEYS } from './known-keys.ts'
 import type {
@@ -11,6 +12,7 @@ import type {
   PutOptions,
   ReadOptions,
 } from './options.ts'
+import type { ScanPageOptions } from './scan-page.ts'
 import type { ScanOptions } from './scan.ts'
 import type { OneShotOptions } from './transact-once.ts'
 import type { TransactOptions } from './transact.ts'
@@ -19,6 +21,7 @@ import type { WatchOptions } from './watch.ts'
 const CALL = { timeoutMs: 1, signal: 1 }
 const KEYSPACE = { ...CALL, keyspace: 1 }
 const READ = { ...KEYSPACE, at: 1, consistency: 1, maxStalenessMs: 1, floor: 1 }
+const SCAN = { ...READ, ...RANGE_KEYS, after: 1, partitionOf: 1, limit: 1, keysOnly: 1, reverse: 1 }
 const CREDENTIALS = { tls: 1, user: 1, password: 1, token: 1, clusterId: 1 }
 
 export const OPTIONS = {
@@ -47,15 +50,12 @@ export const OPTIONS = {
     ...RANGE_KEYS,
     partitionOf: 1,
   }),
-  scan: new KnownKeys<ScanOptions>('the options of scan', {
-    ...READ,
-    ...RANGE_KEYS,
-    partitionOf: 1,
-    limit: 1,
-    pageRows: 1,
-    keysOnly: 1,
-    reverse: 1,
+  deletePrefix: new KnownKeys<DeletePrefixOptions>('the options of deletePrefix', {
+    ...KEYSPACE,
+    onProgress: 1,
   }),
+  scan: new KnownKeys<ScanOptions>('the options of scan', { ...SCAN, pageRows: 1, order: 1 }),
+  scanPage: new KnownKeys<ScanPageOptions>('the options of scanPage', { ...SCAN, cursor: 1 }),
   past: new KnownKeys<ConflictsOptions>('the options of history and conflicts', {
     ...KEYSPACE,
     limit: 1,

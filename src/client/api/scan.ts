@@ -4,45 +4,40 @@
  * parts, several of which are fetched in parallel.
  */
 import { describeTyped } from '../../base/describe-value.ts'
-import { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
-import { keyBytes } from '../../base/ids.ts'
-import type { wire } from '../../net/wire/protobuf.ts'
-import type { ClientCore, Invocation } from './client-core.ts'
+import type { ClientCore } from './client-core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../wire/entries.ts'
-import { toKey, toKeyBound, type KeyInput } from '../wire/keys.ts'
+import { toKey } from '../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
-import { anyReplicaOf, checkNumber, invalid, readTime, type ReadOptions } from './options.ts'
+import { anyReplicaOf, invalid } from './options.ts'
+import {
+  checkOrder,
+  checkPageRows,
+  needsKeyOrder,
+  routeOf,
+  scanRequest,
+  type ScanRange,
+  type ScanRequest,
+  type ScanResponse,
+} from './scan-request.ts'
+import { warnOfOtherPartition, warnOfRingPaging } from './scan-warnings.ts'
 
 const PAGE_ROWS_DEFAULT = 1000
-const PAGE_ROWS_MAX = 10_000
 /** Maximum number of pages that are in flight or buffered for the reader. */
 const PAGES_AHEAD = 4
 
-/**
- * Options of `scan`. Without `prefix`, `start`, `end` and `partitionOf`, the whole keyspace is
- * scanned. `timeoutMs` applies to each page.
- */
-export interface ScanOptions extends ReadOptions {
-  /** Scan only keys with this prefix. Cannot be combined with `start` or `end`. */
-  readonly prefix?: KeyInput
-  /** Inclusive lower bound of the keys. Default: none. */
-  readonly start?: KeyInput
-  /** Exclusive upper bound of the keys. Default: none. */
-  readonly end?: KeyInput
-  /** Scan only the partition of this key, in key order. Default: all partitions. */
-  readonly partitionOf?: KeyInput
+/** Options of `scan`. `timeoutMs` applies to each page. */
+export interface ScanOptions extends ScanRange {
   /**
-   * Return the rows in descending key order; the bounds keep their meaning. Needs `partitionOf` and
-   * cluster version 7. Default: false.
+   * `key`: ascending or, with `reverse`, descending key order. Across partitions it needs cluster
+   * version 9. `ring`: by the hash of the partition and then by key, which reads a large range
+   * faster. Default: `ring`, unless `after` or `reverse` implies `key`.
    */
-  readonly reverse?: boolean
+  readonly order?: 'key' | 'ring'
   /** Stop after this many rows. Default: no limit. */
   readonly limit?: number
   /** Rows per page, at most 10,000. Up to four pages are prefetched. Default: 1,000. */
   readonly pageRows?: number
-  /** Do not fetch values; `value` is then an empty string. Default: false. */
-  readonly keysOnly?: boolean
 }
 
 /** Where a page starts. */
@@ -81,11 +76,13 @@ async function* rowsOf(
   interruption: Interruption,
 ): AsyncGenerator<KeyedEntry, void, undefined> {
   const limit = checkLimit(options.limit ?? Infinity)
-  const request = scanRequest(core, options)
+  const pageRows = checkPageRows('pageRows', options.pageRows ?? PAGE_ROWS_DEFAULT)
+  const keyOrder = needsKeyOrder(options, options.order)
+  const request = { ...scanRequest(core, options, keyOrder), limit: Math.min(pageRows, limit) }
   const { signal } = interruption
   const pages = new PagePrefetcher((start) => fetchPage(core, request, start, options, signal), {
     rows: limit,
-    pageRows: request.limit!,
+    pageRows: request.limit,
   })
   let found = 0
   try {
@@ -160,100 +157,37 @@ function checkLimit(limit: number): number {
   throw invalid(`a scan's limit must be a number above 0, not ${describeTyped(limit)}`)
 }
 
-function scanRequest(core: ClientCore, options: ScanOptions): wire.ScanRequest.$Properties {
-  const { prefix, start, end, partitionOf, limit, keysOnly } = options
-  if (prefix !== undefined && (start !== undefined || end !== undefined)) {
-    throw invalid('a scan takes either a prefix or start and end, not both')
-  }
-  const pageRows = options.pageRows ?? PAGE_ROWS_DEFAULT
-  checkNumber('pageRows', pageRows)
-  if (!(Number.isInteger(pageRows) && pageRows > 0 && pageRows <= PAGE_ROWS_MAX)) {
-    throw invalid(`pageRows must be from 1 to ${PAGE_ROWS_MAX}, not ${pageRows}`)
-  }
-  return {
-    keyspace: core.keyspaceOf(options),
-    reverse: isReverse(options),
-    prefix: boundBytes(prefix, 'the prefix'),
-    start: boundBytes(start, 'start'),
-    end: boundBytes(end, 'end'),
-    limit: Math.min(pageRows, limit ?? Infinity),
-    at: readTime(options.at),
-    keysOnly: keysOnly ?? false,
-    partitionOf: boundBytes(partitionOf, 'partitionOf'),
-    ...core.consistency(options),
-  }
-}
-
-/** @throws `INVALID_ARGUMENT` if the option is not a boolean, or is set without a partition. */
-export function isReverse(options: Pick<ScanOptions, 'reverse' | 'partitionOf'>): boolean {
-  const { reverse = false, partitionOf } = options
-  if (typeof reverse !== 'boolean') throw invalid('reverse must be true or false')
-  if (reverse && partitionOf === undefined) {
-    throw invalid('a reverse scan needs partitionOf: keys are ordered only within a partition')
-  }
-  return reverse
-}
-
-/**
- * A server before release 0.7.0 ignores `reverse` and responds in ascending order.
- * @throws `UNIMPLEMENTED` if the response does not confirm the requested order.
- */
-export function checkOrder(
-  request: wire.ScanRequest.$Properties,
-  response: wire.ScanResponse.$Properties | null | undefined,
-): void {
-  if (request.reverse !== true || response?.reverse === true) return
-  throw new RingKvError(
-    'UNIMPLEMENTED',
-    'the node does not support reverse scans: upgrade the cluster to RingKV 0.7.0 or newer',
-  )
-}
-
-/** `what` names the bound in errors. */
-export function boundBytes(bound: KeyInput | undefined, what: string): Uint8Array {
-  return keyBytes(toKeyBound(bound ?? '', what))
-}
-
 /** @param start undefined = the first page */
 function fetchPage(
   core: ClientCore,
-  request: wire.ScanRequest.$Properties,
+  request: ScanRequest,
   start: PageStart | undefined,
   options: ScanOptions,
   signal: AbortSignal,
 ): Promise<Page> {
   const scan = start === undefined ? request : { ...request, cursor: start.cursor, at: start.at }
+  const route =
+    start?.token === undefined || anyReplicaOf(options)
+      ? routeOf(options, request, start?.near)
+      : { node: core.dispatcher.routes.addressAt(start.token) }
   return core.invoke(
-    { kind: 'read', request: { scan }, ...routeOf(core, start, options) },
+    { kind: 'read', request: { scan }, ...route },
     core.deadline(options),
     signal,
     ({ scan: page }) => {
       checkOrder(request, page)
+      if (start === undefined && page) {
+        warnOfOtherPartition(request, page)
+        if (options.limit !== undefined) warnOfRingPaging(request, page)
+      }
       const rows = (page?.rows ?? []).map(decodeKeyedRow)
       return { rows, next: startsOf(page, rows.at(-1)) }
     },
   )
 }
 
-/** The routing fields of a page request. */
-function routeOf(
-  core: ClientCore,
-  start: PageStart | undefined,
-  options: ScanOptions,
-): Pick<Invocation, 'keyspace' | 'key' | 'anyReplica' | 'node'> {
-  const anyReplica = anyReplicaOf(options)
-  if (start?.token !== undefined && !anyReplica) {
-    return { node: core.dispatcher.routes.addressAt(start.token) }
-  }
-  const { partitionOf } = options
-  const partition = partitionOf === undefined ? undefined : toKey(partitionOf, 'partitionOf')
-  const near = start?.near ?? partition
-  if (near === undefined) return { anyReplica }
-  return { keyspace: core.keyspaceOf(options), key: near, anyReplica }
-}
-
 function startsOf(
-  page: wire.ScanResponse.$Properties | null | undefined,
+  page: ScanResponse | null | undefined,
   last: KeyedEntry | undefined,
 ): PageStart[] {
   const { cursor, parts, readAt } = page ?? {}

@@ -11,7 +11,9 @@ import { decodePartitionRule } from '../dispatch/routes.ts'
 import { decodeKeyedRow, type Entry, type KeyedEntry } from '../wire/entries.ts'
 import { boundsOf, toKey } from '../wire/keys.ts'
 import { checkNumber, invalid } from './options.ts'
-import { checkOrder, isReverse, type ScanOptions } from './scan.ts'
+import { checkOrder, isReverse } from './scan-request.ts'
+import { warnIfDisjoint } from './scan-warnings.ts'
+import type { ScanOptions } from './scan.ts'
 
 /** Maximum number of stored rows that one scan may read. */
 const ROWS_MAX = 1000
@@ -64,6 +66,8 @@ export async function scanInTransaction(
   const first = await source.readPage(request)
   const stored = new StoredRows(source, request, first)
   const rows = await merge(stored, ownKeys(source, range, first), source, range, limit)
+  if (rows.length === 0 && options.prefix !== undefined && first.partition)
+    warnIfDisjoint(range.start, partitionKey, decodePartitionRule(first.partition))
   const covered = rows.length < limit ? range : upTo(range, keyOfBytes(rows.at(-1)!.keyBytes))
   const { readAt = 0, keyspaceId = 0 } = first
   return { rows, range: { ...encodeRange(covered), rows: stored.taken, readAt, keyspaceId } }

@@ -18,7 +18,7 @@ import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../wire/entries.t
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { invalid } from './options.ts'
-import { boundBytes } from './scan.ts'
+import { boundBytes } from './scan-request.ts'
 
 /**
  * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of

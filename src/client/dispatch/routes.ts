@@ -105,6 +105,11 @@ export class Routes {
     return this.keyspace(name)?.id
   }
 
+  /** The partition rule of a keyspace, as last reported; `undefined` = unknown. */
+  ruleOf(name: string): PartitionRule | undefined {
+    return this.keyspace(name)?.rule
+  }
+
   /** Addresses of all nodes. */
   addresses(): Iterable<string> {
     return this.nodes.values()

@@ -80,7 +80,8 @@ export interface ReplicaAlarm {
 /**
  * `certificate`: it expires soon, or a new one cannot be used. `audit`, `log`: writes fail.
  * `open-files`: the node is short of file descriptors. `unreachable`: it cannot be dialed.
- * `catching-up`: some of its voters need a snapshot.
+ * `catching-up`: some of its voters need a snapshot. `key-index`: it rebuilds its damaged key
+ * index. `building-index`: it builds that index for the first time, which is not a problem.
  */
 const ALARM_KINDS = [
   'certificate',
@@ -89,6 +90,8 @@ const ALARM_KINDS = [
   'open-files',
   'unreachable',
   'catching-up',
+  'key-index',
+  'building-index',
 ] as const
 export type AlarmKind = (typeof ALARM_KINDS)[number]
 

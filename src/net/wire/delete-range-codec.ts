@@ -2,7 +2,7 @@
 import type { Key, KeyspaceId, Token } from '../../base/ids.ts'
 import { partitionOf, tokenOf } from '../../base/token.ts'
 import type { wire } from './protobuf.ts'
-import { endOfPrefix } from './read-codec.ts'
+import { endOfPrefix } from './scan-bounds.ts'
 import { boundOf, invalid, keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
 
 export interface DeleteRange {

@@ -12,18 +12,21 @@ import {
   type Timestamp,
   type Token,
 } from '../../base/ids.ts'
-import { partitionOf, tokenOf, type PartitionRule } from '../../base/token.ts'
+import { determinesPartition, partitionOf, tokenOf, type PartitionRule } from '../../base/token.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Read, ReadRow } from '../../shard/messages/request.ts'
+import { decodeKeyCursor, KEY_CURSOR_VERSION, type CursorScope } from './key-cursor.ts'
 import type { wire } from './protobuf.ts'
 import {
   boundOf,
+  bytesOf,
   invalid,
   keyOf,
   keyspaceOf,
   optionalKeyOf,
   type RequestContext,
 } from './request-context.ts'
+import { rangeAfterKey, scanBounds } from './scan-bounds.ts'
 import { encodeValue } from './value-codec.ts'
 
 export type PointRead = Extract<Read, { readonly kind: 'get' }>
@@ -40,7 +43,11 @@ export interface ScanPage {
   readonly start: Key
   /** Exclusive; empty = unbounded. */
   readonly end: Key
-  /** Continue after this position; undefined = from the start. */
+  /** Set if key order was requested. Its cursors narrow `start` and `end`. */
+  readonly cursorScope?: CursorScope | undefined
+  /** Whether the request has a cursor. */
+  readonly isResumed: boolean
+  /** In ring order: continue after this position; undefined = from the start. */
   readonly after: ScanPosition | undefined
   /**
    * End of the part of the ring that is read, exclusive; undefined = the scan is not divided into
@@ -52,7 +59,7 @@ export interface ScanPage {
   /** Maximum rows of this page. */
   readonly limit: number
   readonly keysOnly: boolean
-  /** Descending key order; only with `token`. */
+  /** Descending key order. */
   readonly reverse: boolean
   /** True if followers may serve the page. */
   readonly anyReplica: boolean
@@ -63,9 +70,11 @@ export interface ScanPosition {
   readonly key: Key
 }
 
+type RingCursor = Pick<ScanPage, 'at' | 'until'> & { readonly position: ScanPosition }
+
 /** The default and maximum number of rows per page. */
 export const SCAN_ROWS_DEFAULT = 1000
-const SCAN_ROWS_MAX = 10_000
+export const SCAN_ROWS_MAX = 10_000
 
 /** Maximum keys per `BatchGet`. */
 const BATCH_KEYS_MAX = 10_000
@@ -106,46 +115,55 @@ export function decodeBatchGet(
 export function decodeScan(
   context: RequestContext,
   request: wire.ScanRequest.$Properties,
+  clusterId = '',
 ): ScanPage {
-  const keyspace = keyspaceOf(context, request.keyspace)
-  const prefix = boundOf(context, request.prefix)
-  const start = boundOf(context, request.start)
-  const end = boundOf(context, request.end)
-  if (prefix !== '' && (start !== '' || end !== '')) {
-    throw invalid('a scan takes a prefix, or start and end, not both')
-  }
-  const partition = optionalKeyOf(context, request.partitionOf)
+  const { id: keyspace, partition: rule } = keyspaceOf(context, request.keyspace)
+  const bounds = [request.prefix, request.start, request.end].map((each) => boundOf(context, each))
+  const named = optionalKeyOf(context, request.partitionOf)
   const reverse = request.reverse ?? false
-  if (reverse && partition === '') {
-    throw invalid('a reverse scan needs partition_of: keys are ordered only within a partition')
+  const hasAfter = optionalKeyOf(context, request.after) !== ''
+  const isKeyOrder = request.keyOrder === true || hasAfter || (reverse && named === '')
+  const cursorScope = { clusterId, keyspace, reverse, bounds: [...bounds, named] }
+  const cursor = bytesOf(request.cursor)
+  const keyCursor =
+    isKeyOrder && cursor.length > 0 ? decodeKeyCursor(cursorScope, cursor) : undefined
+  const ringCursor = isKeyOrder ? undefined : decodeCursor(cursor, keyspace, reverse)
+  const at = timestamp(request.at ?? 0)
+  if (keyCursor !== undefined && at !== 0 && at !== keyCursor.at) {
+    throw invalid(`the cursor continues the snapshot at ${keyCursor.at}: omit the read timestamp`)
   }
-  const cursor = decodeCursor(request.cursor, keyspace.id, reverse)
+  const partition = named === '' ? impliedPartition(bounds[0]!, keyspace, rule, ringCursor) : named
+  const partitionText = partition === undefined ? undefined : partitionOf(partition, rule)
+  const range = scanBounds(request)
   const wanted = request.limit ?? 0
-  const { partition: rule } = keyspace
-  const partitionText = partition === '' ? undefined : partitionOf(partition, rule)
   return {
-    keyspace: keyspace.id,
-    rule,
-    token: partition === '' ? undefined : tokenOf(keyspace.id, partition, rule),
+    ...{ keyspace, rule, reverse },
+    token: partition === undefined ? undefined : tokenOf(keyspace, partition, rule),
     isOfPartition: (key) => partitionText === undefined || partitionOf(key, rule) === partitionText,
-    start: prefix === '' ? start : prefix,
-    end: prefix === '' ? end : endOfPrefix(prefix),
-    after: cursor?.position,
-    until: cursor?.until,
-    at: cursor?.at ?? timestamp(request.at ?? 0),
+    ...(keyCursor === undefined ? range : rangeAfterKey(range, keyCursor.key, reverse)),
+    cursorScope: isKeyOrder ? cursorScope : undefined,
+    isResumed: cursor.length > 0,
+    after: ringCursor?.position,
+    until: ringCursor?.until,
+    at: (keyCursor ?? ringCursor)?.at ?? at,
     limit: Math.min(wanted === 0 ? SCAN_ROWS_DEFAULT : wanted, SCAN_ROWS_MAX),
     keysOnly: request.keysOnly ?? false,
-    reverse,
     anyReplica: false,
   }
 }
 
-/** The least key above every key that starts with `prefix`; empty if there is none. */
-export function endOfPrefix(prefix: Key): Key {
-  let last = prefix.length - 1
-  while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--
-  if (last < 0) return '' as Key
-  return (prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)) as Key
+/** The prefix, if all keys that start with it are in its partition. */
+function impliedPartition(
+  prefix: Key,
+  keyspace: KeyspaceId,
+  rule: PartitionRule,
+  cursor: RingCursor | undefined,
+): Key | undefined {
+  if (!determinesPartition(prefix, rule)) return undefined
+  if (cursor === undefined) return prefix
+  // A scan that an older node began across partitions continues that way.
+  const isThere = cursor.position.token === tokenOf(keyspace, prefix, rule)
+  return isThere && cursor.until === undefined ? prefix : undefined
 }
 
 /**
@@ -170,11 +188,13 @@ export function encodeCursor(
 }
 
 function decodeCursor(
-  bytes: Uint8Array | null | undefined,
+  bytes: Uint8Array,
   keyspace: KeyspaceId,
   reverse: boolean,
-): (Pick<ScanPage, 'at' | 'until'> & { readonly position: ScanPosition }) | undefined {
-  if (bytes === null || bytes === undefined || bytes.length === 0) return undefined
+): RingCursor | undefined {
+  if (bytes.length === 0) return undefined
+  if (bytes[0] === KEY_CURSOR_VERSION)
+    throw invalid('the cursor was issued by a scan in key order: request that order again')
   try {
     const reader = new ByteReader(bytes)
     const version = reader.u8()

@@ -8,7 +8,7 @@ import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.
 import { partitionOf, tokenOf } from '../../base/token.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from './protobuf.ts'
-import { endOfPrefix } from './read-codec.ts'
+import { endOfPrefix } from './scan-bounds.ts'
 import {
   boundOf,
   bytesOf,

@@ -75,6 +75,11 @@ export class ShardMap {
     return this.columns.starts[slot]!
   }
 
+  /** The exclusive end of the token range. */
+  endAt(slot: number): number {
+    return this.columns.lasts[slot]! + 1
+  }
+
   rangeEpochAt(slot: number): number {
     return this.columns.rangeEpochs[slot]!
   }

@@ -4,9 +4,11 @@
  * also requires `read` if its response can reveal stored data: an increment returns the sum, and a
  * conflict returns other clients' values.
  */
+import { keyBytes } from '../../base/ids.ts'
 import type { RequestKind } from '../../metrics/request-meters.ts'
 import { OPERATION_KINDS } from '../../net/wire/operations.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { scanBounds } from '../../net/wire/scan-bounds.ts'
 import type { Authorizer } from './authorizer.ts'
 
 type RequestBody = NonNullable<wire.Request['body']>
@@ -39,7 +41,7 @@ export const REQUESTS: {
   scan: {
     metric: 'scan',
     firstKey: ownKey,
-    authorize: (authorizer, range) => authorizer.range('read', range),
+    authorize: checkScan,
   },
   watch: {
     metric: 'watch',
@@ -136,6 +138,16 @@ function keyOfOperation(operation: wire.Operation.$Properties = {}): KeyRef | nu
 
 function checkRead(authorizer: Authorizer, { keyspace, key }: KeyRef): void {
   authorizer.key('read', keyspace, key)
+}
+
+/** A prefix with further bounds needs the permission only on the keys that satisfy all of them. */
+function checkScan(authorizer: Authorizer, scan: wire.ScanRequest.$Properties): void {
+  const { keyspace = '', prefix = null } = scan
+  const { start, end } = scanBounds(scan)
+  const isEmpty = end !== '' && end <= start
+  const isNarrowed = Boolean(scan.start?.length || scan.end?.length || scan.after?.length)
+  if (prefix?.length && (isEmpty || !isNarrowed)) authorizer.range('read', { keyspace, prefix })
+  else authorizer.range('read', { keyspace, start: keyBytes(start), end: keyBytes(end) })
 }
 
 /** The caller's own operation may have read some of its keys and written others. */

@@ -17,7 +17,7 @@ import { isVoting } from '../../shard/descriptor.ts'
 import { adoptClock, furthestLogAhead, clockOf, skewedClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
 import { backupMethods } from './backup-handlers.ts'
-import { clusterProblems } from './cluster-problems.ts'
+import { clusterProblems, isNotice } from './cluster-problems.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
 import {
   listProtectedTimestamps,
@@ -300,7 +300,8 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     shardsWithLeader: led,
     shardsLeaderUnknown: unknown,
     replicasWanted: reports.replicasWanted,
-    problems: [...problems, ...domainProblems],
+    problems: [...problems.filter((each) => !isNotice(each)), ...domainProblems],
+    notices: problems.filter((each) => isNotice(each) && each.node !== 0 && isUp.has(each.node)),
     domains,
     underReplicated,
     placementLeader: node.membership.placement.leader ?? 0,

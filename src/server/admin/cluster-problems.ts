@@ -43,6 +43,11 @@ export interface LocalStatus {
   readonly up?: ReadonlySet<number>
 }
 
+/** Whether it only reports progress, and does not affect health. */
+export function isNotice({ kind }: ClusterProblem): boolean {
+  return kind === 'building-index'
+}
+
 export function clusterProblems({
   self,
   rejection,

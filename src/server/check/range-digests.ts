@@ -7,7 +7,7 @@
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { ShardId } from '../../base/ids.ts'
+import type { KeyspaceId, ShardId } from '../../base/ids.ts'
 import type { DigestResponse } from '../../net/peer/check-codec.ts'
 import {
   digestObstacle,
@@ -47,9 +47,15 @@ const ABANDON_AFTER_MS = 10_000
 interface Job {
   polledMs: number
   response: DigestResponse | undefined
+  verifyIndex?: IndexVerifier | undefined
 }
 
+/** Checks heads that were read from an engine snapshot against the key index in that snapshot. */
+export type IndexVerifier = (snapshot: EngineReader, heads: readonly Row[]) => Promise<void>
+
 export interface RangeDigestsOptions {
+  /** Called in the turn in which the snapshot is taken. Returns undefined if there is no index. */
+  readonly indexVerifier: (keyspace: KeyspaceId) => IndexVerifier | undefined
   readonly engine: Pick<Engine, 'get' | 'snapshot'>
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -94,6 +100,7 @@ export class RangeDigests {
     try {
       await this.waitForCatchUp(job, request)
       const snapshot = engine.snapshot()
+      job.verifyIndex = this.options.indexVerifier(request.keyspace)
       try {
         const meta = await metaOf(snapshot, request.shard)
         const obstacle = digestObstacle(meta, request)
@@ -138,6 +145,7 @@ export class RangeDigests {
       const isLast = reachedEnd(range, heads)
       const next = isLast ? end : placeAfter(heads[heads.length - 1]!)
       digest.addHeads(heads)
+      await job.verifyIndex?.(reader, heads)
       bytes += await this.throttle(heads)
       const needsValue = (key: Buffer, value: Buffer): boolean => digest.needsValue({ key, value })
       const history = { ...historyBetween(meta, keyspace, start, next), ...PAGE, needsValue }

@@ -9,6 +9,7 @@ import type { NodeConfig } from '../../config/config.ts'
 import type { Transport } from '../../net/peer/transport.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { KeyIndex } from '../key-index/key-index.ts'
 import type { NodeEnvironment } from './environment.ts'
 import type { EventLoopLag } from './event-loop-lag.ts'
 import type { Ticker } from './ticker.ts'
@@ -23,6 +24,7 @@ export interface NodeContext {
    * The storage engine, with large values resolved on read. `environment.engine` is the raw one.
    */
   readonly engine: Engine
+  readonly keyIndex: KeyIndex
   readonly transport: Transport
   readonly meters: Meters
   readonly ticker: Ticker

@@ -1,7 +1,8 @@
 /**
  * The maintenance subsystem: background work on the data of local replicas. It runs MVCC garbage
  * collection, compacts the ranges that collection has emptied, purges dropped keyspaces, estimates
- * shard sizes and checks that replicas are consistent. No request waits for any of it.
+ * shard sizes, builds the key index and checks that replicas are consistent. No request waits for
+ * any of it.
  */
 import type { ShardId } from '../../base/ids.ts'
 import { RangeDigests } from '../check/range-digests.ts'
@@ -11,16 +12,16 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
-import type { Store } from '../store/store.ts'
 import { Compactions } from './compactions.ts'
 import { GcWorker } from './gc-worker.ts'
+import { IndexWorker, type IndexedStore } from './index-worker.ts'
 import { KeyspacePurge } from './keyspace-purge.ts'
 import { ShardSizes } from './shard-sizes.ts'
 
 export interface MaintenanceDependencies {
   readonly peers: Pick<Peers, 'clock' | 'time'>
   readonly driver: Pick<RaftDriver, 'markDirty'>
-  readonly store: Pick<Store, 'replica' | 'replicas'>
+  readonly store: IndexedStore
   readonly router: Pick<ShardRouter, 'leaderOf'>
 }
 
@@ -30,6 +31,7 @@ export class Maintenance {
   /** Computes digests of local data for the consistency checks of any leader. */
   readonly digests: RangeDigests
   readonly checks: ReplicaChecks
+  readonly index: IndexWorker
   private readonly store: MaintenanceDependencies['store']
   private readonly compactions: Compactions
   private readonly purge: KeyspacePurge
@@ -51,7 +53,11 @@ export class Maintenance {
     })
     this.compactions = new Compactions({ clock, engine, replicas, log, fatal })
     this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
-    this.digests = new RangeDigests({ engine, clock, scheduler, fatal })
+    this.index = new IndexWorker(context, store, driver)
+    this.digests = new RangeDigests({
+      ...{ engine, clock, scheduler, fatal },
+      indexVerifier: (keyspace) => this.index.verifier(keyspace),
+    })
     this.checks = new ReplicaChecks({
       ...{ self, clock, scheduler, transport, replicas, replicaOf, fatal },
       now: () => peers.clock.peek(),
@@ -80,10 +86,12 @@ export class Maintenance {
     this.compactions.tick()
     this.checks.tick()
     this.purge.tick()
+    this.index.tick()
   }
 
   stop(): void {
     this.gc.close()
     this.compactions.close()
+    this.index.close()
   }
 }

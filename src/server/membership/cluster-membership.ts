@@ -5,6 +5,7 @@
  * a placement replica, it also serves the placement RPCs.
  */
 import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
+import { KEY_INDEX_SINCE } from '../../base/release.ts'
 import type { StatusReportResponse } from '../../net/peer/transport.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { MapFeed, MapPublisher } from '../cluster/map-feed.ts'
@@ -33,7 +34,7 @@ export interface MembershipDependencies {
   readonly driver: Pick<RaftDriver, 'setPassive'>
   readonly store: Store
   readonly router: ShardRouter
-  readonly maintenance: Pick<Maintenance, 'sizes' | 'gc' | 'checks'>
+  readonly maintenance: Pick<Maintenance, 'sizes' | 'gc' | 'checks' | 'index'>
 }
 
 export class ClusterMembership {
@@ -77,7 +78,12 @@ export class ClusterMembership {
     this.versionGuard = new VersionGuard({
       ...{ release, scheduler, fatal },
       currentVersion: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
-      save: environment.saveVersion,
+      save: async (version) => {
+        await environment.saveVersion(version)
+        if (version.number < KEY_INDEX_SINCE) return
+        context.keyIndex.enable()
+        dependencies.maintenance.index.tick()
+      },
     })
     this.joinService = new JoinService({
       ...{ self, cluster, transport, scheduler, peers },
@@ -221,6 +227,7 @@ export class ClusterMembership {
       mapVersion: () => cluster.view.version,
       alarms: () => [
         ...maintenance.checks.alarms(),
+        ...maintenance.index.alarms(),
         ...store.alarms(),
         ...catchUpAlarms(
           [...store.replicas(), ...(store.placement ? [store.placement] : [])],

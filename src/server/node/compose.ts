@@ -19,6 +19,7 @@ import { EventLoopLag } from '../context/event-loop-lag.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { Ticker } from '../context/ticker.ts'
 import { Diagnostics } from '../diagnostics/diagnostics.ts'
+import { KeyIndex } from '../key-index/key-index.ts'
 import { Maintenance } from '../maintenance/maintenance.ts'
 import { ClusterMembership } from '../membership/cluster-membership.ts'
 import { createRaftDriver } from '../multiraft/multiraft.ts'
@@ -66,9 +67,10 @@ export class ComposedNode implements Subsystems {
       onLag: (lateMs) => this.eventLoopLag.record(lateMs),
     })
     const { self, cluster, transport, ticker, eventLoopLag } = this
+    const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
     const context: NodeContext = {
-      ...{ self, config, environment, cluster, transport, ticker, eventLoopLag },
-      engine: joinedEngine(environment.engine),
+      ...{ self, config, environment, cluster, transport, ticker, eventLoopLag, keyIndex },
+      engine: { ...joinedEngine(environment.engine), write: (batch) => keyIndex.write(batch) },
       meters: new Meters(),
     }
 
@@ -111,7 +113,13 @@ export class ComposedNode implements Subsystems {
     this.requests = requests
     this.maintenance = maintenance
     this.membership = new ClusterMembership(context, { peers, driver, store, router, maintenance })
-    this.stats = new NodeStats(context, { peers, store, requests, membership: this.membership })
+    this.stats = new NodeStats(context, {
+      peers,
+      store,
+      requests,
+      maintenance,
+      membership: this.membership,
+    })
     this.diagnostics = new Diagnostics(context, {
       ...{ peers, store, history: this.stats.history, slow: requests.slow },
       stalledWatches: () => requests.gateway.stalledWatches(),

@@ -7,6 +7,7 @@ import { decodeWork } from '../../placement/scheduler/placement-work.ts'
 import type { WaitingCode } from '../../placement/scheduler/waiting.ts'
 import type { NodeRecord } from '../../placement/state/nodes.ts'
 import type { NodeContext } from '../context/node-context.ts'
+import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { ClusterMembership } from '../membership/cluster-membership.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
@@ -25,6 +26,7 @@ export interface MeasuredNode {
   readonly peers: Peers
   readonly store: Store
   readonly requests: RequestPath
+  readonly maintenance: Pick<Maintenance, 'index'>
   readonly membership: ClusterMembership
   readonly hasLeader: (shard: ShardId) => boolean
 }
@@ -56,6 +58,7 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
     watchLagSeconds: requests.gateway.watchLagMs() / 1000,
     logBytes: environment.raftLog.totalBytes,
     cacheBytes: store.cacheBytes,
+    keyIndexRatio: node.maintenance.index.progress,
     memoryLimitBytes: config.memory,
     ...peerMeasures(context.self, peers),
     ...protectionMeasures(context, peers.time.wallMicros()),

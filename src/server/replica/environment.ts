@@ -8,6 +8,7 @@ import type { Meters } from '../../metrics/meters.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { CommitBacklog } from '../calls/commit-backlog.ts'
+import type { KeyIndex } from '../key-index/key-index.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { HotKeys } from './hot-keys.ts'
 import type { NodeConditions } from './node-conditions.ts'
@@ -18,6 +19,7 @@ import type { WatchedShards } from './watched-shards.ts'
 export interface ReplicaEnvironment {
   readonly self: NodeId
   readonly engine: Engine
+  readonly keyIndex: KeyIndex
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
   readonly readMode: 'lease' | 'read-index'

@@ -134,6 +134,11 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     return this.machine.pendingBytes
   }
 
+  /** Whether this object has been removed, or is being replaced by a snapshot. */
+  get isClosed(): boolean {
+    return this.closed
+  }
+
   /** Whether this replica is the leader and ready to serve requests. */
   get serving(): boolean {
     return this.leader !== undefined && this.leader.serving
@@ -400,8 +405,9 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     const { largeBytes, listsChanges } = this.environment.conditions.settings
     if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
     if (listsChanges === true) this.machine.garbage.listAllChanges()
-    this.machine.stage(sequence, batch)
-    for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch)
+    const { keyIndex } = this.environment
+    this.machine.stage(sequence, batch, keyIndex)
+    for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch, keyIndex)
     this.environment.emit({ kind: 'staged', shard: this.shard })
   }
 

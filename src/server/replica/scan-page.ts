@@ -1,20 +1,26 @@
-/** Reads one page of a scan (shard/reads/scan.ts) from an engine snapshot. */
-import type { ScanPage, ScanPlan } from '../../shard/reads/scan.ts'
-import type { Engine } from '../../storage/engine.ts'
+/** Reads one page of a scan (shard/reads/page-rows.ts) from an engine snapshot. */
+import type { EngineReads, EngineRequest } from '../../shard/reads/page-rows.ts'
+import type { Engine, EngineReader, Row } from '../../storage/engine.ts'
 
-/** The page may be short. The caller continues from the page's `next` position. */
-export async function scanPage(plan: ScanPlan, engine: Engine): Promise<ScanPage> {
+/** Takes the snapshot synchronously. */
+export async function readInSnapshot<Page>(
+  reads: EngineReads<Page>,
+  engine: Engine,
+): Promise<Page> {
   // A failed engine throws here too. Inside this async function, that fails the scan rather than
   // its caller.
   const snapshot = engine.snapshot()
   try {
-    const reads = plan.page()
     let step = reads.next()
-    while (step.done !== true) {
-      step = reads.next(await Promise.all(step.value.map((range) => snapshot.iterate(range))))
-    }
+    while (step.done !== true) step = reads.next(await rowsOf(snapshot, step.value))
     return step.value
   } finally {
     await snapshot.close()
   }
+}
+
+async function rowsOf(snapshot: EngineReader, request: EngineRequest): Promise<Row[][]> {
+  if ('length' in request) return Promise.all(request.map((range) => snapshot.iterate(range)))
+  const values = await snapshot.multiGet(request.keys)
+  return values.map((value, at) => (value === undefined ? [] : [{ key: request.keys[at]!, value }]))
 }

@@ -26,7 +26,13 @@ import { currentScope, runInScope } from '../../base/request-scope.ts'
 import type { Stage } from '../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/response-size.ts'
 import type { KeyspaceRules } from '../../shard/messages/command.ts'
-import type { ExportRead, Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
+import type {
+  ExportRead,
+  OrderedRead,
+  Read,
+  ReadReply,
+  ReadRow,
+} from '../../shard/messages/request.ts'
 import type { ReadElsewhere, ReadTooOld } from '../../shard/reads/reads.ts'
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
 import { rejected, snapshotTooOld, type ReadCall, type ReadOutcome } from '../calls/calls.ts'
@@ -36,7 +42,7 @@ import { loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
-import { scanPage } from './scan-page.ts'
+import { readInSnapshot } from './scan-page.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
@@ -142,6 +148,7 @@ export class ShardRead {
     else if (!this.isStable) this.awaitStable()
     else if (read.kind === 'get') this.getAt(read)
     else if (read.kind === 'scan') this.scan(read)
+    else if (read.kind === 'ordered') this.prepareOrdered(read)
     else if (read.kind === 'confirm') this.confirm(read)
     else if (read.kind === 'export') this.exportRows(read)
   }
@@ -289,13 +296,15 @@ export class ShardRead {
       this.handleNoResult({ kind: 'stale-epoch' })
       return
     }
-    const planned = machine.planScan({ ...read, at: this.at }, this.at)
+    const { keyIndex } = environment
+    const denseRanges = keyIndex.serves(read.keyspace) ? keyIndex.denseRanges : undefined
+    const planned = machine.planScan({ ...read, at: this.at }, this.at, denseRanges)
     if (planned.kind !== 'plan') {
       this.handleNoResult(planned)
       return
     }
     this.enter('engine_read')
-    scanPage(planned.plan, environment.engine).then(
+    readInSnapshot(planned.plan.page(), environment.engine).then(
       (page) =>
         this.isolated(() => {
           if (!this.host.canServe) this.redirect()
@@ -304,6 +313,17 @@ export class ShardRead {
         }),
       (error: unknown) => readFailed(environment, error),
     )
+  }
+
+  /** Responds without rows once this shard can be read. The node reads them (ordered-read.ts). */
+  private prepareOrdered(read: OrderedRead): void {
+    if (this.rulesOf(read) === undefined) return
+    const obstacle = this.host.replica.machine.orderedScanObstacle(read)
+    if (obstacle !== undefined) this.handleNoResult(obstacle)
+    else {
+      const nothing = { rows: [], isIndexed: false, covered: [], completeTo: undefined }
+      this.respond({ kind: 'read', reply: { kind: 'ordered', readAt: this.at, ...nothing } })
+    }
   }
 
   /** Needs no keyspace rules, because a backup also reads keyspaces that were just dropped. */
@@ -424,7 +444,9 @@ export class ShardRead {
    * Returns the keyspace's rules, or rejects the read if there are none. A keyspace that the shard
    * knows to be dropped has none, even if this node has not received that update.
    */
-  private rulesOf({ keyspace }: GetRead | ScanRead | ConflictsRead): KeyspaceRules | undefined {
+  private rulesOf({
+    keyspace,
+  }: GetRead | ScanRead | OrderedRead | ConflictsRead): KeyspaceRules | undefined {
     const { machine, environment } = this.host.replica
     const { settings } = environment.conditions
     const rules = machine.wasDropped(keyspace) ? undefined : settings.keyspaces.get(keyspace)

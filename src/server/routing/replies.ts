@@ -13,6 +13,7 @@ export type RoutingError = RingKvError<{ readonly retryAfterMs: number }>
 export const READ_REPLIES = {
   get: ['rows'],
   scan: ['page'],
+  ordered: ['ordered'],
   confirm: ['confirmed'],
   changes: ['changes'],
   conflicts: ['conflicts'],

@@ -36,6 +36,7 @@ import type { Engine } from '../../storage/engine.ts'
 import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
+import type { KeyIndex } from '../key-index/key-index.ts'
 import type { Replica } from '../multiraft/replica.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import {
@@ -82,6 +83,7 @@ interface PartialTransfer {
 
 export interface SnapshotReceiverOptions extends IncomingOptions {
   readonly engine: Engine
+  readonly keyIndex: Pick<KeyIndex, 'addRowFor'>
   readonly clock: Clock
   readonly random: Random
   readonly meters: Pick<Meters, 'snapshots' | 'snapshotBytes'>
@@ -97,6 +99,8 @@ export class SnapshotReceiver {
   private readonly incoming = new Map<ShardId, IncomingSnapshot>()
   private readonly staged = new Map<ShardId, Staged>()
   private readonly partials = new Map<ShardId, PartialTransfer>()
+  /** The segments of snapshots that are neither installed nor discarded. */
+  private readonly segments = new Set<Segment>()
 
   constructor(options: SnapshotReceiverOptions) {
     this.options = options
@@ -178,6 +182,21 @@ export class SnapshotReceiver {
     return this.incoming.has(shard) || this.staged.get(shard)?.accepted === true
   }
 
+  /** Whether the segment belongs to a snapshot that no replica has taken over yet. */
+  holds(held: Segment): boolean {
+    return this.segments.has(held)
+  }
+
+  /** Call when a replica runs on the rows of an installed snapshot. */
+  release(installed: Segment): void {
+    this.segments.delete(installed)
+  }
+
+  private discard(garbage: Segment): Promise<void> {
+    this.segments.delete(garbage)
+    return discardSegment(this.options.engine, garbage)
+  }
+
   private async run(incoming: IncomingSnapshot): Promise<void> {
     const { from, replica, message } = incoming.offer
     const { shard } = replica
@@ -242,7 +261,7 @@ export class SnapshotReceiver {
     const staged = this.staged.get(shard)
     if (staged === undefined) return
     this.staged.delete(shard)
-    if (staged.segment !== NO_SEGMENT) await discardSegment(this.options.engine, staged.segment)
+    if (staged.segment !== NO_SEGMENT) await this.discard(staged.segment)
   }
 
   /** Writes the streamed rows to the segment, and returns the number of bytes received. */
@@ -259,8 +278,10 @@ export class SnapshotReceiver {
     try {
       for await (const chunk of incoming.read(source.chunks)) {
         const batch = new WriteBatch()
-        for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment))
+        for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment)) {
           batch.put(key, value)
+          this.options.keyIndex.addRowFor(batch, key)
+        }
         await this.options.engine.write(batch)
         bytes += chunk.length
         this.options.meters.snapshotBytes.received += chunk.length
@@ -268,7 +289,7 @@ export class SnapshotReceiver {
       }
     } catch (error) {
       if (chunks === 0 || error instanceof MalformedBytes) {
-        await discardSegment(this.options.engine, targetSegment)
+        await this.discard(targetSegment)
       } else this.keepPartial(shard, { from, index, segment: targetSegment, chunks })
       throw error
     }
@@ -285,7 +306,7 @@ export class SnapshotReceiver {
   private async discardPartial(shard: ShardId): Promise<void> {
     const partial = this.partials.get(shard)
     this.partials.delete(shard)
-    if (partial !== undefined) await discardSegment(this.options.engine, partial.segment)
+    if (partial !== undefined) await this.discard(partial.segment)
   }
 
   /**
@@ -296,7 +317,9 @@ export class SnapshotReceiver {
     const partial = this.partials.get(shard)
     if (header.firstChunk === 0) {
       await this.discardPartial(shard)
-      return this.options.newSegment()
+      const fresh = this.options.newSegment()
+      this.segments.add(fresh)
+      return fresh
     }
     const matches = partial?.index === header.index && partial.chunks === header.firstChunk
     if (!matches)

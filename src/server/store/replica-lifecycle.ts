@@ -125,6 +125,16 @@ export class ReplicaLifecycle {
     return segment(this.nextSegment++)
   }
 
+  /** Keeps a segment number of an earlier process run from being allocated again. */
+  retireSegment(used: Segment): void {
+    this.nextSegment = Math.max(this.nextSegment, used + 1)
+  }
+
+  /** The token ranges of the replicas that are being created. */
+  get rangesInCreation(): TokenRange[] {
+    return [...this.creating.values()]
+  }
+
   /** Stops creating replicas, because the node is shutting down. */
   close(): void {
     this.closed = true

@@ -8,6 +8,7 @@ import type { MembersResponse, MembersRequest } from '../../net/peer/transport.t
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { NOT_LEADER_RESPONSE, type KvReplica } from '../replica/kv-replica.ts'
+import { serveOrdered } from '../replica/ordered-read.ts'
 import type { LocalShards } from '../routing/local-shards.ts'
 import { survivorOf } from './lost-shards.ts'
 
@@ -97,6 +98,7 @@ export class Replicas implements LocalShards {
   read(shard: ShardId, call: ReadCall): void {
     const replica = this.shards.get(shard)
     if (replica === undefined) call.onReadOutcome(noReplica(shard))
+    else if (call.read.kind === 'ordered') serveOrdered(this, replica, call, call.read)
     else replica.read(call)
   }
 

@@ -18,13 +18,16 @@ import type { RaftEnvelope } from '../../net/peer/transport.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
+import { rangeContains, type Descriptor } from '../../shard/descriptor.ts'
+import type { ShardMachine } from '../../shard/machine.ts'
 import { metaBounds } from '../../shard/rows/keys.ts'
 import { HeadCacheBudget } from '../../shard/state/head-cache-budget.ts'
 import { scanPages, type Row } from '../../storage/engine.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
+import type { KeyIndex } from '../key-index/key-index.ts'
+import type { RowOwner } from '../key-index/sweeper.ts'
 import { checkLogEnd } from '../multiraft/log-check.ts'
 import { LogTruncator } from '../multiraft/log-truncator.ts'
 import { CommitBacklog } from '../calls/commit-backlog.ts'
@@ -62,6 +65,7 @@ export class Store extends Replicas implements ReplicaOwner {
   readonly snapshots: SnapshotSender
   readonly reconciler: MapReconciler
   private readonly options: ReplicaLifecycleOptions & PlacementLifecycleOptions
+  private readonly keyIndex: KeyIndex
   private readonly caches: HeadCacheBudget
   private readonly logTruncator: LogTruncator
   private readonly receiver: SnapshotReceiver
@@ -73,7 +77,7 @@ export class Store extends Replicas implements ReplicaOwner {
   private restored = false
 
   constructor(context: NodeContext, dependencies: StoreDependencies) {
-    const { self, config, cluster, engine, transport, eventLoopLag, meters } = context
+    const { self, config, cluster, engine, keyIndex, transport, eventLoopLag, meters } = context
     const { identity, clock: monotonic, scheduler, random, raftLog } = context.environment
     const { release, fatal } = context.environment
     const { peers, driver, conditions, emit, propose } = dependencies
@@ -86,10 +90,11 @@ export class Store extends Replicas implements ReplicaOwner {
       placementChanged: (delta) => cluster.apply(delta),
     }
     this.options = options
+    this.keyIndex = keyIndex
     this.caches = new HeadCacheBudget(config.cacheHeads)
     this.logTruncator = new LogTruncator(raftLog)
     this.receiver = new SnapshotReceiver({
-      ...{ engine, scheduler, transport, meters },
+      ...{ engine, keyIndex, scheduler, transport, meters },
       clock: monotonic,
       random: random.fork(),
       isUnresponsive: (node) => peers.isUnresponsive(node),
@@ -98,7 +103,7 @@ export class Store extends Replicas implements ReplicaOwner {
       log: options.log,
     })
     const environment = {
-      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, emit, meters },
+      ...{ self, engine, keyIndex, monotonic, conditions, fatal, clock: peers.clock, emit, meters },
       ...{
         logTruncator: this.logTruncator,
         watched: this.watched,
@@ -147,6 +152,7 @@ export class Store extends Replicas implements ReplicaOwner {
       },
     })
     await checkLogEnd(engine, raftLog)
+    await this.keyIndex.load()
     for (const log of raftLog.shardLogs()) await this.receiver.completeInterruptedInstall(log)
     const rows: Row[] = []
     for await (const page of scanPages(engine, { ...metaBounds(), limit: 1000 })) rows.push(...page)
@@ -285,6 +291,28 @@ export class Store extends Replicas implements ReplicaOwner {
     this.caches.enforce()
   }
 
+  // ---- the key index
+
+  /** Who may write heads in a segment and at a token, as of this turn. */
+  rowOwners(): RowOwner {
+    const inCreation = this.lifecycle.rangesInCreation
+    const machines = new Map<Segment, ShardMachine[]>()
+    for (const { machine, isClosed } of this.replicas()) {
+      if (isClosed) continue
+      if (!machines.has(machine.segment)) machines.set(machine.segment, [])
+      machines.get(machine.segment)!.push(machine)
+    }
+    return ({ segment, token }) => {
+      if (this.receiver.holds(segment)) return 'busy'
+      if (inCreation.some((range) => rangeContains(range, token))) return 'busy'
+      return machines.get(segment)?.find(({ descriptor }) => rangeContains(descriptor.range, token))
+    }
+  }
+
+  retireSegment(segment: Segment): void {
+    this.lifecycle.retireSegment(segment)
+  }
+
   // ---- snapshots
 
   /** Handles a leader's offer of a snapshot to a local replica. */
@@ -309,8 +337,10 @@ export class Store extends Replicas implements ReplicaOwner {
     const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)
     if (before !== undefined) this.lifecycle.releaseLists(before)
     this.options.raftLog.clearSnapshotMark(shard, snapshot.index)
-    if (before !== undefined) return this.lifecycle.install(raft, meta)
-    return this.placementLifecycle.install(raft, decodePlacementRow(meta))
+    if (before === undefined) return this.placementLifecycle.install(raft, decodePlacementRow(meta))
+    const installed = await this.lifecycle.install(raft, meta)
+    this.receiver.release(installed.machine.segment)
+    return installed
   }
 
   /** The snapshot for a follower whose next entry has been truncated from the log. */

@@ -31,6 +31,7 @@ import {
 } from '../rows/field-codecs.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { readExportPosition, writeExportPosition } from './export-codec.ts'
+import { readTokenRanges, writeTokenRanges } from './ordered-codec.ts'
 import type { CommandReply, ReadReply, ReadRow } from './request.ts'
 
 /** The index is the wire value, so only append to these lists. */
@@ -66,6 +67,7 @@ const READ_REPLIES = [
   'changes',
   'export',
   'reserved',
+  'ordered',
 ] as const
 
 const writer = new ByteWriter(16384)
@@ -171,6 +173,9 @@ export function encodeReadReply(reply: ReadReply): Buffer {
   writeList(writer, reply.rows, writeRow)
   if (reply.kind === 'reserved') writer.bool(reply.isHeld)
   if (reply.kind === 'changes') writer.varint(reply.sent).varint(reply.end)
+  if (reply.kind === 'ordered') {
+    writeTokenRanges(writer.bool(reply.isIndexed).latin1(reply.completeTo ?? ''), reply.covered)
+  }
   if (reply.kind === 'page') {
     const { next } = reply
     writer.bool(next !== undefined)
@@ -208,6 +213,10 @@ function readReadReply(
   if (kind === 'rows') return { kind, rows, readAt }
   if (kind === 'reserved') return { kind, rows, readAt, isHeld: reader.bool() }
   if (kind === 'changes') return { kind, rows, readAt, sent: reader.varint(), end: reader.varint() }
+  if (kind === 'ordered') {
+    const [isIndexed, last, covered] = [reader.bool(), readKey(reader), readTokenRanges(reader)]
+    return { kind, rows, readAt, isIndexed, covered, completeTo: last === '' ? undefined : last }
+  }
   const next = reader.bool() ? { token: reader.u32be(), key: readKey(reader) } : undefined
   return { kind, rows, readAt, next }
 }

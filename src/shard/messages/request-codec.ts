@@ -13,6 +13,7 @@ import {
   writeReadCheck,
 } from '../rows/field-codecs.ts'
 import { readExportRead, writeExportRead } from './export-codec.ts'
+import { readOrderedRead, writeOrderedRead } from './ordered-codec.ts'
 import { readReservationRead, writeReservationRead } from './reservation-codec.ts'
 import { allowsFollowerRead, type Read } from './request.ts'
 
@@ -27,6 +28,7 @@ const KINDS = [
   'reserve',
   'renew',
   'release',
+  'ordered',
 ] as const
 
 const HAS_TOKEN = 1
@@ -65,6 +67,9 @@ export function encodeRead(read: Read): Buffer {
       writer.latin1(read.start).latin1(read.end).varint(read.limit).varint(read.maxBytes)
       break
     }
+    case 'ordered':
+      writeOrderedRead(writer, read)
+      break
     case 'export':
       writeExportRead(writer, read)
       break
@@ -104,6 +109,7 @@ function readRead(reader: ByteReader): Read {
   const [kind, anyReplica] = readKind(reader)
   const at = readTimestamp(reader)
   if (kind === 'export') return readExportRead(reader, at)
+  if (kind === 'ordered') return readOrderedRead(reader, at, anyReplica)
   if (kind === 'reserve' || kind === 'renew' || kind === 'release') {
     return readReservationRead(reader, kind, at)
   }
@@ -147,7 +153,10 @@ function readKind(reader: ByteReader): [kind: Read['kind'], anyReplica: boolean]
   const byte = reader.u8()
   const kind = KINDS[byte & ~ANY_REPLICA]
   const anyReplica = byte >= ANY_REPLICA
-  if (kind === undefined || (anyReplica && kind !== 'get' && kind !== 'scan')) {
+  if (
+    kind === undefined ||
+    (anyReplica && kind !== 'get' && kind !== 'scan' && kind !== 'ordered')
+  ) {
     throw new UnknownKind(`read kind ${byte}`)
   }
   return [kind, anyReplica]

@@ -2,7 +2,7 @@
  * The reads that a gateway sends to a shard, and the replies to reads and commands. Commands
  * (command.ts) go through the Raft log; reads never do.
  */
-import type { Key, KeyspaceId, OperationId, Timestamp } from '../../base/ids.ts'
+import type { Key, KeyspaceId, OperationId, ShardId, Timestamp } from '../../base/ids.ts'
 import type {
   ParticipantResponse,
   RangeCheck,
@@ -40,6 +40,29 @@ export interface ExportRead {
   readonly maxBytes: number
 }
 
+/**
+ * A node's part of a scan in key order: the first rows in [start, end) of all the shards that it
+ * can serve. Needs cluster version 9.
+ */
+export interface OrderedRead {
+  readonly kind: 'ordered'
+  readonly keyspace: KeyspaceId
+  readonly at: Timestamp
+  readonly start: Key
+  /** Exclusive; empty = unbounded. */
+  readonly end: Key
+  /** The wanted tokens, in ascending order. */
+  readonly ranges: readonly TokenRange[]
+  /** The shards that own them, as far as the gateway knows. */
+  readonly shards: readonly ShardId[]
+  readonly limit: number
+  readonly maxBytes: number
+  readonly keysOnly: boolean
+  readonly reverse: boolean
+  /** As for a `get`. */
+  readonly anyReplica: boolean
+}
+
 /** One key of a reservation. */
 export interface ReservedKey {
   readonly keyspace: KeyspaceId
@@ -72,6 +95,7 @@ export type ReservationRead =
 export type Read =
   | ReservationRead
   | ExportRead
+  | OrderedRead
   | {
       /**
        * Point reads: the newest versions if `at` is 0, otherwise the versions at snapshot timestamp
@@ -167,7 +191,8 @@ export type Read =
 /** Whether a follower may serve the read. */
 export function allowsFollowerRead(read: Read): boolean {
   if (read.kind === 'export') return true
-  return (read.kind === 'get' || read.kind === 'scan') && read.anyReplica === true
+  const mayBeStale = read.kind === 'get' || read.kind === 'scan' || read.kind === 'ordered'
+  return mayBeStale && read.anyReplica === true
 }
 
 /** One row returned by a read. A tombstone or an expired version has a timestamp but no value. */
@@ -208,6 +233,17 @@ export type ReadReply =
        * was reached.
        */
       readonly next: { readonly token: number; readonly key: Key } | undefined
+    }
+  | {
+      readonly kind: 'ordered'
+      readonly rows: readonly ReadRow[]
+      readonly readAt: Timestamp
+      /** False = the node's key index is not built yet, and nothing was read. */
+      readonly isIndexed: boolean
+      /** The requested tokens that were read, in ascending order. */
+      readonly covered: readonly TokenRange[]
+      /** The last key that the rows cover; undefined = they cover all requested keys. */
+      readonly completeTo: Key | undefined
     }
   /** `changed` is a key that has changed since it was read, or undefined if none has. */
   | { readonly kind: 'confirmed'; readonly changed: Key | undefined; readonly readAt: Timestamp }

@@ -3,75 +3,69 @@
  * takes the engine snapshot in the same event-loop turn. Together they are the state at one applied
  * index, even for pages that are read after later entries have been applied.
  *
- * A head at or below T is the result for its key. For a newer head, the version at T is looked up
- * in history: either in the frozen state, or with one short range read of the engine snapshot per
- * key.
+ * A scan across partitions passes every head of the shard, unless the key index shows that its range
+ * has few keys. It then sorts those by token, and fetches their heads.
  *
  * A page ends when it is full or has used up its work budget. The budget does not shrink with the
  * row limit, so a small limit costs no extra pages behind rows that the scan does not return:
  * tombstones, expired rows, keys outside the range, and keys created after T.
  */
-import type { Key, Segment, Timestamp } from '../../base/ids.ts'
-import { rangeAfter, reachedEnd, rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
+import type { Segment, Timestamp } from '../../base/ids.ts'
+import { rangeAfter, reachedEnd, rowBytes, type Row } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
-import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
-import type { Version } from '../../versions/version.ts'
 import type { TokenRange } from '../descriptor.ts'
+import type { Read, ReadReply } from '../messages/request.ts'
+import { decodeIndexRow, indexBounds, INDEX_ROWS_PER_TRIP } from '../rows/index-rows.ts'
 import {
   decodeHeadKey,
   headKey,
-  historyAtOrBelow,
   keyspaceBounds,
   partitionBounds,
   type KeyBounds,
 } from '../rows/keys.ts'
-import { readRowOf } from './read-rows.ts'
-import { pastVersionAt, type ReadElsewhere, type ReadLocked, type ReadTooOld } from './reads.ts'
-import type { Read, ReadReply, ReadRow } from '../messages/request.ts'
-import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
-import { versionAt, type ShardState } from '../state/shard-state.ts'
+import type { ShardState } from '../state/shard-state.ts'
+import type { DenseRanges } from './dense-ranges.ts'
+import {
+  freezeHeads,
+  GROWTH,
+  overlay,
+  PageRows,
+  SLACK_BYTES,
+  sourceOf,
+  type Candidate,
+  type EngineReads,
+  type HeadSource,
+  type Position,
+  type ScanHead,
+} from './page-rows.ts'
+import type { ReadElsewhere, ReadLocked, ReadTooOld } from './reads.ts'
 
 export type ScanRead = Extract<Read, { kind: 'scan' }>
 export type ScanPage = Extract<ReadReply, { kind: 'page' }>
 export type ScanPlanResult =
   { readonly kind: 'plan'; readonly plan: ScanPlan } | ReadLocked | ReadTooOld | ReadElsewhere
 
-interface Position {
-  readonly token: number
-  readonly key: Key
-}
-
-/** A head and its position. */
-interface ScanHead extends Position {
-  readonly head: PackedVersion
-  /**
-   * If the head is newer than the scan: the version at the scan's timestamp, if the engine may lack
-   * it.
-   */
-  readonly past: HistoryVersion | undefined
-}
-
-/** Estimated bytes of a row in a response, excluding key and value. */
-const ROW_BYTES = 64
 /** Engine rows that the first read of a page takes beyond the row limit. */
 const SLACK_ROWS = 32
-/** Engine bytes that a page may read beyond its byte limit, for the overhead of rows. */
-const SLACK_BYTES = 1 << 18
 /** Work budget of a page of one partition, in engine rows. */
 const PARTITION_ROWS = 10_000
 /** The same across partitions. It is lower because the gateway reads many shards for one page. */
 const RING_ROWS = 1000
-/** Work budget of a page, in history lookups. Each one opens an iterator. */
-const LOOKUPS = 1000
-/** Maximum lookups in flight. Each may return a value of any size, which is unknown beforehand. */
-const CONCURRENT_LOOKUPS = 16
-/** Factor by which each further read for the same page is larger than the previous one. */
-const GROWTH = 4
+/** A range with fewer index rows than this is read through the index, however small the shard. */
+const CANDIDATES_MIN = 64
+/** Each page reads all index rows of the range again, so there may be only this many per row. */
+const CANDIDATES_PER_ROW = 16
+const CANDIDATES_MAX = 20_000
+const CANDIDATE_BYTES_MAX = 2 << 20
 
 /** @param at the snapshot timestamp; exclusive locks prepared at or below it block the scan */
-export function planScan(state: ShardState, read: ScanRead, at: Timestamp): ScanPlanResult {
+export function planScan(
+  state: ShardState,
+  read: ScanRead,
+  at: Timestamp,
+  denseRanges: DenseRanges | undefined,
+): ScanPlanResult {
   const gcPoint = state.gcPoint(read.keyspace)
   if (at < gcPoint) return { kind: 'too-old', gcPoint }
   const { range } = state.descriptor
@@ -82,71 +76,86 @@ export function planScan(state: ShardState, read: ScanRead, at: Timestamp): Scan
   const inScan = (each: Position): boolean => covers(read, wanted, each)
   const block = state.prepared.locks.exclusiveInside(read.keyspace, inScan, at)
   if (block !== undefined) return { kind: 'locked', holder: block.holder, key: block.key }
-  const frozen: ScanHead[] = []
-  for (const entry of state.heads.dirty()) {
-    if (entry.keyspace !== read.keyspace || !inScan(entry)) continue
-    const { token, key, packed: head } = entry
-    if (head === undefined) continue
-    frozen.push({ token, key, head, past: timestampOf(head) > at ? entry.pastAt(at) : undefined })
-  }
-  return { kind: 'plan', plan: new ScanPlan(state, read, at, gcPoint, frozen.sort(orderOf(read))) }
+  const source = sourceOf(state, read.keyspace)
+  const frozen = freezeHeads(state, source, { keyspace: read.keyspace, at }, inScan)
+  const plan = new ScanPlan(
+    { ...read, at },
+    wanted,
+    source,
+    frozen.sort(orderOf(read)),
+    denseRanges,
+  )
+  return { kind: 'plan', plan }
 }
 
-/**
- * A computation that needs engine rows. It yields ranges, and the caller resumes it with the rows
- * of each range, all from one engine snapshot.
- */
-export type EngineReads<Result> = Generator<readonly ScanRange[], Result, readonly Row[][]>
-
 /** Builds one page. */
-export class ScanPlan {
+class ScanPlan {
   private readonly read: ScanRead
-  private readonly at: Timestamp
-  private readonly gcPoint: Timestamp
-  private readonly segment: Segment
-  private readonly incarnation: string
   private readonly range: TokenRange
+  private readonly source: HeadSource
   /** In scan order. */
   private readonly frozen: readonly ScanHead[]
+  /** Undefined = the key index cannot be used. */
+  private readonly denseRanges: DenseRanges | undefined
   private frozenMerged = 0
-  private readonly rows: ReadRow[] = []
-  private bytes = 0
-  /** The last position that the page covers. */
-  private last: Position | undefined
-  private lookupsLeft: number
-  /** Bytes of history rows that the page may still read. */
-  private lookupBytesLeft: number
-  /** Minimum number of heads whose history lookups are issued together. */
-  private lookAhead = 1
+  private readonly found: PageRows
 
   constructor(
-    state: ShardState,
     read: ScanRead,
-    at: Timestamp,
-    gcPoint: Timestamp,
+    range: TokenRange,
+    source: HeadSource,
     frozen: readonly ScanHead[],
+    denseRanges: DenseRanges | undefined,
   ) {
     this.read = read
-    this.at = at
-    this.gcPoint = gcPoint
-    this.segment = state.segment
-    this.incarnation = state.incarnation
-    this.range = wantedOf(state.descriptor.range, read)
+    this.range = range
+    this.source = source
     this.frozen = frozen
-    this.lookupsLeft = Math.max(read.limit, LOOKUPS)
-    this.lookupBytesLeft = read.maxBytes + SLACK_BYTES
+    this.denseRanges = denseRanges
+    this.found = new PageRows(read, read.at)
+  }
+
+  *page(): EngineReads<ScanPage> {
+    const candidates = yield* this.candidates()
+    if (candidates === undefined) return yield* this.walk()
+    const tookAll = yield* this.found.fetchAndTake(overlay(candidates, this.frozen, ascending))
+    return this.endAt(tookAll ? undefined : this.found.last)
+  }
+
+  /** The keys in the key index that the scan covers; undefined if walking the heads is cheaper. */
+  private *candidates(): EngineReads<Candidate[] | undefined> {
+    const { read, source, denseRanges } = this
+    const { keyspace, start, end } = read
+    if (denseRanges === undefined || read.token !== undefined || start + end === '')
+      return undefined
+    const perPage = Math.min(Math.max(read.limit * CANDIDATES_PER_ROW, RING_ROWS), CANDIDATES_MAX)
+    const limit = Math.min(Math.max(Math.floor(source.keys / 2), CANDIDATES_MIN), perPage)
+    if (denseRanges.exceeds(read, limit)) return undefined
+    const range = {
+      ...indexBounds(keyspace, start, end),
+      ...{ limit, maxBytes: CANDIDATE_BYTES_MAX, rowsPerTrip: INDEX_ROWS_PER_TRIP },
+    }
+    const rows = (yield [range])[0]!
+    if (!reachedEnd(range, rows)) {
+      denseRanges.add(read, limit)
+      return undefined
+    }
+    return rows
+      .map(decodeIndexRow)
+      .filter((row) => row.segment === source.segment && covers(read, this.range, row))
+      .map(({ token, key }) => ({ token, key, source }))
   }
 
   /**
    * The first read is sized for the row limit, and suffices if the keys are live. Further reads
    * grow geometrically.
    */
-  *page(): EngineReads<ScanPage> {
-    const { read } = this
+  private *walk(): EngineReads<ScanPage> {
+    const { read, found } = this
     const budget = read.token === undefined ? RING_ROWS : PARTITION_ROWS
     let rowsLeft = Math.max(read.limit, budget) + SLACK_ROWS
     let range = {
-      ...boundsOf(this.segment, read, this.range),
+      ...boundsOf(this.source.segment, read, this.range),
       reverse: read.reverse,
       limit: read.limit + SLACK_ROWS,
       maxBytes: read.maxBytes + SLACK_BYTES,
@@ -156,78 +165,20 @@ export class ScanPlan {
     for (;;) {
       const rows = (yield [range])[0]!
       const lastRow = reachedEnd(range, rows) ? undefined : rows.at(-1)
-      const tookAll = yield* this.take(this.merge(rows, lastRow))
-      if (!tookAll) return this.endAt(this.last)
+      const tookAll = yield* found.take(this.merge(rows, lastRow))
+      if (!tookAll) return this.endAt(found.last)
       if (lastRow === undefined) return this.endAt(undefined)
-      this.last = positionOf(lastRow)
+      found.last = positionOf(lastRow)
       rowsLeft -= rows.length
       const maxBytes = rows.reduce((left, row) => left - rowBytes(row), range.maxBytes)
-      if (this.isFull || rowsLeft <= 0 || maxBytes <= 0) return this.endAt(this.last)
+      if (found.isFull || rowsLeft <= 0 || maxBytes <= 0) return this.endAt(found.last)
       const limit = Math.min(range.limit * GROWTH, rowsLeft)
       range = { ...rangeAfter(range, lastRow), limit, maxBytes }
     }
   }
 
-  private get isFull(): boolean {
-    return this.rows.length >= this.read.limit || this.bytes >= this.read.maxBytes
-  }
-
   private endAt(next: Position | undefined): ScanPage {
-    return { kind: 'page', rows: this.rows, readAt: this.at, next }
-  }
-
-  /** Adds the live versions of `heads` to the page. Returns false if the page ends before them. */
-  private *take(heads: readonly ScanHead[]): EngineReads<boolean> {
-    // Results of the lookups that were issued ahead, last one first.
-    let history: Row[][] = []
-    for (const [index, head] of heads.entries()) {
-      if (this.isFull) return false
-      let version = this.versionOf(head)
-      if (version === 'in-engine') {
-        if (history.length === 0) {
-          if (this.lookupsLeft === 0 || this.lookupBytesLeft <= 0) return false
-          history = [...(yield this.nextLookups(heads, index))].reverse()
-          for (const row of history.flat()) this.lookupBytesLeft -= rowBytes(row)
-        }
-        const [row] = history.pop()!
-        version = pastVersionAt(newestAtOrBelow(row?.value, this.at, this.incarnation), this.at)
-      }
-      this.last = { token: head.token, key: head.key }
-      if (version?.value === undefined) continue
-      const bytes = this.read.keysOnly ? 0 : valueBytes(version.value)
-      this.bytes += head.key.length + ROW_BYTES + bytes
-      this.rows.push(this.row(head, version))
-    }
-    return true
-  }
-
-  /** The lookups for the heads from index `from` on, as far as they are likely to be needed. */
-  private nextLookups(heads: readonly ScanHead[], from: number): ScanRange[] {
-    const wanted = Math.max(this.read.limit - this.rows.length, this.lookAhead)
-    const lookups = heads
-      .slice(from, from + wanted)
-      .filter(({ head, past }) => timestampOf(head) > this.at && past === undefined)
-      .slice(0, Math.min(this.lookupsLeft, CONCURRENT_LOOKUPS))
-    this.lookupsLeft -= lookups.length
-    this.lookAhead = Math.min(this.lookAhead * GROWTH, LOOKUPS)
-    return lookups.map((head) => this.lookup(head))
-  }
-
-  private row(head: ScanHead, version: Version): ReadRow {
-    const row = readRowOf(this.read.keyspace, head.key, version, this.incarnation)
-    return this.read.keysOnly ? { ...row, value: undefined } : row
-  }
-
-  private versionOf({ head, past }: ScanHead): Version | undefined | 'in-engine' {
-    if (timestampOf(head) <= this.at) {
-      return versionAt(unpackVersion(head, this.incarnation), this.at, this.gcPoint)
-    }
-    return past === undefined ? 'in-engine' : pastVersionAt(past, this.at)
-  }
-
-  private lookup({ token, key }: ScanHead): ScanRange {
-    const bounds = historyAtOrBelow(this.segment, this.read.keyspace, token, key, this.at)
-    return { ...bounds, limit: 1 }
+    return { kind: 'page', rows: this.found.rows, readAt: this.read.at, next }
   }
 
   /**
@@ -235,7 +186,7 @@ export class ScanPlan {
    * the engine has no further rows, and all remaining frozen heads follow.
    */
   private merge(rows: readonly Row[], lastRow: Row | undefined): ScanHead[] {
-    const { frozen } = this
+    const { frozen, source } = this
     const order = orderOf(this.read)
     const heads: ScanHead[] = []
     for (const row of rows) {
@@ -252,8 +203,8 @@ export class ScanPlan {
       if (isReplaced || !covers(this.read, this.range, position)) continue
       // Spreading `position` here would cost more than all other work per row.
       const { token, key } = position
-      const head = decodeHead(row.value, this.incarnation)
-      heads.push({ token, key, head, past: undefined })
+      const head = decodeHead(row.value, source.incarnation)
+      heads.push({ token, key, source, head, past: undefined })
     }
     return lastRow === undefined ? heads.concat(frozen.slice(this.frozenMerged)) : heads
   }

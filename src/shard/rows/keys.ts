@@ -337,6 +337,8 @@ export function tableBounds(table: keyof typeof TABLE): KeyBounds {
 const META_SHARD = 0x01
 const META_STAGED = META_SHARD + 1
 const META_LOG_MARK = 0x03
+const META_INDEX_STATE = 0x04
+const META_INDEX_STALE = 0x05
 
 export function metaKey(shard: ShardId): Buffer {
   return writer.reset().u8(TABLE.meta).u8(META_SHARD).u32be(shard).finish()
@@ -355,6 +357,12 @@ export function stagedMetaKey(shard: ShardId): Buffer {
  * last written. It is used to detect a log that has lost data.
  */
 export const LOG_MARK_KEY = Buffer.from([TABLE.meta, META_LOG_MARK])
+
+/** The key of the row that records that the key index is maintained, and how far it is built. */
+export const INDEX_STATE_KEY = Buffer.from([TABLE.meta, META_INDEX_STATE])
+
+/** The key of a row that exists while the key index may have rows of deleted ranges of heads. */
+export const INDEX_STALE_KEY = Buffer.from([TABLE.meta, META_INDEX_STALE])
 
 /** The `meta` rows of all shards on a node. */
 export function metaBounds(): KeyBounds {
@@ -394,17 +402,22 @@ function expectTable(bytes: Buffer, table: number): ByteReader {
 
 const KEY_END = '\x00\x01'
 
-function escapeKey(key: string): string {
-  return (key.includes('\x00') ? key.replaceAll('\x00', '\x00\xff') : key) + KEY_END
+/** Without the terminator, the result sorts before all escaped keys that start with `key`. */
+export function escapeBytes(key: string): string {
+  return key.includes('\x00') ? key.replaceAll('\x00', '\x00\xff') : key
 }
 
-function unescapeKey(escaped: string): Key {
-  if (!escaped.endsWith(KEY_END)) throw new MalformedBytes('a history key has no terminator')
+export function escapeKey(key: string): string {
+  return escapeBytes(key) + KEY_END
+}
+
+export function unescapeKey(escaped: string): Key {
+  if (!escaped.endsWith(KEY_END)) throw new MalformedBytes('an escaped key has no terminator')
   const body = escaped.slice(0, -KEY_END.length)
   if (!body.includes('\x00')) return body as Key
   const key = body.replaceAll('\x00\xff', '\x00')
   if (escapeKey(key) !== escaped)
-    throw new MalformedBytes('a history key has an invalid escape sequence')
+    throw new MalformedBytes('an escaped key has an invalid escape sequence')
   return key as Key
 }
 

@@ -47,6 +47,7 @@ import {
   largeKeyFor,
   type KeyBounds,
 } from '../rows/keys.ts'
+import { indexKey, type IndexWriter } from '../rows/index-rows.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
 
@@ -342,9 +343,9 @@ export class Garbage {
    * Adds to write batch `sequence` the finished sweep's deletes and the lists of the garbage that
    * the batch creates.
    */
-  stage(sequence: number, batch: WriteBatch): void {
+  stage(sequence: number, batch: WriteBatch, index?: IndexWriter): void {
     if (this.sweep !== undefined && this.sweptBy === Infinity) {
-      this.stageSweep(this.sweep, batch)
+      this.stageSweep(this.sweep, batch, index)
       this.sweptBy = sequence
     }
     if (this.writer.isEmpty) return
@@ -365,17 +366,22 @@ export class Garbage {
     this.forgetRecent()
   }
 
-  private stageSweep(sweep: Sweep, batch: WriteBatch): void {
+  private stageSweep(sweep: Sweep, batch: WriteBatch, index: IndexWriter | undefined): void {
     const { keyspace } = sweep
     assert(
       sweep.due <= this.state.gcPoint(keyspace),
       'swept garbage that the GC point has not reached',
     )
-    for (const head of sweep.heads) this.stageHead(sweep, head, batch)
+    for (const head of sweep.heads) this.stageHead(sweep, head, batch, index)
     for (const key of sweep.deletes) batch.delete(key)
   }
 
-  private stageHead({ keyspace, requestedAt }: Sweep, head: ListedHead, batch: WriteBatch): void {
+  private stageHead(
+    { keyspace, requestedAt }: Sweep,
+    head: ListedHead,
+    batch: WriteBatch,
+    index: IndexWriter | undefined,
+  ): void {
     const { state, writer } = this
     const { row, due, requested } = head
     const entry = state.heads.peek(keyspace, row.key)
@@ -388,6 +394,10 @@ export class Garbage {
     if (version?.timestamp !== row.timestamp) return
     if (state.isCollected(keyspace, version)) {
       batch.delete(head.key)
+      if (index?.covers(keyspace) === true) {
+        batch.delete(indexKey(state.segment, { keyspace, key: row.key }))
+        index.deletedRows += 1
+      }
       const pointer = pointerBy(state.large, present!)
       if (pointer !== undefined) batch.delete(largeKeyFor(head.key, pointer.at))
       if (entry !== undefined) state.heads.drop(entry)

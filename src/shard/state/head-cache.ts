@@ -145,6 +145,7 @@ export class HeadCache {
     this.changes += 1
     entry.changed = this.changes
     if (supersedes) this.countSuperseded(entry)
+    else entry.isNew = true
     if (supersedes && pages.hasCapacity && entry.isSimple && packsAsSimple(version, incarnation)) {
       entry.bufferHead(version, (this.versionBuffer ??= new VersionBuffer(pages, incarnation)))
     } else entry.setHead(version, supersedes)
@@ -180,6 +181,7 @@ export class HeadCache {
     this.changes += 1
     entry.changed = this.changes
     entry.loadHead(packed, valueBytes)
+    entry.isNew = true
     this.markPending(entry, headBytes)
   }
 
@@ -286,6 +288,7 @@ export class HeadCache {
       for (const row of superseded) row.sequence = sequence
       visit(entry, superseded)
       entry.loadedAt = undefined
+      entry.isNew = false
     }
     this.pendingHeads = []
     this.pendingHistoryRows = this.pendingBytes = 0

@@ -78,6 +78,11 @@ export class HeadEntry implements HeadPlace, BufferedKey {
    * or may not have that version from an earlier copy of the import.
    */
   loadedAt: Timestamp | undefined = undefined
+  /**
+   * While the head is pending: whether the engine may have no row for the key, so that the key
+   * index needs one. That is also so for a key whose previous head was collected.
+   */
+  isNew = false
   bytes = 0
   /** CLOCK reference count: the number of eviction passes that the entry will survive. */
   chances = 0

@@ -21,6 +21,7 @@ import type { Descriptor, TokenRange } from '../descriptor.ts'
 import { planDelta } from '../rows/delta-rows.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
+import { ExtraIndexRows } from './extra-index-rows.ts'
 import { Garbage } from './garbage.ts'
 import { HeadCache } from './head-cache.ts'
 import { PENDING, type HeadEntry } from './head-entry.ts'
@@ -65,6 +66,7 @@ export class ShardState {
   readonly prepared = new PreparedTransactions()
   readonly conflicts: ConflictLog
   readonly garbage: Garbage
+  readonly extraIndexRows: ExtraIndexRows
   /** Number of garbage lists that this replica has written. */
   garbageLists: number
   /**
@@ -109,6 +111,7 @@ export class ShardState {
     this.listedSince = meta.listedSince
     this.garbageLists = meta.garbageLists
     this.garbage = new Garbage(this)
+    this.extraIndexRows = new ExtraIndexRows(this.heads)
     this.watcher = undefined
   }
 

@@ -7,6 +7,7 @@ import { timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
+import { putIndexRow, type IndexWriter } from '../rows/index-rows.ts'
 import {
   garbageBounds,
   headKey,
@@ -25,11 +26,18 @@ import type { ShardState } from './shard-state.ts'
 const NEVER = timestamp(0)
 
 /** @param sequence the batch's number, which must increase with each call */
-export function stageRows(state: ShardState, sequence: number, batch: WriteBatch): void {
+export function stageRows(
+  state: ShardState,
+  sequence: number,
+  batch: WriteBatch,
+  index: IndexWriter | undefined,
+): void {
   const { segment, shard, incarnation, garbage } = state
   const listsCreated = state.listedSince !== undefined
+  if (index !== undefined) state.extraIndexRows.stage(batch, segment, index)
   state.heads.stage(sequence, (entry, superseded) => {
     const head = putHead(batch, state, entry)
+    if (entry.isNew && index?.covers(entry.keyspace) === true) putIndexRow(batch, segment, entry)
     // A head that superseded a version is found through that version's history row.
     const supersedesNone = superseded.length === 0 || superseded.at(-1)!.successor !== head
     // An imported version ends up below the keyspace's GC point, so no reader of changes needs it.
@@ -38,7 +46,7 @@ export function stageRows(state: ShardState, sequence: number, batch: WriteBatch
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
-  garbage.stage(sequence, batch)
+  garbage.stage(sequence, batch, index)
   // Range deletes must follow all puts of versions, because a later put would resurrect a row.
   for (const keyspace of state.purges.splice(0)) purge(batch, state, keyspace)
   for (const range of state.disowned.splice(0)) {

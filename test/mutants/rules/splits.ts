@@ -142,7 +142,7 @@ export const SPLITS: MutantGroup = {
       name: 'halves-in-two-batches',
       rule: "the parent's narrowed state and the right-hand shard's initial state are written in one engine batch",
       where: 'src/server/replica/kv-replica.ts',
-      find: 'for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch)',
+      find: 'for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch, keyIndex)',
       put: 'this.unstagedChildren.splice(0)',
       caughtBy: { tests: [HOST] },
     },

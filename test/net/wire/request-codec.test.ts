@@ -305,10 +305,15 @@ describe('reads on the wire', () => {
     assert.equal(decodeScan(TEST_CONTEXT, { limit: 4e9 }).limit, 10_000)
   })
 
-  it('reject a prefix together with a range', () => {
-    assertRejected('INVALID_ARGUMENT', /not both/, () =>
-      decodeScan(TEST_CONTEXT, { prefix: bytes('a'), end: bytes('b') }),
-    )
+  it('intersect a prefix with start, end and after', () => {
+    const boundsOf = (request: object) => {
+      const { start, end } = decodeScan(TEST_CONTEXT, { prefix: bytes('b'), ...request })
+      return [start, end]
+    }
+    assert.deepEqual(boundsOf({ start: bytes('a'), end: bytes('z') }), ['b', 'c'])
+    assert.deepEqual(boundsOf({ start: bytes('b1'), end: bytes('b5') }), ['b1', 'b5'])
+    assert.deepEqual(boundsOf({ start: bytes('b1'), after: bytes('b3') }), ['b3\0', 'c'])
+    assert.deepEqual(boundsOf({ after: bytes('b3'), reverse: true }), ['b', 'b3'])
   })
 
   it('encode a deleted key as a row without a value', () => {

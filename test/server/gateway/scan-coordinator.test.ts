@@ -74,7 +74,6 @@ class ScannedRing {
     const context = {
       cluster: this.cluster,
       options: {
-        clock: { now: () => timestamp(77) },
         monotonic: { monotonicMs: () => this.nowMs },
       },
       router: fakeRouter((request: RoutedRequest) => this.send(request)),
@@ -87,6 +86,7 @@ class ScannedRing {
     } as unknown as GatewayContext
     const page = decodeScan(this.cluster, {
       limit,
+      at: partitionOf === '' ? 77 : 0,
       partitionOf: Buffer.from(partitionOf),
       ...(cursor === undefined ? {} : { cursor }),
     })

@@ -24,6 +24,7 @@ import type {
 } from '../../../src/server/calls/calls.ts'
 import { CommitBacklog } from '../../../src/server/calls/commit-backlog.ts'
 import type { NodeConditions } from '../../../src/server/replica/node-conditions.ts'
+import { KeyIndex } from '../../../src/server/key-index/key-index.ts'
 import type { ReplicaEnvironment } from '../../../src/server/replica/environment.ts'
 import { HotKeys } from '../../../src/server/replica/hot-keys.ts'
 import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
@@ -169,6 +170,7 @@ export class TestReplicaContext implements ReplicaContext {
     this.environment = {
       self: nodeId(1),
       engine: this.engine,
+      keyIndex: new KeyIndex(this.engine, () => undefined),
       clock: this.clock,
       monotonic: this.time,
       readMode: 'lease',

@@ -71,6 +71,10 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
       `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader${unknown}, ${status.underReplicated ?? 0} under-replicated${replicas}`,
     ],
     ...sharingRows(status),
+    ...noticesOf(status).map((text, at): [string, string] => [
+      at === 0 ? 'in progress' : '',
+      printable(text),
+    ]),
     ['placement', status.placementLeader ? `led by node ${status.placementLeader}` : 'no leader'],
     [
       'stale reads',
@@ -105,6 +109,10 @@ function sharingRows({ domains }: Status): [string, string][] {
   return [['domains', ['sharing is allowed', ...shared].join('; ')]]
 }
 
+function noticesOf({ notices }: Status): string[] {
+  return (notices ?? []).map(({ text }) => text ?? '')
+}
+
 function unnamed(text: string): [string, string] {
   return ['', text]
 }
@@ -116,6 +124,7 @@ function statusData(status: Status): object {
     health: healthOf(status, problemsOf(status)),
     problems: problemsOf(status),
     causes: (status.problems ?? []).map(({ kind, node, text }) => ({ kind, node, text })),
+    notices: noticesOf(status),
     nodesUp: status.nodesUp,
     nodesTotal: status.nodes,
     shards: status.shards,

@@ -3,7 +3,8 @@
  * its read timestamp.
  */
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
-import type { Timestamp } from '../../../base/ids.ts'
+import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { KEY_INDEX_SINCE } from '../../../base/release.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
@@ -16,6 +17,7 @@ import {
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
+import { scanInKeyOrder } from './ordered-scan.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 
@@ -71,23 +73,31 @@ export class GatewayReads {
   /** Reads one page from as many shards as needed, all at the same timestamp. */
   scan(from: Requester, request: wire.Request, body: wire.ScanRequest.$Properties): void {
     const { context } = this
-    const page = decodeScan(context.cluster, body)
-    if (page.reverse) checkReverseIsEnabled(context)
+    const page = decodeScan(context.cluster, body, context.options.clusterId)
+    const isKeyOrder = page.cursorScope !== undefined
+    if (isKeyOrder) requireVersion(context, KEY_INDEX_SINCE, 'a scan in key order')
+    if (page.reverse) requireVersion(context, REVERSE_SINCE_VERSION, 'a reverse scan')
     context.checkReadTime(page.at)
-    new ScanCoordinator(context, from, request, this.withReadTimestamp(page, body)).start()
+    const timed = this.withReadTimestamp(page, body)
+    if (isKeyOrder && page.token === undefined) scanInKeyOrder(context, from, request, timed)
+    else new ScanCoordinator(context, from, request, timed).start()
   }
 
   /**
-   * Chooses the read timestamp of a non-strict scan. Later pages reuse the timestamp of the first.
+   * Chooses the read timestamp of a scan. Later pages reuse the timestamp of the first.
    */
   private withReadTimestamp(page: ScanPage, body: wire.ScanRequest.$Properties): ScanPage {
     const { context } = this
     if (isStrict(body)) {
-      // A multi-shard scan takes its timestamp from this node's clock.
-      if (page.at === 0 && page.token === undefined) checkClockIsCurrent(context)
-      return page
+      // A partition belongs to one shard, whose leader can choose the timestamp.
+      if (page.at !== 0 || page.token !== undefined) return page
+      checkClockIsCurrent(context)
+      // The client's newest write may be ahead of this node's clock.
+      const floor = timestamp(page.cursorScope === undefined ? 0 : (body.floor ?? 0))
+      context.checkReadTime(floor)
+      return { ...page, at: timestamp(Math.max(context.options.clock.now(), floor)) }
     }
-    if (page.after !== undefined) return { ...page, anyReplica: true }
+    if (page.isResumed) return { ...page, anyReplica: true }
     const { shards } = context.cluster.view
     const tokens =
       page.token === undefined
@@ -100,15 +110,15 @@ export class GatewayReads {
 }
 
 /**
- * An older replica cannot decode a reverse read, and an older gateway cannot continue the scan.
+ * An older replica cannot decode the read, and an older gateway cannot continue the scan.
  * @throws RingKvError UNIMPLEMENTED
  */
-function checkReverseIsEnabled({ cluster }: GatewayContext): void {
+function requireVersion({ cluster }: GatewayContext, since: number, what: string): void {
   const version = cluster.view.clusterVersion.number
-  if (version >= REVERSE_SINCE_VERSION) return
+  if (version >= since) return
   throw rejectionError(
     'UNIMPLEMENTED',
-    `a reverse scan requires cluster version ${REVERSE_SINCE_VERSION}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,
+    `${what} requires cluster version ${since}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,
   )
 }
 

@@ -20,6 +20,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
+import { encodeKeyCursor } from '../../../net/wire/key-cursor.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -34,9 +35,8 @@ import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../routing/replies.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
+import { PAGE_BYTES, positionToShow, scanError } from './scan-cursors.ts'
 
-/** Byte limit of a page, and of one shard's reply. The last row may exceed it. */
-const PAGE_BYTES = 1 << 20
 /**
  * Initial and maximum number of shards read in parallel. In the worst case each returns a full
  * page.
@@ -104,9 +104,7 @@ export class ScanCoordinator {
       page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
     this.window = isResumed ? 1 : WINDOW_INITIAL
     this.nextToken = page.after?.token ?? page.token ?? 0
-    // A partition belongs to one shard, whose leader can choose the timestamp. A multi-shard scan
-    // needs a common one.
-    this.at = page.at === 0 && page.token === undefined ? context.options.clock.now() : page.at
+    this.at = page.at
   }
 
   start(): void {
@@ -199,7 +197,7 @@ export class ScanCoordinator {
       if (this.wasCutByOtherPartition(rows)) {
         this.sharesToken = true
         this.readPartition(subScan.token, next)
-      } else this.respond(next)
+      } else this.respond(this.withoutForeignKey(next, subScan))
       return
     }
     if (isTruncated && coveredEnd < this.until) {
@@ -225,6 +223,13 @@ export class ScanCoordinator {
   private wasCutByOtherPartition(rows: readonly ReadRow[]): boolean {
     const { limit } = this.page
     return !this.isFull && !this.sharesToken && limit < SCAN_ROWS_DEFAULT && rows.length === limit
+  }
+
+  private withoutForeignKey(next: ScanPosition, subScan: SubScan): ScanPosition | undefined {
+    const lastRow = this.rows.at(-1)
+    const doneTo = Math.max(subScan.token, lastRow === undefined ? 0 : this.tokenOf(lastRow))
+    const shown = positionToShow(this.page, next, doneTo, this.context.cluster.limits.keyBytes)
+    return shown !== undefined && shown.token < this.until ? shown : undefined
   }
 
   private get isLate(): boolean {
@@ -272,26 +277,34 @@ export class ScanCoordinator {
     return token ?? tokenOf(keyspace, key, rule)
   }
 
-  private fail(error: unknown): void {
+  private fail(error: RingKvError): void {
     this.finished = true
-    this.context.respondError(this.from, this.request.id, error)
+    this.context.respondError(this.from, this.request.id, scanError(this.page, error))
   }
 
   /** Sends the page. The next page, if any, continues after `position`. */
   private respond(position: ScanPosition | undefined): void {
     this.finished = true
-    const { keyspace, token, rule, until, reverse } = this.page
+    const { keyspace, token, rule, reverse, cursorScope } = this.page
     this.from.respond(this.request.id, {
       scan: {
         rows: this.rows.map(encodeRow),
-        cursor: position === undefined ? null : encodeCursor(this.page, position, this.at, until),
+        cursor: position === undefined ? null : this.cursorAt(position),
         parts: position === undefined ? [] : this.segmentsFrom(position),
         readAt: timestamp(this.at),
         keyspaceId: keyspace,
         partition: token === undefined ? null : encodePartition(rule),
         reverse,
+        keyOrder: cursorScope !== undefined,
       },
     })
+  }
+
+  private cursorAt(position: ScanPosition): Buffer {
+    const { page, at } = this
+    return page.cursorScope === undefined
+      ? encodeCursor(page, position, at, page.until)
+      : encodeKeyCursor(page.cursorScope, { key: position.key, at })
   }
 
   /**

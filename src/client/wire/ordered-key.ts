@@ -1,0 +1,87 @@
+/** Builds text keys whose byte order is the order of their parts. */
+import { describeTyped } from '../../base/describe-value.ts'
+import { RingKvError } from '../../base/errors.ts'
+import { checkText } from './texts.ts'
+
+/**
+ * A part of a key for `orderedKey`: text, an integer, a date, or a partition tag. All keys with the
+ * same first tag are in one partition.
+ */
+export type KeyPart = string | number | bigint | Date | { readonly tag: string | number | bigint }
+
+/** Ends every part. It sorts below everything that a part can contain, so `a` precedes `ab`. */
+const END = '#'
+/** The characters up to `$`, which include `END`, and those around the braces of a tag. */
+const ESCAPED = /[^%-z~-\u{10ffff}]/gu
+/** A letter gives the number of digits. */
+const DIGITS_MAX = 26
+const YEAR_MAX = 9999
+
+/**
+ * Builds a key that sorts by its first part, then by its second, and so on: texts by code point,
+ * integers by value and dates by time. Use one type for each position. A tag groups keys, but tags
+ * themselves have no useful order.
+ *
+ * Every part ends with `#`, so the key of the leading parts is the prefix of exactly the keys that
+ * extend them. Text never adds a part or a tag, whatever characters it has. The encoding is stable.
+ *
+ * ```ts
+ * orderedKey('order', 'ada', new Date(0), 42) // 'order#ada#1970-01-01T00:00:00.000Z#b42#'
+ * kv.scanPage({ prefix: orderedKey('order', 'ada'), reverse: true })
+ * ```
+ * @throws `KEY_INVALID` for a fraction, an integer that is unsafe or has more than 26 digits, a
+ *   date outside the years 0 to 9999, or any other type.
+ */
+export function orderedKey(...parts: readonly KeyPart[]): string {
+  if (parts.length === 0) throw new RingKvError('KEY_INVALID', 'orderedKey needs at least one part')
+  return parts.map((part, at) => encodePart(part, `part ${at + 1} of the key`) + END).join('')
+}
+
+function encodePart(part: unknown, what: string): string {
+  // `Date` is only a type here; reading the clock is not allowed.
+  if (part instanceof globalThis.Date) {
+    const year = part.getUTCFullYear()
+    if (year >= 0 && year <= YEAR_MAX) return part.toISOString()
+    throw new RingKvError(
+      'KEY_INVALID',
+      `${what} must be a valid date of the years 0 to ${YEAR_MAX}`,
+    )
+  }
+  if (typeof part !== 'object' || part === null || !('tag' in part)) return encodeScalar(part, what)
+  if (part.tag === '') throw new RingKvError('KEY_INVALID', `the tag in ${what} must not be empty`)
+  return `{${encodeScalar(part.tag, `the tag in ${what}`)}}`
+}
+
+function encodeScalar(part: unknown, what: string): string {
+  if (typeof part === 'string') {
+    checkText(part, what, 'KEY_INVALID')
+    return part.replace(ESCAPED, escape)
+  }
+  if (typeof part === 'bigint' || Number.isSafeInteger(part)) {
+    return encodeInteger(BigInt(part as number | bigint), what)
+  }
+  throw new RingKvError(
+    'KEY_INVALID',
+    `${what} must be a string, a safe integer, a bigint, a Date or { tag }, not ${describeTyped(part)}`,
+  )
+}
+
+/** Each escape starts with a character of the group that it stands for, so it sorts in its place. */
+function escape(character: string): string {
+  const hex = character.charCodeAt(0).toString(16).padStart(2, '0')
+  return (character <= '$' ? '$' : '|') + hex
+}
+
+/**
+ * `a` to `z` precede 1 to 26 digits. For a negative number, `Z` to `A` precede the nines'
+ * complement of its digits.
+ */
+function encodeInteger(value: bigint, what: string): string {
+  const digits = String(value < 0n ? -value : value)
+  const { length } = digits
+  if (length > DIGITS_MAX)
+    throw new RingKvError('KEY_INVALID', `${what} has more than ${DIGITS_MAX} digits`)
+  if (value >= 0n) return String.fromCharCode(0x60 + length) + digits
+  const complement = digits.replace(/\d/g, (digit) => String(9 - Number(digit)))
+  return String.fromCharCode(0x5b - length) + complement
+}

@@ -1,0 +1,193 @@
+/**
+ * One round of a scan in key order: reads the next rows of a set of tokens, and merges them.
+ *
+ * It sends one request per node, which names the shards that the node is believed to lead. The
+ * request is routed like a read of the first of them, so the router finds that shard's leader or
+ * fails the page. Tokens that the reply does not cover are requested again.
+ *
+ * A node whose key index is not built yet returns no rows. Its tokens are then read completely in
+ * ring order, and the merge keeps the first keys.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import type { Key, NodeId, ShardId, Timestamp, Token } from '../../../base/ids.ts'
+import { tokenOf } from '../../../base/token.ts'
+import { SCAN_ROWS_MAX, type ScanPage, type ScanPosition } from '../../../net/wire/read-codec.ts'
+import type { KeyRange } from '../../../net/wire/scan-bounds.ts'
+import type { TokenRange } from '../../../shard/descriptor.ts'
+import { joinRanges, subtractRanges, tokenCount } from '../../../shard/token-ranges.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import type { OrderedMerge } from './ordered-merge.ts'
+
+/** Maximum requests in flight. Each reply may have a value of the maximum size. */
+const REQUESTS_MAX = 64
+/** The same while shards are read completely, which takes long and has full replies. */
+const WALKS_MAX = 8
+const WALK_BYTES = 1 << 20
+/** After this many attempts the leader cache is not trusted, and each shard is routed alone. */
+const GROUPED_ATTEMPTS = 2
+
+export interface RoundPlan {
+  readonly page: ScanPage
+  readonly at: Timestamp
+  readonly keys: KeyRange
+  readonly tokens: readonly TokenRange[]
+  /** Multiplies the number of rows that each node is asked for. */
+  readonly growth: number
+  readonly deadlineMs: number
+  readonly merge: OrderedMerge
+}
+
+interface Group {
+  readonly shards: ShardId[]
+  readonly ranges: TokenRange[]
+}
+
+export class OrderedRound {
+  private readonly context: GatewayContext
+  private readonly plan: RoundPlan
+  private readonly done: (error?: RingKvError) => void
+  /** Requests that are not sent yet. */
+  private readonly queue: (() => void)[] = []
+  private inFlight = 0
+  private isWalking = false
+  private isSending = false
+  private isFinished = false
+
+  constructor(context: GatewayContext, plan: RoundPlan, done: OrderedRound['done']) {
+    this.context = context
+    this.plan = plan
+    this.done = done
+  }
+
+  start(): void {
+    this.request(this.plan.tokens, 0)
+    this.send()
+  }
+
+  private request(tokens: readonly TokenRange[], attempt: number): void {
+    const groups = new Map<NodeId | object, Group>()
+    for (const { shard, range } of this.byShard(tokens)) {
+      const node = attempt < GROUPED_ATTEMPTS && shard !== undefined && this.nodeFor(shard)
+      const name = node || range
+      if (!groups.has(name)) groups.set(name, { shards: [], ranges: [] })
+      const group = groups.get(name)!
+      if (shard !== undefined) group.shards.push(shard)
+      group.ranges.push(range)
+    }
+    for (const group of groups.values()) this.queue.push(() => this.readIndex(group, attempt))
+  }
+
+  /** Divides the tokens at shard boundaries. Those in a gap of the map have no shard. */
+  private *byShard(
+    tokens: readonly TokenRange[],
+  ): Generator<{ readonly shard: ShardId | undefined; readonly range: TokenRange }> {
+    const { shards } = this.context
+    for (const range of tokens) {
+      for (let { start } = range; start < range.end;) {
+        const slot = shards.slotOf(start as Token)
+        const end = slot < 0 ? range.end : Math.min(shards.endAt(slot), range.end)
+        yield { shard: slot < 0 ? undefined : shards.shardAt(slot), range: { start, end } }
+        start = end
+      }
+    }
+  }
+
+  private nodeFor(shard: ShardId): NodeId | undefined {
+    const { router } = this.context
+    const { self, local } = router.options
+    const isClosed = this.plan.page.anyReplica && this.plan.at <= local.closedUpTo(shard)
+    return isClosed ? self : router.leaderOf(shard)?.node
+  }
+
+  private readIndex(group: Group, attempt: number): void {
+    const { page, at, keys, tokens, growth, deadlineMs, merge } = this.plan
+    const { keyspace, keysOnly, reverse, anyReplica } = page
+    const ranges = joinRanges(group.ranges)
+    // Hashing spreads the rows binomially, so three standard deviations nearly always suffice.
+    const share = (merge.limit * tokenCount(ranges)) / tokenCount(tokens)
+    const limit = Math.min(Math.ceil((share + 3 * Math.sqrt(share) + 1) * growth), merge.limit)
+    const maxBytes = Math.ceil((merge.maxBytes * limit) / merge.limit)
+    const read = {
+      kind: 'ordered' as const,
+      ...{ keyspace, at, ...keys, limit, maxBytes, keysOnly, reverse, anyReplica },
+      ...{ ranges, shards: group.shards },
+    }
+    this.context.router.read(ranges[0]!.start, read, deadlineMs, (reply) => {
+      if (reply instanceof RingKvError) this.fail(reply)
+      else if (reply.isIndexed) {
+        merge.add(reply.covered, reply.rows, reply.completeTo)
+        this.request(subtractRanges(ranges, reply.covered), attempt + 1)
+      } else {
+        this.isWalking = true
+        for (const range of group.ranges) this.queueWalk(range, { token: range.start, key: NO_KEY })
+      }
+      this.replied()
+    })
+  }
+
+  private queueWalk(range: TokenRange, after: ScanPosition): void {
+    this.queue.push(() => this.walk(range, after))
+  }
+
+  private walk(range: TokenRange, after: ScanPosition): void {
+    const { page, at, keys, deadlineMs, merge } = this.plan
+    const { keyspace, rule, keysOnly, anyReplica } = page
+    const { completeTo } = merge
+    const unmerged = completeTo === undefined ? keys : upTo(keys, completeTo, page.reverse)
+    const read = {
+      kind: 'scan' as const,
+      ...{ keyspace, at, ...unmerged, keysOnly, anyReplica, token: undefined, after },
+      ...{ until: range.end, limit: SCAN_ROWS_MAX, maxBytes: WALK_BYTES },
+    }
+    this.context.router.read(after.token, read, deadlineMs, (reply) => {
+      if (reply instanceof RingKvError) this.fail(reply)
+      else {
+        // As in a ring-order scan, the reply covers at least the shard's range in the current map.
+        const shardEnd = this.context.shards.byToken(after.token as Token)?.range.end
+        const end = Math.min(shardEnd ?? range.end, range.end)
+        const rows = reply.rows.filter(({ key }) => tokenOf(keyspace, key, rule) < end)
+        merge.add([range], rows, completeTo)
+        if (reply.next !== undefined && reply.next.token < end) this.queueWalk(range, reply.next)
+        else if (end < range.end) this.queueWalk(range, { token: end, key: NO_KEY })
+      }
+      this.replied()
+    })
+  }
+
+  private replied(): void {
+    this.inFlight--
+    this.send()
+  }
+
+  /** A local replica may respond synchronously, so this must not recurse. */
+  private send(): void {
+    if (this.isSending) return
+    this.isSending = true
+    while (this.queue.length > 0 && !this.isFinished) {
+      if (this.inFlight >= (this.isWalking ? WALKS_MAX : REQUESTS_MAX)) break
+      this.inFlight++
+      this.queue.pop()!()
+    }
+    this.isSending = false
+    if (this.inFlight > 0 || this.isFinished) return
+    this.isFinished = true
+    this.done()
+  }
+
+  private fail(error: RingKvError): void {
+    if (this.isFinished) return
+    this.isFinished = true
+    const isSlow = this.isWalking && (error.code === 'DEADLINE' || error.code === 'NO_QUORUM')
+    this.done(isSlow ? new RingKvError(error.code, `${error.message}; ${NO_INDEX}`) : error)
+  }
+}
+
+const NO_KEY = '' as Key
+const NO_INDEX =
+  'a node is still building its key index, so a scan in key order reads all keys: ' +
+  '"kvctl status" shows the progress'
+
+/** The part of the range that a scan visits up to `key`, inclusive. */
+function upTo({ start, end }: KeyRange, key: Key, reverse: boolean): KeyRange {
+  return reverse ? { start: key, end } : { start, end: `${key}\0` as Key }
+}

@@ -1,0 +1,255 @@
+/**
+ * Turns heads into the rows of one page of a scan at a snapshot timestamp T, in whatever order the
+ * scan visits them.
+ *
+ * A head at or below T is the result for its key. For a newer head, the version at T is looked up
+ * in history: either in the frozen state, or with one short range read of the engine snapshot per
+ * key.
+ */
+import type { Key, KeyspaceId, Segment, Timestamp } from '../../base/ids.ts'
+import { rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
+import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
+import { valueBytes } from '../../versions/value-codec.ts'
+import type { Version } from '../../versions/version.ts'
+import type { ReadRow } from '../messages/request.ts'
+import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
+import { headKey, historyAtOrBelow } from '../rows/keys.ts'
+import { decodeHead } from '../rows/rows.ts'
+import { versionAt, type ShardState } from '../state/shard-state.ts'
+import { readRowOf } from './read-rows.ts'
+import { pastVersionAt } from './reads.ts'
+
+/** Ranges to iterate, or keys to get. */
+export type EngineRequest = readonly ScanRange[] | { readonly keys: readonly Buffer[] }
+
+/**
+ * A computation that needs engine rows. The caller resumes it with the rows of each range, or with
+ * no or one row for each key, all from one engine snapshot.
+ */
+export type EngineReads<Result> = Generator<EngineRequest, Result, readonly Row[][]>
+
+export interface Position {
+  readonly token: number
+  readonly key: Key
+}
+
+/** What a scan needs to know about the replica that a head belongs to. */
+export interface HeadSource {
+  readonly segment: Segment
+  readonly incarnation: string
+  readonly gcPoint: Timestamp
+  /** Number of live keys in the keyspace. */
+  readonly keys: number
+  /** Total bytes of those keys and their values. */
+  readonly bytes: number
+}
+
+/** A key that may have a head. */
+export interface Candidate extends Position {
+  readonly source: HeadSource
+}
+
+export interface ScanHead extends Candidate {
+  readonly head: PackedVersion
+  /**
+   * If the head is newer than the scan: the version at the scan's timestamp, if the engine may lack
+   * it.
+   */
+  readonly past: HistoryVersion | undefined
+}
+
+interface PageLimits {
+  readonly keyspace: KeyspaceId
+  readonly limit: number
+  readonly maxBytes: number
+  readonly keysOnly: boolean
+}
+
+/** Engine bytes that a page may read beyond its byte limit, for the overhead of rows. */
+export const SLACK_BYTES = 1 << 18
+/** Factor by which each further read for the same page is larger than the previous one. */
+export const GROWTH = 4
+/** Estimated bytes of a row in a response, excluding key and value. */
+const ROW_BYTES = 64
+/** Work budget of a page, in history lookups. Each one opens an iterator. */
+const LOOKUPS = 1000
+/** Maximum lookups in flight. Each may return a value of any size, which is unknown beforehand. */
+const CONCURRENT_LOOKUPS = 16
+/** Maximum heads fetched at once, for the same reason. */
+const CONCURRENT_GETS = 64
+
+export function sourceOf(state: ShardState, keyspace: KeyspaceId): HeadSource {
+  const { keys = 0, bytes = 0 } = state.usage.get(keyspace) ?? {}
+  const { segment, incarnation } = state
+  return { segment, incarnation, gcPoint: state.gcPoint(keyspace), keys, bytes }
+}
+
+/**
+ * The dirty heads that `inScan` accepts, in no particular order. Together with an engine snapshot
+ * of the same event-loop turn they are the state at one applied index.
+ */
+export function freezeHeads(
+  state: ShardState,
+  source: HeadSource,
+  { keyspace, at }: { readonly keyspace: KeyspaceId; readonly at: Timestamp },
+  inScan: (position: Position) => boolean,
+): ScanHead[] {
+  const frozen: ScanHead[] = []
+  for (const entry of state.heads.dirty()) {
+    if (entry.keyspace !== keyspace || !inScan(entry)) continue
+    const { token, key, packed: head } = entry
+    if (head === undefined) continue
+    const past = timestampOf(head) > at ? entry.pastAt(at) : undefined
+    frozen.push({ token, key, source, head, past })
+  }
+  return frozen
+}
+
+/** Sorts candidates and frozen heads into one list. A frozen head replaces its key's candidates. */
+export function overlay(
+  candidates: readonly Candidate[],
+  frozen: readonly ScanHead[],
+  order: (a: Position, b: Position) => number,
+): Candidate[] {
+  // The sort is stable, so a frozen head comes first among the items of its key.
+  const all = [...frozen, ...candidates].sort(order)
+  return all.filter(({ key }, index) => key !== all[index - 1]?.key)
+}
+
+export class PageRows {
+  readonly rows: ReadRow[] = []
+  /** The last position that the page covers. */
+  last: Position | undefined
+  private readonly read: PageLimits
+  private readonly at: Timestamp
+  private bytes = 0
+  private lookupsLeft: number
+  /** Bytes of history rows that the page may still read. */
+  private lookupBytesLeft: number
+  /** Minimum number of heads whose history lookups are issued together. */
+  private lookAhead = 1
+  /** Bytes of heads that the page may still fetch. */
+  private fetchBytesLeft: number
+  /** Minimum number of candidates whose heads are fetched together. */
+  private fetchAhead = 1
+  /** The mean size of the heads that were fetched last. */
+  private headBytes: number | undefined
+
+  constructor(read: PageLimits, at: Timestamp) {
+    this.read = read
+    this.at = at
+    this.lookupsLeft = Math.max(read.limit, LOOKUPS)
+    this.lookupBytesLeft = this.fetchBytesLeft = read.maxBytes + SLACK_BYTES
+  }
+
+  get isFull(): boolean {
+    return this.rows.length >= this.read.limit || this.bytes >= this.read.maxBytes
+  }
+
+  /** Adds the live versions of `heads` to the page. Returns false if the page ends before them. */
+  *take(heads: readonly ScanHead[]): EngineReads<boolean> {
+    // Results of the lookups that were issued ahead, last one first.
+    let history: Row[][] = []
+    for (const [index, head] of heads.entries()) {
+      if (this.isFull) return false
+      let version = this.versionOf(head)
+      if (version === 'in-engine') {
+        if (history.length === 0) {
+          if (this.lookupsLeft === 0 || this.lookupBytesLeft <= 0) return false
+          history = [...(yield this.nextLookups(heads, index))].reverse()
+          for (const row of history.flat()) this.lookupBytesLeft -= rowBytes(row)
+        }
+        const [row] = history.pop()!
+        const past = newestAtOrBelow(row?.value, this.at, head.source.incarnation)
+        version = pastVersionAt(past, this.at)
+      }
+      this.last = { token: head.token, key: head.key }
+      if (version?.value === undefined) continue
+      const bytes = this.read.keysOnly ? 0 : valueBytes(version.value)
+      this.bytes += head.key.length + ROW_BYTES + bytes
+      this.rows.push(this.row(head, version))
+    }
+    return true
+  }
+
+  /** Like `take`, but first fetches the heads that are not frozen, as far as they are needed. */
+  *fetchAndTake(candidates: readonly Candidate[]): EngineReads<boolean> {
+    for (let from = 0; from < candidates.length;) {
+      if (this.isFull || this.fetchBytesLeft <= 0) return false
+      const next = candidates.slice(from, from + this.fetchCount(candidates[from]!.source))
+      if (!(yield* this.take(yield* this.fetch(next)))) return false
+      const { token, key } = next.at(-1)!
+      this.last = { token, key }
+      from += next.length
+    }
+    return true
+  }
+
+  private fetchCount({ keys, bytes }: HeadSource): number {
+    const wanted = Math.max(this.read.limit - this.rows.length, this.fetchAhead)
+    const headBytes = this.headBytes ?? bytes / Math.max(keys, 1)
+    const fitting = Math.ceil((this.fetchBytesLeft - SLACK_BYTES / 2) / Math.max(headBytes, 1))
+    this.fetchAhead = Math.min(this.fetchAhead * GROWTH, CONCURRENT_GETS)
+    return Math.max(1, Math.min(wanted, fitting, CONCURRENT_GETS))
+  }
+
+  /** The heads of those candidates that have one. */
+  private *fetch(candidates: readonly Candidate[]): EngineReads<ScanHead[]> {
+    const { keyspace } = this.read
+    const keys = candidates
+      .filter((candidate) => !isFrozen(candidate))
+      .map(({ source, token, key }) => headKey(source.segment, keyspace, token, key))
+    const found = keys.length === 0 ? [] : yield { keys }
+    const heads: ScanHead[] = []
+    let bytes = 0
+    let next = 0
+    for (const candidate of candidates) {
+      if (isFrozen(candidate)) {
+        heads.push(candidate)
+        continue
+      }
+      const [row] = found[next++]!
+      if (row === undefined) continue
+      bytes += row.value.length
+      const { token, key, source } = candidate
+      const head = decodeHead(row.value, source.incarnation)
+      heads.push({ token, key, source, head, past: undefined })
+    }
+    this.fetchBytesLeft -= bytes
+    if (bytes > 0) this.headBytes = bytes / keys.length
+    return heads
+  }
+
+  /** The lookups for the heads from index `from` on, as far as they are likely to be needed. */
+  private nextLookups(heads: readonly ScanHead[], from: number): ScanRange[] {
+    const wanted = Math.max(this.read.limit - this.rows.length, this.lookAhead)
+    const lookups = heads
+      .slice(from, from + wanted)
+      .filter(({ head, past }) => timestampOf(head) > this.at && past === undefined)
+      .slice(0, Math.min(this.lookupsLeft, CONCURRENT_LOOKUPS))
+    this.lookupsLeft -= lookups.length
+    this.lookAhead = Math.min(this.lookAhead * GROWTH, LOOKUPS)
+    return lookups.map((head) => this.lookup(head))
+  }
+
+  private row({ key, source }: ScanHead, version: Version): ReadRow {
+    const row = readRowOf(this.read.keyspace, key, version, source.incarnation)
+    return this.read.keysOnly ? { ...row, value: undefined } : row
+  }
+
+  private versionOf({ head, past, source }: ScanHead): Version | undefined | 'in-engine' {
+    if (timestampOf(head) <= this.at) {
+      return versionAt(unpackVersion(head, source.incarnation), this.at, source.gcPoint)
+    }
+    return past === undefined ? 'in-engine' : pastVersionAt(past, this.at)
+  }
+
+  private lookup({ token, key, source }: ScanHead): ScanRange {
+    const bounds = historyAtOrBelow(source.segment, this.read.keyspace, token, key, this.at)
+    return { ...bounds, limit: 1 }
+  }
+}
+
+function isFrozen(candidate: Candidate): candidate is ScanHead {
+  return 'head' in candidate
+}
