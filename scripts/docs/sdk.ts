@@ -156,11 +156,14 @@ class SdkWriter {
           const constructor = symbol.members!.get(ts.InternalSymbolName.Constructor)!
           return name === 'RingKvError' ? [] : [{ symbol: constructor, heading: `new ${name}` }]
         }
+        const member = this.checker.getSymbolAtLocation(element.name!)!
+        // The first overload is the most general one.
+        if (element !== member.declarations![0]) return []
         const flags = ts.getCombinedModifierFlags(element)
         if ((flags & ts.ModifierFlags.Override) !== 0) return []
         const receiver = (flags & ts.ModifierFlags.Static) === 0 ? (RECEIVERS[name] ?? name) : name
         const heading = `${receiver}.${element.name!.getText()}`.replace('.[', '[')
-        return [{ symbol: this.checker.getSymbolAtLocation(element.name!)!, heading }]
+        return [{ symbol: member, heading }]
       })
   }
 

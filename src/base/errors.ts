@@ -232,6 +232,13 @@ export const ERROR_TABLE = {
     1,
     'the node belongs to a different cluster than the client expects; the request had no effect',
   ),
+  PATCH_FAILED: row(
+    32,
+    FAILED_PRECONDITION,
+    'no',
+    4,
+    'a test of the patch failed, or one of its paths does not exist; the document is unchanged',
+  ),
   INTERNAL: row(29, INTERNAL, 'no', 1, 'an unexpected error occurred in the server: see its log'),
 } as const satisfies Record<string, ErrorRow>
 

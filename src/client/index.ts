@@ -79,16 +79,33 @@ export type {
   WatchProgress,
 } from './api/watch.ts'
 export type { KeyInput } from './wire/keys.ts'
-export type { Scalar, ScalarInput, Value, ValueInput, ValueType } from './wire/values.ts'
 export type {
+  AnyValue,
+  AnyValueInput,
+  Scalar,
+  ScalarInput,
+  Stored,
+  Value,
+  ValueInput,
+  ValueType,
+} from './wire/values.ts'
+export { json, Json, type JsonData, type JsonDocument, type JsonObject } from './wire/documents.ts'
+export type { PatchOperation, PatchOptions } from './api/document-options.ts'
+export type { Reading, UpdateOptions } from './api/edit-loop.ts'
+export type {
+  ActorOption,
   AdminConnectOptions,
   CallOptions,
   ConnectOptions,
   Consistency,
+  IncrementOptions,
   KeyspaceOptions,
+  MergeRule,
+  MergeRules,
   OverwriteOptions,
   PutOptions,
   ReadOptions,
+  WriteOptions,
 } from './api/options.ts'
 export type { Resolution } from './api/resolve.ts'
 export {
@@ -104,6 +121,7 @@ export {
 export {
   describeConflict,
   type Conflict,
+  type ConflictField,
   type ConflictSide,
   type LoggedConflict,
 } from './wire/conflicts.ts'

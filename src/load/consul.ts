@@ -16,10 +16,14 @@ export function mayBecomeConsulExport(head: string): boolean {
   return /^\[[\r\n]+\t\{/.test(head) && !/[\r\n]\t\}/.test(head)
 }
 
-/** Returns text if the decoded value is UTF-8, and otherwise bytes. */
 export function consulValue(json: unknown): Value {
   if (json === null) return ''
   if (typeof json !== 'string') throw usageError('a value from Consul must be a base64 string')
-  const bytes = bytesOfBase64(json)
+  return valueOfBase64(json)
+}
+
+/** Returns text if the decoded value is UTF-8, and otherwise bytes. */
+export function valueOfBase64(text: string): Value {
+  const bytes = bytesOfBase64(text)
   return isUtf8(bytes) ? Buffer.from(bytes).toString() : bytes
 }

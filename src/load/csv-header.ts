@@ -53,7 +53,7 @@ export function layoutByHeader(
       const header = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
       const names = header.map((cell) => Buffer.from(cell, 'latin1').toString())
       const fields = names.map((name) => fieldNamed(name, options))
-      if (!fields.includes('key') || !fields.includes('value')) continue
+      if (!fields.includes('key') || !(options.wholeRow ?? fields.includes('value'))) continue
       checkHeader(line, names, fields, options)
       const isPadded = cellsOf(text, delimiter, false).some((cell) => /^ | $/.test(cell))
       const named = fields.slice(0, names.findLastIndex((name) => name.trim() !== '') + 1)
@@ -86,6 +86,9 @@ function checkHeader(
   for (const [column, field] of fields.entries()) {
     // Unnamed columns are checked per row, because spreadsheets export empty columns.
     if (names[column]!.trim() === '') continue
+    if (options.wholeRow === true && names.indexOf(names[column]!) < column) {
+      throw usageError(`line ${line}: the column ${quoted(names[column]!)} is given twice`)
+    }
     if (field === undefined) warnUnused(names[column]!, options)
     else if (fields.indexOf(field) < column) {
       throw usageError(`line ${line}: the column ${quoted(field)} is given twice`)

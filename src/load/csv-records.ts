@@ -7,7 +7,7 @@ import { parseValue, type ValueFlags } from '../syntax/values.ts'
 import { parserOptions, type CsvLayout } from './csv-header.ts'
 import { checkedCell, enclosedRows, inQuotes, isQuotedRow, type QUOTE_MODES } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
-import { rowOf, type Field, type LoadRow, type RowOptions } from './row.ts'
+import { rowOf, wholeRowOf, type Fields, type LoadRow, type RowOptions } from './row.ts'
 import { lineEndsIn, type Chunks } from './text-stream.ts'
 
 export interface CsvOptions extends RowOptions, ValueFlags {
@@ -149,7 +149,7 @@ function loadRowOf(
   const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
   const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
   if (used === 0 || repeatsHeader(cells, header)) return undefined
-  const needed = neededColumns(fields)
+  const needed = options.wholeRow === true ? fields.length : neededColumns(fields)
   if (used > fields.length || cells.length < needed) {
     const advice = used > fields.length ? `: ${QUOTE_ADVICE}` : ''
     throw usageError(`expected ${fields.length} columns, found ${used}${advice}`)
@@ -158,7 +158,12 @@ function loadRowOf(
   if (cells.length > width && fields.length > 2) {
     throw usageError(`expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`)
   }
-  const texts: Partial<Record<Field, string>> = {}
+  const textAt = (column: number, what: string): string => {
+    const cell = cells[column] ?? ''
+    const text = textOfBytes(Buffer.from(cell, 'latin1'), what, 'save the file as UTF-8')
+    return isPadded && raw?.includes(inQuotes(cell)) !== true ? text.trimEnd() : text
+  }
+  const texts: Fields = {}
   for (const [column, field] of fields.entries()) {
     if (field === undefined) {
       const isUnnamed = !CONTENT.test(header[column]!) && CONTENT.test(cells[column] ?? '')
@@ -167,13 +172,33 @@ function loadRowOf(
       }
       continue
     }
-    const cell = cells[column] ?? ''
-    const bytes = Buffer.from(cell, 'latin1')
-    const text = textOfBytes(bytes, `the ${field}`, 'save the file as UTF-8')
-    texts[field] = isPadded && raw?.includes(inQuotes(cell)) !== true ? text.trimEnd() : text
+    texts[field] = textAt(column, `the ${field}`)
+  }
+  if (options.wholeRow === true) {
+    const members = header.flatMap((cell, column): [string, string][] => {
+      const name = textOfBytes(
+        Buffer.from(cell, 'latin1'),
+        'the header',
+        'save the file as UTF-8',
+      ).trim()
+      return name === ''
+        ? []
+        : [[name, jsonOfCell(textAt(column, `column ${column + 1}`), options)]]
+    })
+    return wholeRowOf(members, options, texts.key)
   }
   const value = options.int === true ? texts.value!.replace(WHOLE_DECIMAL, '$1') : texts.value!
-  return rowOf(texts.key!, parseValue(value, options), texts, options)
+  return rowOf(texts.key!, parseValue(value, options), (field) => texts[field] ?? '', options)
+}
+
+/** A cell is a string, unless `--json` is given and it is valid JSON. */
+function jsonOfCell(text: string, { json }: CsvOptions): string {
+  try {
+    if (json === true && JSON.parse(text) !== undefined) return text
+  } catch {
+    // Ordinary text is not JSON.
+  }
+  return JSON.stringify(text)
 }
 
 function neededColumns(fields: CsvLayout['fields']): number {

@@ -5,12 +5,13 @@ import { usageError } from '../base/exit.ts'
 import { CONSUL_EXPORT, mayBecomeConsulExport } from './consul.ts'
 import { DELIMITERS, layoutByHeader, layoutWithoutHeader } from './csv-header.ts'
 import { csvRecords, type CsvOptions } from './csv-records.ts'
+import { collectionRecords, detectCollection } from './json-collections.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
 import type { InputRecord } from './record.ts'
 import type { RowOptions } from './row.ts'
 import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
 
-export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul'] as const
+export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul', 'etcd', 'map'] as const
 
 export interface InputOptions extends CsvOptions {
   /** Undefined detects the format from the content. */
@@ -18,6 +19,8 @@ export interface InputOptions extends CsvOptions {
   readonly delimiter?: string | undefined
   /** False means that the input is CSV with two unnamed columns, key and value. */
   readonly header?: boolean | undefined
+  /** The name of the file, if the input is one. */
+  readonly file?: string | undefined
 }
 
 export interface LoadInput {
@@ -31,6 +34,7 @@ const HEAD_BYTES = 1 << 16
 const JSON_ARRAY = /^\s*\[\s*(?:[{[\]]|$)/
 const MULTILINE_OBJECT = /^\s*\{\s*[\r\n]\s*"/
 const JSON_LINE = /^\s*\{\s*["}]/
+const JSON_LINES_FILE = /\.(?:jsonl|ndjson)$/i
 const SOME_JSON_LINE = /^[ \t]*\{/m
 
 /**
@@ -39,7 +43,8 @@ const SOME_JSON_LINE = /^[ \t]*\{/m
  */
 export async function openInput(bytes: Chunks, options: InputOptions): Promise<LoadInput> {
   const { format, header = true, delimiter } = options
-  const mayBeCsv = format !== 'json' && format !== 'consul'
+  checkOptions(options)
+  const mayBeCsv = format === undefined || format === 'csv' || format === 'tsv'
   const isCsv = format === undefined ? !header || delimiter !== undefined : mayBeCsv
   const isJson = (text: string): boolean =>
     !isCsv && (JSON_LINE.test(text) || (JSON_ARRAY.test(text) && /\[\s*\S/.test(text)))
@@ -64,12 +69,43 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   if (options.quotes !== undefined && head.trim() !== '') {
     throw usageError('--quotes is for CSV and TSV only')
   }
-  const isExport = (format ?? options.valueColumn) === undefined && CONSUL_EXPORT.test(head)
+  if (format === 'map' || format === 'etcd') {
+    if (/^\s*\[/.test(head))
+      throw usageError(`--format ${format} takes a JSON object, not an array`)
+    const objects = elementRecords(all(0), options)
+    return { unit: 'element', records: collectionRecords(format, objects, options) }
+  }
+  const isExport =
+    (format ?? options.valueColumn ?? options.wholeRow) === undefined && CONSUL_EXPORT.test(head)
   if (isExport) options.warn?.('decoding the base64 of a Consul export; --format json keeps it')
   const reading = { ...options, isConsul: isExport || format === 'consul' }
-  return JSON_ARRAY.test(head) || MULTILINE_OBJECT.test(head)
-    ? { unit: 'element', records: elementRecords(all(0), reading) }
-    : { unit: 'line', records: lineRecords(all(0), reading) }
+  if (JSON_ARRAY.test(head)) return { unit: 'element', records: elementRecords(all(0), reading) }
+  const unit = MULTILINE_OBJECT.test(head) ? 'element' : 'line'
+  const objects = (unit === 'line' ? lineRecords : elementRecords)(all(0), reading)
+  const hasRows =
+    (format ?? options.keyColumn ?? options.valueColumn ?? options.wholeRow) !== undefined
+  if (hasRows || !/^\s*\{/.test(head)) return { unit, records: objects }
+  const mayBeMap = !JSON_LINES_FILE.test(options.file ?? '')
+  const { collection, records } = await detectCollection(objects, mayBeMap, options)
+  if (collection === undefined) return { unit, records }
+  return { unit: 'element', records: collectionRecords(collection, records, options) }
+}
+
+/** Throws a usage error for options that the others would leave without effect. */
+function checkOptions(options: InputOptions): void {
+  const { format, wholeRow, keyColumn, valueColumn, ignoreColumn, int, bytes, header } = options
+  if (
+    (format === 'map' || format === 'etcd') &&
+    (wholeRow ?? keyColumn ?? valueColumn ?? ignoreColumn) !== undefined
+  ) {
+    throw usageError(`--format ${format} has no columns`)
+  }
+  const isSingleValue = (valueColumn ?? int ?? bytes) !== undefined || format === 'consul'
+  if (wholeRow === true && (isSingleValue || header === false)) {
+    throw usageError(
+      '--whole-row cannot be combined with --value-column, --int, --bytes, --no-header or --format consul',
+    )
+  }
 }
 
 function delimitersOf({ delimiter, format }: InputOptions): readonly string[] {
@@ -85,9 +121,16 @@ function wholeLinesOf(head: string): string {
   return text.slice(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r', HEAD_BYTES - 2)) + 1)
 }
 
-function noHeader(head: string, { keyColumn = 'key', valueColumn = 'value' }: RowOptions): Error {
+function noHeader(
+  head: string,
+  { keyColumn = 'key', valueColumn = 'value', wholeRow }: RowOptions,
+): Error {
+  const columns =
+    wholeRow === true
+      ? `column ${quoted(keyColumn)}`
+      : `columns ${quoted(keyColumn)} and ${quoted(valueColumn)}`
   const first = Buffer.from(/\S[^\r\n]*/.exec(head)![0], 'latin1').toString()
   return usageError(
-    `the input is neither JSON objects nor CSV with the columns ${quoted(keyColumn)} and ${quoted(valueColumn)}; it begins with ${quoted(describeValue(first))}\nname its columns with --key-column and --value-column, or use --no-header`,
+    `the input is neither JSON objects nor CSV with the ${columns}; it begins with ${quoted(describeValue(first))}\nname its columns with --key-column and --value-column, or use --no-header; --whole-row stores each row as a document`,
   )
 }

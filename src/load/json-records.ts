@@ -3,7 +3,6 @@
  * parser runs and an invalid record does not affect the others.
  */
 import { messageOf } from '../base/message-of.ts'
-import { parseExactJson } from '../syntax/exact-json.ts'
 import { usageError } from '../base/exit.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
 import { NOT_UTF8_ADVICE, RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
@@ -12,23 +11,33 @@ import type { Chunks } from './text-stream.ts'
 
 /** Returns undefined for a blank line. Throws a usage error for an invalid line. */
 export function parseLoadLine(line: string, options: RowOptions = {}): LoadRow | undefined {
+  const text = jsonTextOf(line)
+  return text === '' ? undefined : rowOfJson(text, options)
+}
+
+/** Trims and validates a record. Throws a usage error unless it is JSON or blank. */
+function jsonTextOf(line: string): string {
   // This also removes the byte order mark of a file that was appended to another.
   const text = line.trim()
-  if (text === '') return undefined
-  let json: unknown
   try {
-    json = parseExactJson(text)
+    if (text !== '') JSON.parse(text)
   } catch (error) {
     throw usageError(`not JSON: ${messageOf(error)}`)
   }
-  return rowOfJson(json, options)
+  return text
+}
+
+/** A record whose JSON can also be read as something other than one row. */
+export interface JsonRecord extends InputRecord {
+  /** The valid JSON, or empty text for a blank line. Throws a usage error. */
+  text(): string
 }
 
 /** JSON Lines: one record per line. */
 export async function* lineRecords(
   chunks: Chunks,
   options: RowOptions,
-): AsyncGenerator<InputRecord> {
+): AsyncGenerator<JsonRecord> {
   let line = 1
   let begun = ''
   let endedWithCr = false
@@ -51,7 +60,7 @@ export async function* lineRecords(
 export async function* elementRecords(
   chunks: Chunks,
   options: RowOptions,
-): AsyncGenerator<InputRecord> {
+): AsyncGenerator<JsonRecord> {
   const splitter = new ElementSplitter()
   for await (const chunk of chunks) {
     for (const [line, text] of splitter.take(chunk)) yield recordOf(line, text, options)
@@ -59,10 +68,10 @@ export async function* elementRecords(
   splitter.end()
 }
 
-function recordOf(line: number, bytes: string, options: RowOptions): InputRecord {
-  const parse = (): LoadRow | undefined =>
-    parseLoadLine(textOfBytes(Buffer.from(bytes, 'latin1'), 'it', NOT_UTF8_ADVICE), options)
-  return { line, size: bytes.length + 1, parse }
+function recordOf(line: number, bytes: string, options: RowOptions): JsonRecord {
+  const decoded = (): string => textOfBytes(Buffer.from(bytes, 'latin1'), 'it', NOT_UTF8_ADVICE)
+  const parse = (): LoadRow | undefined => parseLoadLine(decoded(), options)
+  return { line, size: bytes.length + 1, parse, text: () => jsonTextOf(decoded()) }
 }
 
 class ElementSplitter {

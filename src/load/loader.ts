@@ -17,14 +17,15 @@ import type { Key } from '../base/ids.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../client/wire/errors.ts'
 import type { PutOptions } from '../client/index.ts'
 import { toKey, type KeyInput } from '../client/wire/keys.ts'
-import type { Value } from '../client/wire/values.ts'
+import type { AnyValue } from '../client/wire/values.ts'
 import { CliError, exitCodeOf } from '../base/exit.ts'
 import type { InputRecord } from './record.ts'
 import type { LoadRow } from './row.ts'
+import { SeenKeys } from './seen-keys.ts'
 
 /** The client methods that the loader uses. */
 export interface PutTarget {
-  put(key: KeyInput, value: Value, options: PutOptions): Promise<unknown>
+  put(key: KeyInput, value: AnyValue, options: PutOptions): Promise<unknown>
   /** Ensures that the operation either has been applied or never will be. */
   resolve(operation: UnresolvedOperation): Promise<{ readonly outcome: string }>
 }
@@ -77,6 +78,8 @@ export class Loader {
   readonly counts: LoadCounts = { stored: 0, bad: 0, expired: 0, bytes: 0 }
   /** Puts that may still be applied although the load has ended. */
   readonly unresolved: UnresolvedOperation[] = []
+  /** The keys of the stored rows. */
+  readonly seen = new SeenKeys()
   private readonly target: PutTarget
   private readonly options: LoaderOptions
   private readonly done = new Set<number>()
@@ -167,7 +170,7 @@ export class Loader {
     this.waiting.delete(first.key)
   }
 
-  private async putLine({ number, record, row }: Line): Promise<void> {
+  private async putLine({ number, record, row, key }: Line): Promise<void> {
     const { expiry, ttlMs, keyspace } = row
     this.options.onPut?.(keyspace)
     const options = {
@@ -181,6 +184,7 @@ export class Loader {
           throw new RingKvError('NO_QUORUM', 'the response was lost repeatedly')
       }
       this.counts.stored++
+      this.seen.add(keyspace, key)
       this.finish(number, record.size)
     } catch (error) {
       if (error instanceof RingKvError && BAD_ROW.has(error.code)) {

@@ -7,15 +7,16 @@ import { quoted } from '../base/printable.ts'
 import { durationOf } from '../base/quantities.ts'
 import { describeValue } from '../base/describe-value.ts'
 import type { KeyInput } from '../client/index.ts'
-import type { Value } from '../client/wire/values.ts'
+import type { AnyValue } from '../client/wire/values.ts'
 import { usageError } from '../base/exit.ts'
 import { parseMoment } from '../syntax/times.ts'
-import { valueOfJson } from '../syntax/values.ts'
+import { membersOfJson } from '../syntax/exact-json.ts'
+import { parseDocument, valueOfJson } from '../syntax/values.ts'
 import { consulValue } from './consul.ts'
 
 export interface LoadRow {
   readonly key: KeyInput
-  readonly value: Value
+  readonly value: AnyValue
   /** Absolute hybrid timestamp in microseconds; 0 means no expiry. */
   readonly expiry: number
   /** 0 means no TTL. */
@@ -30,6 +31,8 @@ export interface RowOptions {
   readonly valueColumn?: string | undefined
   /** Fields that are ignored without a warning, even `ttl`, `expiry` and `keyspace`. */
   readonly ignoreColumn?: readonly string[] | undefined
+  /** Whether the value is the whole row, as a document. */
+  readonly wholeRow?: boolean | undefined
   /** Receives the same text for every row that a warning applies to. */
   readonly warn?: (text: string) => void
   /** Whether JSON values are in Consul's encoding. */
@@ -39,7 +42,9 @@ export interface RowOptions {
 }
 
 export type Field = 'key' | 'value' | 'expiry' | 'ttl' | 'keyspace'
-export type Fields = Partial<Record<Field, unknown>>
+export type Fields = Partial<Record<Field, string>>
+/** Returns the text of a field, or empty text if it is not set. */
+type FieldText = (field: Field) => string
 
 const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
 /**
@@ -58,6 +63,7 @@ export function fieldNamed(name: string, options: RowOptions): Field | undefined
   const { keyColumn = 'key', valueColumn = 'value' } = options
   const plain = normalized(name)
   if (plain === normalized(keyColumn)) return 'key'
+  if (options.wholeRow === true) return undefined
   if (plain === normalized(valueColumn)) return 'value'
   return isIgnored(name, options) ? undefined : OPTIONAL.find((field) => field === plain)
 }
@@ -68,45 +74,81 @@ function isIgnored(name: string, { ignoreColumn = [] }: RowOptions): boolean {
 
 /** Warns that a field is not stored, unless the options say so already. */
 export function warnUnused(name: string, options: RowOptions): void {
-  if (options.valueColumn !== undefined || isIgnored(name, options)) return
+  if (options.valueColumn !== undefined || options.wholeRow === true || isIgnored(name, options))
+    return
   options.warn?.(
     `the field ${quoted(describeValue(name))} is ignored: it is not one of key, value, ${OPTIONAL.join(', ')}`,
   )
 }
 
-/** Throws a usage error for an invalid row. */
-export function rowOfJson(json: unknown, options: RowOptions): LoadRow {
-  if (!isRecord(json)) throw usageError('not a JSON object with "key" and "value"')
+/** @param text valid JSON, trimmed. Throws a usage error for an invalid row. */
+export function rowOfJson(text: string, options: RowOptions): LoadRow {
+  if (!text.startsWith('{')) throw usageError('not a JSON object with "key" and "value"')
+  const all = membersOfJson(text)
+  if (options.wholeRow === true) return wholeRowOf(all, options)
+  const members = new Map(all)
   const fields: Fields = {}
   const unused: string[] = []
   const { keyColumn = 'key', valueColumn = 'value' } = options
   const spellings: Partial<Record<Field, string>> = { key: keyColumn, value: valueColumn }
-  for (const [name, value] of Object.entries(json)) {
+  for (const [name, member] of members) {
     const field = fieldNamed(name, options)
     const exact = field === undefined ? name : (spellings[field] ?? field)
     // Beside "key", "Key" is an extra field.
-    if (field === undefined || (name !== exact && Object.hasOwn(json, exact))) unused.push(name)
+    if (field === undefined || (name !== exact && members.has(exact))) unused.push(name)
     else if (field in fields) throw usageError(`"${field}" is given twice`)
-    else fields[field] = value
-  }
-  if (fields.key === undefined && 'header' in json && 'kvs' in json) {
-    throw usageError(
-      'this is the output of etcdctl; convert its "kvs" to rows, and decode their base64',
-    )
+    else fields[field] = member
   }
   if (fields.key === undefined) throw usageError(`${quoted(keyColumn)} is missing`)
-  if (fields.value === undefined) throw usageError(`${quoted(valueColumn)} is missing`)
+  if (fields.value === undefined) {
+    throw usageError(`${quoted(valueColumn)} is missing; --whole-row stores the row as a document`)
+  }
   for (const name of unused) if (!OUTPUT_ONLY.includes(name)) warnUnused(name, options)
   const { isConsul = false } = options
   if (!isConsul && unused.some((name) => normalized(name) === 'flags')) {
     options.warn?.('if these rows are from Consul, use --format consul to decode their base64')
   }
-  const value = isConsul ? consulValue(fields.value) : valueOfJson(fields.value)
-  return rowOf(keyOfJson(fields.key, options), value, fields, options)
+  const value = isConsul ? consulValue(JSON.parse(fields.value)) : valueOfJson(fields.value)
+  return rowOf(keyOfJson(fields.key), value, (field) => textOfJson(field, fields[field]), options)
+}
+
+/**
+ * Stores all fields as one document, including the key. None of them sets a TTL or a keyspace.
+ * @param members the name and the JSON text of each field
+ */
+export function wholeRowOf(
+  members: readonly (readonly [string, string])[],
+  options: RowOptions,
+  key = keyAmong(members, options),
+): LoadRow {
+  const stored = members.filter(([name]) => !isIgnored(name, options))
+  const text = stored.map(([name, member]) => `${JSON.stringify(name)}:${member}`).join(',')
+  return plainRow(key, parseDocument(`{${text}}`))
+}
+
+function keyAmong(members: readonly (readonly [string, string])[], options: RowOptions): KeyInput {
+  const { keyColumn = 'key' } = options
+  const [, text] =
+    members.find(([name]) => name === keyColumn) ??
+    members.find(([name]) => fieldNamed(name, options) === 'key') ??
+    []
+  if (text === undefined)
+    throw usageError(`${quoted(keyColumn)} is missing; name it with --key-column`)
+  return keyOfJson(text)
+}
+
+/** A row without an expiry or a keyspace. */
+export function plainRow(key: KeyInput, value: AnyValue): LoadRow {
+  return { key, value, expiry: 0, ttlMs: 0, keyspace: undefined }
 }
 
 /** `null` and empty text in an optional field mean that it is not set. */
-export function rowOf(key: KeyInput, value: Value, fields: Fields, options: RowOptions): LoadRow {
+export function rowOf(
+  key: KeyInput,
+  value: AnyValue,
+  fields: FieldText,
+  options: RowOptions,
+): LoadRow {
   const expiry = optionalField(fields, 'expiry', expiryOf, options) ?? 0
   const ttlMs = optionalField(fields, 'ttl', ttlOf, options) ?? 0
   if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
@@ -124,16 +166,15 @@ export function rowOf(key: KeyInput, value: Value, fields: Fields, options: RowO
  * that of a product. There, a valid field applies and an invalid one does not, each with a warning.
  */
 function optionalField<Parsed>(
-  fields: Fields,
+  textOf: FieldText,
   field: Field,
   parse: (text: string) => Parsed,
   { keyColumn = 'key', valueColumn = 'value', warn }: RowOptions,
 ): Parsed | undefined {
-  if (fields[field] === undefined) return undefined
   const hasOwnValue = normalized(valueColumn) !== 'value'
   const advice = `--ignore-column ${field} ignores it`
   try {
-    const text = textOf(fields, field)
+    const text = textOf(field).trim()
     if (text === '') return undefined
     const parsed = parse(text)
     if (hasOwnValue || normalized(keyColumn) !== 'key') {
@@ -147,20 +188,20 @@ function optionalField<Parsed>(
   }
 }
 
-/** A field that `--key-column` names may be a numeric id, which gives the same key as in CSV. */
-function keyOfJson(json: unknown, { keyColumn }: RowOptions): KeyInput {
-  if (typeof json === 'string') return json
-  const key = isRecord(json) || typeof json === 'number' ? valueOfJson(json) : undefined
-  if (typeof key === 'bigint' && keyColumn !== undefined) return key.toString()
-  if (key instanceof Uint8Array) return key
-  throw usageError('"key" must be a string or {"bytes":"<base64>"}')
+/** A number gives the same key as in CSV. */
+function keyOfJson(text: string): KeyInput {
+  if (/^-?\d/.test(text)) return text
+  const key = valueOfJson(text)
+  if (typeof key === 'bigint') return key.toString()
+  if (typeof key === 'string' || key instanceof Uint8Array) return key
+  throw usageError('"key" must be a string, a number or {"bytes":"<base64>"}')
 }
 
-function textOf(fields: Fields, field: Field): string {
-  const given = fields[field] ?? ''
-  // The parser keeps numbers that a double could round as their digits.
+function textOfJson(field: Field, text = 'null'): string {
+  if (/^-?\d/.test(text)) return text
+  const given: unknown = JSON.parse(text) ?? ''
   const plain = isRecord(given) ? given['int'] : given
-  if (typeof plain === 'string' || typeof plain === 'number') return String(plain).trim()
+  if (typeof plain === 'string' || typeof plain === 'number') return String(plain)
   throw usageError(`"${field}" must be a string or a number, not ${describeValue(given)}`)
 }
 

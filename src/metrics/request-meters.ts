@@ -14,6 +14,7 @@ const ACCESS = {
   increment: 'write',
   list_edit: 'write',
   list_pop: 'write',
+  patch: 'write',
   delete_range: 'write',
   batch_put: 'write',
   transact: 'write',

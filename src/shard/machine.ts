@@ -97,6 +97,8 @@ export type ApplyResult =
        * segment's rows in that token range belong to the child.
        */
       readonly child?: ShardMachine | undefined
+      /** Bytes of JSON that the entry has parsed. */
+      readonly parsedBytes?: number
     }
   /** Nothing has changed. `fill` this fetch, then apply the entry again. */
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
@@ -487,6 +489,7 @@ export class ShardMachine {
       released: context.released,
       conflicts: context.logged,
       child,
+      parsedBytes: context.parsedBytes,
     }
   }
 

@@ -1,7 +1,6 @@
 /**
- * Lossless JSON parsing for 64-bit integers, plus strict parsers for integers and base64. JSON
- * allows any number, but `JSON.parse` rounds those that a double cannot represent. See values.ts
- * for the JSON form of values.
+ * Takes JSON apart without converting its numbers, which `JSON.parse` would round. Also has strict
+ * parsers for integers and base64. See values.ts for the JSON form of values.
  */
 import { isUtf8 } from 'node:buffer'
 import { keyBytes } from '../base/ids.ts'
@@ -9,48 +8,43 @@ import { quoted } from '../base/printable.ts'
 import { toKeyBound, type KeyInput } from '../client/wire/keys.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
+import { endOfString } from '../versions/json/text.ts'
 import { INT_MAX, INT_MIN } from '../versions/value.ts'
 
-/** The start of a string, a bracket, or a number. */
-const TOKEN = /["[\]{}]|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/g
-/** An integer that a double represents exactly. */
-const SMALL_INTEGER = /^-?\d{1,15}$/
-const DEPTH_MAX = 32
+/** The start of a string, a bracket, or a separator. */
+const STRUCTURE = /["[\]{},:]/g
 
 /**
- * Parses JSON text; numbers that `JSON.parse` could round come out as `{ int: digits }`. Throws
- * `SyntaxError`, also for nesting beyond 32 levels.
+ * The text of each element of an array, or of each name and value of an object in turn. `text`
+ * must be valid JSON, without surrounding whitespace.
  */
-export function parseExactJson(text: string): unknown {
-  let exact = ''
-  let copied = 0
+export function partsOfJson(text: string): string[] {
+  const parts: string[] = []
+  let start = 1
   let depth = 0
-  TOKEN.lastIndex = 0
-  for (let match = TOKEN.exec(text); match !== null; match = TOKEN.exec(text)) {
+  STRUCTURE.lastIndex = 0
+  for (let match = STRUCTURE.exec(text); match !== null; match = STRUCTURE.exec(text)) {
     const [token] = match
-    if (token === '"') TOKEN.lastIndex = endOfString(text, TOKEN.lastIndex)
+    if (token === '"') STRUCTURE.lastIndex = endOfString(text, match.index)
     else if (token === '[' || token === '{') depth++
-    else if (token === ']' || token === '}') depth--
-    else if (!SMALL_INTEGER.test(token)) {
-      exact += `${text.slice(copied, match.index)}{"int":"${token}"}`
-      copied = TOKEN.lastIndex
+    else {
+      if (depth === 1) {
+        parts.push(text.slice(start, match.index).trim())
+        start = match.index + 1
+      }
+      if (token === ']' || token === '}') depth--
     }
-    if (depth > DEPTH_MAX)
-      throw new SyntaxError(`nested too deeply: the limit is ${DEPTH_MAX} levels`)
   }
-  return JSON.parse(exact + text.slice(copied))
+  return parts[0] === '' ? [] : parts
 }
 
-/**
- * The offset after the closing quote. A regular expression would overflow its stack on long text.
- */
-function endOfString(text: string, from: number): number {
-  for (let quote = text.indexOf('"', from); quote >= 0; quote = text.indexOf('"', quote + 1)) {
-    let before = quote - 1
-    while (text[before] === '\\') before--
-    if ((quote - before) % 2 === 1) return quote + 1
-  }
-  return text.length
+/** The name and the text of each member of an object, in order. `text` is as for `partsOfJson`. */
+export function membersOfJson(text: string): [name: string, text: string][] {
+  const parts = partsOfJson(text)
+  const members: [string, string][] = []
+  for (let i = 0; i < parts.length; i += 2)
+    members.push([JSON.parse(parts[i]!) as string, parts[i + 1]!])
+  return members
 }
 
 /** Throws a usage error unless the text is an integer in the signed 64-bit range. */

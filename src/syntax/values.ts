@@ -1,47 +1,69 @@
 /** Converts values from and to their command-line and JSON forms. */
 import { printableJson } from '../base/printable.ts'
 import { textPrefix } from '../base/text.ts'
-import { describeValue } from '../base/describe-value.ts'
-import { isList, type Scalar, type Value, type ValueType } from '../client/wire/values.ts'
-import { bytesOfBase64, intOfText, parseExactJson } from './exact-json.ts'
+import { messageOf } from '../base/message-of.ts'
+import {
+  documentOf,
+  isDocument,
+  Json,
+  rootOf,
+  stringifyExactly,
+  type JsonData,
+  type JsonDocument,
+} from '../client/wire/documents.ts'
+import { isList, type AnyValue, type Scalar } from '../client/wire/values.ts'
+import { parseJson } from '../versions/json/canonicalize.ts'
+import { fromUtf8 } from '../versions/json/text.ts'
+import { bytesOfBase64, intOfText, membersOfJson, partsOfJson } from './exact-json.ts'
 import { usageError } from '../base/exit.ts'
 
 type JsonScalar = string | number | { readonly int: string } | { readonly bytes: string }
-export type JsonValue = JsonScalar | readonly JsonScalar[]
+export type JsonValue = JsonScalar | readonly JsonScalar[] | { readonly json: JsonData }
 
 /** The flags that select an argument's type. The default is text. */
 export interface ValueFlags {
   readonly int?: boolean
   /** Base64. */
   readonly bytes?: boolean
+  /** The notation of `valueOfJson`. */
   readonly json?: boolean
+  /** Any JSON, as a document. */
+  readonly document?: boolean
 }
 
 /** Throws a usage error if the text does not match the flag, or if several flags are set. */
-export function parseValue(text: string, flags: ValueFlags): Value {
-  const chosen = [flags.int, flags.bytes, flags.json].filter((flag) => flag === true).length
-  if (chosen > 1) throw usageError('specify only one of --int, --bytes and --json')
+export function parseValue(text: string, flags: ValueFlags): AnyValue {
+  const chosen = [flags.int, flags.bytes, flags.json, flags.document].filter(
+    (flag) => flag === true,
+  )
+  if (chosen.length > 1)
+    throw usageError('specify only one of --int, --bytes, --json and --document')
+  if (flags.document === true) return parseDocument(text)
   if (flags.int === true) return intOfText(text)
   if (flags.bytes === true) return bytesOfBase64(text)
   if (flags.json !== true) return text
-  let json: unknown
   try {
-    json = parseExactJson(text)
+    JSON.parse(text)
   } catch (error) {
-    throw usageError(`--json: ${error instanceof Error ? error.message : 'malformed'}`)
+    throw usageError(`--json: ${messageOf(error)}`)
   }
-  return valueOfJson(json)
+  return valueOfJson(text.trim())
 }
 
 /** Like `parseValue`, for a list element. */
 export function parseElement(text: string, flags: ValueFlags): Scalar {
   const value = parseValue(text, flags)
   if (isList(value)) throw usageError(`an element cannot be a list: ${text}`)
+  if (isDocument(value)) throw usageError(`an element cannot be a document: ${text}`)
   return value
 }
 
-/** Formats for scripts: text and integers verbatim, bytes as base64, one list element per line. */
-export function plainValue(value: Value): string {
+/**
+ * Formats for scripts: text and integers verbatim, bytes as base64, one list element per line, and
+ * a document as JSON.
+ */
+export function plainValue(value: AnyValue): string {
+  if (isDocument(value)) return printableJson(stringifyExactly(rootOf(value)))
   return isList(value) ? value.map(plainScalar).join('\n') : plainScalar(value)
 }
 
@@ -50,14 +72,16 @@ function plainScalar(value: Scalar): string {
   return typeof value === 'bigint' ? value.toString() : value
 }
 
-/** The raw bytes of a value, or of its text or decimal digits. Throws a usage error for a list. */
-export function rawValue(value: Value): Uint8Array {
+/** The raw bytes of a value, or of its text, digits or JSON. Throws a usage error for a list. */
+export function rawValue(value: AnyValue): Uint8Array {
   if (isList(value)) throw usageError('a list has no raw bytes: use -o json')
-  return value instanceof Uint8Array ? value : Buffer.from(plainScalar(value))
+  return value instanceof Uint8Array ? value : Buffer.from(plainValue(value))
 }
 
 /** Formats on one line for display. Text is quoted, so that types can be distinguished. */
-export function displayValue(value: Value): string {
+export function displayValue(value: AnyValue): string {
+  if (isDocument(value))
+    return value instanceof Json ? `json(${plainValue(value)})` : plainValue(value)
   if (typeof value === 'bigint') return value.toString()
   if (value instanceof Uint8Array) return `bytes(${Buffer.from(value).toString('base64')})`
   return printableJson(JSON.stringify(jsonOfValue(value)))
@@ -66,7 +90,7 @@ export function displayValue(value: Value): string {
 const CELL_WIDTH = 60
 
 /** Formats for a table cell, truncating long values. */
-export function valueCell(value: Value): string {
+export function valueCell(value: AnyValue): string {
   const text = displayValue(value)
   return text.length <= CELL_WIDTH ? text : `${textPrefix(text, CELL_WIDTH - 1)}…`
 }
@@ -74,43 +98,47 @@ export function valueCell(value: Value): string {
 // ---- JSON ---------------------------------------------------------------------------------------
 
 /**
- * Converts parsed JSON into a value: a string, an integer, `{"bytes": base64}`, `{"int": digits}`,
- * or an array of those. Throws a usage error for anything else.
+ * Converts valid JSON text into a value. A string, an integer, `{"bytes": base64}`,
+ * `{"int": digits}` and an array of those are scalars and lists. `{"json": …}` is the document that
+ * it encloses, and any other JSON is a document too. Throws a usage error for an invalid value.
  */
-export function valueOfJson(json: unknown): Value {
-  return readJson(json, VALUE_READERS)
-}
-
-/** Returns undefined if the JSON is not a form of the reader's type. */
-type JsonReader = (json: unknown) => Value | undefined
-
-const JSON_READERS: Readonly<Record<ValueType, JsonReader>> = {
-  string: (json) => (typeof json === 'string' ? json : undefined),
-  int: (json) => (typeof json === 'number' ? BigInt(json) : tagged(json, 'int', intOfText)),
-  bytes: (json) => tagged(json, 'bytes', bytesOfBase64),
-  list: (json) =>
-    Array.isArray(json) ? json.map((each) => readJson(each, SCALAR_READERS) as Scalar) : undefined,
-}
-const VALUE_READERS = Object.values(JSON_READERS)
-const SCALAR_READERS = [JSON_READERS.string, JSON_READERS.int, JSON_READERS.bytes]
-
-function tagged(json: unknown, tag: string, parse: (text: string) => Scalar): Scalar | undefined {
-  const text = (json as Record<string, unknown> | null | undefined)?.[tag]
-  return typeof text === 'string' && Object.keys(json!).length === 1 ? parse(text) : undefined
-}
-
-function readJson(json: unknown, readers: readonly JsonReader[]): Value {
-  for (const read of readers) {
-    const value = read(json)
-    if (value !== undefined) return value
+export function valueOfJson(text: string): AnyValue {
+  if (text.startsWith('[')) {
+    const elements = partsOfJson(text).map((part) => scalarReader(part))
+    const isScalars = elements.every((read) => read !== undefined)
+    return isScalars ? elements.map((read) => read()) : parseDocument(text)
   }
-  throw usageError(
-    `${printableJson(describeValue(JSON.stringify(json)))} is not a value: expected a string, an integer, {"bytes":"<base64>"}, or a list of those`,
-  )
+  const [tag, enclosed] = tagOf(text)
+  return scalarReader(text)?.() ?? parseDocument(tag === 'json' ? enclosed : text)
 }
 
-/** The inverse of `valueOfJson`. */
-export function jsonOfValue(value: Value): JsonValue {
+/** Undefined if the text is not a form of a scalar. The function throws if it is an invalid one. */
+function scalarReader(text: string): (() => Scalar) | undefined {
+  if (text.startsWith('"')) return () => JSON.parse(text) as string
+  if (/^-?\d+$/.test(text)) return () => intOfText(text)
+  const [tag, enclosed] = tagOf(text)
+  if ((tag !== 'int' && tag !== 'bytes') || !enclosed.startsWith('"')) return undefined
+  return () => (tag === 'int' ? intOfText : bytesOfBase64)(JSON.parse(enclosed) as string)
+}
+
+/** The name and text of the only member of an object; empty for any other JSON. */
+function tagOf(text: string): readonly [string, string] {
+  const members = text.startsWith('{') ? new Map(membersOfJson(text)) : undefined
+  return members?.size === 1 ? [...members][0]! : ['', '']
+}
+
+/** Parses any JSON as a document. Throws a usage error that names the path of a problem. */
+export function parseDocument(text: string, envelope = 0): JsonDocument {
+  try {
+    return documentOf(fromUtf8(parseJson(text, { envelope }).value))
+  } catch (error) {
+    throw usageError(messageOf(error))
+  }
+}
+
+/** The inverse of `valueOfJson`. Write it with `stringifyExactly`. */
+export function jsonOfValue(value: AnyValue): JsonValue {
+  if (isDocument(value)) return { json: rootOf(value) }
   return isList(value) ? value.map(jsonOfScalar) : jsonOfScalar(value)
 }
 

@@ -19,6 +19,7 @@ export const ABORT_CODES = [
   'KEYSPACE_UNKNOWN',
   'QUOTA_EXCEEDED',
   'CLOCK_AHEAD',
+  'PATCH_FAILED',
 ] as const satisfies readonly ErrorCode[]
 
 export type AbortCode = (typeof ABORT_CODES)[number]

@@ -19,29 +19,29 @@ export const CHECKSUM_START = -1
 /** Updates the state with a big-endian 32-bit integer. */
 export function sumU32(state: number, value: number): number {
   let next = state
-  for (let shift = 24; shift >= 0; shift -= 8) next = sumByte(next, value >>> shift)
+  for (let shift = 24; shift >= 0; shift -= 8) {
+    next = TABLE[(next ^ (value >>> shift)) & 0xff]! ^ (next >>> 8)
+  }
   return next
 }
 
 /** Updates the state with the characters of `text`, each of which is one byte (0–255). */
 export function sumLatin1(state: number, text: string): number {
   let next = state
-  for (let at = 0; at < text.length; at++) next = sumByte(next, text.charCodeAt(at))
+  for (let at = 0; at < text.length; at++) {
+    next = TABLE[(next ^ text.charCodeAt(at)) & 0xff]! ^ (next >>> 8)
+  }
   return next
 }
 
 /** Updates the state with `bytes[0, end)`. */
 export function sumBytes(state: number, bytes: Uint8Array, end: number): number {
   let next = state
-  for (let at = 0; at < end; at++) next = sumByte(next, bytes[at]!)
+  for (let at = 0; at < end; at++) next = TABLE[(next ^ bytes[at]!) & 0xff]! ^ (next >>> 8)
   return next
 }
 
 /** The final checksum for `state`, as an unsigned integer. */
 export function checksumOf(state: number): number {
   return ~state >>> 0
-}
-
-function sumByte(state: number, byte: number): number {
-  return TABLE[(state ^ byte) & 0xff]! ^ (state >>> 8)
 }

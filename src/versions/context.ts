@@ -17,11 +17,21 @@ import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import { timestamp, type Key, type KeyspaceId } from '../base/ids.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumLatin1, sumU32 } from './checksum.ts'
 import { isPlainClock, plainClock, readClock, writeClock } from './version-codec.ts'
+import { EMPTY_CLOCK } from './vector-clock.ts'
 import type { Context } from './version.ts'
 
 const FORMAT_PLAIN = 1
 const FORMAT_ANY = 2
 const CHECKSUM_BYTES = 4
+
+/**
+ * The context of a key without a version. It holds no event, so it is valid in every incarnation.
+ */
+export const CONTEXT_OF_NOTHING: Context = {
+  incarnation: '',
+  timestamp: timestamp(0),
+  clock: EMPTY_CLOCK,
+}
 
 /** Scratch buffer, reused for every context. */
 const scratch = new ByteWriter(1024)

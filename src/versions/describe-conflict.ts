@@ -10,6 +10,7 @@ import { unreachable } from '../base/assert.ts'
 import { printable, quoted } from '../base/printable.ts'
 import { isStoreActor } from './actor.ts'
 import { describeActor, describeChange, describeTime, describeValue } from './describe.ts'
+import { describePointer } from './json/text.ts'
 import { typeOf } from './types/index.ts'
 import type { Parts } from './types/type.ts'
 import type { Value } from './value.ts'
@@ -18,12 +19,15 @@ import type {
   ConflictExplanation,
   ConflictRelation,
   ConflictSide,
+  FieldsDetail,
   UnknownCause,
   VectorClock,
 } from './version.ts'
 
 /** Maximum bytes of text per value: enough to recognize it in a terminal. */
 const VALUE_BYTES_MAX = 400
+/** Maximum bytes of text per value of a conflicting field. */
+const FIELD_BYTES_MAX = 80
 /** Maximum number of elements or lines shown of a range that both sides changed. */
 const OVERLAP_SHOWN_MAX = 5
 /** Maximum number of unseen writes listed per side. */
@@ -46,6 +50,8 @@ export interface ConflictWords {
   readonly byLines: string
   /** How to select the policy that merges automatically where possible. */
   readonly merge: string
+  /** How to give a rule for a field of a document. */
+  readonly byRule?: string
   /** How to retrieve a truncated value. A command or phrase that follows "full value:". */
   readonly rest: string
 }
@@ -61,6 +67,8 @@ const SDK_WORDS: ConflictWords = {
   byLines:
     'If the value is text, write with onConflict "text" to merge changes to different lines.',
   merge: 'To merge automatically where possible, write with onConflict "auto".',
+  byRule:
+    'To merge such a field automatically, give it a rule, as in merge: { "/qty": "counter" }.',
   rest: 'use conflicts() or history()',
 }
 
@@ -148,7 +156,9 @@ function describeSide(
   if (side === undefined) return [label + otherwise]
   const margin = ' '.repeat(label.length)
   const cut = side.truncated === true ? ` (truncated; full value: ${rest})` : ''
-  const changes = side === base ? [] : describeChange(base?.value, side.value)
+  // The fields that truncation removed from a document would appear as changes.
+  const isPartial = side.value?.type === 'json' && (cut !== '' || base?.truncated === true)
+  const changes = side === base || isPartial ? [] : describeChange(base?.value, side.value)
   return [
     label + describeValue(side.value, VALUE_BYTES_MAX, side.truncated !== true) + cut,
     margin + (origin ?? ''),
@@ -206,7 +216,9 @@ function describeReason({ reason, theirs, mine, detail }: ConflictExplanation): 
     case 'INCOMPATIBLE_TYPES':
       return 'base, theirs and mine do not all have the same type'
     case 'OVERLAPPING_EDITS':
-      return 'both sides changed the same part in different ways'
+      return detail?.kind === 'fields'
+        ? 'both sides changed the same fields'
+        : 'both sides changed the same part in different ways'
     case 'OVERFLOW':
       return 'the sum of both changes overflows a signed 64-bit integer'
     case 'BASE_GONE':
@@ -241,6 +253,7 @@ const CAUSES: Record<UnknownCause, string> = {
  * known.
  */
 function describeOverlap({ base, detail }: ConflictExplanation): string[] {
+  if (detail?.kind === 'fields') return describeFields(detail)
   if (detail?.kind !== 'overlap') return []
   const { start, end } = detail
   const unit = partsOf(base)?.noun ?? 'element'
@@ -250,6 +263,18 @@ function describeOverlap({ base, detail }: ConflictExplanation): string[] {
     `            both changed ${which} of the base`,
     ...shownParts(base, start, end).map((part) => `            | ${part}`),
   ]
+}
+
+function describeFields({ fields, count }: FieldsDetail): string[] {
+  const lines = fields.map((field) => {
+    const values = (['base', 'theirs', 'mine'] as const).map((side) => {
+      const value = field[side]
+      return `${side} ${value === undefined ? '(absent)' : describeValue(value, FIELD_BYTES_MAX)}`
+    })
+    const cut = field.truncated ? ' (truncated)' : ''
+    return `  field     ${describePointer(field.path)}: ${values.join(', ')}${cut}`
+  })
+  return count > fields.length ? [...lines, `            … ${count - fields.length} more`] : lines
 }
 
 function shownParts(base: ConflictSide | undefined, start: number, end: number): readonly string[] {
@@ -276,8 +301,11 @@ function adviceOf({ reason, mine, detail }: ConflictExplanation, words: Conflict
       return [readAgain, ...text, lastWins, overwrite]
     }
     case 'INCOMPATIBLE_TYPES':
-    case 'OVERLAPPING_EDITS':
-      return [readAgain, lastWins, overwrite]
+    case 'OVERLAPPING_EDITS': {
+      const { byRule } = words
+      const rule = detail?.kind === 'fields' && byRule !== undefined ? [byRule] : []
+      return [readAgain, ...rule, lastWins, overwrite]
+    }
     case 'OVERFLOW':
       return ['Reduce the change so that the sum fits.', readAgain, overwrite]
     case 'BASE_GONE':
@@ -295,7 +323,7 @@ function adviceOf({ reason, mine, detail }: ConflictExplanation, words: Conflict
     case 'WORK_BOUND':
       return [
         readAgain,
-        'Split large lists and texts across several keys to keep each merge small.',
+        'Split large lists, texts and documents across several keys to keep each merge small.',
       ]
     case 'RESOLVED':
       return []

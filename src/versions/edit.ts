@@ -1,8 +1,9 @@
 /**
- * Read-modify-write operations (increments and list edits) and their results. Each value type in
- * types/ defines the edits that it supports.
+ * Read-modify-write operations (increments, list edits and patches) and their results. Each value
+ * type in types/ defines the edits that it supports.
  */
-import type { Scalar, Value } from './value.ts'
+import type { PatchStep } from './json/patch-steps.ts'
+import type { JsonValue, Scalar, Value } from './value.ts'
 
 /** Append, prepend (keeping the given order), or remove all equal elements. */
 export const LIST_EDITS = ['append', 'prepend', 'remove'] as const
@@ -12,10 +13,16 @@ export interface ListEdit {
   readonly elements: readonly Scalar[]
 }
 
-export type Edit = { readonly op: 'increment'; readonly by: bigint } | ListEdit
+/** A JSON Patch or a JSON Merge Patch of a document. Needs evaluation version 5. */
+export type DocumentEdit =
+  | { readonly op: 'patch'; readonly steps: readonly PatchStep[] }
+  | { readonly op: 'mergePatch'; readonly patch: JsonValue }
+
+export type Edit = { readonly op: 'increment'; readonly by: bigint } | ListEdit | DocumentEdit
 
 const ZERO: Value = { type: 'int', value: 0n }
 const NO_ELEMENTS: Value = { type: 'list', value: [] }
+const NO_MEMBERS: Value = { type: 'json', value: '{}' }
 
 /** The value that each operation starts from if the key is absent or deleted. */
 export const INITIAL_VALUES: { readonly [Op in Edit['op']]: Value } = {
@@ -23,12 +30,18 @@ export const INITIAL_VALUES: { readonly [Op in Edit['op']]: Value } = {
   append: NO_ELEMENTS,
   prepend: NO_ELEMENTS,
   remove: NO_ELEMENTS,
+  patch: NO_MEMBERS,
+  mergePatch: NO_MEMBERS,
 }
 
-export type EditResult =
-  | { readonly kind: 'edited'; readonly value: Value }
-  | {
-      readonly kind: 'rejected'
-      readonly code: 'TYPE_MISMATCH' | 'OVERFLOW' | 'VALUE_TOO_LARGE'
-      readonly message: string
-    }
+export interface EditRejection {
+  readonly kind: 'rejected'
+  readonly code:
+    'TYPE_MISMATCH' | 'OVERFLOW' | 'VALUE_TOO_LARGE' | 'PATCH_FAILED' | 'INVALID_ARGUMENT'
+  readonly message: string
+}
+
+export type EditResult = ({ readonly kind: 'edited'; readonly value: Value } | EditRejection) & {
+  /** For a patch: its cost, in bytes of JSON. It depends only on the value and the edit. */
+  readonly parsedBytes?: number
+}

@@ -21,6 +21,7 @@ import {
   type MissedComparison,
   type Seen,
 } from './compare.ts'
+import { CONTEXT_OF_NOTHING } from './context.ts'
 import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
 import { resolveConflict } from './resolve.ts'
 import type { MergeBase } from './merge.ts'
@@ -36,11 +37,10 @@ import {
   pruneClock,
 } from './vector-clock.ts'
 import type {
-  ConflictDetail,
   ConflictExplanation,
   ConflictReason,
-  Context,
   Dot,
+  ExplanationDetail,
   Predecessor,
   UnknownCause,
   VectorClock,
@@ -74,7 +74,6 @@ export type Evaluation =
     }
 
 const NEVER = timestamp(0)
-const CONTEXT_OF_NOTHING: Context = { incarnation: '', timestamp: NEVER, clock: EMPTY_CLOCK }
 
 /**
  * Evaluates one put or delete. The order of the checks matters: the first one that applies decides.
@@ -103,7 +102,9 @@ export function evaluateWrite(input: WriteInput): Evaluation {
     return conflict(input, missed, 'EXISTS', undefined)
   }
   if (context === 'none' && ownDots.length === 0) return follow(input)
-  const seen = seenBy(incoming, input.incarnation)
+  // If the key was created, deleted and collected in between, it is still as the writer saw it.
+  if (current === undefined && ownDots.length === 0 && sawNothing(input)) return follow(input)
+  const seen = seenBy(input)
   if (typeof seen === 'string') return unknownContext(input, seen)
   if (ownDots.length > 0 && ownDots[0]! <= greatestCounter(seen.context.clock)) {
     return reject('INVALID_ARGUMENT', 'an own dot must be above every counter of its context')
@@ -172,8 +173,12 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
-  const checksMoves = input.legacyMerge !== true
-  const resolution = resolveConflict(policy, base, head, mine, input.valueByteLimit, checksMoves)
+  const resolution = resolveConflict(policy, base, head, mine, {
+    valueByteLimit: input.valueByteLimit,
+    checksMoves: input.legacyMerge !== true,
+    mergesCreations: input.mergesCreations === true,
+    paths: incoming.mergeRules,
+  })
   switch (resolution.kind) {
     case 'rejected':
       return conflict(input, missed, resolution.reason, resolution.detail)
@@ -344,12 +349,21 @@ function ownDotsProblem({ actor, ownDots }: IncomingWrite): string | undefined {
  * The events that the writer has seen, or why they are unknown. A writer with own dots but no
  * context has seen only those dots.
  */
-function seenBy(incoming: IncomingWrite, incarnation: string): Seen | UnknownCause {
-  const { context, actor, ownDots } = incoming
-  if (context === 'none') return { context: CONTEXT_OF_NOTHING, actor, ownDots }
+function seenBy(input: WriteInput): Seen | UnknownCause {
+  const { context, actor, ownDots } = input.incoming
+  if (context === 'none' || sawNothing(input))
+    return { context: CONTEXT_OF_NOTHING, actor, ownDots }
   if (context === 'invalid') return 'MALFORMED'
-  if (context.incarnation !== incarnation) return 'OTHER_INCARNATION'
+  if (context.incarnation !== input.incarnation) return 'OTHER_INCARNATION'
   return { context, actor, ownDots }
+}
+
+/** Whether the write has the context of a key without a version. */
+function sawNothing({ incoming: { context }, mergesCreations }: WriteInput): boolean {
+  if (mergesCreations !== true || typeof context === 'string') return false
+  return (
+    context.timestamp === 0 && context.incarnation === '' && greatestCounter(context.clock) === 0
+  )
 }
 
 // ---- results ------------------------------------------------------------------------------------
@@ -369,7 +383,7 @@ function conflict(
   input: WriteInput,
   missed: Missed,
   reason: ConflictReason,
-  detail: ConflictDetail | undefined,
+  detail: ExplanationDetail | undefined,
 ): Evaluation {
   return { kind: 'conflict', explanation: explainConflict(input, missed, reason, detail) }
 }

@@ -2,12 +2,12 @@
 import type { IncomingWrite, WriteInput } from './write-input.ts'
 import { advanceClock, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
 import type {
-  ConflictDetail,
   ConflictExplanation,
   ConflictReason,
   ConflictRelation,
   ConflictSide,
   Dot,
+  ExplanationDetail,
   UnknownCause,
   Version,
 } from './version.ts'
@@ -24,7 +24,7 @@ export function explainConflict(
   input: WriteInput,
   { head, relation, base }: Missed,
   reason: ConflictReason,
-  detail: ConflictDetail | undefined,
+  detail: ExplanationDetail | undefined,
 ): ConflictExplanation {
   return {
     relation,

@@ -15,14 +15,28 @@
  */
 import { isSameReordering, moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
-import { diffSequences, Interner, WORK_STEPS_MAX, type Hunk } from './sequence-diff.ts'
+import {
+  diffSequences,
+  Interner,
+  WORK_STEPS_MAX,
+  type Hunk,
+  type WorkBudget,
+} from './sequence-diff.ts'
 import type { Scalar } from './value.ts'
 
 /** One side's list, its interned numbers and its hunks. */
-interface Side {
-  readonly elements: readonly Scalar[]
+interface Side<Element = unknown> {
+  readonly elements: readonly Element[]
   readonly numbers: readonly number[]
   readonly hunks: readonly Hunk[]
+}
+
+interface SequenceRules<Element> {
+  /** Maps equal elements to the same number, counting from 0. */
+  readonly number: (element: Element) => number
+  readonly mineIsHigher: boolean
+  readonly checksMoves: boolean
+  readonly budget: WorkBudget
 }
 
 export function mergeLists(
@@ -33,11 +47,22 @@ export function mergeLists(
   checksMoves = true,
 ): MergeResult {
   const interner = new Interner()
-  const number = (list: readonly Scalar[]): number[] => list.map((one) => interner.scalar(one))
+  const number = (element: Scalar): number => interner.scalar(element)
   const budget = { steps: WORK_STEPS_MAX }
-  const baseNumbers = number(base)
-  const sideOf = (elements: readonly Scalar[]): Side | undefined => {
-    const numbers = number(elements)
+  const value = mergeSequences(base, theirs, mine, { number, mineIsHigher, checksMoves, budget })
+  return 'kind' in value ? value : merged({ type: 'list', value })
+}
+
+/** The merged elements, or the reason why there are none. */
+export function mergeSequences<Element>(
+  base: readonly Element[],
+  theirs: readonly Element[],
+  mine: readonly Element[],
+  { number, mineIsHigher, checksMoves, budget }: SequenceRules<Element>,
+): readonly Element[] | MergeResult {
+  const baseNumbers = base.map(number)
+  const sideOf = (elements: readonly Element[]): Side<Element> | undefined => {
+    const numbers = elements.map(number)
     const hunks = diffSequences(baseNumbers, numbers, budget)
     return hunks && { elements, numbers, hunks }
   }
@@ -47,10 +72,10 @@ export function mergeLists(
   if (clash !== undefined) return unmergeable('OVERLAPPING_EDITS', { kind: 'overlap', ...clash })
   const [higher, lower] = mineIsHigher ? [my, their] : [their, my]
   const value = applyHunks(base, higher, lower)
-  if (!checksMoves) return merged({ type: 'list', value })
+  if (!checksMoves) return value
   const sides = { base: baseNumbers, theirs: their.numbers, mine: my.numbers }
-  if (isSameReordering(sides)) return merged({ type: 'list', value: mine })
-  return moveConflict({ ...sides, result: number(value) }) ?? merged({ type: 'list', value })
+  if (isSameReordering(sides)) return mine
+  return moveConflict({ ...sides, result: value.map(number) }) ?? value
 }
 
 /** The range of base elements that the first two clashing hunks touch; undefined if none clash. */
@@ -86,9 +111,13 @@ function agree(a: Side, one: Hunk, b: Side, other: Hunk): boolean {
 }
 
 /** Applies both sides' hunks, which must not clash, to the base. */
-function applyHunks(base: readonly Scalar[], higher: Side, lower: Side): readonly Scalar[] {
-  const result: Scalar[] = []
-  const insert = (side: Side, hunk: Hunk): void => {
+function applyHunks<Element>(
+  base: readonly Element[],
+  higher: Side<Element>,
+  lower: Side<Element>,
+): readonly Element[] {
+  const result: Element[] = []
+  const insert = (side: Side<Element>, hunk: Hunk): void => {
     for (let i = hunk.from; i < hunk.to; i++) result.push(side.elements[i]!)
   }
   let high = 0

@@ -3,20 +3,20 @@
  * be merged.
  */
 import type { Value } from './value.ts'
-import type { ConflictDetail, ConflictReason } from './version.ts'
+import type { ConflictReason, ExplanationDetail } from './version.ts'
 
 export type MergeResult =
   | { readonly kind: 'merged'; readonly value: Value | undefined }
   | {
       readonly kind: 'rejected'
       readonly reason: ConflictReason
-      readonly detail: ConflictDetail | undefined
+      readonly detail: ExplanationDetail | undefined
     }
 
 export function merged(value: Value | undefined): MergeResult {
   return { kind: 'merged', value }
 }
 
-export function unmergeable(reason: ConflictReason, detail?: ConflictDetail): MergeResult {
+export function unmergeable(reason: ConflictReason, detail?: ExplanationDetail): MergeResult {
   return { kind: 'rejected', reason, detail }
 }

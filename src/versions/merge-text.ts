@@ -38,9 +38,9 @@ export function mergeTexts(
   theirs: string,
   mine: string,
   checksMoves = true,
+  budget: WorkBudget = { steps: WORK_STEPS_MAX },
 ): MergeResult {
   const interner = new Interner()
-  const budget = { steps: WORK_STEPS_MAX }
   const number = (line: string): number => interner.text(line)
   // Splitting removes only the line feeds, so joining the lines restores the text exactly.
   const baseLines = base.split('\n')

@@ -8,10 +8,11 @@
  * | one deleted, the other unchanged | deleted |
  * | equal strings or bytes | that value, even without a base |
  * | same type as each other and the base | decided by the type (`merge` in types/) |
+ * | two new lists, objects or arrays | as above, with an empty base |
  * | anything else | not merged, with a reason |
  *
- * Ints and lists never merge without a live base, because setting 5 twice cannot be distinguished
- * from adding 5 twice.
+ * Ints never merge without a base, because setting 5 twice cannot be distinguished from adding 5
+ * twice.
  */
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import { typeOf } from './types/index.ts'
@@ -36,9 +37,11 @@ export function mergeValues(
   if (type.agreesWhenEqual && valuesEqual(theirs, mine)) return merged(mine)
   if (theirs.type !== mine.type) return unmergeable('INCOMPATIBLE_TYPES')
   if (base === 'gone') return unmergeable('BASE_GONE')
-  if (base === undefined) return unmergeable('INCOMPATIBLE')
-  if (base.type !== theirs.type) return unmergeable('INCOMPATIBLE_TYPES')
-  const result = type.merge(base, theirs, mine, rules)
+  const start =
+    base ?? (rules.mergesCreations === true ? type.emptyBase?.(theirs, mine) : undefined)
+  if (start === undefined) return unmergeable('INCOMPATIBLE')
+  if (start.type !== theirs.type) return unmergeable('INCOMPATIBLE_TYPES')
+  const result = type.merge(start, theirs, mine, rules)
   const tooLarge =
     result.kind === 'merged' &&
     result.value !== undefined &&

@@ -1,7 +1,7 @@
 /**
- * Atomic read-modify-write operations: increments and list edits. They modify whichever version is
- * newest instead of overwriting it, so they need no context and never conflict. They preserve the
- * value's expiry.
+ * Atomic read-modify-write operations: increments, list edits and patches. They modify whichever
+ * version is newest instead of overwriting it, so they need no context and never conflict. They
+ * preserve the value's expiry.
  *
  * Their rejection messages, here and in types/, are stored in abort records and must not change
  * (see txn/stored-messages.ts).
@@ -40,6 +40,7 @@ export function editValue(
  * @param current the head, as for `evaluateWrite`
  * @param value the result of `editValue` on the head's value
  * @param writeTimestamp must be above the head's timestamp
+ * @param firstExpiry the expiry if the edit creates the value
  */
 export function editedVersion(
   current: Version | undefined,
@@ -47,11 +48,12 @@ export function editedVersion(
   writeTimestamp: Timestamp,
   incarnation: string,
   author: string,
+  firstExpiry = NEVER,
 ): Version {
   assert(
     current === undefined || writeTimestamp > current.timestamp,
     () => `write timestamp ${writeTimestamp} is not above the head's ${current?.timestamp ?? 0}`,
   )
-  const expiry = current?.value === undefined ? NEVER : current.expiry
+  const expiry = current?.value === undefined ? firstExpiry : current.expiry
   return storeVersion(current?.clock, writeTimestamp, incarnation, author, expiry, value)
 }

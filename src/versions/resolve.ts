@@ -9,6 +9,7 @@
 import { unreachable } from '../base/assert.ts'
 import { mergeValues, type MergeBase } from './merge.ts'
 import { unmergeable, type MergeResult } from './merge-result.ts'
+import type { MergeRules } from './types/type.ts'
 import type { Value } from './value.ts'
 import { compareDots } from './vector-clock.ts'
 import type { Dot, Policy } from './version.ts'
@@ -26,14 +27,13 @@ export function resolveConflict(
   base: MergeBase,
   theirs: Contender,
   mine: Contender,
-  valueByteLimit: number,
-  checksMoves: boolean,
+  given: Omit<MergeRules, 'text' | 'mineIsHigher'>,
 ): Resolution {
   const mineIsHigher = compareDots(mine.dot, theirs.dot) > 0
   switch (policy) {
     case 'auto':
     case 'text': {
-      const rules = { text: policy === 'text', mineIsHigher, checksMoves, valueByteLimit }
+      const rules = { ...given, text: policy === 'text', mineIsHigher }
       return mergeValues(base, theirs.value, mine.value, rules)
     }
     case 'lww':

@@ -9,6 +9,7 @@
 import { xxh64 } from '@node-rs/xxhash'
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import { timestamp, type Key, type Timestamp } from '../base/ids.ts'
+import { TAG_JSON } from './types/json.ts'
 import {
   FLAG_EXPIRY,
   FLAG_TOMBSTONE,
@@ -145,6 +146,17 @@ export class RowCursor {
     reader.expectEnd()
     return version
   }
+}
+
+/**
+ * Whether a row of the block holds a JSON document.
+ * @throws MalformedBytes
+ */
+export function hasDocument(block: Uint8Array): boolean {
+  for (const row = new RowCursor(block); row.next();) {
+    if (!row.isTombstone && row.block[row.end - row.valueBytes()] === TAG_JSON) return true
+  }
+  return false
 }
 
 /** The count, size and checksum of a set of rows. */

@@ -10,7 +10,7 @@
 import { typeOf } from './types/index.ts'
 import { valueBytes } from './value-codec.ts'
 import type { Value } from './value.ts'
-import type { ConflictExplanation, ConflictSide, VectorClock } from './version.ts'
+import type { ConflictExplanation, ConflictSide, FieldsDetail, VectorClock } from './version.ts'
 
 /** How much of each side of a conflict to keep. */
 export interface SideBounds {
@@ -50,7 +50,22 @@ export function truncateExplanation(
   const mine = truncateSide(explanation.mine, bounds)
   const isWhole =
     base === explanation.base && theirs === explanation.theirs && mine === explanation.mine
-  return isWhole ? explanation : { ...explanation, base, theirs, mine }
+  const truncated = isWhole ? explanation : { ...explanation, base, theirs, mine }
+  const { detail } = explanation
+  // A merge already limits the fields to what one explanation alone may have.
+  if (detail?.kind !== 'fields' || bounds.valueBytes >= SIDE_BOUNDS.valueBytes) return truncated
+  return { ...truncated, detail: truncateFields(detail, SIDES * bounds.valueBytes) }
+}
+
+/** Keeps the first field, and as many more as fit in `limit` bytes. */
+function truncateFields(detail: FieldsDetail, limit: number): FieldsDetail {
+  let bytes = 0
+  const fields = detail.fields.filter(({ path, base, theirs, mine }, index) => {
+    bytes += path.length
+    for (const side of [base, theirs, mine]) bytes += side?.value.length ?? 0
+    return index === 0 || bytes <= limit
+  })
+  return { ...detail, fields }
 }
 
 /** Returns `side` itself if it is small enough. */

@@ -1,6 +1,6 @@
 /**
- * The values that a key can hold: a signed 64-bit integer, a string, bytes, or a list of those.
- * Values are immutable, so versions, caches and replies share them freely.
+ * The values that a key can hold: a signed 64-bit integer, a string, bytes, a list of those, or a
+ * JSON document. Values are immutable, so versions, caches and replies share them freely.
  *
  * This file defines only their shapes. Their functions are in types/, one file per type, and are
  * called through value-codec.ts, merge.ts, operations.ts and describe.ts.
@@ -33,11 +33,18 @@ export interface ListValue {
   readonly value: readonly Scalar[]
 }
 
+/** Any JSON value. */
+export interface JsonValue {
+  readonly type: 'json'
+  /** Its canonical text, as UTF-8 with one character per byte (json/text.ts). */
+  readonly value: string
+}
+
 /** A value that can be an element of a list. */
 export type Scalar = IntValue | StringValue | BytesValue
 
 /** A stored value, tagged with its `type`. */
-export type Value = Scalar | ListValue
+export type Value = Scalar | ListValue | JsonValue
 
 export const INT_MIN = -(2n ** 63n)
 export const INT_MAX = 2n ** 63n - 1n

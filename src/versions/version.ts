@@ -3,7 +3,7 @@
  * context that a read returns, and the parts of a conflict explanation.
  */
 import type { Timestamp } from '../base/ids.ts'
-import type { Value } from './value.ts'
+import type { JsonValue, Value } from './value.ts'
 
 /**
  * One event (a write) of `actor`, identified by `counter`. Counters are hybrid timestamps and never
@@ -48,7 +48,7 @@ export interface Version {
   /** `undefined` = tombstone. */
   readonly value: Value | undefined
   /**
-   * Only on a head whose predecessor is stored as a list delta: the cost of the chain of deltas
+   * Only on a head whose predecessor is stored as a delta: the cost of the chain of deltas
    * that ends here (shard/rows/delta-rows.ts). It is not part of the version's encoding.
    */
   readonly chainBytes?: number
@@ -68,7 +68,8 @@ export interface Context {
  * How to resolve a write that conflicts with the stored version.
  *
  * - `auto`: three-way merge where the value type allows it; otherwise the write fails with
- *   `CONFLICT`. Ints add up both changes, and lists keep both sides' insertions and deletions.
+ *   `CONFLICT`. Ints add up both changes, lists keep both sides' insertions and deletions, and
+ *   documents merge by field.
  * - `text`: like `auto`, but strings that both sides changed are merged line by line.
  * - `lww`: last write wins. An offline edit counts from when it was made, not when it arrived.
  * - `abort`: every conflicting write fails with `CONFLICT`.
@@ -105,7 +106,7 @@ export type ConflictRelation = 'STALE' | 'CONCURRENT' | 'EXISTS' | 'UNKNOWN'
  * - `INCOMPATIBLE`: both sides changed the value, or one deleted it, and the changes cannot be
  *   merged.
  * - `INCOMPATIBLE_TYPES`: one side changed the type of the value.
- * - `OVERLAPPING_EDITS`: both sides changed the same elements or lines in different ways.
+ * - `OVERLAPPING_EDITS`: both sides changed the same elements, lines or fields in different ways.
  * - `OVERFLOW`: the sum of both changes overflows a signed 64-bit integer.
  * - `BASE_GONE`: the value that the write was based on is no longer available or is ambiguous.
  * - `UNKNOWN_CONTEXT`: the context cannot be matched to the key's history.
@@ -161,6 +162,28 @@ export type ConflictDetail =
    */
   | { readonly kind: 'overlap'; readonly start: number; readonly end: number }
 
+/** A field of a document whose two changes cannot be merged. An undefined value is absent. */
+export interface ConflictingField {
+  /** A JSON Pointer. An array element has its index in the base, or else its lower index. */
+  readonly path: string
+  readonly base: JsonValue | undefined
+  readonly theirs: JsonValue | undefined
+  readonly mine: JsonValue | undefined
+  /** True if the path or a value was truncated. */
+  readonly truncated: boolean
+}
+
+/** The conflicting fields of a document. */
+export interface FieldsDetail {
+  readonly kind: 'fields'
+  /** The first of them. */
+  readonly fields: readonly ConflictingField[]
+  /** How many there are. */
+  readonly count: number
+}
+
+export type ExplanationDetail = ConflictDetail | FieldsDetail
+
 /** One side of a conflict: the parts of a version that an explanation shows. */
 export interface ConflictSide {
   /** When the version was written or, for a rejected write, when it was rejected. */
@@ -186,7 +209,7 @@ export interface ConflictExplanation {
   readonly base: ConflictSide | undefined
   readonly theirs: ConflictSide | undefined
   readonly mine: ConflictSide
-  readonly detail?: ConflictDetail
+  readonly detail?: ExplanationDetail
 }
 
 /** The fields of the previous version that a blind write needs. */

@@ -1,5 +1,6 @@
 /** The input to the evaluation of a write (evaluate.ts). */
 import type { Timestamp } from '../base/ids.ts'
+import type { PathRule } from './json/rules.ts'
 import type { Value } from './value.ts'
 import type { Context, Policy, Version } from './version.ts'
 
@@ -22,6 +23,8 @@ export interface IncomingWrite {
   readonly actor: string
   readonly ifAbsent: boolean
   readonly author: string
+  /** How the fields of a document merge. */
+  readonly mergeRules?: readonly PathRule[] | undefined
 }
 
 export interface WriteInput {
@@ -37,6 +40,11 @@ export interface WriteInput {
    * incoming expiry even if the writer did not change it.
    */
   readonly legacyMerge?: boolean
+  /**
+   * Set for log entries from evaluation version 5 on. They accept the context of a missing key, and
+   * merge two creations of a list or document.
+   */
+  readonly mergesCreations?: boolean
   /** Timestamp of the new version. It must be above the head's. */
   readonly writeTimestamp: Timestamp
   /** The shard's incarnation. */

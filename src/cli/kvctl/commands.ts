@@ -14,6 +14,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   put: async () => (await import('./keys/put-command.ts')).addPutCommand,
   del: async () => (await import('./keys/delete-command.ts')).addDeleteCommand,
   incr: async () => (await import('./keys/increment-command.ts')).addIncrementCommand,
+  patch: async () => (await import('./keys/patch-command.ts')).addPatchCommand,
   list: async () => (await import('./keys/list-command.ts')).addListCommands,
   resolve: async () => (await import('./keys/resolve-command.ts')).addResolveCommand,
   why: async () => (await import('./keys/why-command.ts')).addWhyCommand,

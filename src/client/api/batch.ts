@@ -11,23 +11,27 @@ import { isOutcomeUnknown } from '../wire/errors.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { putRequest } from './operations.ts'
 import {
+  actorField,
   anyReplicaOf,
   readTime,
-  type KeyspaceOptions,
   type PutOptions,
   type ReadOptions,
+  type WriteOptions,
 } from './options.ts'
-import type { ValueInput } from '../wire/values.ts'
+import type { AnyValueInput } from '../wire/values.ts'
 
 /** Maximum keys per request, which bounds frame size and a node's event loop latency. */
 export const KEYS_PER_REQUEST = 256
 
 /** One put of `batchPut`: a key, a value and the put's own options. */
-export interface BatchEntry extends Omit<PutOptions, 'timeoutMs' | 'signal' | 'keyspace'> {
+export interface BatchEntry extends Omit<
+  PutOptions,
+  'timeoutMs' | 'signal' | 'keyspace' | 'actor'
+> {
   /** The key to write. */
   readonly key: KeyInput
   /** The value to write. */
-  readonly value: ValueInput
+  readonly value: AnyValueInput
 }
 
 const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
@@ -138,11 +142,12 @@ function groupByLeader(core: ClientCore, keyspace: string, keys: readonly Key[])
 export async function batchPut(
   core: ClientCore,
   entries: readonly BatchEntry[],
-  options: KeyspaceOptions,
+  options: WriteOptions,
 ): Promise<(WriteResult | RingKvError)[]> {
   const keyspace = core.keyspaceOf(options)
   const deadlineMs = core.deadline(options)
   const { clusterClock } = core.dispatcher
+  const actor = actorField(options)
   // Build all requests before sending any, so that one bad argument cannot leave half a batch
   // written.
   const puts = entries.map((entry) => {
@@ -155,7 +160,7 @@ export async function batchPut(
     const send = (): Promise<WriteResult> => {
       const header = core.newHeader(deadlineMs)
       return core.invoke(
-        { kind: 'write', request: { put: { ...put, header } }, header, keyspace, key },
+        { kind: 'write', request: { put: { ...put, ...actor, header } }, header, keyspace, key },
         deadlineMs,
         options.signal,
         ({ written }) => decodeWritten(written!),

@@ -1,5 +1,7 @@
 /**
- * The RingKV client. Keys are text or bytes; values are text, bytes, integers or lists of those.
+ * The RingKV client. Keys are text or bytes; values are text, bytes, integers, lists of those, or
+ * JSON documents.
+ *
  * Every call has a deadline. Requests that are safe to retry are retried until then, on other nodes
  * if necessary. A retried write keeps its operation id, which shards deduplicate, so it takes
  * effect at most once.
@@ -14,9 +16,18 @@ import { deletePrefix, type DeletePrefixOptions, type DeletePrefixResult } from 
 import { deleteRange, type DeleteRangeOptions, type DeleteRangeResult } from './delete-range.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import {
+  patchRequest,
+  type GivenPatch,
+  type PatchOperation,
+  type PatchOptions,
+} from './document-options.ts'
+import type { JsonData, JsonDocument } from '../wire/documents.ts'
+import { readWithContext, update, type Reading, type UpdateOptions } from './edit-loop.ts'
+import {
   decodeRow,
   decodeWritten,
   expectInt,
+  expectJson,
   expectList,
   expectString,
   type Entry,
@@ -38,14 +49,17 @@ import {
 import { LIST_OPTIONS, popElements, readListPart, waitForElement } from './lists.ts'
 import { deleteRequest, incrementRequest, listRequest, putRequest } from './operations.ts'
 import {
+  actorOf,
   anyReplicaOf,
   readTime,
   type CallOptions,
   type ClientDefaults,
+  type IncrementOptions,
   type KeyspaceOptions,
   type OverwriteOptions,
   type PutOptions,
   type ReadOptions,
+  type WriteOptions,
 } from './options.ts'
 import { OPTIONS } from './option-keys.ts'
 import { resolveOperation, type Resolution } from './resolve.ts'
@@ -60,7 +74,14 @@ import {
   type OneShotResult,
 } from './transact-once.ts'
 import type { Transaction } from './transaction.ts'
-import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
+import type {
+  AnyValueInput,
+  Scalar,
+  ScalarInput,
+  Stored,
+  Value,
+  ValueInput,
+} from '../wire/values.ts'
 import { watch, type WatchEvent, type WatchOptions } from './watch.ts'
 
 /** The result of `increment`. */
@@ -109,14 +130,19 @@ export class Client implements AsyncDisposable {
     return this.core.dispatcher.openAddresses()
   }
 
+  // Each generic method ends with an overload that has no type parameter. `ReturnType` and
+  // `Parameters` use the last overload, and would otherwise make every value `unknown`.
+
   // ---- reads ------------------------------------------------------------------------------------
 
   /**
    * Reads a key. The read is linearizable unless `at` or `consistency` is set. Returns `undefined`
-   * if the key has no value.
+   * if the key has no value. `V` is the expected type of the value, and is not checked.
    * @throws `SNAPSHOT_TOO_OLD` if `at` is outside the keyspace's retention.
    * @throws `CLOCK_AHEAD` if `at` is further in the future than the tolerated clock offset.
    */
+  get<V = Value>(key: KeyInput, options?: ReadOptions): Promise<Entry<V> | undefined>
+  get(key: KeyInput, options?: ReadOptions): Promise<Entry | undefined>
   get(key: KeyInput, options: ReadOptions = {}): Promise<Entry | undefined> {
     return guard(() => {
       OPTIONS.read.warn(options)
@@ -131,6 +157,29 @@ export class Client implements AsyncDisposable {
         (response) => decodeRow(response.get?.row),
       )
     })
+  }
+
+  /**
+   * Like `get`, but also returns a context if the key has no value. A write with that context
+   * detects a concurrent creation, and two new objects or lists are merged. Needs cluster version 9.
+   */
+  read<V = Value>(key: KeyInput, options: ReadOptions = {}): Promise<Reading<V>> {
+    return guard(() => {
+      OPTIONS.read.warn(options)
+      return readWithContext(this.core, key, options) as Promise<Reading<V>>
+    })
+  }
+
+  /**
+   * Like `get`, but returns only the root of the value, which must be a document.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
+  async getJson<Root = JsonData>(
+    key: KeyInput,
+    options: ReadOptions = {},
+  ): Promise<Root | undefined> {
+    const entry = await this.get(key, options)
+    return entry && (expectJson(keyText(toKey(key)), entry.value) as Root)
   }
 
   /**
@@ -197,6 +246,11 @@ export class Client implements AsyncDisposable {
    * linearizably on its own. To read all keys from one snapshot, set `at` or a `consistency` other
    * than `strict`, or use `transact`.
    */
+  getMany<V = Value>(
+    keys: readonly KeyInput[],
+    options?: ReadOptions,
+  ): Promise<(Entry<V> | undefined)[]>
+  getMany(keys: readonly KeyInput[], options?: ReadOptions): Promise<(Entry | undefined)[]>
   getMany(keys: readonly KeyInput[], options: ReadOptions = {}): Promise<(Entry | undefined)[]> {
     OPTIONS.read.warn(options)
     return getMany(this.core, keys, options)
@@ -208,6 +262,8 @@ export class Client implements AsyncDisposable {
    * iteration proceeds, and `timeoutMs` applies to each page.
    * @throws `SNAPSHOT_TOO_OLD` if the snapshot falls out of the keyspace's retention.
    */
+  scan<V = Value>(options?: ScanOptions): AsyncGenerator<KeyedEntry<V>, void, undefined>
+  scan(options?: ScanOptions): AsyncGenerator<KeyedEntry, void, undefined>
   scan(options: ScanOptions = {}): AsyncGenerator<KeyedEntry, void, undefined> {
     OPTIONS.scan.warn(options)
     return scan(this.core, options)
@@ -238,6 +294,8 @@ export class Client implements AsyncDisposable {
   }
 
   /** Returns the versions of a key that are within the keyspace's retention, newest first. */
+  history<V = Value>(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory<V>>
+  history(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory>
   history(key: KeyInput, options: HistoryOptions = {}): Promise<KeyHistory> {
     OPTIONS.past.warn(options)
     return readHistory(this.core, key, options)
@@ -254,6 +312,8 @@ export class Client implements AsyncDisposable {
    * @throws `SNAPSHOT_TOO_OLD` if the position to resume from is outside the keyspace's retention.
    * @throws `OVERLOADED` if the nodes stay at their limit of watches.
    */
+  watch<V = Value>(options?: WatchOptions): AsyncGenerator<WatchEvent<V>, void, undefined>
+  watch(options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined>
   watch(options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {
     OPTIONS.watch.warn(options)
     return watch(this.core, options)
@@ -264,14 +324,21 @@ export class Client implements AsyncDisposable {
   /**
    * Sets the value of a key. Without `context` the put overwrites unconditionally. With the
    * `context` of an earlier read, a version written since that read is a conflict, which the
-   * conflict policy resolves or rejects.
+   * conflict policy resolves or rejects. A plain object is stored as a document, which merges by
+   * field. An integer merges as a counter.
    *
    * Concurrent puts of the same key may be applied in either order: await the first, or use
    * `batchPut`.
    * @throws `CONFLICT` if the conflict is not resolved, or if `ifAbsent` is set and the key has a
    *   value. `details` has the full explanation.
    */
-  put(key: KeyInput, value: ValueInput, options: PutOptions = {}): Promise<WriteResult> {
+  put<V extends AnyValueInput>(
+    key: KeyInput,
+    value: V,
+    options?: PutOptions,
+  ): Promise<WriteResult<Stored<V>>>
+  put(key: KeyInput, value: ValueInput, options?: PutOptions): Promise<WriteResult>
+  put(key: KeyInput, value: AnyValueInput, options: PutOptions = {}): Promise<WriteResult> {
     return guard(() => {
       OPTIONS.put.warn(options)
       const target = this.target(key, options)
@@ -279,6 +346,52 @@ export class Client implements AsyncDisposable {
       const put = putRequest(target.keyspace, target.key, value, options, clusterClock)
       return this.write(target, options, put, { put })
     })
+  }
+
+  /**
+   * Reads a key, writes what `change` returns for its value, and starts again if the key has changed
+   * in between. Nothing is merged. `change` receives `undefined` if the key has no value, and must
+   * have no side effects. Returns what `change` last returned. If `change` throws, nothing is
+   * written.
+   * @throws `RETRY` and `OUTCOME_UNKNOWN` as for `transact`.
+   */
+  update<V = AnyValueInput>(
+    key: KeyInput,
+    change: (value: V | undefined) => V | Promise<V>,
+    options: UpdateOptions = {},
+  ): Promise<V> {
+    return guard(() => {
+      OPTIONS.update.warn(options)
+      return update(this.core, key, change, options)
+    })
+  }
+
+  /**
+   * Applies a JSON Patch of at most 256 operations to the document of a key, atomically and exactly
+   * once. A missing key counts as `{}`, and the key keeps its expiry. Never conflicts.
+   * @throws `PATCH_FAILED` if a `test` fails or a path does not exist.
+   * @throws `TYPE_MISMATCH` if the value is not a document, or a field has the wrong type for
+   *   `increment`, `include` or `exclude`.
+   */
+  patch<V = JsonDocument>(
+    key: KeyInput,
+    operations: readonly PatchOperation[],
+    options: PatchOptions = {},
+  ): Promise<WriteResult<V>> {
+    return this.editDocument(key, { op: 'patch', patch: operations }, options)
+  }
+
+  /**
+   * Like `patch`, with a JSON Merge Patch (RFC 7396): it sets the members of `changes`, recursively,
+   * and removes those that are `null`.
+   * @throws `TYPE_MISMATCH` if the value is not a document.
+   */
+  mergePatch<V = JsonDocument>(
+    key: KeyInput,
+    changes: object,
+    options: PatchOptions = {},
+  ): Promise<WriteResult<V>> {
+    return this.editDocument(key, { op: 'mergePatch', patch: changes }, options)
   }
 
   /**
@@ -332,12 +445,12 @@ export class Client implements AsyncDisposable {
   increment(
     key: KeyInput,
     by: bigint | number = 1n,
-    options: KeyspaceOptions = {},
+    options: IncrementOptions = {},
   ): Promise<IncrementResult> {
     return guard(() => {
-      OPTIONS.edit.warn(options)
+      OPTIONS.increment.warn(options)
       const target = this.target(key, options)
-      const increment = incrementRequest(target.keyspace, target.key, by)
+      const increment = incrementRequest(target.keyspace, target.key, by, options)
       const written = this.write(target, options, increment, { increment })
       return written as Promise<IncrementResult>
     })
@@ -413,7 +526,7 @@ export class Client implements AsyncDisposable {
    */
   batchPut(
     entries: readonly BatchEntry[],
-    options: KeyspaceOptions = {},
+    options: WriteOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
     OPTIONS.edit.warn(options)
     return batchPut(this.core, entries, options)
@@ -508,13 +621,28 @@ export class Client implements AsyncDisposable {
     })
   }
 
+  private editDocument<V>(
+    key: KeyInput,
+    given: GivenPatch,
+    options: PatchOptions,
+  ): Promise<WriteResult<V>> {
+    return guard(() => {
+      // An ignored `context` or `ttlMs` would promise what a patch does not do.
+      OPTIONS.patch.require(options)
+      const target = this.target(key, options)
+      const patch = patchRequest(target.keyspace, target.key, given, options)
+      return this.write(target, options, patch, { patch }) as Promise<WriteResult<V>>
+    })
+  }
+
   /** `body` is the operation inside `request` that receives the header. */
   private write(
     target: { keyspace: string; key: Key },
-    options: CallOptions,
-    body: { header?: wire.WriteHeader.$Properties | null },
+    options: WriteOptions,
+    body: { header?: wire.WriteHeader.$Properties | null; actor?: string | null },
     request: WireRequest,
   ): Promise<WriteResult> {
+    if (options.actor !== undefined) body.actor = actorOf(options)
     const deadlineMs = this.core.deadline(options)
     const header = this.core.newHeader(deadlineMs)
     body.header = header

@@ -7,7 +7,7 @@ import { keyBytes, keyOfBytes, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './client-core.ts'
 import { boundsOf, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
-import type { KeyspaceOptions } from './options.ts'
+import { actorField, type WriteOptions } from './options.ts'
 import { scan } from './scan.ts'
 import { warnIfDisjoint } from './scan-warnings.ts'
 
@@ -17,7 +17,7 @@ const BATCH_KEYS = 1000
 /**
  * Options of `deleteRange`. Without `prefix`, `start` and `end`, the whole partition is deleted.
  */
-export interface DeleteRangeOptions extends KeyspaceOptions, KeyRange {
+export interface DeleteRangeOptions extends WriteOptions, KeyRange {
   /** Any key of the partition to delete from. The key need not exist. */
   readonly partitionOf: KeyInput
 }
@@ -122,9 +122,11 @@ function deleteBatch(
   const key = toKey(options.partitionOf, 'partitionOf')
   const keyspace = core.keyspaceOf(options)
   const deadlineMs = core.deadline(options)
+  const actor = actorField(options)
   const header = core.newHeader(deadlineMs)
   if (keyspaceId !== undefined) header.keyspaceId = keyspaceId
   const request: wire.DeleteRangeRequest.$Properties = {
+    ...actor,
     header,
     keyspace,
     partitionOf: keyBytes(key),

@@ -20,14 +20,14 @@ export interface HistoryOptions extends KeyspaceOptions {
 }
 
 /** One version of a key. */
-export interface KeyVersion {
+export interface KeyVersion<V = Value> {
   /** Write timestamp of the version, in microseconds since 1970. */
   readonly timestamp: number
   /**
    * The value. `undefined` for a deletion or, if `expiry` is set, for a value that had expired
    * before the next version was written.
    */
-  readonly value: Value | undefined
+  readonly value: V | undefined
   /** The `actor` of the client that wrote the version; empty if it had none. */
   readonly author: string
   /** Expiry time, in microseconds since 1970; 0 means never. */
@@ -35,9 +35,9 @@ export interface KeyVersion {
 }
 
 /** The result of `history`. */
-export interface KeyHistory {
+export interface KeyHistory<V = Value> {
   /** The versions, newest first. */
-  readonly versions: readonly KeyVersion[]
+  readonly versions: readonly KeyVersion<V>[]
   /**
    * True if no older version can be read: the key's first version, or the start of the retained
    * history, was reached.

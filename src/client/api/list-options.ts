@@ -3,13 +3,19 @@ import { describeTyped } from '../../base/describe-value.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ListBounds, Pop } from '../../versions/list-access.ts'
-import { checkNumber, invalid, type KeyspaceOptions, type ReadOptions } from './options.ts'
+import {
+  checkNumber,
+  invalid,
+  type KeyspaceOptions,
+  type ReadOptions,
+  type WriteOptions,
+} from './options.ts'
 
 /** No list has this many elements, so larger counts and positions are clamped to it. */
 const POSITION_MAX = 2 ** 31 - 1
 
 /** Options of `listAppend`, `listPrepend` and `listRemove`. */
-export interface ListEditOptions extends KeyspaceOptions {
+export interface ListEditOptions extends WriteOptions {
   /**
    * Do not return the new list, which costs more than the edit itself if the list is long. Default:
    * false.
@@ -24,7 +30,7 @@ export interface PopEnd {
 }
 
 /** Options of `listPop` and `listPopMany`. */
-export interface ListPopOptions extends KeyspaceOptions, PopEnd {
+export interface ListPopOptions extends WriteOptions, PopEnd {
   /**
    * How long to wait for an element if the list is empty, in milliseconds; may be `Infinity`. It
    * does not count toward `timeoutMs`. Default: 0.

@@ -23,13 +23,20 @@ import {
   type ListWaitOptions,
 } from './list-options.ts'
 import { pollList, type Target } from './list-polls.ts'
-import { anyReplicaOf, readTime, type CallOptions, type ReadOptions } from './options.ts'
+import {
+  actorField,
+  anyReplicaOf,
+  readTime,
+  type CallOptions,
+  type ReadOptions,
+} from './options.ts'
 
 const KEYSPACE = { timeoutMs: 1, signal: 1, keyspace: 1 }
+const WRITE = { ...KEYSPACE, actor: 1 }
 
 export const LIST_OPTIONS = {
-  edit: new KnownKeys<ListEditOptions>('the options of this write', { ...KEYSPACE, omitValue: 1 }),
-  pop: new KnownKeys<ListPopOptions>('the options of a pop', { ...KEYSPACE, from: 1, waitMs: 1 }),
+  edit: new KnownKeys<ListEditOptions>('the options of this write', { ...WRITE, omitValue: 1 }),
+  pop: new KnownKeys<ListPopOptions>('the options of a pop', { ...WRITE, from: 1, waitMs: 1 }),
   wait: new KnownKeys<ListWaitOptions>('the options of listWait', { ...KEYSPACE, waitMs: 1 }),
   range: new KnownKeys<ListRangeOptions>('the options of listRange', {
     ...KEYSPACE,
@@ -69,11 +76,12 @@ async function popOnce(
   core: ClientCore,
   target: Target,
   pop: Pop,
-  options: CallOptions,
+  options: ListPopOptions,
 ): Promise<Scalar[]> {
+  const actor = actorField(options)
   const deadlineMs = core.deadline(options)
   const header = core.newHeader(deadlineMs)
-  const request = { listPop: { ...popRequest(target.keyspace, target.key, pop), header } }
+  const request = { listPop: { ...popRequest(target.keyspace, target.key, pop), ...actor, header } }
   try {
     return await core.invoke(
       { kind: 'write', request, header, ...target },

@@ -9,6 +9,12 @@ import { describeValue } from '../../base/describe-value.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { expiryProblem } from '../../versions/expiry.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
+import {
+  encodeRules,
+  patchRequest,
+  type PatchOperation,
+  type PatchOptions,
+} from './document-options.ts'
 import type { OperationKey } from '../wire/errors.ts'
 import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS } from './known-keys.ts'
 import {
@@ -24,6 +30,7 @@ import {
   checkUnsigned,
   invalid,
   encodePolicy,
+  type IncrementOptions,
   type OverwriteOptions,
   type PutOptions,
 } from './options.ts'
@@ -31,8 +38,8 @@ import {
   encodeElements,
   encodeValue,
   toInt,
+  type AnyValueInput,
   type ScalarInput,
-  type ValueInput,
 } from '../wire/values.ts'
 
 /** The key that an operation or comparison addresses. */
@@ -44,17 +51,20 @@ interface Target {
 }
 
 /** The options of a write, without those that belong to the call as a whole. */
-type WithoutCall<Options> = Omit<Options, 'timeoutMs' | 'signal' | 'keyspace'>
+type WithoutCall<Options> = Omit<Options, 'timeoutMs' | 'signal' | 'keyspace' | 'actor'>
 
 /**
- * A write of one key: `put`, `delete`, `increment`, a list edit (`append`, `prepend`, `remove`) or
- * `pop`. Each behaves like the corresponding client method. The `value` in the result of a `pop` is
- * the list of the elements that it took.
+ * A write of one key: `put`, `delete`, `increment`, a list edit (`append`, `prepend`, `remove`),
+ * `pop`, `patch` or `mergePatch`. Each behaves like the corresponding client method. The `value` in
+ * the result of a `pop` is the list of the elements that it took.
  */
 export type WriteOperation =
-  | (Target & { readonly op: 'put'; readonly value: ValueInput } & WithoutCall<PutOptions>)
+  | (Target & { readonly op: 'put'; readonly value: AnyValueInput } & WithoutCall<PutOptions>)
   | (Target & { readonly op: 'delete' } & WithoutCall<OverwriteOptions>)
-  | (Target & { readonly op: 'increment'; readonly by: bigint | number })
+  | (Target & {
+      readonly op: 'increment'
+      readonly by: bigint | number
+    } & WithoutCall<IncrementOptions>)
   | (Target & {
       /**
        * Add at the end, add at the front (keeping the given order), or remove every equal element.
@@ -63,6 +73,11 @@ export type WriteOperation =
       readonly elements: readonly ScalarInput[]
     } & WithoutCall<ListEditOptions>)
   | (Target & { readonly op: 'pop'; readonly count?: number } & PopEnd)
+  | (Target & {
+      readonly op: 'patch'
+      readonly patch: readonly PatchOperation[]
+    } & WithoutCall<PatchOptions>)
+  | (Target & { readonly op: 'mergePatch'; readonly patch: object } & WithoutCall<PatchOptions>)
 
 /** One operation of a one-shot transaction: a write, a `get`, or a list's `length` or `range`. */
 export type Operation =
@@ -76,12 +91,12 @@ export type Relation = '=' | '!=' | '<' | '>'
 
 /**
  * A condition on the newest version of a key: on whether it exists, on its value, or on its write
- * timestamp in microseconds. Lists, and values of different types, are unordered: they are only
- * equal or unequal.
+ * timestamp in microseconds. Lists, documents, and values of different types are unordered: they are
+ * only equal or unequal.
  */
 export type Compare =
   | (Target & { readonly exists: boolean })
-  | (Target & { readonly is: Relation; readonly value: ValueInput })
+  | (Target & { readonly is: Relation; readonly value: AnyValueInput })
   | (Target & { readonly is: Relation; readonly timestamp: number })
 
 type WireOperation = wire.Operation.$Properties
@@ -118,8 +133,8 @@ const OPERATIONS: { readonly [Op in Operation as Op['op']]: OperationSpec<Op> } 
     encode: (keyspace, key, op) => ({ delete: deleteRequest(keyspace, key, op) }),
   },
   increment: {
-    fields: new KnownKeys('an increment', { ...OPERATION, by: 1 }),
-    encode: (keyspace, key, op) => ({ increment: incrementRequest(keyspace, key, op.by) }),
+    fields: new KnownKeys('an increment', { ...OPERATION, by: 1, ttlMs: 1 }),
+    encode: (keyspace, key, op) => ({ increment: incrementRequest(keyspace, key, op.by, op) }),
   },
   get: {
     fields: new KnownKeys('a get', OPERATION),
@@ -141,6 +156,14 @@ const OPERATIONS: { readonly [Op in Operation as Op['op']]: OperationSpec<Op> } 
     fields: new KnownKeys('a pop', { ...OPERATION, from: 1, count: 1 }),
     encode: (keyspace, key, op) => ({ listPop: popRequest(keyspace, key, popOf(op, op.count)) }),
   },
+  patch: {
+    fields: new KnownKeys('a patch', { ...OPERATION, patch: 1, omitValue: 1 }),
+    encode: (keyspace, key, op) => ({ patch: patchRequest(keyspace, key, op, op) }),
+  },
+  mergePatch: {
+    fields: new KnownKeys('a merge patch', { ...OPERATION, patch: 1, omitValue: 1 }),
+    encode: (keyspace, key, op) => ({ patch: patchRequest(keyspace, key, op, op) }),
+  },
   length: {
     fields: new KnownKeys('a length', OPERATION),
     encode: (keyspace, key) => ({ listLength: { keyspace, key: keyBytes(key) } }),
@@ -161,7 +184,7 @@ const COMPARE_KEYS = new KnownKeys<Compare>('a compare', {
 export function putRequest(
   keyspace: string,
   key: Key,
-  value: ValueInput,
+  value: AnyValueInput,
   options: WithoutCall<PutOptions>,
   clock: ClusterClock,
 ): wire.PutRequest.$Properties {
@@ -179,6 +202,11 @@ export function putRequest(
   } else if (expiry !== undefined) request.expiry = expiryMicros(expiry)
   if (options.keepExpiry === true) request.keepExpiry = true
   if (options.ifAbsent === true) request.ifAbsent = true
+  if (options.merge !== undefined) {
+    if (typeof request.value?.json !== 'string')
+      throw invalid('only a document can have merge rules')
+    request.merge = encodeRules(options.merge)
+  }
   addOverwrite(request, options)
   return request
 }
@@ -245,8 +273,10 @@ export function incrementRequest(
   keyspace: string,
   key: Key,
   by: bigint | number,
+  { ttlMs }: WithoutCall<IncrementOptions>,
 ): wire.IncrementRequest.$Properties {
-  return { keyspace, key: keyBytes(key), by: toInt(by) }
+  const request = { keyspace, key: keyBytes(key), by: toInt(by) }
+  return ttlMs === undefined ? request : { ...request, ttlMicros: expiryAfter(ttlMs, 0) }
 }
 
 export function listRequest(
@@ -283,7 +313,7 @@ export function encodeOperation(
 type CompareFields = Partial<{
   exists: boolean
   is: Relation
-  value: ValueInput
+  value: AnyValueInput
   timestamp: number
 }>
 

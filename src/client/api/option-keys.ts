@@ -2,15 +2,18 @@
 import type { ConflictsOptions } from './conflict-history.ts'
 import type { DeletePrefixOptions } from './delete-prefix.ts'
 import type { DeleteRangeOptions } from './delete-range.ts'
+import type { PatchOptions } from './document-options.ts'
+import type { UpdateOptions } from './edit-loop.ts'
 import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS, RANGE_KEYS } from './known-keys.ts'
 import type {
   AdminConnectOptions,
   CallOptions,
   ConnectOptions,
-  KeyspaceOptions,
+  IncrementOptions,
   OverwriteOptions,
   PutOptions,
   ReadOptions,
+  WriteOptions,
 } from './options.ts'
 import type { ScanPageOptions } from './scan-page.ts'
 import type { ScanOptions } from './scan.ts'
@@ -20,6 +23,8 @@ import type { WatchOptions } from './watch.ts'
 
 const CALL = { timeoutMs: 1, signal: 1 }
 const KEYSPACE = { ...CALL, keyspace: 1 }
+const WRITE = { ...KEYSPACE, actor: 1 }
+const TRANSACT = { ...CALL, actor: 1, lock: 1 }
 const READ = { ...KEYSPACE, at: 1, consistency: 1, maxStalenessMs: 1, floor: 1 }
 const SCAN = { ...READ, ...RANGE_KEYS, after: 1, partitionOf: 1, limit: 1, keysOnly: 1, reverse: 1 }
 const CREDENTIALS = { tls: 1, user: 1, password: 1, token: 1, clusterId: 1 }
@@ -36,17 +41,23 @@ export const OPTIONS = {
     timeoutMs: 1,
   }),
   call: new KnownKeys<CallOptions>('the options of this call', CALL),
-  transact: new KnownKeys<TransactOptions>('the options of transact', { ...CALL, lock: 1 }),
-  transactOnce: new KnownKeys<OneShotOptions>('the options of transactOnce', { ...CALL, lock: 1 }),
-  edit: new KnownKeys<KeyspaceOptions>('the options of this write', KEYSPACE),
+  transact: new KnownKeys<TransactOptions>('the options of transact', TRANSACT),
+  transactOnce: new KnownKeys<OneShotOptions>('the options of transactOnce', {
+    ...TRANSACT,
+    contexts: 1,
+  }),
+  edit: new KnownKeys<WriteOptions>('the options of this write', WRITE),
+  increment: new KnownKeys<IncrementOptions>('the options of this write', { ...WRITE, ttlMs: 1 }),
+  patch: new KnownKeys<PatchOptions>('the options of a patch', { ...WRITE, omitValue: 1 }),
+  update: new KnownKeys<UpdateOptions>('the options of update', { ...WRITE, ttlMs: 1 }),
   read: new KnownKeys<ReadOptions>('the options of a read', READ),
-  put: new KnownKeys<PutOptions>('the options of put', { ...KEYSPACE, ...PUT_KEYS }),
+  put: new KnownKeys<PutOptions>('the options of put', { ...WRITE, ...PUT_KEYS }),
   delete: new KnownKeys<OverwriteOptions>('the options of delete', {
-    ...KEYSPACE,
+    ...WRITE,
     ...OVERWRITE_KEYS,
   }),
   deleteRange: new KnownKeys<DeleteRangeOptions>('the options of deleteRange', {
-    ...KEYSPACE,
+    ...WRITE,
     ...RANGE_KEYS,
     partitionOf: 1,
   }),

@@ -104,11 +104,51 @@ export interface ReadOptions extends KeyspaceOptions {
   readonly floor?: number
 }
 
-/** Options of `put` and `delete`. */
-export interface OverwriteOptions extends KeyspaceOptions {
+/** Names the author of a call's writes. */
+export interface ActorOption {
   /**
-   * The `context` of the read that this write is based on. A version written since that read is
-   * then a conflict, which `onConflict` resolves or rejects. Default: none, which overwrites
+   * The author to record, at most 64 bytes. Nodes before release 0.9.0 ignore it. Default: the
+   * `actor` option of `connect`.
+   */
+  readonly actor?: string
+}
+
+/** Options of a write. */
+export interface WriteOptions extends KeyspaceOptions, ActorOption {}
+
+/** Options of `increment`. */
+export interface IncrementOptions extends WriteOptions {
+  /**
+   * Time to live in milliseconds if this increment creates the value. An existing value keeps its
+   * expiry. Needs cluster version 9; nodes before release 0.9.0 ignore it. Default: none.
+   */
+  readonly ttlMs?: number
+}
+
+/**
+ * How to merge a field of a document that both sides changed.
+ *
+ * - `counter`: integers; both changes add up.
+ * - `max`: the greater number or string.
+ * - `lww`: the later write.
+ * - `atomic`: equal values, or a conflict; for fields that must change together.
+ * - `set`: arrays; both sides' additions and removals, distinct and sorted.
+ * - `list`: arrays; both sides' insertions and deletions, with duplicates.
+ * - `key:NAME`: arrays of objects that the member NAME identifies, in place of `id`.
+ */
+export type MergeRule = 'counter' | 'max' | 'lww' | 'atomic' | 'set' | 'list' | `key:${string}`
+
+/**
+ * Merge rules by JSON Pointer, at most 32. In a pointer, `*` matches any member or element. The
+ * first match applies.
+ */
+export type MergeRules = Readonly<Record<string, MergeRule>>
+
+/** Options of `put` and `delete`. */
+export interface OverwriteOptions extends WriteOptions {
+  /**
+   * The `context` of the read or write that this write is based on. A version written since then is
+   * a conflict, which `onConflict` resolves or rejects. Default: none, which overwrites
    * unconditionally.
    */
   readonly context?: Uint8Array
@@ -140,6 +180,8 @@ export interface PutOptions extends OverwriteOptions {
    * no value, or below cluster version 8. `OfflineSession` sets this automatically. Default: false.
    */
   readonly keepExpiry?: boolean
+  /** For a document: how to merge the fields that both sides changed. Default: no rules. */
+  readonly merge?: MergeRules
 }
 
 /** The connection's options, validated and with defaults applied. */
@@ -152,12 +194,25 @@ export interface ClientDefaults {
 }
 
 export function resolveConnectOptions(options: ConnectOptions): ClientDefaults {
-  const actor = options.actor ?? ''
-  const problem = actor === '' ? undefined : actorProblem(actor)
-  if (problem !== undefined) throw invalid(`the actor "${actor}" is not valid: ${problem}`)
+  const actor = actorOf(options)
   const timeoutMs = checkTimeout(options.timeoutMs ?? TIMEOUT_MS_DEFAULT)
   const connectTimeoutMs = checkTimeout(options.connectTimeoutMs ?? timeoutMs)
   return { actor, timeoutMs, connectTimeoutMs, keyspace: keyspaceName(options.keyspace ?? '') }
+}
+
+/** The validated `actor` option; empty = none. */
+export function actorOf(options: ActorOption): string {
+  const actor: unknown = options.actor ?? ''
+  if (typeof actor !== 'string')
+    throw invalid(`the actor must be a string, not ${describeTyped(actor)}`)
+  const problem = actor === '' ? undefined : actorProblem(actor)
+  if (problem !== undefined) throw invalid(`the actor "${actor}" is not valid: ${problem}`)
+  return actor
+}
+
+/** The `actor` field of a request, if the call has that option. */
+export function actorField(options: ActorOption): { actor: string } | undefined {
+  return options.actor === undefined ? undefined : { actor: actorOf(options) }
 }
 
 /** Throws `INVALID_ARGUMENT` unless positive and short enough for an operation id to outlive it. */

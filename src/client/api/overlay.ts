@@ -8,6 +8,7 @@ import { asList, notAList, popList, type Pop } from '../../versions/list-access.
 import { editValue } from '../../versions/operations.ts'
 import type { Value as TypedValue } from '../../versions/value.ts'
 import { toInt, typedScalar, typedValue, untypedValue, type Value } from '../wire/values.ts'
+import { documentEdit } from './document-options.ts'
 import { popOf } from './list-options.ts'
 import type { WriteOperation } from './operations.ts'
 
@@ -35,7 +36,7 @@ export function valueAfter(
     else if (operation.op === 'delete') value = undefined
     else if (operation.op === 'pop')
       value = popped(keyName, value, popOf(operation, operation.count))
-    else value = edited(keyName, value, editOf(operation))
+    else value = edited(keyName, value, editOf(keyName, operation))
   }
   return untypedValue(value)
 }
@@ -46,7 +47,12 @@ function popped(keyName: string, value: TypedValue | undefined, pop: Pop): Typed
   throw new RingKvError('TYPE_MISMATCH', `key "${keyName}": ${notAList('pop', value!)}`)
 }
 
-function editOf(operation: Exclude<WriteOperation, { op: 'put' | 'delete' | 'pop' }>): Edit {
+function editOf(
+  keyName: string,
+  operation: Exclude<WriteOperation, { op: 'put' | 'delete' | 'pop' }>,
+): Edit {
+  if (operation.op === 'patch' || operation.op === 'mergePatch')
+    return documentEdit(operation, keyName)
   return operation.op === 'increment'
     ? { op: operation.op, by: toInt(operation.by) }
     : { op: operation.op, elements: operation.elements.map(typedScalar) }

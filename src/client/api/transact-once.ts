@@ -15,7 +15,7 @@ import {
   type Compare,
   type Operation,
 } from './operations.ts'
-import { flagOf, type CallOptions } from './options.ts'
+import { actorField, flagOf, type ActorOption, type CallOptions } from './options.ts'
 import { abortedInDoubt, pauseBeforeRetry, resolveDoubt, starvedOr } from './transaction-retries.ts'
 
 /**
@@ -32,12 +32,17 @@ export interface OneShot {
 }
 
 /** Options of `transactOnce`. */
-export interface OneShotOptions extends CallOptions {
+export interface OneShotOptions extends CallOptions, ActorOption {
   /**
    * If the keys span shards, reserve them before the first attempt. A retry always does. Default:
    * false.
    */
   readonly lock?: boolean
+  /**
+   * Return the `context` of the last write of each key, which costs a read after the commit.
+   * Default: false.
+   */
+  readonly contexts?: boolean
 }
 
 const ONE_SHOT_KEYS = new KnownKeys<OneShot>('a transaction', { compare: 1, then: 1, else: 1 })
@@ -87,7 +92,9 @@ export async function transactOnce(
     otherwise: (oneShot.else ?? []).map(encode),
     age: clusterClock.now(),
     reserve: flagOf('lock', options.lock),
+    ...actorField(options),
   }
+  if (flagOf('contexts', options.contexts)) request.returnContexts = true
   let lost: RingKvError | undefined
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()

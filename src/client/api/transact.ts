@@ -8,7 +8,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { isOutcomeUnknown, type OperationKey } from '../wire/errors.ts'
 import type { ClientCore } from './client-core.ts'
 import { operationKeys } from './operations.ts'
-import type { CallOptions } from './options.ts'
+import { actorOf, type ActorOption, type CallOptions } from './options.ts'
 import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
 import { TransactionReads } from './transaction-reads.ts'
 import {
@@ -22,7 +22,7 @@ import { Transaction } from './transaction.ts'
 import { lockedKeys, merged, type KeyUse, type LockedKey } from './wanted-keys.ts'
 
 /** Options of `transact`. */
-export interface TransactOptions extends CallOptions {
+export interface TransactOptions extends CallOptions, ActorOption {
   /**
    * Keys to reserve before `body` runs, at most 1,024. Transactions that lock the same key take
    * turns, oldest first. Needs the `write` permission on the keys. Default: none.
@@ -47,6 +47,7 @@ export async function transact<Result>(
   options: TransactOptions,
 ): Promise<Result> {
   const { lock, signal } = options
+  const actor = actorOf(options)
   const deadlineMs = core.deadline(options)
   // Older transactions go first. The age is kept across attempts to prevent starvation.
   const context = { core, age: core.dispatcher.clusterClock.now(), deadlineMs, signal }
@@ -58,7 +59,7 @@ export async function transact<Result>(
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
     const reads = new TransactionReads(context)
-    const transaction = new Transaction(core, reads)
+    const transaction = new Transaction(core, reads, actor)
     let bodyResult: BodyResult<Result>
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)

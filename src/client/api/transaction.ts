@@ -10,12 +10,15 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './client-core.ts'
 import {
   expectInt,
+  expectJson,
   expectList,
   expectString,
   type Entry,
   type KeyedEntry,
 } from '../wire/entries.ts'
 import { toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
+import { dataOf, documentOf, isDocument, type JsonData } from '../wire/documents.ts'
+import { patchText, type PatchOperation } from './document-options.ts'
 import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
 import { checkListOptions, checkPopMany, type ListPositions, type PopEnd } from './list-options.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
@@ -24,6 +27,7 @@ import {
   flagOf,
   invalid,
   type CallOptions,
+  type IncrementOptions,
   type OverwriteOptions,
   type PutOptions,
 } from './options.ts'
@@ -31,7 +35,14 @@ import { isBlind, valueAfter } from './overlay.ts'
 import { partitionKeyOf, scanInTransaction } from './transaction-scan.ts'
 import type { TransactionReads } from './transaction-reads.ts'
 import { pointId, type KeyUse } from './wanted-keys.ts'
-import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
+import {
+  typedValue,
+  untypedValue,
+  type AnyValueInput,
+  type Scalar,
+  type ScalarInput,
+  type Value,
+} from '../wire/values.ts'
 
 const READ_KEYS = new KnownKeys<TransactionRead>('a read in a transaction', {
   keyspace: 1,
@@ -93,12 +104,14 @@ interface BufferedWrites {
 export class Transaction {
   private readonly core: ClientCore
   private readonly reads: TransactionReads
+  private readonly actor: string
   private ended = false
   private readonly buffered = new Map<string, BufferedWrites>()
   private readonly operations: WriteOperation[] = []
 
   /** @internal Created by `RingKvClient.transact`. */
-  constructor(core: ClientCore, reads: TransactionReads) {
+  constructor(core: ClientCore, reads: TransactionReads, actor = '') {
+    this.actor = actor
     this.core = core
     this.reads = reads
   }
@@ -110,6 +123,8 @@ export class Transaction {
    * the key has no value. An entry written by this transaction has timestamp 0 and an empty
    * context.
    */
+  get<V = Value>(keyInput: KeyInput, options?: TransactionRead): Promise<Entry<V> | undefined>
+  get(keyInput: KeyInput, options?: TransactionRead): Promise<Entry | undefined>
   async get(keyInput: KeyInput, options: TransactionRead = {}): Promise<Entry | undefined> {
     this.assertOpen()
     READ_KEYS.require(withoutCallOptions(options))
@@ -157,6 +172,18 @@ export class Transaction {
     return entry && expectList(keyText(toKey(key)), entry.value)
   }
 
+  /**
+   * Like `get`, but returns only the root of the value, which must be a document.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
+  async getJson<Root = JsonData>(
+    key: KeyInput,
+    options: TransactionRead = {},
+  ): Promise<Root | undefined> {
+    const entry = await this.get(key, options)
+    return entry && (expectJson(keyText(toKey(key)), entry.value) as Root)
+  }
+
   /** See `RingKvClient.listLength`. The commit verifies that the list has not changed. */
   async listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
     checkListOptions('listLength', options)
@@ -192,6 +219,11 @@ export class Transaction {
   }
 
   /** Like `get` for several keys; returns one result per key in the given order. */
+  getMany<V = Value>(
+    keys: readonly KeyInput[],
+    options?: TransactionRead,
+  ): Promise<(Entry<V> | undefined)[]>
+  getMany(keys: readonly KeyInput[], options?: TransactionRead): Promise<(Entry | undefined)[]>
   getMany(
     keys: readonly KeyInput[],
     options: TransactionRead = {},
@@ -204,6 +236,8 @@ export class Transaction {
    * verifies that no row in the range was added, changed or removed, so there are no phantoms.
    * @throws `TXN_TOO_LARGE` if the scan has to read more than 1,000 rows.
    */
+  scan<V = Value>(options: TransactionScan): Promise<KeyedEntry<V>[]>
+  scan(options: TransactionScan): Promise<KeyedEntry[]>
   async scan(options: TransactionScan): Promise<KeyedEntry[]> {
     this.assertOpen()
     // The copy is an object even if a JavaScript caller passes no options.
@@ -231,19 +265,28 @@ export class Transaction {
    */
   put(
     key: KeyInput,
-    value: ValueInput,
-    options: Omit<PutOptions, 'timeoutMs' | 'signal'> = {},
+    value: AnyValueInput,
+    options: Omit<PutOptions, 'timeoutMs' | 'signal' | 'actor'> = {},
   ): void {
-    this.write({ ...options, op: 'put', key, value })
+    // Copy a document, since the program may go on changing it before the commit.
+    const copy = isDocument(value) ? untypedValue(typedValue(value)) : value
+    this.write({ ...options, op: 'put', key, value: copy })
   }
 
   /** Buffers a delete; see `RingKvClient.delete`. */
-  delete(key: KeyInput, options: Omit<OverwriteOptions, 'timeoutMs' | 'signal'> = {}): void {
+  delete(
+    key: KeyInput,
+    options: Omit<OverwriteOptions, 'timeoutMs' | 'signal' | 'actor'> = {},
+  ): void {
     this.write({ ...options, op: 'delete', key })
   }
 
   /** Buffers an addition of `by` (default 1) to the key's integer. A missing key counts as 0. */
-  increment(key: KeyInput, by: bigint | number = 1n, options: KeyspaceOption = {}): void {
+  increment(
+    key: KeyInput,
+    by: bigint | number = 1n,
+    options: KeyspaceOption & Pick<IncrementOptions, 'ttlMs'> = {},
+  ): void {
     this.write({ ...options, op: 'increment', key, by })
   }
 
@@ -262,6 +305,19 @@ export class Transaction {
     this.write({ ...options, op: 'remove', key, elements, omitValue: true })
   }
 
+  /** Buffers a JSON Patch of the key's document; see `RingKvClient.patch`. */
+  patch(key: KeyInput, operations: readonly PatchOperation[], options: KeyspaceOption = {}): void {
+    const text = patchText({ op: 'patch', patch: operations }, keyText(toKey(key)))
+    const patch = dataOf(text) as unknown as PatchOperation[]
+    this.write({ ...options, op: 'patch', key, patch, omitValue: true })
+  }
+
+  /** Buffers a JSON Merge Patch of the key's document; see `RingKvClient.mergePatch`. */
+  mergePatch(key: KeyInput, changes: object, options: KeyspaceOption = {}): void {
+    const patch = documentOf(patchText({ op: 'mergePatch', patch: changes }, keyText(toKey(key))))
+    this.write({ ...options, op: 'mergePatch', key, patch, omitValue: true })
+  }
+
   // ---- for the runner ---------------------------------------------------------------------------
 
   /** @internal Makes any further use of the transaction an error. */
@@ -275,7 +331,8 @@ export class Transaction {
     const writes = withWrites
       ? this.operations.map((op) => encodeOperation(op, defaults.keyspace, dispatcher.clusterClock))
       : []
-    return { reads: [...this.reads.keys], ranges: [...this.reads.ranges], writes }
+    const request = { reads: [...this.reads.keys], ranges: [...this.reads.ranges], writes }
+    return this.actor === '' ? request : { ...request, actor: this.actor }
   }
 
   /** @internal The keys that this attempt has used, for the next one to reserve. */

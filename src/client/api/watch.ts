@@ -60,11 +60,11 @@ export interface WatchOptions {
 }
 
 /** A new version of a key. Expiry produces no event: each version carries its `expiry`. */
-export interface WatchChange extends Omit<KeyedEntry, 'value'> {
+export interface WatchChange<V = KeyedEntry['value']> extends Omit<KeyedEntry, 'value'> {
   /** Whether the key was written or deleted. */
   readonly type: 'put' | 'delete'
   /** The new value; `undefined` if the key was deleted. */
-  readonly value: KeyedEntry['value'] | undefined
+  readonly value: V | undefined
   /**
    * A resume token, which may be persisted. A watch started `from` it misses nothing after this
    * event; the event itself may be delivered again.
@@ -100,7 +100,7 @@ export interface UncoveredRange {
 }
 
 /** An event of `watch`, distinguished by `type`. */
-export type WatchEvent = WatchChange | WatchProgress
+export type WatchEvent<V = KeyedEntry['value']> = WatchChange<V> | WatchProgress
 
 interface PollResult {
   readonly changes: readonly Omit<WatchChange, 'token'>[]

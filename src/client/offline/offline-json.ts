@@ -1,14 +1,20 @@
 /**
  * Serializes an offline session as JSON, for a file or browser storage: the versions read, the
  * uncommitted edits, and the clock. Values keep their types: `{"int": "5"}`, `{"string": "a"}`,
- * `{"bytes": "<base64>"}`, `{"list": […]}`. Imports are validated, so that a corrupt file cannot
- * produce edits that were never made.
+ * `{"bytes": "<base64>"}`, `{"list": […]}`, `{"json": "<text>"}`. Imports are validated, so that
+ * a corrupt file cannot produce edits that were never made.
  */
 import * as z from 'zod'
 import { unreachable } from '../../base/assert.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
+import { messageOf } from '../../base/message-of.ts'
 import { actorProblem } from '../../versions/actor.ts'
+import { parseJson } from '../../versions/json/canonicalize.ts'
+import { formatPatch, parsePatch } from '../../versions/json/patch-steps.ts'
+import { fromUtf8 } from '../../versions/json/text.ts'
+import { encodeRules } from '../api/document-options.ts'
+import type { MergeRules } from '../api/options.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import { isWellFormedValue } from '../../versions/value-codec.ts'
 import { POLICIES } from '../../versions/version.ts'
@@ -46,10 +52,12 @@ function makeSchema() {
       .transform((one): Scalar => ({ type: 'bytes', value: one.bytes })),
   }
   const scalar = z.union(Object.values(scalars)).refine(isWellFormedValue)
+  const document = parsedBy((text) => parseJson(text))
   const others: Record<Exclude<Value, Scalar>['type'], z.ZodType<Value>> = {
     list: z
       .strictObject({ list: z.array(scalar) })
       .transform((one): Value => ({ type: 'list', value: one.list })),
+    json: z.strictObject({ json: document }).transform((one): Value => one.json),
   }
   const value = z.union([scalar, ...Object.values(others)])
   const absentOr = value.nullable().transform((found) => found ?? undefined)
@@ -63,6 +71,12 @@ function makeSchema() {
       ...dates,
     }),
     z.strictObject({ op: z.enum(LIST_EDITS), elements: z.array(scalar), ...dates }),
+    z.strictObject({
+      op: z.literal('patch'),
+      steps: parsedBy((text) => parsePatch(text)),
+      ...dates,
+    }),
+    z.strictObject({ op: z.literal('mergePatch'), patch: document, ...dates }),
   ])
   const rising = z
     .array(count)
@@ -76,6 +90,7 @@ function makeSchema() {
       .enum(POLICIES as [string, ...string[]])
       .nullable()
       .transform((policy) => POLICIES.find((known) => known === policy)),
+    merge: z.custom<MergeRules>(areRules, 'invalid merge rules').optional(),
   })
   const key = z.strictObject({
     keyspace: z.string(),
@@ -95,6 +110,28 @@ function makeSchema() {
     keys: z.array(key),
   })
 }
+
+/** A string that `parse` accepts. */
+function parsedBy<Parsed>(parse: (text: string) => Parsed) {
+  return z.string().transform((input, { issues }) => {
+    try {
+      return parse(input)
+    } catch (error) {
+      issues.push({ code: 'custom', message: messageOf(error), input })
+      return z.NEVER
+    }
+  })
+}
+
+function areRules(rules: unknown): boolean {
+  try {
+    encodeRules(rules as MergeRules)
+    return true
+  } catch {
+    return false
+  }
+}
+
 let schema: ReturnType<typeof makeSchema> | undefined
 
 export function toJson({ keys, ...rest }: OfflineState): string {
@@ -134,6 +171,7 @@ function keyJson(state: OfflineKeyState): object {
         : {
             operations: pending.operations.map(operationJson),
             onConflict: pending.onConflict ?? null,
+            merge: pending.merge,
           },
     sent,
   }
@@ -151,6 +189,10 @@ function operationJson(
       return { ...each, value: valueJson(each.value) }
     case 'increment':
       return { ...each, by: each.by.toString() }
+    case 'patch':
+      return { ...each, steps: formatPatch(each.steps) }
+    case 'mergePatch':
+      return { ...each, patch: fromUtf8(each.patch.value) }
     case 'delete':
       return each
     default:
@@ -160,6 +202,7 @@ function operationJson(
 
 function valueJson(found: Value | undefined): object | null {
   if (found === undefined) return null
+  if (found.type === 'json') return { json: fromUtf8(found.value) }
   return found.type === 'list' ? { list: found.value.map(scalarJson) } : scalarJson(found)
 }
 

@@ -14,6 +14,7 @@ import { peekContext } from '../../versions/context.ts'
 import type { Edit } from '../../versions/edit.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Policy, VectorClock } from '../../versions/version.ts'
+import type { MergeRules } from '../api/options.ts'
 import { edited as editedValue } from '../api/overlay.ts'
 
 /** The version of a key as it was read. */
@@ -51,6 +52,7 @@ interface OfflineEdit {
    */
   readonly operations: readonly DatedOperation[]
   readonly onConflict: Policy | undefined
+  readonly merge?: MergeRules | undefined
 }
 
 export interface OfflineKeyState {
@@ -90,7 +92,7 @@ function dotOf({ operations }: OfflineEdit): number {
 export function edited(
   state: OfflineKeyState,
   operation: DatedOperation,
-  onConflict: Policy | undefined,
+  { onConflict, merge }: Partial<Omit<OfflineEdit, 'operations'>>,
 ): OfflineKeyState {
   const { key, edit, value } = state
   const begins = operation.op === 'put' || operation.op === 'delete'
@@ -98,7 +100,12 @@ export function edited(
   const policy = onConflict ?? edit?.onConflict
   const next = valueAfter(keyText(key), value, operation)
   const expiry = expiryAfter(state, operation)
-  return { ...state, value: next, expiry, edit: { operations, onConflict: policy } }
+  return {
+    ...state,
+    value: next,
+    expiry,
+    edit: { operations, onConflict: policy, merge: merge ?? edit?.merge },
+  }
 }
 
 function valueAfter(
@@ -110,7 +117,7 @@ function valueAfter(
   return operation.op === 'delete' ? undefined : editedValue(keyName, value, operation)
 }
 
-/** Increments and list edits keep the value's expiry. */
+/** Increments, list edits and patches keep the value's expiry. */
 function expiryAfter({ value, expiry }: OfflineKeyState, operation: OfflineOperation): number {
   if (operation.op === 'put') return operation.expiry
   return operation.op === 'delete' || value === undefined ? 0 : expiry
@@ -184,7 +191,7 @@ export function doubtfulDates(state: OfflineKeyState): readonly number[] {
     .filter((date) => date <= newest)
 }
 
-/** Whether the edit consists of increments and list edits, which leave the expiry as it is. */
+/** Whether the edit has no put or delete, and so leaves the expiry as it is. */
 export function keepsExpiry({ operations }: OfflineEdit): boolean {
   return operations.every(({ op }) => op !== 'put' && op !== 'delete')
 }
@@ -220,7 +227,7 @@ export function rebased(
       date: date(greatestDot(state)),
       firstDate: firstDateOf(operation),
     }
-    state = edited(state, again, edit?.onConflict)
+    state = edited(state, again, edit ?? {})
   }
   return { ...state, maybeSentThrough: newestMaybeSent(before) }
 }

@@ -20,9 +20,12 @@ import type { Policy, WriteOutcome } from '../../versions/version.ts'
 import type { Client } from '../api/client.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
 import { keyspaceName, shownKeyspace, toKey, type KeyInput } from '../wire/keys.ts'
+import { documentEdit, encodeRules, type PatchOperation } from '../api/document-options.ts'
+import type { JsonData } from '../wire/documents.ts'
+import { expectJson } from '../wire/entries.ts'
 import { KnownKeys } from '../api/known-keys.ts'
 import { expiryAfter, type Operation } from '../api/operations.ts'
-import { encodePolicy, invalid, type CallOptions } from '../api/options.ts'
+import { encodePolicy, invalid, type CallOptions, type MergeRules } from '../api/options.ts'
 import type { OneShotResult } from '../api/transact-once.ts'
 import {
   checkElements,
@@ -32,7 +35,7 @@ import {
   typedValue,
   untypedValue,
 } from '../wire/values.ts'
-import type { ScalarInput, Value, ValueInput } from '../wire/values.ts'
+import type { AnyValueInput, ScalarInput, Value } from '../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
 import { readVersions } from './offline-fetch.ts'
 import { fromJson, toJson, type OfflineState } from './offline-json.ts'
@@ -67,6 +70,8 @@ export interface FetchOptions extends CallOptions, KeyspaceOption {}
 export interface OfflineEditOptions extends KeyspaceOption {
   /** The conflict policy for this key. Default: the `onConflict` option of `commit`. */
   readonly onConflict?: Policy
+  /** The merge rules if the key holds a document. Default: the `merge` option of `commit`. */
+  readonly merge?: MergeRules
 }
 
 /** Options of an offline `put`. */
@@ -83,6 +88,8 @@ export interface OfflineCommitOptions extends CallOptions {
    * The conflict policy for edits that do not set one. Default: the policy of each key's keyspace.
    */
   readonly onConflict?: Policy
+  /** The merge rules for documents whose edits set none. Default: no rules. */
+  readonly merge?: MergeRules
 }
 
 /** The result of `commit` for one key. */
@@ -126,7 +133,7 @@ export interface PendingEdit {
 }
 
 const CALL = { timeoutMs: 1, signal: 1 }
-const EDIT = { keyspace: 1, onConflict: 1 }
+const EDIT = { keyspace: 1, onConflict: 1, merge: 1 }
 const SESSION_KEYS = new KnownKeys<OfflineOptions>('the options of an offline session', {
   actor: 1,
   keyspace: 1,
@@ -141,6 +148,7 @@ const EDIT_KEYS = new KnownKeys<OfflineEditOptions>('the options of an offline e
 const COMMIT_KEYS = new KnownKeys<OfflineCommitOptions>('the options of commit', {
   ...CALL,
   onConflict: 1,
+  merge: 1,
 })
 
 /**
@@ -218,10 +226,11 @@ export class OfflineSession {
   }
 
   /**
-   * Rebases the pending edits of these keys onto their stored versions: increments and list edits
-   * apply to the new value, and a put or delete replaces it. An edit that the store already has is
-   * not applied twice. Review the result before committing.
-   * @throws `TYPE_MISMATCH` or `OVERFLOW` if an edit no longer applies; that key is left unchanged.
+   * Rebases the pending edits of these keys onto their stored versions: increments, list edits and
+   * patches apply to the new value, and a put or delete replaces it. An edit that the store already
+   * has is not applied twice. Review the result before committing.
+   * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies; that key is
+   *   left unchanged.
    * @throws `CONFLICT` if it can no longer be determined whether an earlier commit stored an edit,
    *   because the key's history no longer reaches back to it. That key is left unchanged.
    */
@@ -250,8 +259,18 @@ export class OfflineSession {
     return untypedValue(this.keys.get(idOf(this.keyspaceOf(options), toKey(key)))?.value)
   }
 
+  /**
+   * Like `get`, but returns the root of the value, which must be a document.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
+  // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- as in the client
+  getJson<Root = JsonData>(key: KeyInput, options: KeyspaceOption = {}): Root | undefined {
+    const value = this.get(key, options)
+    return value === undefined ? undefined : (expectJson(keyText(toKey(key)), value) as Root)
+  }
+
   /** Sets the value locally. A key that was not fetched is assumed not to exist. */
-  put(key: KeyInput, value: ValueInput, options: OfflinePutOptions = {}): void {
+  put(key: KeyInput, value: AnyValueInput, options: OfflinePutOptions = {}): void {
     const { ttlMs } = options
     const expiry = ttlMs === undefined ? 0 : expiryAfter(ttlMs, this.clock.now())
     checkTexts(value, toKey(key))
@@ -315,6 +334,24 @@ export class OfflineSession {
     this.edit(key, { op: 'remove', elements: elements.map(typedScalar) }, options)
   }
 
+  /**
+   * Applies a JSON Patch to the key's document locally. The commit sends the resulting document,
+   * which is merged like that of a `put`: an `increment` adds up only under the rule `counter`.
+   * @throws `INVALID_ARGUMENT` if the key was not fetched, and as `RingKvClient.patch` does.
+   */
+  patch(
+    key: KeyInput,
+    operations: readonly PatchOperation[],
+    options: OfflineEditOptions = {},
+  ): void {
+    this.edit(key, documentEdit({ op: 'patch', patch: operations }, keyText(toKey(key))), options)
+  }
+
+  /** Like `patch`, with a JSON Merge Patch. */
+  mergePatch(key: KeyInput, changes: object, options: OfflineEditOptions = {}): void {
+    this.edit(key, documentEdit({ op: 'mergePatch', patch: changes }, keyText(toKey(key))), options)
+  }
+
   /** The uncommitted edits. */
   get pending(): readonly PendingEdit[] {
     return [...this.keys.values()].flatMap((state) => {
@@ -341,6 +378,7 @@ export class OfflineSession {
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
     COMMIT_KEYS.warn(options)
+    if (options.merge !== undefined) encodeRules(options.merge)
     this.checkActor(kv)
     this.bindTo(kv)
     const before = new Map([...this.keys].filter(([, { edit }]) => edit !== undefined))
@@ -375,7 +413,7 @@ export class OfflineSession {
     before: ReadonlyMap<string, OfflineKeyState>,
     options: OfflineCommitOptions,
   ): Promise<OneShotResult> {
-    const then = batch.map(({ state }) => operationOf(state, options.onConflict))
+    const then = batch.map(({ state }) => operationOf(state, options))
     try {
       return await kv.transactOnce({ then }, callOptions(options))
     } catch (error) {
@@ -425,7 +463,8 @@ export class OfflineSession {
   private edit(keyInput: KeyInput, operation: OfflineOperation, options: OfflineEditOptions): void {
     const optionKeys = operation.op === 'put' ? PUT_KEYS : EDIT_KEYS
     optionKeys.warn(options)
-    const { onConflict } = options
+    const { onConflict, merge } = options
+    if (merge !== undefined) encodeRules(merge)
     if (onConflict !== undefined) encodePolicy(onConflict)
     const key = toKey(keyInput)
     const keyspace = this.keyspaceOf(options)
@@ -436,7 +475,10 @@ export class OfflineSession {
     }
     const state = known ?? freshKey(keyspace, key, NO_VERSION)
     const date = this.clock.nextTimestamp(greatestDot(state))
-    this.keys.set(id, edited(state, { ...operation, date }, onConflict))
+    this.keys.set(
+      id,
+      edited(state, { ...operation, date }, { onConflict, merge: merge && { ...merge } }),
+    )
   }
 
   private async read(
@@ -489,9 +531,10 @@ const NO_VERSION: OfflineVersion = {
 /**
  * Builds a write of the current local value with its dots, which the store checks for conflicts.
  */
-function operationOf(state: OfflineKeyState, policy: Policy | undefined): Operation {
+function operationOf(state: OfflineKeyState, defaults: OfflineCommitOptions): Operation {
   const { keyspace, key, read, value, expiry, sent, edit } = state
-  const onConflict = edit!.onConflict ?? policy
+  const onConflict = edit!.onConflict ?? defaults.onConflict
+  const merge = value?.type === 'json' ? (edit!.merge ?? defaults.merge) : undefined
   const compared = {
     keyspace,
     key: keyBytes(key),
@@ -501,7 +544,14 @@ function operationOf(state: OfflineKeyState, policy: Policy | undefined): Operat
   }
   return value === undefined
     ? { op: 'delete', ...compared }
-    : { op: 'put', value: untypedValue(value), expiry, keepExpiry: keepsExpiry(edit!), ...compared }
+    : {
+        op: 'put',
+        value: untypedValue(value),
+        expiry,
+        keepExpiry: keepsExpiry(edit!),
+        ...compared,
+        ...(merge && { merge }),
+      }
 }
 
 function callOptions({ timeoutMs, signal }: CallOptions): CallOptions {

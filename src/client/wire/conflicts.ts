@@ -8,17 +8,20 @@ import {
   describeConflict as describe,
   type ConflictWords,
 } from '../../versions/describe-conflict.ts'
+import type { JsonValue } from '../../versions/value.ts'
 import {
   POLICIES,
   type ConflictDetail,
   type ConflictExplanation,
   type ConflictReason,
   type ConflictRelation,
+  type FieldsDetail,
   type ConflictSide as VersionsSide,
   type Policy,
   type UnknownCause,
   type WriteOutcome,
 } from '../../versions/version.ts'
+import { json, dataOf, type JsonData } from './documents.ts'
 import { decodeOutcome } from './entries.ts'
 import { decodeValue, typedValue, type Value } from './values.ts'
 
@@ -41,6 +44,20 @@ export interface ConflictSide {
   readonly clockDropped: number
 }
 
+/** A field of a document whose two changes cannot be merged. */
+export interface ConflictField {
+  /** A JSON Pointer. An array element has its index in the base, or else its lower index. */
+  readonly path: string
+  /** The value that both sides started from; `undefined` if the field was absent. */
+  readonly base: JsonData | undefined
+  /** The stored value; `undefined` if the field was removed. */
+  readonly theirs: JsonData | undefined
+  /** The value of the attempted write; `undefined` if it removes the field. */
+  readonly mine: JsonData | undefined
+  /** Whether a value was truncated to 256 bytes, or the path to 512. */
+  readonly truncated: boolean
+}
+
 /** The explanation of a conflicting write to one key. */
 export interface Conflict {
   /** Name of the keyspace; empty if it was dropped. */
@@ -55,6 +72,10 @@ export interface Conflict {
   readonly reason: ConflictReason
   /** Details of the reason: which part both sides changed, or what is wrong with the context. */
   readonly detail: ConflictDetail | undefined
+  /** For a document that could not be merged: the first conflicting fields, at most 16. */
+  readonly fields?: readonly ConflictField[]
+  /** The number of conflicting fields, including those that `fields` omits. */
+  readonly fieldCount?: number
   /**
    * The common ancestor of both sides; `undefined` if there was none or history no longer has it.
    */
@@ -106,6 +127,9 @@ export function decodeConflict(encoded: wire.Conflict.$Properties): Conflict {
     relation: (encoded.relation ?? 'UNKNOWN') as ConflictRelation,
     reason: (encoded.reason ?? '') as ConflictReason,
     detail: decodeDetail(encoded),
+    ...(encoded.fields?.length
+      ? { fields: encoded.fields.map(decodeField), fieldCount: encoded.fieldCount ?? 0 }
+      : undefined),
     base: decodeSide(encoded.base),
     theirs: decodeSide(encoded.theirs),
     mine: decodeSide(encoded.mine ?? {})!,
@@ -138,6 +162,13 @@ function decodeDetail({ cause, overlap }: wire.Conflict.$Properties): ConflictDe
   return { kind: 'unknown', cause: cause as UnknownCause }
 }
 
+function decodeField(field: wire.ConflictField.$Properties): ConflictField {
+  const [base, theirs, mine] = [field.base, field.theirs, field.mine].map((text) =>
+    text ? dataOf(text) : undefined,
+  )
+  return { path: field.path ?? '', base, theirs, mine, truncated: field.truncated ?? false }
+}
+
 function decodeSide(
   encoded: wire.ConflictSide.$Properties | null | undefined,
 ): ConflictSide | undefined {
@@ -155,7 +186,8 @@ function decodeSide(
 // ---- formatting ---------------------------------------------------------------------------------
 
 export function explanationOf(conflict: Conflict): ConflictExplanation {
-  const { relation, reason, base, theirs, mine, detail } = conflict
+  const { relation, reason, base, theirs, mine } = conflict
+  const detail = conflict.detail ?? fieldsOf(conflict)
   return {
     relation,
     reason,
@@ -164,6 +196,16 @@ export function explanationOf(conflict: Conflict): ConflictExplanation {
     mine: sideOf(mine),
     ...(detail === undefined ? undefined : { detail }),
   }
+}
+
+function fieldsOf({ fields, fieldCount = 0 }: Conflict): FieldsDetail | undefined {
+  if (fields === undefined) return undefined
+  const typed = (data: JsonData | undefined): JsonValue | undefined =>
+    data === undefined ? undefined : (typedValue(json(data)) as JsonValue)
+  const all = fields.map(({ base, theirs, mine, ...rest }) => {
+    return { ...rest, base: typed(base), theirs: typed(theirs), mine: typed(mine) }
+  })
+  return { kind: 'fields', fields: all, count: fieldCount }
 }
 
 function sideOf({

@@ -6,6 +6,7 @@ import { keyOfBytes, keyString } from '../../base/ids.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
+import { isDocument, rootOf, type JsonData } from './documents.ts'
 import {
   decodeValue,
   isList,
@@ -16,9 +17,9 @@ import {
 } from './values.ts'
 
 /** A key's value and the metadata of its version. */
-export interface Entry {
+export interface Entry<V = Value> {
   /** The key's value. */
-  readonly value: Value
+  readonly value: V
   /**
    * The opaque causal context of this version. Pass it as `context` to a later write of the same
    * key to detect writes in between. It may be persisted.
@@ -36,7 +37,7 @@ export interface Entry {
 }
 
 /** An entry with its key, as returned by scans. */
-export interface KeyedEntry extends Entry {
+export interface KeyedEntry<V = Value> extends Entry<V> {
   /**
    * The key as text. Bytes that are not UTF-8 are escaped as `\xHH`; use `keyBytes` for such keys.
    */
@@ -46,7 +47,7 @@ export interface KeyedEntry extends Entry {
 }
 
 /** The result of a write. */
-export interface WriteResult {
+export interface WriteResult<V = Value> {
   /**
    * `APPLIED`: written as requested. `MERGED`: combined with the stored value, see `value`. `WON`
    * or `LOST`: the `lww` policy decided for or against this write.
@@ -58,11 +59,18 @@ export interface WriteResult {
    */
   readonly timestamp: number
   /**
-   * The value produced by an increment, a list edit or a merge, or the list of the elements that a
-   * `pop` operation took. `undefined` for other writes, and if the request was retried and the
-   * value is no longer stored.
+   * The value produced by an increment, a list edit, a patch or a merge, or the list of the
+   * elements that a `pop` operation took. `undefined` for other writes, and if the request was
+   * retried and the value is no longer stored.
    */
-  readonly value: Value | undefined
+  readonly value: V | undefined
+  /**
+   * The context of the new version, for the next write. It belongs to `value` if that is set, and
+   * otherwise to what was written. It is absent if the caller does not know the version's value:
+   * after `LOST`, with `omitValue`, or if a retry no longer finds the version. Read the key then.
+   * It is also absent below cluster version 9.
+   */
+  readonly context?: Uint8Array
 }
 
 export type WireRow = wire.Row.$Properties
@@ -98,11 +106,11 @@ export function decodeKeyedRow(row: WireRow): KeyedEntry {
 }
 
 export function decodeWritten(written: WireWritten): WriteResult {
-  return {
-    outcome: decodeOutcome(written.outcome),
-    timestamp: written.timestamp ?? 0,
-    value: decodeValue(written.value),
-  }
+  const outcome = decodeOutcome(written.outcome)
+  const timestamp = written.timestamp ?? 0
+  const value = decodeValue(written.value)
+  if (!written.context?.length) return { outcome, timestamp, value }
+  return { outcome, timestamp, value, context: new Uint8Array(written.context) }
 }
 
 export function decodeOutcome(outcome: wire.WriteOutcome | null | undefined): WriteOutcome {
@@ -124,7 +132,12 @@ export function expectList(key: string, value: Value): readonly Scalar[] {
   return isList(value) ? value : mismatch(key, value, 'list')
 }
 
-function mismatch(key: string, value: Value, wanted: ValueType): never {
+/** The root of a document; throws `TYPE_MISMATCH` for another type. */
+export function expectJson(key: string, value: Value): JsonData {
+  return isDocument(value) ? rootOf(value) : mismatch(key, value, 'json')
+}
+
+function mismatch(key: string, value: Value, wanted: ValueType | 'json'): never {
   throw new RingKvError(
     'TYPE_MISMATCH',
     `the key "${key}" holds a value of type ${typedValue(value).type}, not ${wanted}`,

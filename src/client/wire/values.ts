@@ -3,12 +3,15 @@
  * module converts them to and from the wire form, and the typed form that src/versions evaluates.
  *
  * Integers are always returned as `bigint`, so that no precision is lost above 2^53; safe integers
- * are also accepted as input. Fractions are rejected: RingKV has no floating-point type, and silent
- * rounding would be worse than an error.
+ * are also accepted as input. A bare fraction is rejected, since it would make the type of a key
+ * depend on the value of a number; `json(19.99)` stores it as a document (documents.ts).
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { parseJson } from '../../versions/json/canonicalize.ts'
+import { fromUtf8 } from '../../versions/json/text.ts'
+import { documentOf, documentText, isDocument, type JsonDocument } from './documents.ts'
 import { checkText } from './texts.ts'
 import {
   INT_MAX,
@@ -20,19 +23,31 @@ import { kindOf } from '../../net/wire/oneof.ts'
 
 /**
  * A scalar to write: text, bytes, or an integer in the signed 64-bit range. A `number` must be a
- * safe integer (`INVALID_ARGUMENT`); a `bigint` out of range throws `OVERFLOW`.
+ * safe integer (`INVALID_ARGUMENT`); a `bigint` out of range throws `OVERFLOW`. Concurrent writes
+ * of an integer merge as a counter: their changes add up. Keep a price or an id in a document.
  */
 export type ScalarInput = string | Uint8Array | bigint | number
 /** A value to write: a scalar, or a list of scalars, which may have mixed types. */
 export type ValueInput = ScalarInput | readonly ScalarInput[]
 
+/** A value of any type to write: also a document, which is a plain object or `json(value)`. */
+export type AnyValueInput = ValueInput | object
+
 /** A scalar as returned by reads. Integers are always `bigint`. */
 export type Scalar = string | Uint8Array | bigint
-/** A value as returned by reads: text, bytes, an integer, or a list of those. */
+/**
+ * The default type of the values that reads return: text, bytes, an integer, or a list of those. To
+ * read documents, give the read a type argument, such as `Cart` or `AnyValue`.
+ */
 export type Value = Scalar | readonly Scalar[]
 
-/** The name of a value's type. */
-export type ValueType = TypedValue['type']
+/** A value of any type as returned by reads. */
+export type AnyValue = Value | JsonDocument
+/** The type in which a written value is read back. */
+export type Stored<Input> = Input extends ValueInput ? Value : Input
+
+/** The name of the type of a `Value`. */
+export type ValueType = 'int' | 'string' | 'bytes' | 'list'
 
 export type WireScalar = wire.Scalar.$Properties
 export type WireValue = wire.Value.$Properties
@@ -48,10 +63,13 @@ export function isList<Input>(input: Input): input is Extract<Input, readonly un
  * Throws `INVALID_ARGUMENT` for a fraction or ill-formed text, and `OVERFLOW` for an integer beyond
  * 64 bits. The error names `key`.
  */
-export function encodeValue(input: ValueInput, key: Key): WireValue {
-  if (isList(input)) return { list: { elements: encodeElements(input, key) } }
+export function encodeValue(input: AnyValueInput, key: Key): WireValue {
+  if (typeof input === 'object' && isDocument(input))
+    return { json: documentText(input, () => `the value of "${keyText(key)}"`) }
+  if (Array.isArray(input))
+    return { list: { elements: encodeElements(input as ScalarInput[], key) } }
   checkTexts(input, key)
-  return encodeScalar(input)
+  return encodeScalar(input as ScalarInput)
 }
 
 /** As `encodeValue`, for the elements of a list. */
@@ -76,13 +94,17 @@ function encodeScalar(input: ScalarInput): WireScalar {
   return { int: toInt(input) }
 }
 
-/** `undefined` for an absent value. Bytes are copied, since the wire's are views into a frame. */
+/**
+ * `undefined` for an absent value. Bytes are copied, since the wire's are views into a frame. The
+ * result may be a document: the declared type is the default that programs see.
+ */
 export function decodeValue(encoded: WireValue | null | undefined): Value | undefined {
   if (encoded === null || encoded === undefined) return undefined
   const kind = encoded.kind ?? kindOf(encoded)
   if (kind === 'string' || kind === 'int') return encoded[kind]!
   if (kind === 'bytes') return new Uint8Array(encoded.bytes!)
   if (kind === 'list') return (encoded.list!.elements ?? []).map(decodeValue) as Scalar[]
+  if (kind === 'json') return documentOf(encoded.json!) as unknown as Value
   kind satisfies undefined
   throw new RingKvError(
     'INTERNAL',
@@ -93,11 +115,13 @@ export function decodeValue(encoded: WireValue | null | undefined): Value | unde
 // ---- to typed values and back -------------------------------------------------------------------
 
 /** Converts to the typed form used by src/versions. Bytes are not copied. Throws like `toInt`. */
-export function typedValue(input: ValueInput): TypedValue
-export function typedValue(input: ValueInput | undefined): TypedValue | undefined
-export function typedValue(input: ValueInput | undefined): TypedValue | undefined {
+export function typedValue(input: AnyValueInput): TypedValue
+export function typedValue(input: AnyValueInput | undefined): TypedValue | undefined
+export function typedValue(input: AnyValueInput | undefined): TypedValue | undefined {
   if (input === undefined) return undefined
-  return isList(input) ? { type: 'list', value: input.map(typedScalar) } : typedScalar(input)
+  if (isDocument(input)) return parseJson(documentText(input, () => 'the document'))
+  const value = input as ValueInput
+  return isList(value) ? { type: 'list', value: value.map(typedScalar) } : typedScalar(value)
 }
 
 export function typedScalar(input: ScalarInput): TypedScalar {
@@ -106,11 +130,12 @@ export function typedScalar(input: ScalarInput): TypedScalar {
   return { type: 'int', value: toInt(input) }
 }
 
-/** Converts to the form that programs read. Bytes are not copied. */
+/** Converts to the form that programs read, typed as in `decodeValue`. Bytes are not copied. */
 export function untypedValue(typed: TypedValue): Value
 export function untypedValue(typed: TypedValue | undefined): Value | undefined
 export function untypedValue(typed: TypedValue | undefined): Value | undefined {
   if (typed === undefined) return undefined
+  if (typed.type === 'json') return documentOf(fromUtf8(typed.value)) as unknown as Value
   return typed.type === 'list' ? typed.value.map(({ value }) => value) : typed.value
 }
 
@@ -132,7 +157,7 @@ export function toInt(input: bigint | number): bigint {
   throw new RingKvError(
     'INVALID_ARGUMENT',
     `${what} is not a valid value: use a string, a Uint8Array, a bigint, a safe integer, ` +
-      'or an array of those',
+      'or an array of those; write other JSON as a plain object or as json(value)',
   )
 }
 
@@ -143,7 +168,7 @@ function describe(input: unknown): string {
 }
 
 /** Throws `INVALID_ARGUMENT` if the value, or an element of it, is ill-formed text. */
-export function checkTexts(input: ValueInput, key: Key): void {
+export function checkTexts(input: AnyValueInput, key: Key): void {
   if (typeof input === 'string') checkText(input, () => `the value of "${keyText(key)}"`)
   if (!isList(input)) return
   input.forEach((element, index) => {

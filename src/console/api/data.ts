@@ -19,7 +19,7 @@ export interface KeyspaceRow {
 }
 
 export interface ShownValue {
-  readonly type: 'string' | 'bytes' | 'int' | 'list' | 'deleted'
+  readonly type: 'string' | 'bytes' | 'int' | 'list' | 'json' | 'deleted'
   readonly text: string
   readonly bytes: number
   /** `text` is only the beginning of the value. */
@@ -115,6 +115,15 @@ export interface ConflictSide {
   readonly clock: readonly ClockEntry[]
 }
 
+/** A field of a document that could not be merged. Its values are JSON; null = absent. */
+export interface ConflictField {
+  readonly path: string
+  readonly base: string | null
+  readonly theirs: string | null
+  readonly mine: string | null
+  readonly isTruncated: boolean
+}
+
 export interface ConflictDetail {
   readonly at: number
   readonly outcome: Outcome
@@ -127,6 +136,9 @@ export interface ConflictDetail {
   readonly theirs: ConflictSide | null
   readonly mine: ConflictSide
   readonly diff: readonly DiffBlock[]
+  readonly fields: readonly ConflictField[]
+  /** The number of further conflicting fields. */
+  readonly moreFields: number
   /** The result of a merge. */
   readonly merged: ShownValue | null
   /** The command that explains this conflict. */

@@ -6,8 +6,14 @@ import { keyBytes, timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { ConflictRecord } from '../../shard/rows/conflict-codec.ts'
 import type { Read } from '../../shard/messages/request.ts'
 import type { RejectedWrite } from '../../txn/types.ts'
+import { fromUtf8 } from '../../versions/json/text.ts'
 import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
-import type { ConflictExplanation, ConflictSide, VectorClock } from '../../versions/version.ts'
+import type {
+  ConflictExplanation,
+  ConflictingField,
+  ConflictSide,
+  VectorClock,
+} from '../../versions/version.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { wire } from './protobuf.ts'
 import { keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
@@ -81,7 +87,16 @@ function encodeExplanation(explanation: ConflictExplanation): wire.Conflict.$Pro
     mine: encodeSide(mine),
     cause: detail?.kind === 'unknown' ? detail.cause : '',
     overlap: detail?.kind === 'overlap' ? { start: detail.start, end: detail.end } : null,
+    ...(detail?.kind === 'fields'
+      ? { fields: detail.fields.map(encodeField), fieldCount: detail.count }
+      : undefined),
   }
+}
+
+function encodeField(field: ConflictingField): wire.ConflictField.$Properties {
+  const text = (side: 'base' | 'theirs' | 'mine'): string => fromUtf8(field[side]?.value ?? '')
+  const { path, truncated } = field
+  return { path, base: text('base'), theirs: text('theirs'), mine: text('mine'), truncated }
 }
 
 function encodeSide(side: ConflictSide): wire.ConflictSide.$Properties {

@@ -4,6 +4,7 @@
  */
 import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { ListBounds } from '../../versions/list-access.ts'
+import { decodePatch } from './document-codec.ts'
 import { decodeBounds, decodePop, LENGTH_ONLY, type VersionedContext } from './list-codec.ts'
 import type { wire } from './protobuf.ts'
 import { decodeDelete, decodeIncrement, decodeListEdit, decodePut } from './write-codec.ts'
@@ -20,6 +21,7 @@ export const WRITES = {
   listPrepend: (context, body) => decodeListEdit(context, 'prepend', body),
   listRemove: (context, body) => decodeListEdit(context, 'remove', body),
   listPop: decodePop,
+  patch: decodePatch,
 } satisfies { readonly [Kind in OperationKind]?: DecodeWrite<Body<Kind>> }
 
 export type WriteKind = keyof typeof WRITES

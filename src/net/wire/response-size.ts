@@ -37,6 +37,8 @@ export function shrinkResponse(
             written: {
               ...result.written,
               value: null,
+              // The context of a merge is of use only with its value.
+              ...(result.written.value == null ? undefined : { context: null }),
               valueTooLarge: result.written.value != null,
             },
           },

@@ -22,7 +22,7 @@ import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeRow } from './read-codec.ts'
 import { wire } from './protobuf.ts'
 import { boundOf, invalid, keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
-import { decodeValue } from './value-codec.ts'
+import { decodeValueOf } from './document-codec.ts'
 import { encodeWriteResult } from './write-codec.ts'
 import { READS, WRITES, type ReadKind, type WriteKind } from './operations.ts'
 import { kindOf } from './oneof.ts'
@@ -171,15 +171,17 @@ function decodeWrite(
   )
 }
 
-function decodeCompare(context: RequestContext, compare: wire.Compare.$Properties): Compare {
+function decodeCompare(context: VersionedContext, compare: wire.Compare.$Properties): Compare {
   const keyspace = keyspaceOf(context, compare.keyspace).id
   const key = keyOf(context, compare.key)
   const { exists, value, timestamp: at } = compare
   if (value !== null && value !== undefined) {
     const relation = decodeRelation(compare.relation)
-    const target = decodeValue(value)
+    const target = decodeValueOf(context, key, value)
     if (!isOrdered(target) && (relation === '<' || relation === '>')) {
-      throw invalid(`${target.type}s can be compared as equal or not equal only`)
+      throw invalid(
+        `${target.type === 'json' ? 'document' : target.type}s can be compared as equal or not equal only`,
+      )
     }
     return { kind: 'value', keyspace, key, relation, value: target }
   }

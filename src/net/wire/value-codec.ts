@@ -4,6 +4,8 @@
  * response's value is never modified.
  */
 import { unreachable } from '../../base/assert.ts'
+import { parseJson } from '../../versions/json/canonicalize.ts'
+import { fromUtf8 } from '../../versions/json/text.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import type { wire } from './protobuf.ts'
 import { invalid } from './request-context.ts'
@@ -23,6 +25,8 @@ export function decodeValue(value: wire.Value.$Properties | null | undefined): V
       return { type: kind, value: value!.bytes! }
     case 'list':
       return { type: kind, value: decodeScalars(value!.list!.elements) }
+    case 'json':
+      return parseJson(value!.json!)
     default:
       kind satisfies undefined
       throw invalid('a value is missing, or of a type that this server does not know')
@@ -37,6 +41,7 @@ export function decodeScalars(
 }
 
 export function encodeValue(value: Value): wire.Value.$Properties {
+  if (value.type === 'json') return { json: fromUtf8(value.value) }
   return value.type === 'list'
     ? { list: { elements: value.value.map(encodeScalar) } }
     : encodeScalar(value)

@@ -12,12 +12,13 @@ import type { ListEdit } from '../../versions/edit.ts'
 import { expiryProblem } from '../../versions/expiry.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Policy, WriteOutcome } from '../../versions/version.ts'
+import { decodeRules, decodeValueOf, requireDocuments } from './document-codec.ts'
 import { supportsQueues, type VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { wire } from './protobuf.ts'
 import { bytesOf, checkValueSize, invalid, keyOf, keyspaceOf } from './request-context.ts'
 import type { RequestContext } from './request-context.ts'
-import { decodeScalars, decodeValue, encodeValue } from './value-codec.ts'
+import { decodeScalars, encodeValue } from './value-codec.ts'
 
 type Put = Extract<WriteOperation, { op: 'put' }>
 
@@ -42,9 +43,9 @@ export function decodePut(
 ): WriteOperation {
   const keyspace = keyspaceOf(context, request.keyspace).id
   const key = keyOf(context, request.key)
-  const value = decodeValue(request.value)
+  const value = decodeValueOf(context, key, request.value)
   checkValueSize(context, key, valueBytes(value))
-  const put: Put = {
+  let put: Put = {
     op: 'put',
     keyspace,
     key,
@@ -55,6 +56,7 @@ export function decodePut(
     policy: decodePolicy(request.onConflict),
     ifAbsent: request.ifAbsent ?? false,
   }
+  if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
   const problem = expiryProblem(put.expiry)
   if (problem !== undefined) throw invalid(problem)
   const ttlMicros = request.ttlMicros ?? 0
@@ -93,16 +95,19 @@ export function decodeDelete(
 
 /** @throws RingKvError */
 export function decodeIncrement(
-  context: RequestContext,
+  context: VersionedContext,
   request: wire.IncrementRequest.$Properties,
 ): WriteOperation {
-  return {
+  const increment = {
     op: 'increment',
     keyspace: keyspaceOf(context, request.keyspace).id,
     key: keyOf(context, request.key),
     // Zero is not on the wire, and the generated default is a number.
     by: BigInt(request.by ?? 0),
-  }
+  } as const
+  if (!request.ttlMicros) return increment
+  requireDocuments(context, 'an increment with a TTL')
+  return { ...increment, ttlMicros: request.ttlMicros }
 }
 
 /** @throws RingKvError */
@@ -160,9 +165,14 @@ export function encodePolicy(policy: Policy): wire.ConflictPolicy {
   }
 }
 
+/** A write's result with the context of its version, if the writer may have that. */
+export interface Written extends WriteResult {
+  readonly context?: Uint8Array | undefined
+}
+
 /** `generatedId` is the id that the gateway generated because the request had none. */
 export function encodeWriteResult(
-  result: WriteResult,
+  result: Written,
   generatedId?: OperationId,
 ): wire.WriteResponse.$Properties {
   return {
@@ -170,6 +180,7 @@ export function encodeWriteResult(
     timestamp: result.timestamp,
     value: result.value === undefined ? null : encodeValue(result.value),
     id: generatedId === undefined ? null : encodeOperationId(generatedId),
+    context: result.context ?? null,
   }
 }
 

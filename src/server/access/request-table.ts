@@ -60,6 +60,7 @@ export const REQUESTS: {
   listPrepend: { metric: 'list_edit', firstKey: ownKey, authorize: checkEdit },
   listRemove: { metric: 'list_edit', firstKey: ownKey, authorize: checkEdit },
   listPop: { metric: 'list_pop', firstKey: ownKey, authorize: checkEdit },
+  patch: { metric: 'patch', firstKey: ownKey, authorize: checkEdit },
   listLength: { metric: 'list_read', firstKey: ownKey, authorize: checkRead },
   listRange: { metric: 'list_read', firstKey: ownKey, authorize: checkRead },
   listWait: { metric: 'list_wait', firstKey: ownKey, authorize: checkRead },

@@ -10,6 +10,7 @@ import { invalid } from '../../net/wire/request-context.ts'
 import { settingsProblem } from '../../placement/state/settings.ts'
 import { actorProblem, storeActor } from '../../versions/actor.ts'
 import { BLOCK_BYTES_MAX, RowCursor } from '../../versions/row-block.ts'
+import { isWellFormedValue } from '../../versions/value-codec.ts'
 import { greatestCounter } from '../../versions/vector-clock.ts'
 import { writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
@@ -67,7 +68,9 @@ function checkRow(row: RowCursor, asOf: number): void {
   }
 }
 
-function versionProblem({ clock, dot, author, timestamp }: Version): string | undefined {
+function versionProblem({ clock, dot, author, timestamp, value }: Version): string | undefined {
+  // Apply parses a document without validating it.
+  if (value?.type === 'json' && !isWellFormedValue(value)) return 'its JSON is not canonical'
   if (Math.max(greatestCounter(clock), dot.counter) > timestamp + COUNTER_AHEAD_MAX) {
     return 'its clock is far ahead of its timestamp'
   }

@@ -4,10 +4,11 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyspaceId, token, type Token } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
+import { requireDocuments } from '../../net/wire/document-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Keyspace } from '../../placement/state/keyspaces.ts'
-import { RowCursor } from '../../versions/row-block.ts'
+import { hasDocument, RowCursor } from '../../versions/row-block.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { checkBlock } from './check-block.ts'
 import { checkFormat, notInMap } from './export-rows.ts'
@@ -49,6 +50,7 @@ export async function importRows(
   checkFormat(format)
   const keyspace = hiddenKeyspace(view, id)
   checkBlock(block, keyspace.hidden.asOf)
+  if (hasDocument(block)) requireDocuments({ view }, 'a backup with JSON documents')
   await distribute(view, calls, keyspace, block)
 }
 

@@ -67,6 +67,12 @@ const DEFERRED_BYTES_MAX = 128 * 1024
 /** Bytes after which `run` takes no more deferred lanes: about a millisecond of work. */
 const RUN_BYTES = 64 * 1024
 
+/**
+ * Bytes of parsed JSON after which `run` leaves the remaining entries to the next turn. A replica
+ * that catches up on patches would otherwise block the event loop for seconds.
+ */
+const RUN_PARSED_BYTES = 4 << 20
+
 function isNormal({ type }: Entry): boolean {
   return type === 'normal'
 }
@@ -166,7 +172,14 @@ export class ApplyPump {
     this.takeDeferred()
     const lanes = this.runnable
     this.runnable = []
-    for (const lane of lanes) this.runLane(lane)
+    let parsedBytes = 0
+    for (let i = 0; i < lanes.length; i++) {
+      parsedBytes += this.runLane(lanes[i]!, RUN_PARSED_BYTES - parsedBytes)
+      if (parsedBytes < RUN_PARSED_BYTES) continue
+      this.runnable = [...lanes.slice(i + 1), ...this.runnable]
+      this.options.scheduler.endOfTurn(this.options.wake)
+      break
+    }
     this.reader.start()
     this.batches.writeIfNeeded()
   }
@@ -218,12 +231,14 @@ export class ApplyPump {
     if (this.dueCount > 0) this.options.scheduler.endOfTurn(this.options.wake)
   }
 
-  private runLane(lane: Lane): void {
+  /** Returns the bytes of JSON that it has parsed. */
+  private runLane(lane: Lane, parsedBytesMax: number): number {
     lane.deferredBytes = 0
+    let parsedBytes = 0
     while (lane.committed.length > 0 && !lane.waiting && !lane.removed && !lane.paused) {
-      if (this.batches.isBehind) {
+      if (this.batches.isBehind || parsedBytes >= parsedBytesMax) {
         this.runnable.push(lane)
-        return
+        break
       }
       const batch = lane.committed[0]!
       const entry = batch.entries[lane.position]
@@ -236,12 +251,14 @@ export class ApplyPump {
       const rows = this.applyOne(lane, entry)
       if (rows !== undefined) {
         this.awaitRows(lane, rows)
-        return
+        break
       }
+      if (entry.type === 'normal') parsedBytes += lane.target.state.parsedBytes ?? 0
       lane.position++
       this.batches.applied(lane, entry.data.length)
       lane.target.entryApplied(entry)
     }
+    return parsedBytes
   }
 
   private applyOne(lane: Lane, entry: Entry): PendingRows | undefined {

@@ -29,6 +29,8 @@ export interface ReplicatedState {
   readonly pendingRows: number
   /** Approximate size of those rows. A small entry may move a large value to the history table. */
   readonly pendingBytes: number
+  /** Bytes of JSON that the last `apply` parsed. A small entry may patch a large document. */
+  readonly parsedBytes?: number
   /** Whether apply may be deferred briefly, because no caller waits for it. */
   readonly mayDeferApply: boolean
   /**

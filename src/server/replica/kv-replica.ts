@@ -93,6 +93,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   private reportedLeadership = NO_LEADERSHIP
   private lastKnownLeader: (KnownLeader & { readonly replica: ReplicaId }) | undefined
   private closed = false
+  parsedBytes = 0
   private locksReleased = false
 
   constructor(raft: RawNode, machine: ShardMachine, environment: ReplicaEnvironment) {
@@ -345,6 +346,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     const { leader } = this
     const result = this.machine.apply(index, term, batch, leader !== undefined)
     if (result.kind === 'needs') return this.pending(result.fetch)
+    this.parsedBytes = result.parsedBytes ?? 0
     this.decodedBatches.delete(index)
     // A leader starts serving when the first entry of its term is applied.
     if (leader !== undefined && !this.reportedLeadership.serving) this.reportLeadership()

@@ -153,6 +153,12 @@ export class Proposals {
     this.locks.proposed(command)
   }
 
+  /** Moves those of `calls` that are in the open batch ahead of its other commands. */
+  moveToFront(calls: ReadonlySet<CommandCall>): void {
+    const others = this.open.filter((call) => !calls.has(call))
+    this.open = [...this.open.filter((call) => calls.has(call)), ...others]
+  }
+
   /** Marks the open batch as awaited, so that it is proposed as soon as possible. */
   expedite(): void {
     if (this.open.length === 0) return

@@ -288,6 +288,7 @@ export class ShardLeader {
   ): void {
     assert(replies.length === calls.length, 'one reply per command')
     stages.applied(index)
+    const deferred: CommandCall[] = []
     for (let i = 0; i < replies.length; i++) {
       const call = calls[i]!
       const reply = replies[i]!
@@ -297,12 +298,20 @@ export class ShardLeader {
         this.retry(call)
         continue
       }
+      if (reply.kind === 'deferred') {
+        deferred.push(call)
+        continue
+      }
       if (call.command.kind === 'prepare' && !acquiredLocks(reply)) {
         this.lockWaiters.released(call.command.id)
         this.reservations?.release(operationKey(call.command.id))
       }
       call.onOutcome({ kind: 'reply', reply })
     }
+    if (deferred.length === 0) return
+    // Behind newer commands, they could be deferred again and again.
+    for (const call of deferred) this.retry(call)
+    this.proposals.moveToFront(new Set(deferred))
   }
 
   private openReservations(): ShardReservations {

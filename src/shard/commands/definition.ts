@@ -14,8 +14,8 @@ import type { CommandReply } from '../messages/request.ts'
 export interface CommandDefinition<C extends Command = Command> {
   /** First byte of the encoded command. It is stored in Raft logs, so it must never change. */
   readonly number: number
-  /** Evaluation version that introduced the command. Defaults to 1. */
-  readonly since?: number
+  /** The lowest evaluation version of an entry that may contain the command. Defaults to 1. */
+  since?(command: C): number
   /** Whether the outcome is recorded under the command's operation id, for deduplication. */
   readonly recorded: C extends RecordedCommand ? true : false
   /** Writes the fields that follow the command number. */

@@ -22,7 +22,7 @@ type FinishImport = CommandOf<'finish-import'>
 
 export const finishImport: CommandDefinition<FinishImport> = {
   number: 14,
-  since: 2,
+  since: () => 2,
   recorded: false,
   encode(writer, { keyspace, asOf, range, counted }) {
     writer.varint(keyspace).varint(asOf).varint(range.start).varint(range.end)

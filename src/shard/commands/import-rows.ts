@@ -9,11 +9,11 @@
 import { MalformedBytes } from '../../base/bytes.ts'
 import { timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
-import { RowCursor } from '../../versions/row-block.ts'
+import { hasDocument, RowCursor } from '../../versions/row-block.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
 import { DONE, STALE_EPOCH } from '../evaluation/replies.ts'
-import type { CommandOf } from '../messages/command.ts'
+import { DOCUMENTS_SINCE, type CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readKeyspace, readTimestamp } from '../rows/field-codecs.ts'
 import type { HeadPlace } from '../state/head-entry.ts'
@@ -27,7 +27,7 @@ const CLOSED = makeRejection('CONFLICT', 'the import is finished and accepts no 
 
 export const importRows: CommandDefinition<Import> = {
   number: 13,
-  since: 2,
+  since: ({ block }) => (hasDocument(block) ? DOCUMENTS_SINCE : 2),
   recorded: false,
   encode(writer, { keyspace, asOf, block }) {
     writer.varint(keyspace).varint(asOf).bytes(block)

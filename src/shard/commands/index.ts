@@ -53,7 +53,7 @@ export function definitionOf(command: Command): CommandDefinition {
 
 /** The lowest evaluation version of an entry that may contain this command. */
 export function evaluationNeededBy(command: Command): number {
-  return definitionOf(command).since ?? 1
+  return definitionOf(command).since?.(command) ?? 1
 }
 
 /** Whether this is a client command, whose outcome is recorded under its operation id. */

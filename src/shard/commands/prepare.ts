@@ -7,6 +7,7 @@
 import { voteOf } from '../../txn/participant.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
 import { knownVote, participantReply } from '../evaluation/replies.ts'
+import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { CommandOf } from '../messages/command.ts'
@@ -33,6 +34,7 @@ type Prepare = CommandOf<'prepare'>
 
 export const prepare: CommandDefinition<Prepare> = {
   number: 2,
+  since: ({ writes }) => evaluationOf(writes),
   recorded: true,
   encode(writer, command) {
     writeIdentity(writer, command)
@@ -74,6 +76,7 @@ export const prepare: CommandDefinition<Prepare> = {
 function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
   const known = knownVote(context, command.id, command.participants)
   if (known !== undefined) return known
+  if (isDeferred(context, command.writes)) return DEFERRED
   const work = new TransactionWork(context, command.author)
   const stop =
     work.checkParticipants(command.participants.length) ??

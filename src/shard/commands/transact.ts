@@ -4,6 +4,7 @@
  * if all of them succeed.
  */
 import { knownReply, record } from '../evaluation/replies.ts'
+import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { CommandOf } from '../messages/command.ts'
@@ -25,6 +26,7 @@ type Transact = CommandOf<'transact'>
 
 export const transact: CommandDefinition<Transact> = {
   number: 1,
+  since: ({ then, otherwise, compares }) => evaluationOf([...then, ...otherwise], compares),
   recorded: true,
   encode(writer, command) {
     writeIdentity(writer, command)
@@ -58,10 +60,11 @@ export const transact: CommandDefinition<Transact> = {
 function applyTransact(context: EntryContext, command: Transact): CommandReply {
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
+  const operations = [...command.then, ...command.otherwise]
+  if (isDeferred(context, operations)) return DEFERRED
   const work = new TransactionWork(context, command.author)
-  const operations = command.then.length + command.otherwise.length
   const stop =
-    work.checkSize(operations, [...command.then, ...command.otherwise]) ??
+    work.checkSize(operations.length, operations) ??
     work.read(command.reads, command.ranges) ??
     work.lockCompares(command.compares)
   if (stop !== undefined) return stopReply(context, command, stop)

@@ -1,4 +1,5 @@
 /** The `write` command applies one single-key write, deduplicated by its operation id. */
+import { encodeContext } from '../../versions/context.ts'
 import {
   APPLIED_ONCE,
   knownReply,
@@ -8,19 +9,26 @@ import {
   STALE_EPOCH,
 } from '../evaluation/replies.ts'
 import { conflictRejection } from '../evaluation/conflict-rejection.ts'
+import { DEFERRED, isDeferred, needsDocuments } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'
-import type { CommandOf } from '../messages/command.ts'
+import { DOCUMENTS_SINCE, type CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readOperationId } from '../rows/field-codecs.ts'
 import type { CommandDefinition } from './definition.ts'
-import { WRITES, readWriteOperation, writeOperation } from '../evaluation/operations.ts'
+import {
+  WRITES,
+  readWriteOperation,
+  revealsVersion,
+  writeOperation,
+} from '../evaluation/operations.ts'
 
 type Write = CommandOf<'write'>
 
 export const write: CommandDefinition<Write> = {
   number: 0,
+  since: (command) => (needsDocuments(command.write) ? DOCUMENTS_SINCE : 1),
   recorded: true,
   encode(writer, command) {
     writeIdentity(writer, command)
@@ -43,6 +51,7 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
   const { write } = command
+  if (context.parsedBytes > 0 && isDeferred(context, [write])) return DEFERRED
   const entry = context.locate(write.keyspace, write.key)
   if (entry === 'elsewhere') return STALE_EPOCH
   if ('code' in entry) return reject(context, command, entry)
@@ -64,8 +73,16 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
       state.writeHead(entry, version)
       const outcomes = outcome === 'APPLIED' ? APPLIED_ONCE : [outcome]
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
-      const value = evaluated.returned
-      return { kind: 'written', result: { outcome, timestamp: writeTimestamp, value } }
+      const result = { outcome, timestamp: writeTimestamp, value: evaluated.returned }
+      // An older gateway cannot decode a reply with a context.
+      const isWanted = context.needsReplies && context.batch.evaluationVersion >= DOCUMENTS_SINCE
+      if (!isWanted || !revealsVersion(write, outcome)) return { kind: 'written', result }
+      const seen = {
+        incarnation: state.incarnation,
+        timestamp: writeTimestamp,
+        clock: version.clock,
+      }
+      return { kind: 'written', result, context: encodeContext(write.keyspace, write.key, seen) }
     }
     case 'unchanged': {
       // Without a record, a delayed duplicate could take an element that arrives later.

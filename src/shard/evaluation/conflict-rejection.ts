@@ -6,6 +6,7 @@
 import { keyText } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
+import { describePointer } from '../../versions/json/text.ts'
 import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
 
 /** Maximum number of keys listed in the message, about as many as fit in an abort record. */
@@ -26,6 +27,14 @@ function messageOf(rejected: readonly RejectedWrite[]): string {
   const more = rejected.length - names.length
   const keys = names.join(', ') + (more > 0 ? ` and ${more} more` : '')
   return rejected.length === 1
-    ? `the write of key ${keys} conflicts with what is stored`
+    ? `the write of key ${keys} conflicts with what is stored${fieldsOf(rejected[0]!)}`
     : `the writes of keys ${keys} conflict with what is stored`
+}
+
+/** Names the conflicting fields of a document. */
+function fieldsOf({ conflict: { detail } }: RejectedWrite): string {
+  if (detail?.kind !== 'fields') return ''
+  const paths = detail.fields.slice(0, NAMED_MAX).map(({ path }) => describePointer(path))
+  const more = detail.count - paths.length
+  return ` at ${paths.join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

@@ -53,6 +53,8 @@ export class EntryContext {
    * it.
    */
   needsReplies = true
+  /** Bytes of JSON that the entry has parsed. No cache reduces the count, so replicas agree. */
+  parsedBytes = 0
   /** Set once a command has split the shard. */
   split: PlannedSplit | undefined = undefined
   /** Write timestamp of the current command. */

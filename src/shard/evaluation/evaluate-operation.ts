@@ -20,9 +20,14 @@ import { asList, notAList, popList } from '../../versions/list-access.ts'
 import type { Value } from '../../versions/value.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import { sideOf } from '../../versions/explain.ts'
-import type { Context, Version, WriteOutcome } from '../../versions/version.ts'
+import type { ConflictExplanation, Context, Version, WriteOutcome } from '../../versions/version.ts'
 import type { WriteInput } from '../../versions/write-input.ts'
-import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
+import {
+  DOCUMENTS_SINCE,
+  type OperationOf,
+  type PopOperation,
+  type WriteOperation,
+} from '../messages/command.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
@@ -36,6 +41,8 @@ export type Evaluated =
       readonly returned: Value | undefined
       /** Earliest expiry of the live versions that the result was derived from; 0 = none. */
       readonly builtOnExpiry: Timestamp
+      /** An increment created the value, with its TTL. */
+      readonly startsTtl?: boolean
     }
   /** The write was already applied and has no effect. */
   | { readonly kind: 'duplicate'; readonly version: Version }
@@ -82,10 +89,20 @@ export function evaluateEdit(
   const { writeTimestamp, state, batch } = context
   const current = tentative ?? context.head(entry)
   const edited = editValue(current?.value, write, batch.limits.valueBytes)
+  context.parsedBytes += edited.parsedBytes ?? 0
   if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
+  const expiry = firstExpiry(write, writeTimestamp)
   return {
     kind: 'write',
-    version: editedVersion(current, edited.value, writeTimestamp, state.incarnation, author),
+    version: editedVersion(
+      current,
+      edited.value,
+      writeTimestamp,
+      state.incarnation,
+      author,
+      expiry,
+    ),
+    startsTtl: expiry !== 0 && current?.value === undefined,
     outcome: 'APPLIED',
     storeDot: true,
     returned: 'omitValue' in write ? undefined : edited.value,
@@ -155,6 +172,7 @@ export function evaluateCompared(
     actor: author,
     ifAbsent,
     author,
+    mergeRules: isPut ? write.mergeRules : undefined,
   }
   const policy = write.policy ?? context.rules(keyspace)!.policy
   const input: WriteInput = {
@@ -162,6 +180,7 @@ export function evaluateCompared(
     incoming,
     policy,
     legacyMerge: batch.evaluationVersion < CORRECTED_MERGES_SINCE,
+    mergesCreations: batch.evaluationVersion >= DOCUMENTS_SINCE,
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
@@ -185,6 +204,7 @@ export function evaluateCompared(
     case 'write': {
       const { version, outcome, storeDot, conflict } = evaluation
       if (conflict !== undefined) {
+        context.parsedBytes += parsedBytesOf(conflict)
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
         context.recordConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
       }
@@ -199,6 +219,7 @@ export function evaluateCompared(
       return evaluation
     case 'conflict': {
       const { explanation } = evaluation
+      context.parsedBytes += parsedBytesOf(explanation)
       const unresolved = { outcome: undefined, explanation, merged: undefined }
       context.recordConflict({ keyspace, key, policy, ...unresolved })
       const conflict = truncateExplanation(explanation, SIDE_BOUNDS)
@@ -220,6 +241,18 @@ export function requestedExpiry(
   at: Timestamp,
 ): Timestamp {
   return put.ttlMicros === undefined ? put.expiry : endOfTtl(at, put.ttlMicros)
+}
+
+/** The expiry of a value that an edit creates at `at`. */
+export function firstExpiry(edit: WriteOperation & Edit, at: Timestamp): Timestamp {
+  return edit.ttlMicros === undefined ? NEVER : endOfTtl(at, edit.ttlMicros)
+}
+
+/** An upper bound on the JSON that resolving a conflict has parsed. */
+function parsedBytesOf({ base, theirs, mine }: ConflictExplanation): number {
+  if (mine.value?.type !== 'json' || theirs?.value?.type !== 'json') return 0
+  const baseBytes = base?.value?.type === 'json' ? base.value.value.length : 0
+  return baseBytes + theirs.value.value.length + mine.value.value.length
 }
 
 /** The context that a read of the key would return now. */

@@ -3,13 +3,21 @@
  */
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { timestamp, type Key, type KeyspaceId } from '../../base/ids.ts'
-import { LIST_EDITS, type Edit, type ListEdit } from '../../versions/edit.ts'
+import { type Edit, type ListEdit } from '../../versions/edit.ts'
 import { asList, popList } from '../../versions/list-access.ts'
 import { editValue } from '../../versions/operations.ts'
 import { readScalar, valueBytes, writeValue } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
-import type { Version } from '../../versions/version.ts'
+import type { Version, WriteOutcome } from '../../versions/version.ts'
 import type { OperationOf, TransactOperation, WriteOperation } from '../messages/command.ts'
+import {
+  patchBytes,
+  readPatchStep,
+  readRule,
+  rulesBytes,
+  writePatchStep,
+  writeRule,
+} from '../messages/document-codec.ts'
 import { readDelete, readPut, writeComparedParts } from '../messages/operation-codec.ts'
 import { readKey, readKeyspace, readList, readMember, writeList } from '../rows/field-codecs.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -25,14 +33,19 @@ import {
 /** An operation's index is its byte in the log, so only append to this list. */
 const TAGS = [
   ...(['put', 'delete', 'increment', 'append', 'prepend', 'remove', 'get', 'pop'] as const),
-  // A prefix: the list edit that follows omits its value.
+  // A prefix: the list edit or patch that follows omits its value.
   'omit-value',
   // Puts with `ttlMicros`, which follows the value, and with `keepExpiry`.
   'put-with-ttl',
   'put-keeping-expiry',
+  ...(['patch', 'mergePatch', 'increment-with-ttl'] as const),
+  // A prefix with the merge rules of the put that follows.
+  'merge-rules',
 ] as const
+const MERGE_RULES = TAGS.indexOf('merge-rules')
 const OMIT_VALUE = TAGS.indexOf('omit-value')
-type Tag = (typeof TAGS)[number]
+type Prefix = 'omit-value' | 'merge-rules'
+type Tag = Exclude<(typeof TAGS)[number], Prefix>
 
 /** A key's value partway through the transaction; `lost` = it cannot be computed. */
 export type IntermediateValue = Value | 'absent' | 'lost'
@@ -77,7 +90,8 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
       if (put.ttlMicros !== undefined) writer.varint(put.ttlMicros)
     },
     decode: readPut,
-    bytes: ({ key, context, value }) => key.length + context.length + valueBytes(value),
+    bytes: ({ key, context, value, mergeRules }) =>
+      key.length + context.length + valueBytes(value) + (mergeRules ? rulesBytes(mergeRules) : 0),
     evaluate: evaluatePut,
     rebuild: (put) => ({ value: isBlind(put) && !put.ifAbsent ? put.value : 'lost' }),
   },
@@ -89,8 +103,14 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
     rebuild: (write) => ({ value: isBlind(write) ? 'absent' : 'lost' }),
   },
   increment: {
-    encode: (writer, { by }) => writer.i64(by),
-    decode: (reader, keyspace, key) => ({ op: 'increment', keyspace, key, by: reader.i64() }),
+    encode(writer, { by, ttlMicros }) {
+      writer.i64(by)
+      if (ttlMicros !== undefined) writer.varint(ttlMicros)
+    },
+    decode(reader, keyspace, key, tag) {
+      const increment = { op: 'increment', keyspace, key, by: reader.i64() } as const
+      return tag === increment.op ? increment : { ...increment, ttlMicros: reader.varint() }
+    },
     bytes: keyBytes,
     evaluate: evaluateEdit,
     rebuild: rebuildEdit,
@@ -98,6 +118,24 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
   append: listEdit('append'),
   prepend: listEdit('prepend'),
   remove: listEdit('remove'),
+  patch: {
+    encode: (writer, { steps }) => writeList(writer, steps, writePatchStep),
+    decode(reader, keyspace, key) {
+      return { op: 'patch', keyspace, key, steps: readList(reader, readPatchStep) }
+    },
+    bytes: ({ key, steps }) => key.length + patchBytes(steps),
+    evaluate: evaluateEdit,
+    rebuild: rebuildEdit,
+  },
+  mergePatch: {
+    encode: (writer, { patch }) => writer.latin1(patch.value),
+    decode(reader, keyspace, key) {
+      return { op: 'mergePatch', keyspace, key, patch: { type: 'json', value: reader.latin1() } }
+    },
+    bytes: ({ key, patch }) => key.length + valueBytes(patch),
+    evaluate: evaluateEdit,
+    rebuild: rebuildEdit,
+  },
   pop: {
     encode: (writer, { back, count }) => writer.bool(back).varint(count),
     decode(reader, keyspace, key) {
@@ -116,10 +154,11 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
 
 /** Index these with the `op` of the operation that is passed to the entry. */
 export const WRITES: Readonly<Record<WriteOperation['op'], WriteSpec<WriteOperation>>> = TABLE
-export const CODECS: Readonly<Record<Exclude<Tag, 'omit-value'>, Codec<TransactOperation>>> = {
+export const CODECS: Readonly<Record<Tag, Codec<TransactOperation>>> = {
   ...TABLE,
   'put-with-ttl': TABLE.put,
   'put-keeping-expiry': TABLE.put,
+  'increment-with-ttl': TABLE.increment,
   get: {
     encode: () => undefined,
     decode: (_reader, keyspace, key) => ({ op: 'get', keyspace, key }),
@@ -149,12 +188,24 @@ export function isBlind({ context, ownDots }: OperationOf<'put' | 'delete'>): bo
   return context.length === 0 && ownDots.length === 0
 }
 
+/**
+ * Whether the result of a write tells its writer the value of the new version. Only then may the
+ * writer get that version's context: paired with another value, it would erase unseen changes.
+ */
+export function revealsVersion(write: WriteOperation, outcome: WriteOutcome): boolean {
+  return outcome !== 'LOST' && write.op !== 'pop' && !('omitValue' in write)
+}
+
 export function writeOperation(writer: ByteWriter, operation: TransactOperation): void {
   let tag: Tag = operation.op
   if (operation.op === 'put') {
     if (operation.ttlMicros !== undefined) tag = 'put-with-ttl'
     else if (operation.keepExpiry === true) tag = 'put-keeping-expiry'
+    if (operation.mergeRules) writeList(writer.u8(MERGE_RULES), operation.mergeRules, writeRule)
   } else if ('omitValue' in operation) writer.u8(OMIT_VALUE)
+  else if (operation.op === 'increment' && operation.ttlMicros !== undefined) {
+    tag = 'increment-with-ttl'
+  }
   writer.u8(TAGS.indexOf(tag)).varint(operation.keyspace).latin1(operation.key)
   CODECS[tag].encode(writer, operation)
 }
@@ -163,14 +214,31 @@ export function writeOperation(writer: ByteWriter, operation: TransactOperation)
 export function readTransactOperation(reader: ByteReader): TransactOperation {
   const tag = readMember(reader, TAGS, 'operation')
   if (tag === 'omit-value') return readEditWithoutValue(reader)
+  if (tag === 'merge-rules') return readPutWithRules(reader)
   return CODECS[tag].decode(reader, readKeyspace(reader), readKey(reader), tag)
 }
 
 function readEditWithoutValue(reader: ByteReader): WriteOperation {
+  const edit = readAfterPrefix(reader)
+  if ('elements' in edit || edit.op === 'patch' || edit.op === 'mergePatch') {
+    return { ...edit, omitValue: true }
+  }
+  throw new MalformedBytes(`only a list edit or patch can omit its value, not ${edit.op}`)
+}
+
+function readPutWithRules(reader: ByteReader): WriteOperation {
+  const mergeRules = readList(reader, readRule)
+  const put = readAfterPrefix(reader)
+  if (put.op === 'put') return { ...put, mergeRules }
+  throw new MalformedBytes(`only a put can have merge rules, not ${put.op}`)
+}
+
+function readAfterPrefix(reader: ByteReader): TransactOperation {
   const tag = readMember(reader, TAGS, 'operation')
-  const op = LIST_EDITS.find((edit) => edit === tag)
-  if (op === undefined) throw new MalformedBytes(`only a list edit can omit its value, not ${tag}`)
-  return { ...TABLE[op].decode(reader, readKeyspace(reader), readKey(reader), op), omitValue: true }
+  if (tag === 'omit-value' || tag === 'merge-rules') {
+    throw new MalformedBytes('an operation has two prefixes')
+  }
+  return CODECS[tag].decode(reader, readKeyspace(reader), readKey(reader), tag)
 }
 
 /** @throws MalformedBytes if the bytes are not a write */

@@ -150,6 +150,7 @@ export class TransactionWork {
   /** Evaluates the operations in order. Each one sees the results of those before it. */
   run(operations: readonly TransactOperation[]): Stop | undefined {
     const conflicts: RejectedWrite[] = []
+    const { parsedBytes: parsedBefore, batch } = this.context
     for (const operation of operations) {
       if (operation.op === 'get') {
         const entry = this.readable(operation.keyspace, operation.key)
@@ -158,9 +159,11 @@ export class TransactionWork {
         continue
       }
       const outcome = this.write(operation)
-      if (outcome === undefined) continue
-      if (outcome.kind !== 'conflict') return outcome
-      conflicts.push(outcome.rejected)
+      if (outcome?.kind === 'conflict') conflicts.push(outcome.rejected)
+      else if (outcome !== undefined) return outcome
+      const parsed = this.context.parsedBytes - parsedBefore
+      if (parsed > batch.limits.transactionBytes)
+        return parsesTooMuch(batch.limits.transactionBytes)
     }
     if (conflicts.length > 0) return { kind: 'rejected', rejection: conflictRejection(conflicts) }
     const full = writesOverQuota(this.context, this.tentative.values())
@@ -209,7 +212,7 @@ export class TransactionWork {
         const relativeExpiry =
           operation.op === 'put' && operation.keepExpiry !== true && outcome !== 'LOST'
             ? operation.ttlMicros !== undefined && version.value !== undefined
-            : version.expiry === movingExpiry
+            : version.expiry === movingExpiry || evaluated.startsTtl === true
         this.tentative.set(entry, { entry, version, storeDot, relativeExpiry })
         // An expiry that moves with the commit timestamp cannot pass before it. A merge may also
         // depend on its base.
@@ -292,5 +295,10 @@ function validationFailed(what: string): Stop {
 
 function tooLarge(what: string, limit: number, value: number): Stop {
   const message = `a transaction has at most ${limit} ${what}, this one has ${value}`
+  return { kind: 'rejected', rejection: makeRejection('TXN_TOO_LARGE', message) }
+}
+
+function parsesTooMuch(limit: number): Stop {
+  const message = `the transaction patches or merges more than ${limit} bytes of documents`
   return { kind: 'rejected', rejection: makeRejection('TXN_TOO_LARGE', message) }
 }

@@ -13,6 +13,7 @@ import type { Epoch, TokenRange } from '../descriptor.ts'
 import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
 import type { Pop } from '../../versions/list-access.ts'
 import type { Edit } from '../../versions/edit.ts'
+import type { PathRule } from '../../versions/json/rules.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Policy } from '../../versions/version.ts'
 
@@ -39,6 +40,8 @@ export type WriteOperation =
       /** The conflict policy for this write; undefined = the keyspace's policy. */
       readonly policy: Policy | undefined
       readonly ifAbsent: boolean
+      /** How the fields of a document merge; never empty. Needs evaluation version 5. */
+      readonly mergeRules?: readonly PathRule[]
     }
   | {
       readonly op: 'delete'
@@ -51,8 +54,10 @@ export type WriteOperation =
   | (Edit & {
       readonly keyspace: KeyspaceId
       readonly key: Key
-      /** The result omits the new list. Only for list edits; needs evaluation version 3. */
+      /** The result omits the new value. Not for increments; needs evaluation version 3. */
       readonly omitValue?: true
+      /** The TTL of a value that an increment creates. Needs evaluation version 5. */
+      readonly ttlMicros?: number
     })
   | PopOperation
 
@@ -294,3 +299,6 @@ export interface Batch {
  * instructions.
  */
 export const EVALUATION_VERSION = 5
+
+/** The first evaluation version with documents, merges of creations and contexts of writes. */
+export const DOCUMENTS_SINCE = 5

@@ -45,6 +45,7 @@ const REPLIES = [
   'stale-epoch',
   'done',
   'range-deleted',
+  'deferred',
 ] as const satisfies readonly CommandReply['kind'][]
 
 const RESPONSES = [
@@ -77,6 +78,7 @@ export function encodeCommandReply(reply: CommandReply): Buffer {
   switch (reply.kind) {
     case 'written':
       writeWriteResult(writer, reply.result)
+      if (reply.context !== undefined) writer.bytes(reply.context)
       break
     case 'transacted':
       writer.bool(reply.succeeded).varint(reply.timestamp)
@@ -102,6 +104,7 @@ export function encodeCommandReply(reply: CommandReply): Buffer {
       writer.varint(reply.deleted).varint(reply.timestamp)
       break
     case 'stale-epoch':
+    case 'deferred':
     case 'done':
       break
     default:
@@ -121,8 +124,10 @@ export function decodeCommandReply(bytes: Uint8Array): CommandReply {
 function readCommandReply(reader: ByteReader): CommandReply {
   const kind = readMember(reader, REPLIES, 'reply')
   switch (kind) {
-    case 'written':
-      return { kind, result: readWriteResult(reader) }
+    case 'written': {
+      const result = readWriteResult(reader)
+      return reader.done ? { kind, result } : { kind, result, context: reader.bytes() }
+    }
     case 'transacted': {
       const succeeded = reader.bool()
       const timestamp = readTimestamp(reader)
@@ -147,6 +152,7 @@ function readCommandReply(reader: ByteReader): CommandReply {
     case 'range-deleted':
       return { kind, deleted: reader.varint(), timestamp: readTimestamp(reader) }
     case 'stale-epoch':
+    case 'deferred':
     case 'done':
       return { kind }
     default:

@@ -269,7 +269,12 @@ export type ReadReply =
 
 /** The result of applying a command. */
 export type CommandReply =
-  | { readonly kind: 'written'; readonly result: WriteResult }
+  | {
+      readonly kind: 'written'
+      readonly result: WriteResult
+      /** The context of the new version, if the writer knows its value. */
+      readonly context?: Uint8Array
+    }
   | {
       readonly kind: 'transacted'
       /** Which branch ran. */
@@ -309,6 +314,11 @@ export type CommandReply =
       readonly keyspace: KeyspaceId
       readonly key: Key
     }
+  /**
+   * The entry had already parsed its share of JSON. The command had no effect and recorded nothing;
+   * the leader proposes it again.
+   */
+  | { readonly kind: 'deferred' }
   | { readonly kind: 'stale-epoch' }
   /** Success of a command without a result, such as `commit`, `forget` or `collect`. */
   | { readonly kind: 'done' }

@@ -4,25 +4,29 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { OperationId, Timestamp } from '../../base/ids.ts'
 import type { DetectedConflict, RejectedWrite } from '../../txn/types.ts'
+import type { JsonValue } from '../../versions/value.ts'
 import { truncateSide, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { readClock, writeClock } from '../../versions/version-codec.ts'
 import {
   POLICIES,
-  type ConflictDetail,
   type ConflictExplanation,
+  type ConflictingField,
   type ConflictReason,
   type ConflictRelation,
   type ConflictSide,
+  type ExplanationDetail,
   type UnknownCause,
 } from '../../versions/version.ts'
 import {
   OUTCOMES,
   readKey,
   readKeyspace,
+  readList,
   readMember,
   readOperationId,
   readOptionalValue,
   readTimestamp,
+  writeList,
   writeOperationId,
   writeOptionalValue,
 } from './field-codecs.ts'
@@ -64,7 +68,8 @@ const HAS_BASE = 1
 const HAS_THEIRS = 2
 const HAS_CAUSE = 4
 const HAS_OVERLAP = 8
-const FLAGS_ALL = 15
+const HAS_FIELDS = 16
+const FLAGS_ALL = 31
 
 /**
  * Clocks are written with every actor's full name, because an explanation can outlive its
@@ -158,13 +163,15 @@ function writeExplanation(writer: ByteWriter, explanation: ConflictExplanation):
     (base === undefined ? 0 : HAS_BASE) |
       (theirs === undefined ? 0 : HAS_THEIRS) |
       (detail?.kind === 'unknown' ? HAS_CAUSE : 0) |
-      (detail?.kind === 'overlap' ? HAS_OVERLAP : 0),
+      (detail?.kind === 'overlap' ? HAS_OVERLAP : 0) |
+      (detail?.kind === 'fields' ? HAS_FIELDS : 0),
   )
   if (base !== undefined) writeSide(writer, base)
   if (theirs !== undefined) writeSide(writer, theirs)
   writeSide(writer, explanation.mine)
   if (detail?.kind === 'unknown') writer.u8(CAUSES.indexOf(detail.cause))
   if (detail?.kind === 'overlap') writer.varint(detail.start).varint(detail.end)
+  if (detail?.kind === 'fields') writeList(writer.varint(detail.count), detail.fields, writeField)
 }
 
 /** @throws MalformedBytes if the bytes are not an explanation */
@@ -181,11 +188,34 @@ function readExplanation(reader: ByteReader): ConflictExplanation {
   return detail === undefined ? explanation : { ...explanation, detail }
 }
 
-function readDetail(reader: ByteReader, flags: number): ConflictDetail | undefined {
+function readDetail(reader: ByteReader, flags: number): ExplanationDetail | undefined {
+  if ((flags & HAS_FIELDS) !== 0) {
+    return { kind: 'fields', count: reader.varint(), fields: readList(reader, readField) }
+  }
   if ((flags & HAS_CAUSE) !== 0)
     return { kind: 'unknown', cause: readMember(reader, CAUSES, 'cause') }
   if ((flags & HAS_OVERLAP) === 0) return undefined
   return { kind: 'overlap', start: reader.varint(), end: reader.varint() }
+}
+
+/** An absent value is empty, which no JSON text is. */
+function writeField(writer: ByteWriter, field: ConflictingField): void {
+  writer.utf8(field.path).bool(field.truncated)
+  for (const side of [field.base, field.theirs, field.mine]) writer.latin1(side?.value ?? '')
+}
+
+function readField(reader: ByteReader): ConflictingField {
+  const side = (): JsonValue | undefined => {
+    const value = reader.latin1()
+    return value === '' ? undefined : { type: 'json', value }
+  }
+  return {
+    path: reader.utf8(),
+    truncated: reader.bool(),
+    base: side(),
+    theirs: side(),
+    mine: side(),
+  }
 }
 
 function writeSide(writer: ByteWriter, side: ConflictSide): void {

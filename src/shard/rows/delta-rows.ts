@@ -1,18 +1,21 @@
 /**
- * History rows that store a version of a long list as a delta against its successor (see
- * docs/internals/storage.md "List deltas"). A *chain* of such rows ends at a newer version that is
- * stored in full, in history or as the head. A version thus depends only on versions that outlive
- * it, and garbage collection needs no knowledge of chains.
+ * History rows that store a version of a long list or document as a delta against its successor
+ * (see docs/internals/storage.md "List deltas"). A *chain* of such rows ends at a newer version
+ * that is stored in full, in history or as the head. A version thus depends only on versions that
+ * outlive it, and garbage collection needs no knowledge of chains.
+ *
+ * Both types are encoded as a tag, a varint and a *body*: the elements, or the text.
  *
  * Readers receive rebuilt rows from the server's engine wrapper, as for large values.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { Timestamp } from '../../base/ids.ts'
-import { chunksOf } from '../../versions/types/list-chunks.ts'
+import { TAG_JSON } from '../../versions/types/json.ts'
+import { Chunks, chunksOf, SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { diffChunks } from '../../versions/types/list-diff.ts'
-import { isLongList, LIST, listLength } from '../../versions/types/list.ts'
+import { isLongList, LIST } from '../../versions/types/list.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
-import type { ListValue } from '../../versions/value.ts'
+import type { Value } from '../../versions/value.ts'
 import { skipToValue, writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { readTimestamp } from './field-codecs.ts'
@@ -29,7 +32,9 @@ const DELTA_MARK = 0x11
 const ROW_COST_BYTES = 512
 /** Above the largest value that the settings allow. */
 const LIST_BYTES_MAX = 2 ** 27
-const EMPTY_LIST: ListValue = { type: 'list', value: [] }
+const EMPTY_LIST: Value = { type: 'list', value: [] }
+const EMPTY_TEXT: Value = { type: 'json', value: '' }
+const BASE_TAGS = [...LIST.tags, TAG_JSON]
 
 const writer = new ByteWriter(1024)
 const startWriter = new ByteWriter()
@@ -40,7 +45,7 @@ export interface PlannedDelta {
   readonly row: string
   /** The `chainBytes` of the successor. */
   readonly chainBytes: number
-  /** Bytes of the old list that the new one does not share. This differs between replicas. */
+  /** Bytes of the old value that the new one does not share. This differs between replicas. */
   readonly unsharedBytes: number
 }
 
@@ -50,40 +55,48 @@ export function planDelta(
   next: Version,
   incarnation: string,
 ): PlannedDelta | undefined {
-  const [list, nextList] = [previous.value, next.value]
-  if (list?.type !== 'list' || nextList?.type !== 'list') return undefined
-  if (!isLongList(list) || !isLongList(nextList)) return undefined
-  const [target, base] = [chunksOf(list), chunksOf(nextList)]
+  const { value } = previous
+  if (value === undefined || value.type !== next.value?.type) return undefined
+  const [target, base] = [longBodyOf(value), longBodyOf(next.value)]
+  if (target === undefined || base === undefined) return undefined
   const steps = diffChunks(target, base)
   const fixedBytes = (previous.chainBytes ?? 0) + ROW_COST_BYTES
   // Do not encode a row whose literals alone are too large.
   const literalBytes = steps.reduce((sum, { literal }) => sum + literal.length, 0)
-  if (fixedBytes + literalBytes > valueBytes(list)) return undefined
-  writeVersion(startWriter.reset(), { ...previous, value: EMPTY_LIST }, incarnation)
-  // Replace the empty list's count, which is the last byte.
+  if (fixedBytes + literalBytes > valueBytes(value)) return undefined
+  const empty = value.type === 'list' ? EMPTY_LIST : EMPTY_TEXT
+  writeVersion(startWriter.reset(), { ...previous, value: empty }, incarnation)
+  // Replace the empty value's count, which is the last byte.
   const start = startWriter.asLatin1(0, startWriter.size - 1)
-  startWriter.reset().rawLatin1(start).varint(listLength(list))
+  startWriter.reset().rawLatin1(start).varint(target.count)
   writer.reset().varint(next.timestamp).u8(DELTA_MARK).bytes(startWriter.view())
   for (const { literal, skip, copy } of steps) {
     writer.latin1(literal).varint(skip).varint(copy)
   }
   const row = writer.finish()
   const chainBytes = fixedBytes + row.length
-  if (chainBytes > valueBytes(list)) return undefined
+  if (chainBytes > valueBytes(value)) return undefined
   return { row: row.toString('latin1'), chainBytes, unsharedBytes: target.bytesNotIn(base) }
+}
+
+/** Undefined for a short value or another type. The elements of a document are its bytes. */
+function longBodyOf(value: Value): Chunks | undefined {
+  if (value.type === 'list') return isLongList(value) ? chunksOf(value) : undefined
+  if (value.type !== 'json' || value.value.length <= SHORT_LIST_BYTES) return undefined
+  return new Chunks().add({ text: value.value, count: value.value.length })
 }
 
 export interface Delta {
   /** The timestamp of the base. */
   readonly supersededAt: Timestamp
-  /** The encoded version up to its first element. */
+  /** The encoded version up to its body. */
   readonly start: Buffer
-  /** Encoded size of its elements. */
+  /** Size of its body. */
   readonly bytes: number
   readonly pieces: readonly (Buffer | BaseRange)[]
 }
 
-/** A range of the base's encoded elements. */
+/** A range of the base's body. */
 interface BaseRange {
   readonly from: number
   readonly length: number
@@ -183,12 +196,14 @@ export class Rebuild {
 
   /**
    * Completes the row from the encoded version that `bytes` start with.
-   * @throws MalformedBytes if that is not a list, or is too short
+   * @throws MalformedBytes if that is not a list or document, or is too short
    */
   addVersion(bytes: Buffer): void {
     const reader = new ByteReader(bytes)
     skipToValue(reader)
-    if (!LIST.tags.includes(reader.u8())) throw new MalformedBytes("a delta's base is not a list")
+    if (!BASE_TAGS.includes(reader.u8())) {
+      throw new MalformedBytes("a delta's base is not a list or document")
+    }
     reader.varint()
     const elements = reader.raw(reader.remaining)
     this.addDelta({ supersededAt: this.needs, pieces: [elements] })

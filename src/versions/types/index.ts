@@ -8,12 +8,14 @@
  * | 2 | string, other | varint length, UTF-8 |
  * | 3 | bytes | varint length, bytes |
  * | 4 | list | varint count, elements (tags 0–3) |
+ * | 5 | json | varint length, canonical UTF-8 text |
  *
  * A new type needs a file in this directory, an entry in this table and in `Value` (value.ts), and
  * a case wherever values are converted for clients. See docs/CONTRIBUTING.md.
  */
 import type { Value } from '../value.ts'
 import { byTag } from './encoding.ts'
+import { JSON_DOCUMENT } from './json.ts'
 import { LIST } from './list.ts'
 import { SCALARS } from './scalars.ts'
 import type { Type } from './type.ts'
@@ -21,6 +23,7 @@ import type { Type } from './type.ts'
 const TYPES: { readonly [Name in Value['type']]: Type<Extract<Value, { type: Name }>> } = {
   ...SCALARS,
   list: LIST,
+  json: JSON_DOCUMENT,
 }
 
 /** The types indexed by tag, for `readTagged`. */

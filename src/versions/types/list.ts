@@ -100,6 +100,9 @@ export const LIST: Type<ListValue> = {
     return { kind: 'edited', value }
   },
   agreesWhenEqual: false,
+  emptyBase() {
+    return { type: 'list', value: [] }
+  },
   merge(base, theirs, mine, { mineIsHigher, checksMoves }) {
     return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, checksMoves)
   },
@@ -169,7 +172,7 @@ function elementBytes(list: ListValue): number {
 }
 
 function edited(list: ListValue, edit: Edit): ListValue | undefined {
-  if (edit.op === 'increment') return undefined
+  if (!('elements' in edit)) return undefined
   const chunks = heldChunks(list)
   if (chunks === undefined) return { type: 'list', value: editedArray(list.value, edit) }
   switch (edit.op) {

@@ -5,6 +5,7 @@
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Edit, EditResult } from '../edit.ts'
+import type { PathRule } from '../json/rules.ts'
 import type { MergeResult } from '../merge-result.ts'
 import type { Value } from '../value.ts'
 
@@ -20,6 +21,10 @@ export interface MergeRules {
   readonly checksMoves: boolean
   /** Maximum encoded size of a result, in bytes. */
   readonly valueByteLimit: number
+  /** Whether two creations of a key merge against an empty base, if their type has one. */
+  readonly mergesCreations?: boolean
+  /** The write's rules for the fields of a document. */
+  readonly paths?: readonly PathRule[] | undefined
 }
 
 /** The operations of one value type. Every value passed to them has that type. */
@@ -64,6 +69,8 @@ export interface Type<V extends Value> {
    * twice.
    */
   readonly agreesWhenEqual: boolean
+  /** The base against which two creations of a key merge; undefined if they conflict. */
+  emptyBase?(theirs: V, mine: V): V | undefined
   merge(base: V, theirs: V, mine: V, rules: MergeRules): MergeResult
 
   // ---- display ----------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 /** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
 import type { HintOptions, Hints } from '../../../base/hints.ts'
 import { describeConflict, type Conflict } from '../../../client/wire/conflicts.ts'
+import { isDocument } from '../../../client/wire/documents.ts'
 import type { Value } from '../../../client/wire/values.ts'
 import type { ConflictWords } from '../../../versions/describe-conflict.ts'
 import { keyspaceFlag } from '../common/hints.ts'
@@ -38,6 +39,7 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
     lastWins: 'To let the last write win, add --on-conflict lww.',
     byLines: 'For text, add --on-conflict text to merge changes to different lines.',
     merge: 'To merge automatically where possible, add --on-conflict auto.',
+    byRule: 'To merge such a field automatically, give it a rule, as in --merge /qty=counter.',
     rest: hints.command('why', [key], { keyspace, at }),
   }
 }
@@ -46,6 +48,7 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
 function typeFlag(value: Value | undefined): HintOptions {
   if (value === undefined || typeof value === 'string') return {}
   if (typeof value === 'bigint') return { int: true }
+  if (isDocument(value)) return { document: true }
   return value instanceof Uint8Array ? { bytes: true } : { json: true }
 }
 

@@ -1,9 +1,10 @@
 /** `kvctl get`: prints the value of a key and, optionally, its metadata. */
 import type { Command } from 'commander'
-import type { Entry, KeyInput } from '../../../client/index.ts'
+import type { KeyInput, Reading } from '../../../client/index.ts'
 import { contextText } from './conflict-text.ts'
 import { clockText, entryData, notFound } from './entry-data.ts'
 import { usageError } from '../../../base/exit.ts'
+import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
@@ -16,6 +17,7 @@ interface GetFlags extends ReadFlags, TraceFlags {
   readonly meta?: boolean
   readonly context?: boolean
   readonly raw?: boolean
+  readonly allowMissing?: boolean
 }
 
 export function addGetCommand(program: Command, run: RunCommand): void {
@@ -24,6 +26,10 @@ export function addGetCommand(program: Command, run: RunCommand): void {
     .description('print the value of a key (exit code 3 if not found)')
     .option('--meta', 'also print the write timestamp, author and expiry')
     .option('--context', 'also print the context for a later put, and its version vector')
+    .option(
+      '--allow-missing',
+      'if the key has no value, print only a context with which to create it',
+    )
     .option('--raw', 'print only the raw bytes of the value, for files and pipes')
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
@@ -48,8 +54,10 @@ Examples:
         const kv = await session.kv()
         const { output } = session
         const options = readOptions(kv, flags)
-        const get = async (): Promise<Entry> => {
-          const entry = await kv.get(key, options)
+        const get = async (): Promise<Reading> => {
+          const entry = await (flags.allowMissing === true
+            ? kv.read(key, options)
+            : kv.get(key, options))
           if (entry === undefined) throw notFound(key)
           return entry
         }
@@ -60,7 +68,9 @@ Examples:
     )
 }
 
-function checkRaw({ raw, meta, context, trace }: GetFlags, { format }: Output): void {
+function checkRaw({ raw, meta, context, trace, allowMissing }: GetFlags, { format }: Output): void {
+  if (raw === true && allowMissing === true)
+    throw usageError('--raw cannot be combined with --allow-missing')
   if (raw === true && trace === true) throw usageError('--raw cannot be combined with --trace')
   if (raw === true && (meta === true || context === true || format !== 'table')) {
     throw usageError('--raw cannot be combined with --meta, --context or -o')
@@ -70,10 +80,21 @@ function checkRaw({ raw, meta, context, trace }: GetFlags, { format }: Output): 
 function printEntry(
   output: Output,
   key: KeyInput,
-  entry: Entry,
+  { value, ...version }: Reading,
   flags: GetFlags,
   trace?: TraceSpan,
 ): void {
+  if (value === undefined) {
+    const context = contextText(version.context)
+    if (output.structured) output.data({ key: jsonOfKey(key), context, ...(trace && { trace }) })
+    else
+      output.fields([
+        ['value', '(no value)'],
+        ['context', context],
+      ])
+    return
+  }
+  const entry = { ...version, value }
   if (flags.raw === true) output.raw(rawValue(entry.value))
   else if (output.structured) output.data({ ...entryData(key, entry), ...(trace && { trace }) })
   else if (output.format === 'name') output.line(nameOfKey(key))

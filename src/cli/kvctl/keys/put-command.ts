@@ -1,10 +1,10 @@
 /** `kvctl put`: sets the value of a key, from the command line or a file. */
 import type { Command } from 'commander'
-import type { PutOptions, RingKvClient } from '../../../client/index.ts'
+import type { MergeRule, MergeRules, PutOptions, RingKvClient } from '../../../client/index.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import type { RunCommand } from '../common/session.ts'
-import { readInput, textOfBytes } from '../../../syntax/strict-text.ts'
+import { readInput, textOfBytes, textOfFile } from '../../../syntax/strict-text.ts'
 import { parseTime } from '../../../syntax/times.ts'
 import { parseDuration } from '../../../syntax/units.ts'
 import { parseValue, type ValueFlags } from '../../../syntax/values.ts'
@@ -23,13 +23,25 @@ interface PutFlags extends ValueFlags, OverwriteFlags, TraceFlags {
   readonly ttl?: string
   readonly expires?: string
   readonly fromFile?: string
+  readonly merge?: readonly string[]
 }
 
 export function addPutCommand(program: Command, run: RunCommand): void {
   const command = program
     .command('put <key> [value]')
-    .description('set the value of a key (as text unless --int, --bytes or --json is given)')
-  addOverwriteFlags(addValueFlags(command))
+    .description(
+      'set the value of a key (as text unless --int, --bytes, --json or --document is given)',
+    )
+  addValueFlags(command).option(
+    '--document',
+    'the value is a JSON document, even if it is a string, an integer or an array',
+  )
+  addOverwriteFlags(command)
+    .option(
+      '--merge <path=rule>',
+      'how to merge a field of a document: counter, max, lww, atomic, set, list or key:NAME (repeatable)',
+      (rule: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), rule],
+    )
     .option('--if-absent', 'write only if the key does not exist (otherwise exit code 4)')
     .option('--ttl <duration>', 'expire the value after this duration, e.g. 10s, 5m, 2h or 7d')
     .option('--expires <time>', 'expire the value at this time: a date, or microseconds since 1970')
@@ -45,6 +57,8 @@ Examples:
   kvctl put greeting hello
   kvctl put answer 42 --int
   kvctl put tags '["a","b",3]' --json
+  kvctl put user:1 '{"name":"Ada","height":1.65}' --json
+  kvctl put cart --from-file cart.json --json --context AQAG… --merge '/items/*/qty=counter'
   kvctl put lock:job me --if-absent --ttl 30s
   kvctl put offer 42 --int --expires 2027-01-31T12:00:00Z
   kvctl put doc "$(cat doc.txt)" --context AQAG… --on-conflict text
@@ -58,6 +72,7 @@ Examples:
         const kv = await session.kv()
         const options: PutOptions = {
           ...overwriteOptions(flags),
+          ...(flags.merge === undefined ? {} : { merge: parseMergeRules(flags.merge) }),
           ...(flags.ifAbsent === true ? { ifAbsent: true } : {}),
           ...(flags.ttl === undefined ? {} : { ttlMs: parseDuration(flags.ttl) }),
           ...(flags.expires === undefined ? {} : { expiry: parseExpiry(flags.expires, kv) }),
@@ -70,6 +85,19 @@ Examples:
         )
       }),
     )
+}
+
+/** The client validates the paths and rules. */
+function parseMergeRules(texts: readonly string[]): MergeRules {
+  const rules = new Map<string, MergeRule>()
+  for (const text of texts) {
+    const [, path, rule] = /^(.*?)=(key:.*|\w+)$/s.exec(text) ?? []
+    if (path === undefined)
+      throw usageError(`--merge takes PATH=RULE, such as /qty=counter, not ${text}`)
+    if (rules.has(path)) throw usageError(`--merge has two rules for ${path}`)
+    rules.set(path, rule as MergeRule)
+  }
+  return Object.fromEntries(rules)
 }
 
 function parseExpiry(text: string, kv: RingKvClient): number {
@@ -86,7 +114,10 @@ function putValue(text: string | undefined, flags: PutFlags): ReturnType<typeof 
   }
   if (text !== undefined) throw usageError('specify a value or --from-file, not both')
   const content = readInput(flags.fromFile)
-  if (flags.bytes === true && flags.int !== true && flags.json !== true) return content
+  if (flags.bytes === true && (flags.int ?? flags.json ?? flags.document) !== true) return content
   const what = flags.fromFile === '-' ? 'standard input' : flags.fromFile
+  // Editors on Windows start JSON files with a byte order mark.
+  if (flags.json ?? flags.document)
+    return parseValue(textOfFile(content, what, 'save it as UTF-8'), flags)
   return parseValue(textOfBytes(content, what, 'add --bytes to store it as raw bytes'), flags)
 }

@@ -4,7 +4,7 @@
  * ```
  * Operations:  see `SYNTAX`
  * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|> TIME
- *              KEY =|!=|<|> VALUE [--int|--bytes|--json]
+ *              KEY =|!=|<|> VALUE [--int|--bytes|--json|--document]
  * ```
  *
  * In a file, a condition starts with `if`, an operation of the else branch with `else`, and a
@@ -15,6 +15,7 @@ import type { Compare, Operation, Relation } from '../../../client/index.ts'
 import { intOfText } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
+import { parsePatchText } from './patch-command.ts'
 import { parsePositions } from './queue-commands.ts'
 import { splitWords, trimBlanks, type Word } from './shell-words.ts'
 import { parseMoment } from '../../../syntax/times.ts'
@@ -28,16 +29,18 @@ export interface Script {
 }
 
 const SYNTAX: Readonly<Record<Operation['op'], string>> = {
-  put: 'put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]',
+  put: 'put KEY VALUE [--int|--bytes|--json|--document] [--if-absent] [--ttl 10s]',
   get: 'get KEY',
   delete: 'del KEY',
-  increment: 'incr KEY [BY]',
+  increment: 'incr KEY [BY] [--ttl 10s]',
   append: 'append KEY ELEMENT…',
   prepend: 'prepend KEY ELEMENT…',
   remove: 'remove KEY ELEMENT…',
   pop: 'pop KEY [COUNT] [--back]',
   length: 'length KEY',
   range: 'range KEY [START [END]]',
+  patch: 'patch KEY OPERATIONS',
+  mergePatch: 'patch KEY CHANGES',
 }
 const OPS = Object.keys(SYNTAX) as Operation['op'][]
 
@@ -61,6 +64,7 @@ const FLAGS: Readonly<Record<string, boolean>> = {
   '--int': false,
   '--bytes': false,
   '--json': false,
+  '--document': false,
   '--if-absent': false,
   '--ttl': true,
   '--back': false,
@@ -81,7 +85,7 @@ export function parseOperation(line: string): Operation {
   const op = OPS.find((each) => SYNTAX[each].split(' ')[0] === name)
   switch (op) {
     case 'put':
-      allowed('--int', '--bytes', '--json', '--if-absent', '--ttl')
+      allowed('--int', '--bytes', '--json', '--document', '--if-absent', '--ttl')
       if (rest.length !== 1)
         throw syntaxError(line, 'put needs a key and one value (quote values with spaces)')
       return {
@@ -100,9 +104,9 @@ export function parseOperation(line: string): Operation {
       if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
       return { op: 'delete', key }
     case 'increment':
-      allowed('--int')
+      allowed('--int', '--ttl')
       if (rest.length > 1) throw syntaxError(line, 'incr takes a key and a number')
-      return { op: 'increment', key, by: intOfText(rest[0] ?? '1') }
+      return { op: 'increment', key, by: intOfText(rest[0] ?? '1'), ...putOptions(flags) }
     case 'append':
     case 'prepend':
     case 'remove':
@@ -119,6 +123,11 @@ export function parseOperation(line: string): Operation {
       allowed()
       if (rest.length > 2) throw syntaxError(line, 'range takes a key, a start and an end')
       return { op: 'range', key, ...parsePositions(rest[0], rest[1]) }
+    case 'patch':
+    case 'mergePatch':
+      allowed()
+      if (rest.length !== 1) throw syntaxError(line, 'patch needs a key and one quoted patch')
+      return { key, ...parsePatchText(rest[0]!) }
     case undefined:
       throw syntaxError(line, `unknown operation "${name}"`)
   }
@@ -184,7 +193,12 @@ function partsOf(all: readonly Word[], line: string): Parts {
 }
 
 function valueFlags(flags: Parts['flags']): ValueFlags {
-  return { int: flags.has('--int'), bytes: flags.has('--bytes'), json: flags.has('--json') }
+  return {
+    int: flags.has('--int'),
+    bytes: flags.has('--bytes'),
+    json: flags.has('--json'),
+    document: flags.has('--document'),
+  }
 }
 
 function putOptions(flags: Parts['flags']): { ifAbsent?: true; ttlMs?: number } {

@@ -112,18 +112,20 @@ function mergedLines({ base, merged }: LoggedConflict): string[] {
   if (merged === undefined) return []
   const value = typedValue(merged.value)
   const from = typedValue(base?.value)
+  const isPartial = value?.type === 'json' && (merged.truncated || base?.truncated === true)
   const label = '  result  '
   const margin = ' '.repeat(label.length)
   return [
     '',
     label + describeValue(value, MERGED_BYTES_MAX, !merged.truncated),
     `${margin}version ${describeTime(merged.timestamp)} (${merged.timestamp})`,
-    ...describeChange(from, value).map((change) => `${margin}  ${change}`),
+    ...(isPartial ? [] : describeChange(from, value)).map((change) => `${margin}  ${change}`),
   ]
 }
 
 function conflictData(conflict: LoggedConflict, { hints }: Output): object {
   const { at, outcome, policy, relation, reason, detail, base, theirs, mine, merged } = conflict
+  const { fields, fieldCount } = conflict
   const { client, sequence, expiry } = conflict.id
   return {
     at,
@@ -133,6 +135,7 @@ function conflictData(conflict: LoggedConflict, { hints }: Output): object {
     relation,
     reason,
     ...(detail === undefined ? {} : { detail }),
+    ...(fields === undefined ? {} : { fields, fieldCount: fieldCount ?? 0 }),
     base: base === undefined ? null : sideData(base),
     theirs: theirs === undefined ? null : sideData(theirs),
     mine: sideData(mine),

@@ -13,9 +13,12 @@ export interface OverwriteFlags {
 /** Adds `--int`, `--bytes` and `--json`. */
 export function addValueFlags(command: Command): Command {
   return command
-    .option('--int', 'the value is a 64-bit integer')
+    .option('--int', 'the value is a 64-bit integer, which merges as a counter')
     .option('--bytes', 'the value is bytes, given as base64')
-    .option('--json', 'the value is JSON: a string, an integer, {"bytes":"<base64>"} or a list')
+    .option(
+      '--json',
+      'the value is JSON: a string, an integer, {"bytes":"<base64>"}, a list of those, or else a document',
+    )
 }
 
 export function addOverwriteFlags(command: Command): Command {

@@ -1,16 +1,17 @@
 /** Prints the result of a write. */
-import type { KeyInput, WriteResult } from '../../../client/index.ts'
+import type { AnyValue, KeyInput, WriteResult } from '../../../client/index.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
+import { contextText } from './conflict-text.ts'
 import type { TraceSpan } from './trace.ts'
 
 /** Prints one line, or structured data. */
 export function printWrite(
   output: Output,
   key: KeyInput,
-  result: WriteResult,
+  result: WriteResult<AnyValue>,
   trace?: TraceSpan,
 ): void {
   if (output.structured) output.data({ ...writeData(key, result), ...(trace && { trace }) })
@@ -22,7 +23,7 @@ export function printWrite(
 }
 
 /** Returns `OK`, or how a conflict was resolved. */
-export function describeWrite(result: WriteResult): string {
+export function describeWrite(result: WriteResult<AnyValue>): string {
   switch (result.outcome) {
     case 'APPLIED':
       return 'OK'
@@ -35,11 +36,12 @@ export function describeWrite(result: WriteResult): string {
   }
 }
 
-function writeData(key: KeyInput, result: WriteResult): object {
+function writeData(key: KeyInput, result: WriteResult<AnyValue>): object {
   return {
     key: jsonOfKey(key),
     outcome: result.outcome,
     timestamp: result.timestamp,
     ...(result.value === undefined ? {} : { value: jsonOfValue(result.value) }),
+    ...(result.context === undefined ? {} : { context: contextText(result.context) }),
   }
 }

@@ -3,7 +3,7 @@ import { systemClock } from '../../../base/clock.ts'
 import { expiryAfter, expiryMicros } from '../../../client/api/operations.ts'
 import type { KeyInput, PutOptions } from '../../../client/index.ts'
 import { toKey } from '../../../client/wire/keys.ts'
-import { checkTexts, type Value } from '../../../client/wire/values.ts'
+import { checkTexts, type AnyValue } from '../../../client/wire/values.ts'
 import { printable } from '../../../base/printable.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 import type { PutTarget } from '../../../load/loader.ts'
@@ -17,7 +17,7 @@ const ROWS_SHOWN = 5
 export function dryRunTarget(output: Output): PutTarget {
   let rows = 0
   return {
-    put(key: KeyInput, value: Value, { keyspace, expiry, ttlMs }: PutOptions): Promise<void> {
+    put(key: KeyInput, value: AnyValue, { keyspace, expiry, ttlMs }: PutOptions): Promise<void> {
       // Apply the checks that the client makes before it sends a put.
       checkTexts(value, toKey(key))
       if (ttlMs !== undefined) expiryAfter(ttlMs, systemClock.wallMicros())

@@ -42,6 +42,7 @@ export function addLoadCommand(program: Command, run: RunCommand): void {
       '--value-column <name>',
       'column or JSON field that contains the value; unknown ones then cause no warning',
     )
+    .option('--whole-row', 'store each row with all its fields as a JSON document')
     .option(
       '--ignore-column <name>',
       'column or JSON field to ignore, such as ttl (repeatable)',
@@ -60,7 +61,7 @@ export function addLoadCommand(program: Command, run: RunCommand): void {
     .option('--no-header', 'the CSV input has no header and two columns: key and value')
     .option('--int', 'parse CSV values as 64-bit integers (default: text)')
     .option('--bytes', 'parse CSV values as base64-encoded bytes')
-    .option('--json', 'parse CSV values as JSON')
+    .option('--json', 'parse CSV values as JSON; with --whole-row, only the cells that are JSON')
     .option(
       '--dry-run',
       'validate the input and show its first rows without contacting the cluster',
@@ -73,19 +74,23 @@ export function addLoadCommand(program: Command, run: RunCommand): void {
       'after',
       `
 The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has these fields:
-  key        text, or in JSON {"bytes":"<base64>"}
-  value      in JSON a string, an integer, {"bytes":"<base64>"} or a list of those
+  key        text, or in JSON also a number or {"bytes":"<base64>"}
+  value      in JSON a string, an integer, {"bytes":"<base64>"} or a list of those;
+             any other JSON, and {"json":…}, is a document
   ttl        optional: a duration such as 30m, or a number of seconds
   expiry     optional: 2030-01-31T12:00:00Z, or Unix seconds, milliseconds or microseconds;
              an expired row is counted but not stored
   keyspace   optional
-Other fields are ignored, with a warning.
+Other fields are ignored, with a warning. A later row for a key replaces an earlier one.
+The input may also be one JSON object that maps keys to values, or the output of
+"consul kv export" or "etcdctl get -w json".
 Lines above the CSV header and empty lines are skipped. A row has at most 32 MiB.
 To resume an interrupted load of a file, run the same command again.
 
 Examples:
   kvctl load users.jsonl
   kvctl load prices.csv --key-column sku --value-column cents --int --dry-run
+  kvctl load products.json --key-column id --whole-row
   kvctl scan user: -o json | kvctl load --endpoints other:7401`,
     )
     .action((file: string | undefined, flags: LoadFlags, self: Command) =>
@@ -108,7 +113,7 @@ async function load(
   const stream: Readable = file === undefined ? process.stdin : createReadStream(file)
   let print = (text: string): void => void process.stderr.write(`${text}\n`)
   const warn = distinctWarnings((text) => print(text))
-  const { unit, records } = await openInput(stream.setEncoding('latin1'), { ...flags, warn })
+  const { unit, records } = await openInput(stream.setEncoding('latin1'), { ...flags, file, warn })
   const kv = flags.dryRun === true ? undefined : await session.kv()
   const idOf = (name: string) => kv?.dispatcher.routes.keyspaceIdOf(name)
   const checkpoint =
@@ -206,18 +211,34 @@ function resumeAdvice(
   return `stored through ${unit} ${line}; resume with --skip ${line}${doubt}`
 }
 
-function report(output: Output, { counts }: Loader, elapsedMs: number, isDryRun: boolean): void {
+function report(
+  output: Output,
+  { counts, seen }: Loader,
+  elapsedMs: number,
+  isDryRun: boolean,
+): void {
   const { stored: rows, bad, expired } = counts
   const rate = Math.round((rows * 1000) / Math.max(1, elapsedMs))
   const count = (number: number): string => number.toLocaleString('en-US')
   if (output.structured) {
     const stored = isDryRun ? { stored: 0, valid: rows, dryRun: true } : { stored: rows }
-    output.data({ ...stored, bad, expired, seconds: elapsedMs / 1000, perSecond: rate })
+    output.data({
+      ...stored,
+      bad,
+      expired,
+      replaced: seen.repeats,
+      seconds: elapsedMs / 1000,
+      perSecond: rate,
+    })
   } else if (isDryRun) output.line(`${count(rows)} rows are valid; dry run: nothing was stored`)
   else {
     const time =
       elapsedMs < 10_000 ? `${(elapsedMs / 1000).toFixed(1)}s` : formatSeconds(elapsedMs / 1000)
     output.line(`loaded ${count(rows)} rows in ${time} (${count(rate)}/s)`)
+  }
+  if (seen.repeats > 0) {
+    const rows = `${seen.isComplete ? '' : 'at least '}${count(seen.repeats)} ${seen.repeats === 1 ? 'row' : 'rows'}`
+    process.stderr.write(`warning: ${rows} replaced an earlier row with the same key\n`)
   }
   if (expired > 0) {
     const rowsHave = expired === 1 ? 'row has' : 'rows have'

@@ -12,6 +12,7 @@ import type * as yaml from 'yaml'
 import type { Hints } from '../../../base/hints.ts'
 import { printable, printableJson, printableLines } from '../../../base/printable.ts'
 import { usageError } from '../../../base/exit.ts'
+import { stringifyExactly } from '../../../client/wire/documents.ts'
 import { kvctlHints } from '../common/hints.ts'
 
 /**
@@ -146,13 +147,13 @@ export class Output {
   data(data: unknown): void {
     if (this.isRepeated) this.dataLine(data)
     else if (this.format === 'yaml') this.write(yamlOf(data))
-    else this.line(printableJson(JSON.stringify(data, undefined, 2)))
+    else this.line(printableJson(stringifyExactly(data, 2)))
   }
 
   /** Prints one record of a stream: a line of JSON, or an item of a YAML list. */
   dataLine(data: unknown): void {
     if (this.format === 'yaml') this.write(yamlOf([data]))
-    else this.line(printableJson(JSON.stringify(data)))
+    else this.line(printableJson(stringifyExactly(data)))
   }
 
   list<Row>(listing: Listing<Row>): void {

@@ -1,8 +1,14 @@
 /** The Conflicts page: the keys with conflicts, the conflicts of a key, and one in detail. */
 import { RingKvError } from '../../../base/errors.ts'
-import { printableLines } from '../../../base/printable.ts'
-import type { ConflictSide, LoggedConflict } from '../../../client/index.ts'
+import { printable, printableJson, printableLines } from '../../../base/printable.ts'
+import type {
+  ConflictField,
+  ConflictSide,
+  JsonData,
+  LoggedConflict,
+} from '../../../client/index.ts'
 import { explanationOf } from '../../../client/wire/conflicts.ts'
+import { stringifyExactly } from '../../../client/wire/documents.ts'
 import { summarizeConflict } from '../../../versions/describe-conflict.ts'
 import type * as api from '../../api/data.ts'
 import { shortened } from '../replies.ts'
@@ -49,7 +55,7 @@ export async function readConflict(
   if (conflict === undefined) {
     throw new RingKvError('NOT_FOUND', "this conflict is no longer in the shard's conflict log")
   }
-  const { base, theirs, mine, merged, policy } = conflict
+  const { base, theirs, mine, merged, policy, fields = [], fieldCount = 0 } = conflict
   const words = source.conflictWords(conflict, at)
   const { headline, reason, advice } = summarizeConflict(explanationOf(conflict), words)
   const text = (side: ConflictSide | undefined): string =>
@@ -62,7 +68,21 @@ export async function readConflict(
     theirs: theirs ? sideOf(theirs) : null,
     mine: sideOf(mine),
     diff: diffSides(text(base), text(theirs), text(mine)),
+    fields: fields.map(fieldOf),
+    moreFields: fieldCount - fields.length,
     merged: merged ? shownValue(merged.value, MERGED_LENGTH) : null,
+  }
+}
+
+function fieldOf({ path, base, theirs, mine, truncated }: ConflictField): api.ConflictField {
+  const text = (data: JsonData | undefined): string | null =>
+    data === undefined ? null : printableJson(stringifyExactly(data))
+  return {
+    path: printable(path),
+    base: text(base),
+    theirs: text(theirs),
+    mine: text(mine),
+    isTruncated: truncated,
   }
 }
 

@@ -1,13 +1,15 @@
 /** Converts values and vector clocks to text of limited length. */
 import { printable, printableLines, quoted } from '../../../base/printable.ts'
-import { isList, typedValue, type Scalar, type Value } from '../../../client/wire/values.ts'
+import { isDocument, stringifyExactly } from '../../../client/wire/documents.ts'
+import { isList, typedValue, type AnyValue, type Scalar } from '../../../client/wire/values.ts'
 import { describeActor } from '../../../versions/describe.ts'
 import type { ClockEntry, ShownValue } from '../../api/data.ts'
 
 const INT_BYTES = 8
 
-/** The whole value, with one line per list element and 16 bytes per line. Not yet escaped. */
-export function textOf(value: Value): string {
+/** The whole value, with one line per element, field or 16 bytes. Not yet escaped. */
+export function textOf(value: AnyValue): string {
+  if (isDocument(value)) return stringifyExactly(value, 2)
   if (isList(value)) return value.map(elementText).join('\n')
   if (!(value instanceof Uint8Array)) return String(value)
   return hexOf(value).replace(/(.{32})(?=.)/g, '$1\n')
@@ -22,19 +24,22 @@ function hexOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('hex')
 }
 
-export function typeOf(value: Value | undefined): ShownValue['type'] {
+export function typeOf(value: AnyValue | undefined): ShownValue['type'] {
   return value === undefined ? 'deleted' : typedValue(value).type
 }
 
-export function bytesOf(value: Value): number {
+export function bytesOf(value: AnyValue): number {
+  if (isDocument(value)) return Buffer.byteLength(stringifyExactly(value))
   if (isList(value)) return value.reduce<number>((sum, element) => sum + bytesOf(element), 0)
   return typeof value === 'bigint' ? INT_BYTES : Buffer.byteLength(value)
 }
 
 /** The first `lengthMax` characters of the value. */
-export function shownValue(value: Value | undefined, lengthMax: number): ShownValue {
+export function shownValue(value: AnyValue | undefined, lengthMax: number): ShownValue {
   if (value === undefined) return { type: 'deleted', text: '', bytes: 0, isCut: false }
-  const text = textOf(typeof value === 'bigint' ? value : value.slice(0, lengthMax + 1))
+  const text = textOf(
+    typeof value === 'bigint' || isDocument(value) ? value : value.slice(0, lengthMax + 1),
+  )
   return {
     type: typeOf(value),
     text: printableLines(text.slice(0, lengthMax)),

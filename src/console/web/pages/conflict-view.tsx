@@ -54,12 +54,50 @@ export function ConflictView({
         {(conflict) => (
           <>
             <p class="note">{capitalized(conflict.headline)}.</p>
+            {conflict.fields.length > 0 && <Fields {...conflict} />}
             <Sides {...conflict} />
             <Result {...conflict} />
           </>
         )}
       </Loaded>
     </Card>
+  )
+}
+
+function Fields({ fields, moreFields }: ConflictDetail): VNode {
+  return (
+    <table class="diff" aria-label="Conflicting fields">
+      <thead>
+        <tr>
+          <th scope="col">Conflicting field</th>
+          {SIDES.map(([name]) => (
+            <th scope="col" class={name}>
+              {capitalized(name)}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {fields.map((field) => (
+          <tr class="both">
+            <td>
+              {field.path === '' ? 'the whole document' : field.path}
+              {field.isTruncated && <span class="muted"> (truncated)</span>}
+            </td>
+            {SIDES.map(([name]) => (
+              <td class={name === 'base' ? name : `${name} changed`}>
+                {field[name] ?? <span class="muted">absent</span>}
+              </td>
+            ))}
+          </tr>
+        ))}
+        {moreFields > 0 && (
+          <tr>
+            <td colSpan={SIDES.length + 1}>… {moreFields} more</td>
+          </tr>
+        )}
+      </tbody>
+    </table>
   )
 }
 

@@ -5,6 +5,7 @@
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { KEY_INDEX_SINCE } from '../../../base/release.ts'
+import { requireDocuments } from '../../../net/wire/document-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
@@ -15,6 +16,7 @@ import {
   type ScanPage,
 } from '../../../net/wire/read-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
+import { CONTEXT_OF_NOTHING, encodeContext } from '../../../versions/context.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { scanInKeyOrder } from './ordered-scan.ts'
@@ -34,6 +36,8 @@ export class GatewayReads {
   get(from: Requester, request: wire.Request, body: wire.GetRequest.$Properties): void {
     const { context } = this
     const read = decodeGet(context.cluster, body)
+    const { contextIfMissing } = body
+    if (contextIfMissing === true) requireDocuments(context.cluster, 'the context of a missing key')
     context.checkReadTime(read.at)
     const token = context.tokenOf(read.keyspace, read.keys[0]!)
     const routed = isStrict(body)
@@ -46,6 +50,9 @@ export class GatewayReads {
         return
       }
       const row = encodeRow(reply.rows[0]!)
+      if (contextIfMissing === true && row.timestamp === 0) {
+        row.context = encodeContext(read.keyspace, read.keys[0]!, CONTEXT_OF_NOTHING)
+      }
       const { readAt } = reply
       const get = routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: routed.keyspace }
       from.respond(id, { get })

@@ -164,7 +164,7 @@ export class GatewayContext {
       throw new RingKvError('KEYSPACE_UNKNOWN', message)
     }
     const decoded: WriteHeader = decodeHeader(header, from.client)
-    const author = from.client === '' ? actorOf(actor) : from.actor
+    const author = actor ? actorOf(actor) : from.actor
     const { lowWater, resent } = decoded
     if (decoded.id !== undefined) {
       // A gRPC library may repeat a unary call without marking it.

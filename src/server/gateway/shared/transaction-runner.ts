@@ -459,6 +459,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
       case 'transacted':
       case 'recorded':
       case 'locked':
+      case 'deferred':
         machine.failed(now, ticket)
         break
     }

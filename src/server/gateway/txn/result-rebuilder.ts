@@ -195,7 +195,7 @@ function keysToReadAfter(operations: readonly TransactOperation[], outcomes: Out
 }
 
 /** For each operation, whether a later operation writes its key. */
-function laterWrites(operations: readonly TransactOperation[]): boolean[] {
+export function laterWrites(operations: readonly TransactOperation[]): boolean[] {
   const written = new Set<string>()
   const isWrittenLater = new Array<boolean>(operations.length).fill(false)
   for (let i = operations.length - 1; i >= 0; i--) {

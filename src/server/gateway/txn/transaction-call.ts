@@ -26,6 +26,7 @@ import { explainConflicts } from '../write/explain-conflicts.ts'
 import { ResultRebuilder, type CommittedTransaction } from './result-rebuilder.ts'
 import { errorOfOutcome, isWrite } from './transaction-results.ts'
 import { isReadOnly, type Transaction } from './transaction-plan.ts'
+import { addContexts } from './write-contexts.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
 
 /** A decoded transaction request. */
@@ -108,7 +109,11 @@ export class TransactionCall {
   /** Responds with success. Results that exceed the response size limit are omitted. */
   respondCommitted(outcome: TransactOutcome): void {
     if (outcome.resultsTooLarge !== true && this.fits(outcome)) {
-      this.succeed(outcome)
+      if (this.message.transact?.returnContexts !== true) this.succeed(outcome)
+      else {
+        const operations = this.operationsOf(outcome)
+        addContexts(this.context, operations, outcome, this.deadlineMs, (all) => this.succeed(all))
+      }
       return
     }
     // A read-only branch has no effect, so without its rows there is no success to report.

@@ -5,7 +5,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
-import { requestedExpiry } from '../../../shard/evaluation/evaluate-operation.ts'
+import { firstExpiry, requestedExpiry } from '../../../shard/evaluation/evaluate-operation.ts'
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { Outcome } from '../../../txn/recovery.ts'
@@ -94,9 +94,10 @@ function rowAfter(
 }
 
 function expiryAfter(operation: WriteOperation, before: ReadRow, at: Timestamp): Timestamp {
-  // Increments and list edits preserve the existing expiry.
+  // Edits preserve the existing expiry.
   const keeps = operation.op === 'put' ? operation.keepExpiry === true : operation.op !== 'delete'
   if (keeps && before.value !== undefined) return before.expiry
+  if (operation.op === 'increment') return firstExpiry(operation, at)
   return operation.op === 'put' ? requestedExpiry(operation, at) : timestamp(0)
 }
 

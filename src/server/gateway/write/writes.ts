@@ -3,12 +3,14 @@
  * deletes.
  */
 import { decodeDeleteRange } from '../../../net/wire/delete-range-codec.ts'
+import { DOCUMENTS_VERSION } from '../../../net/wire/document-codec.ts'
 import { keyOfBytes, type Token } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOf, invalid } from '../../../net/wire/request-context.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import { decodePut, encodeWriteResult } from '../../../net/wire/write-codec.ts'
+import { decodePut, encodeWriteResult, type Written } from '../../../net/wire/write-codec.ts'
 import { RingKvError } from '../../../base/errors.ts'
+import { revealsVersion } from '../../../shard/evaluation/operations.ts'
 import type { Command, WriteOperation } from '../../../shard/messages/command.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import type { Rejection, WriteResult } from '../../../txn/types.ts'
@@ -76,7 +78,7 @@ export class GatewayWrites {
     if (pending === 0) respond()
     const queues = new PerKeyQueues(context)
     puts.forEach((put, position) => {
-      const finish = (result: WriteResult | RingKvError, writeIdentity?: WriteIdentity): void => {
+      const finish = (result: Written | RingKvError, writeIdentity?: WriteIdentity): void => {
         results[position] =
           result instanceof RingKvError
             ? { error: context.encodeError(result, writeIdentity?.id) }
@@ -171,7 +173,7 @@ class WriteRequest {
   private readonly context: GatewayContext
   private readonly write: WriteOperation
   private readonly former: readonly KeyLocation[]
-  private readonly finish: (result: WriteResult | RingKvError) => void
+  private readonly finish: (result: Written | RingKvError) => void
 
   constructor(
     context: GatewayContext,
@@ -179,7 +181,7 @@ class WriteRequest {
     write: WriteOperation,
     writeIdentity: WriteIdentity,
     deadlineMs: number,
-    finish: (result: WriteResult | RingKvError) => void,
+    finish: (result: Written | RingKvError) => void,
   ) {
     this.context = context
     this.token = token
@@ -210,8 +212,10 @@ class WriteRequest {
     const { context, token, command, deadlineMs, resent } = this
     const done = (reply: ResultOf<'write'>): void => {
       if (reply instanceof RingKvError) this.finish(reply)
-      else if (reply.kind === 'written') this.finish(reply.result)
-      else if (reply.kind === 'recorded') this.onDuplicate(reply)
+      else if (reply.kind === 'written') {
+        const { outcome, timestamp, value } = reply.result
+        this.finish({ outcome, timestamp, value, context: reply.context })
+      } else if (reply.kind === 'recorded') this.onDuplicate(reply)
       else this.onRejected(reply.rejection)
     }
     context.router.propose(token, command, deadlineMs, done, { resent })
@@ -224,8 +228,8 @@ class WriteRequest {
   }
 
   /**
-   * Handles a deduplicated write. The outcome record has no value, so a computed value is read back
-   * at the original write timestamp.
+   * Handles a deduplicated write. The outcome record has no value, so a computed value and the
+   * context are read back at the original write timestamp.
    */
   private onDuplicate(
     reply: Pick<Extract<CommandReply, { kind: 'recorded' }>, 'at' | 'outcomes'>,
@@ -233,12 +237,15 @@ class WriteRequest {
     const outcome = reply.outcomes[0] ?? 'APPLIED'
     const at = reply.at
     const withoutValue: WriteResult = { outcome, timestamp: at, value: undefined }
-    const isPutOrDelete = this.write.op === 'put' || this.write.op === 'delete'
-    if (isPutOrDelete ? outcome !== 'MERGED' : 'omitValue' in this.write) {
+    const { write, token, deadlineMs } = this
+    const isPutOrDelete = write.op === 'put' || write.op === 'delete'
+    const hasValue = isPutOrDelete ? outcome === 'MERGED' : !('omitValue' in write)
+    const isEnabled = this.context.cluster.view.clusterVersion.number >= DOCUMENTS_VERSION
+    const hasContext = isEnabled && revealsVersion(write, outcome)
+    if (!hasValue && !hasContext) {
       this.finish(withoutValue)
       return
     }
-    const { write, token, deadlineMs } = this
     const locations = [{ keyspace: write.keyspace, token }, ...this.former]
     if (write.op === 'pop') {
       recallPop(this.context, { pop: write, locations, at, deadlineMs }, (value) =>
@@ -248,8 +255,9 @@ class WriteRequest {
     }
     findWrittenVersion(this.context, { key: write.key, locations, at, deadlineMs }, (found) => {
       // If that version has been garbage collected, the response has no value.
-      const value = found instanceof RingKvError ? undefined : found?.row.value
-      this.finish({ ...withoutValue, value })
+      const row = found instanceof RingKvError ? undefined : found?.row
+      const value = hasValue ? row?.value : undefined
+      this.finish({ ...withoutValue, value, context: hasContext ? row?.context : undefined })
     })
   }
 }

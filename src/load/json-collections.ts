@@ -1,0 +1,115 @@
+/**
+ * JSON objects that hold many rows: a map from keys to values, and the output of
+ * `etcdctl get -w json`. Such an object is read whole, so the size limit of a row applies to it.
+ */
+import { usageError } from '../base/exit.ts'
+import { isRecord } from '../base/is-record.ts'
+import { messageOf } from '../base/message-of.ts'
+import { quoted } from '../base/printable.ts'
+import { describeValue } from '../base/describe-value.ts'
+import { bytesOfBase64, membersOfJson } from '../syntax/exact-json.ts'
+import { valueOfJson } from '../syntax/values.ts'
+import { valueOfBase64 } from './consul.ts'
+import type { JsonRecord } from './json-records.ts'
+import type { InputRecord } from './record.ts'
+import { fieldNamed, plainRow, type LoadRow, type RowOptions } from './row.ts'
+
+export type Collection = 'map' | 'etcd'
+
+const MAP_NOTICE =
+  'reading the object as a map from keys to values; to load it as one document, use "kvctl put"'
+const LEASE_NOTICE = 'the leases of etcd are not loaded: those keys will not expire'
+const PARTIAL_NOTICE = 'the output of etcdctl was limited, and lacks some keys'
+
+/**
+ * Recognizes a collection by the first record. An object without a key or value field is a map only
+ * if nothing follows it: otherwise it is a row with other names for them.
+ * @param mayBeMap false if the input or the options say that it consists of rows
+ */
+export async function detectCollection(
+  records: AsyncGenerator<JsonRecord>,
+  mayBeMap: boolean,
+  options: RowOptions,
+): Promise<{ collection: Collection | undefined; records: AsyncIterable<JsonRecord> }> {
+  const read: JsonRecord[] = []
+  /** The text of the next record that is not blank; undefined at the end. */
+  const nextText = async (): Promise<string | undefined> => {
+    for (let next = await records.next(); next.done !== true; next = await records.next()) {
+      read.push(next.value)
+      const text = textOrInvalid(next.value)
+      if (text !== '') return text
+    }
+    return undefined
+  }
+  const first = await nextText()
+  const names = first?.startsWith('{') === true ? membersOfJson(first).map(([name]) => name) : []
+  const isRow = names.some((name) => ['key', 'value'].includes(fieldNamed(name, options) ?? ''))
+  let collection: Collection | undefined
+  if (!isRow && names.includes('header') && names.includes('kvs')) collection = 'etcd'
+  else if (!isRow && names.length > 0 && mayBeMap && (await nextText()) === undefined) {
+    collection = 'map'
+    options.warn?.(MAP_NOTICE)
+  }
+  async function* all(): AsyncGenerator<JsonRecord> {
+    yield* read
+    yield* records
+  }
+  return { collection, records: all() }
+}
+
+/** An invalid record is reported when it is parsed as a row. */
+function textOrInvalid(record: JsonRecord): string {
+  try {
+    return record.text()
+  } catch {
+    return 'invalid'
+  }
+}
+
+/** One record per row of each object. Throws a usage error for an invalid object. */
+export async function* collectionRecords(
+  collection: Collection,
+  objects: AsyncIterable<JsonRecord>,
+  options: RowOptions,
+): AsyncGenerator<InputRecord> {
+  for await (const object of objects) {
+    const { line, size } = object
+    let rows: (() => LoadRow)[]
+    try {
+      const text = object.text()
+      if (text === '') continue
+      if (!text.startsWith('{')) throw usageError('expected a JSON object')
+      rows = collection === 'map' ? rowsOfMap(text) : rowsOfEtcd(text, options)
+    } catch (error) {
+      throw usageError(`line ${line}: ${messageOf(error)}`)
+    }
+    for (const parse of rows) yield { line, size: size / rows.length, parse }
+  }
+}
+
+function rowsOfMap(text: string): (() => LoadRow)[] {
+  return membersOfJson(text).map(([key, value]) => () => {
+    try {
+      return plainRow(key, valueOfJson(value))
+    } catch (error) {
+      throw usageError(`key ${quoted(describeValue(key))}: ${messageOf(error)}`)
+    }
+  })
+}
+
+function rowsOfEtcd(text: string, { warn }: RowOptions): (() => LoadRow)[] {
+  // etcdctl omits what is empty.
+  const { header, kvs = [], more } = JSON.parse(text) as Record<string, unknown>
+  if (header === undefined || !Array.isArray(kvs)) {
+    throw usageError('expected the output of "etcdctl get -w json", with "header" and "kvs"')
+  }
+  if (more === true) warn?.(PARTIAL_NOTICE)
+  return kvs.map((pair: unknown) => () => {
+    const { key, value = '', lease = 0 } = isRecord(pair) ? pair : {}
+    if (typeof key !== 'string' || typeof value !== 'string') {
+      throw usageError('an item of "kvs" must have a key and a value in base64')
+    }
+    if (lease !== 0) warn?.(LEASE_NOTICE)
+    return plainRow(bytesOfBase64(key), valueOfBase64(value))
+  })
+}

@@ -1,0 +1,85 @@
+/** Decodes JSON documents, merge rules and patches, and has their feature gate. */
+import { RingKvError } from '../../base/errors.ts'
+import { keyText, type Key } from '../../base/ids.ts'
+import type { WriteOperation } from '../../shard/messages/command.ts'
+import type { DocumentEdit } from '../../versions/edit.ts'
+import { parseJson } from '../../versions/json/canonicalize.ts'
+import { parsePatch } from '../../versions/json/patch-steps.ts'
+import { parseRules, type PathRule } from '../../versions/json/rules.ts'
+import { textBytesWithin } from '../../versions/types/json.ts'
+import type { Value } from '../../versions/value.ts'
+import type { VersionedContext } from './list-codec.ts'
+import type { wire } from './protobuf.ts'
+import { invalid, keyOf, keyspaceOf } from './request-context.ts'
+import { decodeValue } from './value-codec.ts'
+
+/** The first cluster version in which every replica can apply a write of a document. */
+export const DOCUMENTS_VERSION = 9
+/** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
+const PATCH_SPARE_BYTES = 64 * 1024
+
+/** @throws RingKvError UNIMPLEMENTED */
+export function requireDocuments({ view }: Pick<VersionedContext, 'view'>, what: string): void {
+  const version = view.clusterVersion.number
+  if (version >= DOCUMENTS_VERSION) return
+  throw new RingKvError(
+    'UNIMPLEMENTED',
+    `${what} requires cluster version ${DOCUMENTS_VERSION}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,
+  )
+}
+
+/**
+ * A value of any type, for a put or a condition on `key`.
+ * @throws RingKvError UNIMPLEMENTED, INVALID_ARGUMENT, VALUE_TOO_LARGE
+ */
+export function decodeValueOf(
+  context: VersionedContext,
+  key: Key,
+  value: wire.Value.$Properties | null | undefined,
+): Value {
+  const text = value?.json
+  if (text === null || text === undefined) return decodeValue(value)
+  requireDocuments(context, 'a JSON document')
+  return forKey(key, () => parseJson(text, { bytes: textBytesWithin(context.limits.valueBytes) }))
+}
+
+/** @throws RingKvError INVALID_ARGUMENT */
+export function decodeRules(
+  value: Value,
+  rules: readonly wire.MergeRule.$Properties[],
+): PathRule[] {
+  if (value.type !== 'json') throw invalid('only a JSON document can have merge rules')
+  return parseRules(rules.map(({ path, rule }) => [path ?? '', rule ?? '']))
+}
+
+/** @throws RingKvError */
+export function decodePatch(
+  context: VersionedContext,
+  request: wire.PatchRequest.$Properties,
+): WriteOperation {
+  requireDocuments(context, 'a patch')
+  const keyspace = keyspaceOf(context, request.keyspace).id
+  const key = keyOf(context, request.key)
+  const bytes = context.limits.valueBytes + PATCH_SPARE_BYTES
+  const edit = { ...forKey(key, () => decodeEdit(request, bytes)), keyspace, key }
+  return request.omitValue === true ? { ...edit, omitValue: true } : edit
+}
+
+function decodeEdit(
+  { jsonPatch, mergePatch }: wire.PatchRequest.$Properties,
+  bytes: number,
+): DocumentEdit {
+  if (typeof jsonPatch === 'string') return { op: 'patch', steps: parsePatch(jsonPatch, bytes) }
+  if (typeof mergePatch !== 'string') throw invalid('a patch needs json_patch or merge_patch')
+  return { op: 'mergePatch', patch: parseJson(mergePatch, { bytes }) }
+}
+
+/** Prefixes the error of `parse` with the key, because a request can have many. */
+function forKey<Parsed>(key: Key, parse: () => Parsed): Parsed {
+  try {
+    return parse()
+  } catch (error) {
+    if (!(error instanceof RingKvError)) throw error
+    throw new RingKvError(error.code, `key "${keyText(key)}": ${error.message}`)
+  }
+}

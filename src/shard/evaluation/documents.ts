@@ -1,0 +1,43 @@
+/**
+ * Which commands involve JSON documents, and how much JSON one entry may parse. A patch of a few
+ * bytes can take milliseconds on a large document, so the size of an entry does not bound the time
+ * that applying it blocks the event loop.
+ */
+import { DOCUMENTS_SINCE, type Compare, type TransactOperation } from '../messages/command.ts'
+import type { CommandReply } from '../messages/request.ts'
+import type { EntryContext } from './entry-context.ts'
+
+/** Once an entry has parsed this many bytes, its further document commands are deferred. */
+const ENTRY_PARSED_BYTES_MAX = 4 << 20
+
+export const DEFERRED: CommandReply = { kind: 'deferred' }
+
+/** Whether a command with these operations must wait for a later entry. */
+export function isDeferred(
+  { parsedBytes }: EntryContext,
+  operations: readonly TransactOperation[],
+): boolean {
+  return parsedBytes >= ENTRY_PARSED_BYTES_MAX && operations.some(mayParse)
+}
+
+function mayParse(operation: TransactOperation): boolean {
+  if (operation.op !== 'put') return operation.op === 'patch' || operation.op === 'mergePatch'
+  const { value, context, ownDots } = operation
+  return value.type === 'json' && (context.length > 0 || ownDots.length > 0)
+}
+
+/** The lowest evaluation version for these operations and conditions, as far as documents go. */
+export function evaluationOf(
+  operations: readonly TransactOperation[],
+  compares: readonly Compare[] = [],
+): number {
+  const comparesDocument = (compare: Compare): boolean =>
+    compare.kind === 'value' && compare.value.type === 'json'
+  return operations.some(needsDocuments) || compares.some(comparesDocument) ? DOCUMENTS_SINCE : 1
+}
+
+export function needsDocuments(operation: TransactOperation): boolean {
+  if (operation.op === 'put') return operation.value.type === 'json'
+  if (operation.op === 'increment') return operation.ttlMicros !== undefined
+  return operation.op === 'patch' || operation.op === 'mergePatch'
+}

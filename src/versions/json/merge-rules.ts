@@ -1,0 +1,39 @@
+/**
+ * The merge rules that need no recursion. Each takes the values that both sides have changed, and
+ * returns the canonical text of the result, or undefined if a value has the wrong type.
+ */
+import type { JsonNode } from './node.ts'
+import { arrayText, fitsInt64, integerOf, stringOf } from './text.ts'
+
+/** The sum of both changes is outside the 64-bit range. */
+export const OVERFLOW = Symbol('overflow')
+
+export function addCounters(
+  base: JsonNode | undefined,
+  theirs: JsonNode,
+  mine: JsonNode,
+): string | typeof OVERFLOW | undefined {
+  const [start, their, my] = [base?.text ?? '0', theirs.text, mine.text].map(integerOf)
+  if (start === undefined || their === undefined || my === undefined) return undefined
+  const sum = their + my - start
+  return fitsInt64(sum) ? sum.toString() : OVERFLOW
+}
+
+export function greaterOf(a: JsonNode, b: JsonNode): string | undefined {
+  if (a.isString && b.isString) return stringOf(a.text) > stringOf(b.text) ? a.text : b.text
+  if (!a.isNumber || !b.isNumber) return undefined
+  const [first, second] = [integerOf(a.text) ?? Number(a.text), integerOf(b.text) ?? Number(b.text)]
+  // A large integer can equal a double. The text then decides, so that the sides can be swapped.
+  return first > second || (!(first < second) && a.text > b.text) ? a.text : b.text
+}
+
+/** The elements that both sides kept or either added, distinct and sorted by text. */
+export function mergeSets(
+  base: readonly string[],
+  theirs: readonly string[],
+  mine: readonly string[],
+): string {
+  const [before, their, my] = [new Set(base), new Set(theirs), new Set(mine)]
+  const isKept = (text: string): boolean => !before.has(text) || (their.has(text) && my.has(text))
+  return arrayText([...new Set([...their, ...my])].filter(isKept).sort())
+}

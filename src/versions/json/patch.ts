@@ -1,0 +1,264 @@
+/**
+ * Applies a JSON Patch to a document. Only the objects and arrays on the patch's paths are opened;
+ * everything else stays text. Size and depth are checked after each step, because a `copy` can
+ * double the document.
+ *
+ * The rejection messages are stored in abort records and must not change (see
+ * txn/stored-messages.ts).
+ */
+import type { EditRejection, EditResult } from '../edit.ts'
+import { JsonNode } from './node.ts'
+import type { PatchStep } from './patch-steps.ts'
+import { arrayText, DEPTH_MAX, describePath, fitsInt64, integerOf, objectText } from './text.ts'
+
+/** A value while it is being edited: unchanged text, or an opened object or array. */
+type Draft = JsonNode | Container
+type Container = Map<string, Draft> | Draft[]
+
+/**
+ * The work that a patch may do, in bytes visited: this much, plus twice the document and the
+ * patch's values. Only a patch that visits large parts again and again reaches it.
+ */
+const SPARE_WORK_BYTES = 4 << 20
+/** Shifting this many array elements costs as much as visiting one byte. */
+const SHIFTS_PER_BYTE = 16
+const INDEX = /^(?:0|[1-9]\d{0,8})$/
+const EMPTY_ARRAY = new JsonNode('[]')
+
+/** Ends a patch early. It never leaves this file. */
+class Failure extends Error {
+  readonly code: EditRejection['code']
+
+  constructor(code: EditRejection['code'], message: string) {
+    super(message)
+    this.code = code
+  }
+}
+
+/** @param bytesMax the size to which the text may grow */
+export function applyPatch(
+  text: string,
+  steps: readonly PatchStep[],
+  bytesMax: number,
+): EditResult {
+  const given = steps.reduce((bytes, { value }) => bytes + value.length, text.length)
+  const editor = new Editor(text, SPARE_WORK_BYTES + 2 * given)
+  // The document may already exceed a limit that was lowered, and must still be able to shrink.
+  const limit = Math.max(bytesMax, text.length)
+  for (const [index, step] of steps.entries()) {
+    try {
+      editor.apply(step)
+      if (editor.bytes > limit) {
+        const problem = `the document would have ${editor.bytes} bytes, the limit is ${bytesMax}`
+        throw new Failure('VALUE_TOO_LARGE', problem)
+      }
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error
+      const message = `operation ${index} (${step.op} at ${describePath(step.path)}): ${error.message}`
+      const parsedBytes = Math.max(text.length, editor.work)
+      return { kind: 'rejected', code: error.code, message, parsedBytes }
+    }
+  }
+  const value = { type: 'json', value: editor.text() } as const
+  return { kind: 'edited', value, parsedBytes: Math.max(text.length, editor.bytes, editor.work) }
+}
+
+/** A member or element, which need not exist. */
+interface Place {
+  readonly parent: Container
+  readonly name: string
+}
+
+class Editor {
+  /** The size of the document's text. */
+  bytes: number
+  /** Bytes visited so far. */
+  work = 0
+  private readonly workMax: number
+  /** Holds the document as its only member, so that the root is a place like any other. */
+  private readonly holder = new Map<string, Draft>()
+
+  constructor(text: string, workMax: number) {
+    this.bytes = text.length
+    this.workMax = workMax
+    this.holder.set('', new JsonNode(text))
+  }
+
+  text(): string {
+    return textOf(this.holder.get('')!)
+  }
+
+  apply({ op, path, from, value }: PatchStep): void {
+    if (op === 'move' || op === 'copy') {
+      const source = this.locate(from, `the source ${describePath(from)}`)
+      const node = this.existing(source, `the source ${describePath(from)}`)
+      if (op === 'move' && from.length > 0) this.remove(source)
+      this.add(this.locate(path), checkDepth(node, path.length))
+      return
+    }
+    const place = this.locate(path)
+    if (op === 'add') this.add(place, checkDepth(new JsonNode(value), path.length))
+    else if (op === 'remove') this.remove(place)
+    else if (op === 'replace') this.replace(place, checkDepth(new JsonNode(value), path.length))
+    else if (op === 'increment') this.increment(place, BigInt(value))
+    else if (op === 'include') this.include(place, checkDepth(new JsonNode(value), path.length + 1))
+    else if (op === 'exclude') this.exclude(place, value)
+    else if (this.existing(place).text !== value) throw failed('the document has another value')
+  }
+
+  private locate(path: readonly string[], what = 'the path'): Place {
+    let place: Place = { parent: this.holder, name: '' }
+    for (const name of path) {
+      const parent = this.open(place)
+      if (parent === undefined) throw failed(`${what} does not exist`)
+      place = { parent, name }
+    }
+    return place
+  }
+
+  /** Opens the object or array at a place; undefined if there is none. */
+  private open(place: Place): Container | undefined {
+    const draft = draftAt(place)
+    if (!(draft instanceof JsonNode)) return draft
+    if (!draft.isObject && !draft.isArray) return undefined
+    const opened = draft.isObject ? draft.members() : draft.elements()
+    let visited = draft.text.length
+    for (const child of opened.values()) {
+      if (child.isObject || child.isArray) visited -= child.text.length - 1
+    }
+    this.charge(visited)
+    setDraft(place, opened)
+    return opened
+  }
+
+  /** The value at a place, as text that later steps cannot change. */
+  private existing(place: Place, what = 'the path'): JsonNode {
+    const draft = draftAt(place)
+    if (draft === undefined) throw failed(`${what} does not exist`)
+    if (draft instanceof JsonNode) return draft
+    const node = new JsonNode(textOf(draft))
+    this.charge(node.text.length)
+    setDraft(place, node)
+    return node
+  }
+
+  private add(place: Place, node: JsonNode): void {
+    const { parent, name } = place
+    if (parent instanceof Map && parent.has(name)) {
+      this.replace(place, node)
+      return
+    }
+    this.bytes += node.text.length + framingBytes(place, sizeOf(parent))
+    if (parent instanceof Map) {
+      parent.set(name, node)
+      return
+    }
+    const index = name === '-' ? parent.length : indexOf(name)
+    if (!(index <= parent.length)) throw failed('the array has no such position')
+    this.charge(Math.floor((parent.length - index) / SHIFTS_PER_BYTE))
+    parent.splice(index, 0, node)
+  }
+
+  private replace(place: Place, node: JsonNode): void {
+    this.bytes += node.text.length - this.existing(place).text.length
+    setDraft(place, node)
+  }
+
+  private remove(place: Place): void {
+    const { parent, name } = place
+    this.bytes -= this.existing(place).text.length + framingBytes(place, sizeOf(parent) - 1)
+    if (parent instanceof Map) parent.delete(name)
+    else {
+      this.charge(Math.floor((parent.length - indexOf(name)) / SHIFTS_PER_BYTE))
+      parent.splice(indexOf(name), 1)
+    }
+  }
+
+  private increment(place: Place, by: bigint): void {
+    if (isMissingMember(place)) this.add(place, new JsonNode('0'))
+    const before = integerOf(this.existing(place).text)
+    if (before === undefined) throw new Failure('TYPE_MISMATCH', 'the value is not an integer')
+    if (!fitsInt64(before + by)) {
+      throw new Failure('OVERFLOW', 'the sum does not fit a signed 64-bit integer')
+    }
+    this.replace(place, new JsonNode((before + by).toString()))
+  }
+
+  private include(place: Place, node: JsonNode): void {
+    if (isMissingMember(place)) this.add(place, EMPTY_ARRAY)
+    const parent = this.closedElements(place)
+    if (!parent.some(({ text }) => text === node.text)) this.add({ parent, name: '-' }, node)
+  }
+
+  private exclude(place: Place, value: string): void {
+    if (isMissingMember(place)) return
+    const elements = this.closedElements(place)
+    const kept = elements.filter(({ text }) => text !== value)
+    const removed = elements.length - kept.length
+    const commas = kept.length === 0 ? Math.max(0, removed - 1) : removed
+    this.bytes -= removed * value.length + commas
+    setDraft(place, kept)
+  }
+
+  /** The opened array at a place, with every element as text. */
+  private closedElements(place: Place): JsonNode[] {
+    if (draftAt(place) === undefined) throw failed('the path does not exist')
+    const parent = this.open(place)
+    if (!Array.isArray(parent)) throw new Failure('TYPE_MISMATCH', 'the value is not an array')
+    this.charge(parent.length)
+    parent.forEach((element, index) => {
+      if (!(element instanceof JsonNode)) this.existing({ parent, name: String(index) })
+    })
+    return parent as JsonNode[]
+  }
+
+  private charge(bytes: number): void {
+    this.work += bytes
+    if (this.work > this.workMax) throw failed('the patch exceeds the work limit; split it')
+  }
+}
+
+function textOf(draft: Draft): string {
+  if (draft instanceof JsonNode) return draft.text
+  if (Array.isArray(draft)) return arrayText(draft.map(textOf))
+  const members = new Map<string, string>()
+  for (const [name, member] of draft) members.set(name, textOf(member))
+  return objectText(members)
+}
+
+function draftAt({ parent, name }: Place): Draft | undefined {
+  return parent instanceof Map ? parent.get(name) : parent[indexOf(name)]
+}
+
+function setDraft({ parent, name }: Place, draft: Draft): void {
+  if (parent instanceof Map) parent.set(name, draft)
+  else parent[indexOf(name)] = draft
+}
+
+/** NaN if the name is not an array index. */
+function indexOf(name: string): number {
+  return INDEX.test(name) ? Number(name) : NaN
+}
+
+function isMissingMember({ parent, name }: Place): boolean {
+  return parent instanceof Map && !parent.has(name)
+}
+
+function sizeOf(container: Container): number {
+  return container instanceof Map ? container.size : container.length
+}
+
+/** The bytes of a child's name, colon and comma. */
+function framingBytes({ parent, name }: Place, siblings: number): number {
+  return (parent instanceof Map ? JSON.stringify(name).length + 1 : 0) + (siblings > 0 ? 1 : 0)
+}
+
+function checkDepth(node: JsonNode, depth: number): JsonNode {
+  if (depth + node.height <= DEPTH_MAX) return node
+  const problem = `the document would be nested more than ${DEPTH_MAX} levels deep`
+  throw new Failure('INVALID_ARGUMENT', problem)
+}
+
+function failed(problem: string): Failure {
+  return new Failure('PATCH_FAILED', problem)
+}

@@ -1,0 +1,72 @@
+/**
+ * Merge rules, which tell a merge how to combine two changes at a path. They travel with the write,
+ * so apply needs no schema.
+ */
+import { RingKvError } from '../../base/errors.ts'
+import { describeTyped } from '../../base/describe-value.ts'
+import { isWellFormedText } from '../value.ts'
+import { describePointer, pathOf, toUtf8 } from './text.ts'
+
+/** The log stores a rule as its index in this list, so only append to it. */
+export const RULE_KINDS = ['counter', 'max', 'lww', 'atomic', 'set', 'list', 'key'] as const
+
+export interface PathRule {
+  /** The member names and array indexes to match; `*` matches any. */
+  readonly path: readonly string[]
+  readonly kind: (typeof RULE_KINDS)[number]
+  /** For `key`: the member that identifies the elements of an array. Otherwise empty. */
+  readonly name: string
+}
+
+const RULES_MAX = 32
+/** Maximum size of a pointer or a rule, in bytes. */
+const RULE_BYTES_MAX = 1024
+const KEY_PREFIX = 'key:'
+
+/**
+ * Parses pairs of a JSON Pointer and a rule, such as `counter` or `key:sku`.
+ * @throws RingKvError INVALID_ARGUMENT
+ */
+export function parseRules(pairs: readonly (readonly [string, unknown])[]): PathRule[] {
+  if (pairs.length > RULES_MAX) {
+    throw invalid(`a write has at most ${RULES_MAX} merge rules, not ${pairs.length}`)
+  }
+  return pairs.map(([pointer, rule]) => {
+    const where = describePointer(pointer)
+    const path = isShortText(pointer) ? pathOf(toUtf8(pointer)) : undefined
+    if (path === undefined) {
+      throw invalid(
+        `the path ${where} of a merge rule is not a JSON Pointer of at most ${RULE_BYTES_MAX} bytes, such as "/items/*/qty"`,
+      )
+    }
+    if (isShortText(rule) && rule.startsWith(KEY_PREFIX) && rule !== KEY_PREFIX) {
+      return { path, kind: 'key', name: toUtf8(rule.slice(KEY_PREFIX.length)) }
+    }
+    const kind = RULE_KINDS.find((known) => known === rule && known !== 'key')
+    if (kind !== undefined) return { path, kind, name: '' }
+    throw invalid(
+      `the merge rule for ${where} must be one of ${RULE_KINDS.join(', ')}:NAME, not ${describeTyped(rule)}`,
+    )
+  })
+}
+
+/** The first rule that matches `path`. */
+export function ruleAt(
+  rules: readonly PathRule[],
+  path: readonly (string | number)[],
+): PathRule | undefined {
+  return rules.find(
+    (rule) =>
+      rule.path.length === path.length &&
+      rule.path.every((step, i) => step === '*' || step === String(path[i])),
+  )
+}
+
+function isShortText(text: unknown): text is string {
+  if (typeof text !== 'string') return false
+  return isWellFormedText(text) && Buffer.byteLength(text, 'utf8') <= RULE_BYTES_MAX
+}
+
+function invalid(message: string): RingKvError {
+  return new RingKvError('INVALID_ARGUMENT', message)
+}
