@@ -140,7 +140,7 @@ describe('a replica check', () => {
     cluster.assertHealthy()
   })
 
-  it('is aborted by a split or a leader crash, and the next one succeeds', async () => {
+  it('succeeds after a split or a leader crash during the previous one', async () => {
     const cluster = await started(3)
     const [shard] = cluster.shards
     await write(cluster, 10)

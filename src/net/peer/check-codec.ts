@@ -4,15 +4,17 @@ import {
   keyOfBytes,
   keyspaceId,
   nodeId,
+  replicaId,
   shardId,
   timestamp,
   type Key,
   type KeyspaceId,
   type NodeId,
+  type ReplicaId,
   type ShardId,
 } from '../../base/ids.ts'
 import type { DigestObstacle, DigestRequest, KeyPlace } from '../../shard/range-digest.ts'
-import type { wire } from '../wire/protobuf.ts'
+import { wire } from '../wire/protobuf.ts'
 
 export interface Digest {
   readonly kind: 'digest'
@@ -47,7 +49,7 @@ export type CheckedState = 'equal' | 'differs' | 'unclear' | 'silent'
 
 export interface CheckReport {
   readonly shard: ShardId
-  /** Id of the check on the node that runs it. */
+  /** Id of the check. It stays the same when another leader resumes the check. */
   readonly check: number
   readonly state: 'running' | 'done' | 'given-up'
   /** Why the check was abandoned. */
@@ -60,10 +62,30 @@ export interface CheckReport {
   readonly differences: readonly ReplicaDifference[]
 }
 
+/** What the next leader of a shard needs to resume a check. */
+export interface CheckProgress {
+  readonly report: CheckReport
+  /** The term of the leader that runs the check. */
+  readonly term: number
+  readonly rangeEpoch: number
+  /** The compared replicas, ascending. */
+  readonly voters: readonly ReplicaId[]
+  /** The last compared range; undefined = none yet. */
+  readonly last: CheckedRange | undefined
+}
+
+export interface CheckedRange {
+  readonly keyspace: KeyspaceId
+  /** Exclusive; undefined = the end of the shard. */
+  readonly end: KeyPlace | undefined
+}
+
 /** `check` 0 = start a check, or join the running one. */
 export interface CheckRequest {
   readonly shard: ShardId
   readonly check: number
+  /** Set by the leader that runs this check, for the other voters. */
+  readonly progress?: CheckProgress
 }
 
 /** An alarm that a node reports to placement and administrators. */
@@ -164,6 +186,34 @@ export function decodeReport(response: wire.CheckShardResponse): CheckReport {
       last: keyOfBytes(last ?? NO_BYTES),
       nodes: (nodes ?? []).map(nodeId),
     })),
+  }
+}
+
+export function encodeCheckRequest(request: CheckRequest): wire.CheckReplicasRequest.$Properties {
+  const { shard, check, progress } = request
+  if (progress === undefined) return { shard, check }
+  const { report, term, rangeEpoch, voters, last } = progress
+  return {
+    ...{ shard, check },
+    progress: {
+      ...{ report: encodeReport(report), term, rangeEpoch, voters: [...voters] },
+      ...{ keyspace: last?.keyspace ?? 0, end: optionalPlace(last?.end) },
+    },
+  }
+}
+
+export function decodeCheckRequest(request: wire.CheckReplicasRequest): CheckRequest {
+  const { check, progress } = request
+  const shard = shardId(request.shard)
+  if (progress?.report == null) return { shard, check }
+  const { term, rangeEpoch, voters, keyspace, end } = new wire.CheckProgress(progress)
+  const report = decodeReport(new wire.CheckShardResponse(progress.report))
+  const last =
+    report.ranges === 0 ? undefined : { keyspace: keyspaceId(keyspace), end: decodePlace(end) }
+  return {
+    shard,
+    check,
+    progress: { report, term, rangeEpoch, voters: voters.map(replicaId), last },
   }
 }
 

@@ -22,7 +22,12 @@ import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
 import { decodeContacts, decodeJoin, encodeJoinResponse } from './join-codec.ts'
 import { forNodesOnly, rejectMisdirected, type Introduction } from './peer-identity.ts'
 import { decodeStatusReport, encodeStatusReportResponse, encodeReports } from './placement-codec.ts'
-import { decodeDigestRequest, encodeDigestResponse, encodeReport } from './check-codec.ts'
+import {
+  decodeCheckRequest,
+  decodeDigestRequest,
+  encodeDigestResponse,
+  encodeReport,
+} from './check-codec.ts'
 import type { Revocations } from '../grpc/revocations.ts'
 import type { wire } from '../wire/protobuf.ts'
 import type { ListenCall } from './raft-streams.ts'
@@ -178,8 +183,8 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
     DigestRange: checked((request: wire.DigestRequest) =>
       encodeDigestResponse(handlers.digest(decodeDigestRequest(request))),
     ),
-    CheckReplicas: checked(({ shard, check }: wire.CheckReplicasRequest) =>
-      encodeReport(handlers.checkReplicas({ shard: shardId(shard), check })),
+    CheckReplicas: checked((request: wire.CheckReplicasRequest) =>
+      encodeReport(handlers.checkReplicas(decodeCheckRequest(request))),
     ),
     Survivor: checked(({ shard }: wire.SurvivorRequest) =>
       encodeSurvivor(handlers.survivor(shardId(shard))),

@@ -25,6 +25,7 @@ import type { DigestRequest } from '../../shard/range-digest.ts'
 import {
   decodeDigestResponse,
   decodeReport,
+  encodeCheckRequest,
   encodeDigestRequest,
   type CheckReport,
   type CheckRequest,
@@ -122,7 +123,11 @@ export class PeerRpcClient {
   /** Rejects if the peer does not respond in time. */
   async checkReplicas(check: CheckRequest): Promise<CheckReport> {
     const { clusterId } = this.options
-    const request = new wire.CheckReplicasRequest({ ...check, clusterId, to: this.peer })
+    const request = new wire.CheckReplicasRequest({
+      ...encodeCheckRequest(check),
+      clusterId,
+      to: this.peer,
+    })
     return decodeReport(await this.call(INTERNAL_SERVICE.CheckReplicas, request))
   }
 

@@ -28,6 +28,7 @@ import {
   type Row,
 } from '../../storage/engine.ts'
 import { ByteRateLimiter } from '../snapshot/byte-rate-limiter.ts'
+import { rowLimitAfter } from '../snapshot/page-limit.ts'
 
 /** Read rate limit, shared by all digest jobs of the node. */
 const BYTES_PER_SECOND = 4 << 20
@@ -139,9 +140,11 @@ export class RangeDigests {
     const { keyspace, end, cutBytes } = request
     const digest = new RangeDigest(request, meta)
     let bytes = 0
+    let { limit } = PAGE
     for (let { start } = request; ;) {
-      const range = { ...headsBetween(meta, keyspace, start, end), ...PAGE }
+      const range = { ...headsBetween(meta, keyspace, start, end), ...PAGE, limit }
       const heads = await reader.iterate(range)
+      limit = rowLimitAfter(heads, PAGE)
       const isLast = reachedEnd(range, heads)
       const next = isLast ? end : placeAfter(heads[heads.length - 1]!)
       digest.addHeads(heads)

@@ -3,7 +3,8 @@
  *
  * Each shard is due once per period, at an offset derived from its id, so that checks are spread
  * over the period. The node that leads the shard at that time runs the check, one shard after
- * another. An administrator can request a check at any time.
+ * another. An administrator can request a check at any time. A new leader resumes the check that
+ * its predecessor was running, under the same id.
  *
  * A difference raises an alarm until a later check finds none. Placement replaces a replica that an
  * alarm names, and the shard is then checked again. Alarms follow the leader: a node that has lost
@@ -12,6 +13,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type {
+  CheckProgress,
   CheckReport,
   CheckRequest,
   DigestResponse,
@@ -23,6 +25,7 @@ import { replicaOn } from '../../shard/descriptor.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
+import { CheckProgressTable } from './check-progress.ts'
 import type { RangeDigests } from './range-digests.ts'
 import { ShardCheck, type ShardCheckOptions } from './shard-check.ts'
 
@@ -59,6 +62,7 @@ export class ReplicaChecks {
   private readonly failedChecks = new Map<ShardId, ShardCheck>()
   /** Shards that are due for a check. */
   private readonly due = new Set<ShardId>()
+  private readonly progress: CheckProgressTable
   private lastScheduledAt: number | undefined
   private lastId = 0
   private isChecking = false
@@ -66,26 +70,35 @@ export class ReplicaChecks {
 
   constructor(options: ReplicaChecksOptions) {
     this.options = options
+    this.progress = new CheckProgressTable(options.clock)
   }
 
   /** Call once a second. */
   tick(): void {
+    for (const shard of this.progress.unfinished()) this.runningCheck(shard)
     this.findDue()
     for (const [shard, check] of this.failedChecks) if (this.isOutdated(check)) this.due.add(shard)
     if (!this.isChecking && this.due.size > 0) void this.checkDue()
     if (!this.isHandingOver && this.failedChecks.size > 0) void this.handOver()
   }
 
-  /** Starts a check (id 0) or reports the progress of an existing one. */
-  startOrPoll({ shard, check: id }: CheckRequest): CheckReport {
-    const existing = this.checks.get(shard)
-    if (
-      existing !== undefined &&
-      (id === existing.id || (id === 0 && existing.report.state === 'running'))
-    ) {
-      return existing.report
+  /** Starts a check (id 0), reports on an existing one, or records a leader's progress. */
+  startOrPoll({ shard, check: id, progress }: CheckRequest): CheckReport {
+    if (progress !== undefined) {
+      this.progress.record(progress)
+      return progress.report
     }
-    if (id !== 0) return abortedReport(shard, id, 'the node that ran the check has restarted')
+    const running = this.runningCheck(shard)
+    if (running !== undefined && (id === 0 || id === running.id)) return running.report
+    if (id !== 0) {
+      const ended = this.checks.get(shard)?.report
+      const known = [
+        this.progress.of(shard)?.report,
+        ended?.state === 'running' ? undefined : ended,
+      ]
+      const report = known.find((candidate) => candidate?.check === id)
+      return report ?? abortedReport(shard, id, "the shard's leader does not know the check")
+    }
     const replica = this.options.replicaOf(shard)
     if (replica?.serving !== true) return abortedReport(shard, 0, 'the shard leader has changed')
     const check = this.createCheck(replica)
@@ -137,25 +150,42 @@ export class ReplicaChecks {
     for (const shard of this.due) {
       this.due.delete(shard)
       const replica = this.options.replicaOf(shard)
-      if (replica?.serving === true) await this.run(this.createCheck(replica))
+      if (replica?.serving === true && this.runningCheck(shard) === undefined)
+        await this.run(this.createCheck(replica))
     }
     this.isChecking = false
   }
 
-  private createCheck(replica: KvReplica): ShardCheck {
+  /** The check that this node runs on the shard. Resumes an interrupted one if this node leads. */
+  private runningCheck(shard: ShardId): ShardCheck | undefined {
+    const existing = this.checks.get(shard)
+    if (existing?.isRunning === true) return existing
+    const progress = this.progress.of(shard)
+    const replica = this.options.replicaOf(shard)
+    if (progress?.report.state !== 'running' || replica?.serving !== true) return undefined
+    // A deposed leader may not know yet that its successor is running the check.
+    if (progress.term > replica.raft.term) return undefined
+    const check = this.createCheck(replica, progress)
+    void this.run(check)
+    return check
+  }
+
+  private createCheck(replica: KvReplica, resumed?: CheckProgress): ShardCheck {
     const { clock, scheduler, now, settings, replicaOf } = this.options
     const { shard } = replica
-    this.lastId = Math.max(this.lastId + 1, clock.wallMicros())
+    this.lastId = Math.max(this.lastId + 1, clock.wallMicros(), resumed?.report.check ?? 0)
     const options: ShardCheckOptions = {
       ...{ clock, scheduler, now, settings },
       digest: (node, request) => this.digest(node, request),
       isLeader: (candidate) => candidate.serving && replicaOf(shard) === candidate,
+      onProgress: (progress, nodes) => this.publish(progress, nodes),
       onDifference: (difference) => {
         const { nodes, keyspace } = difference
         this.options.alarm(describeDifference(shard, difference, 0), { shard, nodes, keyspace })
       },
     }
-    const check = new ShardCheck(this.lastId, replica, options)
+    const check = new ShardCheck(resumed?.report.check ?? this.lastId, replica, options)
+    if (resumed !== undefined) check.resumeFrom(resumed)
     this.checks.set(shard, check)
     return check
   }
@@ -170,6 +200,17 @@ export class ReplicaChecks {
     if (report.state !== 'done') return
     if (report.differences.length > 0) this.failedChecks.set(report.shard, check)
     else this.failedChecks.delete(report.shard)
+  }
+
+  private publish(progress: CheckProgress, nodes: readonly NodeId[]): void {
+    const { self, transport } = this.options
+    const { shard, check } = progress.report
+    this.progress.record(progress)
+    for (const node of nodes) {
+      // A voter that misses this would resume from an earlier range.
+      if (node !== self)
+        transport.checkReplicas(node, { shard, check, progress }).catch(() => undefined)
+    }
   }
 
   private async digest(node: NodeId, request: DigestRequest): Promise<DigestResponse> {

@@ -2,10 +2,11 @@
  * One consistency check of a shard, run by its leader. The leader commits a no-op entry, and the
  * state applied up to that entry is what the replicas compare. It then walks the shard range by
  * range: the local replica determines where a range ends, and the other replicas compute a digest
- * of the same range.
+ * of the same range, while the local one already reads the next.
  *
- * Any disruption, such as a leader change or a split, aborts the check. The next scheduled check
- * starts over, so no progress is persisted.
+ * Each range is compared at one state, but different ranges need not share it. The next leader can
+ * therefore resume an interrupted check after its last range, with a no-op entry of its own. A
+ * split aborts the check.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import {
@@ -13,10 +14,13 @@ import {
   type Key,
   type KeyspaceId,
   type NodeId,
+  type ReplicaId,
   type Timestamp,
 } from '../../base/ids.ts'
 import type {
+  CheckedRange,
   CheckedState,
+  CheckProgress,
   CheckReport,
   Digest,
   DigestResponse,
@@ -62,6 +66,14 @@ export interface ShardCheckOptions {
   readonly isLeader: (replica: KvReplica) => boolean
   /** Called for each range in which the replicas differ. */
   readonly onDifference: (difference: ReplicaDifference) => void
+  /** Called at the start, after each range and at the end, with the nodes of the voters. */
+  readonly onProgress: (progress: CheckProgress, nodes: readonly NodeId[]) => void
+}
+
+/** A range whose digest the local replica is computing, which also decides where it ends. */
+interface StartedRange {
+  readonly request: DigestRequest
+  readonly local: Promise<DigestResponse | undefined>
 }
 
 /** Thrown when a precondition of the check no longer holds. */
@@ -76,7 +88,9 @@ export class ShardCheck {
   private readonly replica: KvReplica
   private readonly options: ShardCheckOptions
   private readonly rangeEpoch: number
+  private readonly term: number
   private readonly nodes: readonly NodeId[]
+  private readonly voters: readonly ReplicaId[]
   private readonly unresponsive = new Set<NodeId>()
   private readonly differing = new Set<NodeId>()
   private readonly differences: ReplicaDifference[] = []
@@ -86,6 +100,7 @@ export class ShardCheck {
   private ranges = 0
   private versions = 0
   private bytes = 0
+  private last: CheckedRange | undefined
 
   constructor(id: number, replica: KvReplica, options: ShardCheckOptions) {
     const { descriptor } = replica
@@ -96,20 +111,55 @@ export class ShardCheck {
     this.options = options
     this.rangeEpoch = epoch.range
     // Learners are skipped: they may still be receiving a snapshot.
-    this.nodes = replicas.filter(({ role }) => role !== 'learner').map(({ node }) => node)
+    const voters = replicas.filter(({ role }) => role !== 'learner')
+    this.nodes = voters.map(({ node }) => node)
+    this.voters = voters.map((voter) => voter.replica).sort((a, b) => a - b)
+    this.term = replica.raft.term
+  }
+
+  /** Whether the check has not ended, and this node still leads in the term in which it started. */
+  get isRunning(): boolean {
+    return this.state === 'running' && this.isLeader
+  }
+
+  private get isLeader(): boolean {
+    return this.options.isLeader(this.replica) && this.replica.raft.term === this.term
+  }
+
+  /**
+   * Takes over the results of an earlier leader; call before `run`. They are ignored if they are
+   * about other replicas or another token range, and the check then starts from the beginning.
+   */
+  resumeFrom({ report, rangeEpoch, voters, last }: CheckProgress): void {
+    if (rangeEpoch !== this.rangeEpoch || voters.join() !== this.voters.join()) return
+    this.last = last
+    this.ranges = report.ranges
+    this.versions = report.versions
+    this.bytes = report.bytes
+    this.differences.push(...report.differences)
+    for (const { node, state } of report.replicas) {
+      if (state === 'differs') this.differing.add(node)
+      if (state === 'silent') this.unresponsive.add(node)
+      if (state === 'unclear') this.hasRangeWithoutMajority = true
+    }
   }
 
   get report(): CheckReport {
-    const { state, reason, ranges, versions, bytes, differences } = this
+    const { state, reason, ranges, versions, bytes } = this
+    const differences = [...this.differences]
     const replicas = this.nodes.map((node) => ({ node, state: this.stateOf(node) }))
     const { shard } = this.replica
     const counts = { ranges, versions, bytes }
     return { shard, check: this.id, state, reason, ...counts, replicas, differences }
   }
 
-  /** Resolves when the check has completed or was aborted. */
+  /**
+   * Resolves when the check has completed or was aborted. After a loss of leadership its state
+   * remains `running`, because the next leader resumes it.
+   */
   async run(): Promise<void> {
     try {
+      this.publishProgress()
       let state = await this.commitNoop()
       for (const keyspace of [...this.replica.machine.keyspaces()].sort((a, b) => a - b)) {
         if (this.isComparable(keyspace, state)) state = await this.compareKeyspace(keyspace, state)
@@ -117,9 +167,16 @@ export class ShardCheck {
       this.state = 'done'
     } catch (error) {
       if (!(error instanceof CheckAborted)) throw error
+      if (!this.isLeader) return
       this.state = 'given-up'
       this.reason = error.message
     }
+    this.publishProgress()
+  }
+
+  private publishProgress(): void {
+    const { report, term, rangeEpoch, voters, last } = this
+    this.options.onProgress({ report, term, rangeEpoch, voters, last }, this.nodes)
   }
 
   /**
@@ -160,12 +217,12 @@ export class ShardCheck {
     const { machine } = this.replica
     let state = from
     let retries = 0
-    let start: KeyPlace | undefined = { token: machine.descriptor.range.start, key: '' as Key }
-    while (start !== undefined && !machine.wasDropped(keyspace)) {
-      const collectedUpTo = this.collectedUpTo(keyspace, state)
-      const { rangeEpoch } = this
-      const range = { shard: machine.shard, rangeEpoch, keyspace, start, collectedUpTo, ...state }
-      const compared = await this.compareRange(range)
+    let range = this.startRange(keyspace, this.firstUncompared(keyspace), state)
+    while (range !== undefined && !machine.wasDropped(keyspace)) {
+      const local = await range.local
+      const end = local?.kind === 'digest' ? local.end : undefined
+      const next = this.startRange(keyspace, end, state)
+      const compared = await this.compareRange(range.request, local)
       if (compared === 'gone') {
         if (machine.wasDropped(keyspace)) break
         throw new CheckAborted('the shard changed during the check')
@@ -173,13 +230,43 @@ export class ShardCheck {
       if (compared === 'collected') {
         if (++retries > RETRIES_MAX)
           throw new CheckAborted('history is garbage collected faster than it can be compared')
+        // Frees the job of the next range, whose state is outdated too.
+        await next?.local
         state = await this.commitNoop()
+        range = this.startRange(keyspace, range.request.start, state)
         continue
       }
       retries = 0
-      start = compared.end
+      range = next
+      this.last = { keyspace, end }
+      this.publishProgress()
     }
     return state
+  }
+
+  /** Undefined if the whole keyspace has been compared. */
+  private firstUncompared(keyspace: KeyspaceId): KeyPlace | undefined {
+    const { last } = this
+    if (last === undefined || keyspace > last.keyspace)
+      return { token: this.descriptor.range.start, key: '' as Key }
+    return keyspace === last.keyspace ? last.end : undefined
+  }
+
+  private startRange(
+    keyspace: KeyspaceId,
+    start: KeyPlace | undefined,
+    state: ResolvedState,
+  ): StartedRange | undefined {
+    if (start === undefined) return undefined
+    const { shard, environment } = this.replica
+    const request = {
+      ...{ shard, rangeEpoch: this.rangeEpoch, keyspace, start, end: undefined, ...state },
+      ...{ collectedUpTo: this.collectedUpTo(keyspace, state), cutBytes: RANGE_BYTES },
+    }
+    const local = this.fetchDigest(environment.self, request)
+    // The check may be aborted before it awaits this range.
+    local.catch(() => undefined)
+    return { request, local }
   }
 
   /** The timestamp up to which replicas may garbage collect while they compute their digests. */
@@ -192,10 +279,10 @@ export class ShardCheck {
   }
 
   private async compareRange(
-    range: Omit<DigestRequest, 'end' | 'cutBytes'>,
-  ): Promise<Digest | 'collected' | 'gone'> {
+    range: DigestRequest,
+    local: DigestResponse | undefined,
+  ): Promise<'compared' | 'collected' | 'gone'> {
     const self = this.replica.environment.self
-    const local = await this.fetchDigest(self, { ...range, end: undefined, cutBytes: RANGE_BYTES })
     if (local?.kind === 'collected' || local?.kind === 'gone') return local.kind
     if (local?.kind !== 'digest')
       throw new CheckAborted("the leader's storage engine lags behind its log")
@@ -215,7 +302,7 @@ export class ShardCheck {
     this.versions += local.versions
     this.bytes += local.bytes
     this.compareDigests(range.keyspace, digests)
-    return local
+    return 'compared'
   }
 
   private compareDigests(keyspace: KeyspaceId, digests: ReadonlyMap<NodeId, Digest>): void {
@@ -243,8 +330,7 @@ export class ShardCheck {
     let respondedMs = clock.monotonicMs()
     for (;;) {
       const response = await digest(node, request).catch(() => undefined)
-      if (!this.options.isLeader(this.replica))
-        throw new CheckAborted('the shard leader has changed')
+      if (!this.isLeader) throw new CheckAborted('the shard leader has changed')
       if (response !== undefined && response.kind !== 'working') return response
       const nowMs = clock.monotonicMs()
       if (response !== undefined) respondedMs = nowMs

@@ -14,8 +14,10 @@ type Report = wire.CheckShardResponse
 type Difference = wire.ReplicaDifference.$Properties
 
 const POLL_INTERVAL_MS = 500
-/** Maximum number of attempts. A split or leader change aborts a check, which is then restarted. */
+/** Maximum number of attempts. A split aborts a check, which is then restarted. */
 const TRIES_MAX = 3
+/** How long a running check may be without a leader that resumes it, in milliseconds. */
+const LEADERLESS_MS_MAX = 60_000
 
 export function addCheckCommand(shard: Command, run: RunCommand): void {
   shard
@@ -46,10 +48,23 @@ async function finished(session: CliSession, shard: number): Promise<Report> {
     let report = await session.admin().checkShard({ shard })
     while (report.state === 'running') {
       await pause(POLL_INTERVAL_MS)
-      report = await session.admin().checkShard({ shard, check: report.check })
+      report = await polled(session, report)
     }
     if (report.state === 'done' || tries === TRIES_MAX) return report
     await pause(POLL_INTERVAL_MS)
+  }
+}
+
+async function polled(session: CliSession, { shard, check }: Report): Promise<Report> {
+  const untilMs = performance.now() + LEADERLESS_MS_MAX
+  for (;;) {
+    try {
+      return await session.admin().checkShard({ shard, check })
+    } catch (error) {
+      const isLeaderless = error instanceof RingKvError && error.code === 'NO_QUORUM'
+      if (!isLeaderless || performance.now() > untilMs) throw error
+      await pause(POLL_INTERVAL_MS)
+    }
   }
 }
 
