@@ -91,13 +91,14 @@ export function targetOf(
   flags: InputOptions,
 ): string {
   const { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn } = flags
-  const { format, wholeRow } = flags
+  const { format, wholeRow, document } = flags
   const parsing = { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn }
   const reading = JSON.stringify({
     ...parsing,
     ...(format === 'consul' && { consul: true }),
     ...((format === 'map' || format === 'etcd') && { format }),
     wholeRow,
+    document,
   })
   const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
   return reading === '{}' ? place : `${place} ${reading}`

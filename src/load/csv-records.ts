@@ -2,6 +2,7 @@
 import { finished } from 'node:stream/promises'
 import { CsvError, parse } from 'csv-parse'
 import { usageError } from '../base/exit.ts'
+import { checkJson } from '../syntax/exact-json.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
 import { parseValue, type ValueFlags } from '../syntax/values.ts'
 import { parserOptions, type CsvLayout } from './csv-header.ts'
@@ -75,9 +76,10 @@ export async function* csvRecords(
 async function* tsvRows(
   rows: AsyncIterable<ParsedRow>,
   { fields, isPadded }: CsvLayout,
-  { warn }: CsvOptions,
+  options: CsvOptions,
 ): AsyncGenerator<ParsedRow> {
-  const needed = neededColumns(fields)
+  const { warn } = options
+  const needed = neededColumns(fields, options)
   const literal = (lines: readonly string[]): ParsedRow[] => {
     warn?.(QUOTES_KEPT)
     const unpadded = (cell: string): string => (isPadded ? cell.replace(/^ +/, '') : cell)
@@ -149,7 +151,7 @@ function loadRowOf(
   const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
   const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
   if (used === 0 || repeatsHeader(cells, header)) return undefined
-  const needed = options.wholeRow === true ? fields.length : neededColumns(fields)
+  const needed = neededColumns(fields, options)
   if (used > fields.length || cells.length < needed) {
     const advice = used > fields.length ? `: ${QUOTE_ADVICE}` : ''
     throw usageError(`expected ${fields.length} columns, found ${used}${advice}`)
@@ -194,14 +196,15 @@ function loadRowOf(
 /** A cell is a string, unless `--json` is given and it is valid JSON. */
 function jsonOfCell(text: string, { json }: CsvOptions): string {
   try {
-    if (json === true && JSON.parse(text) !== undefined) return text
+    if (json === true) checkJson(text)
+    return json === true ? text : JSON.stringify(text)
   } catch {
-    // Ordinary text is not JSON.
+    return JSON.stringify(text)
   }
-  return JSON.stringify(text)
 }
 
-function neededColumns(fields: CsvLayout['fields']): number {
+function neededColumns(fields: CsvLayout['fields'], { wholeRow }: CsvOptions): number {
+  if (wholeRow === true) return fields.length
   return Math.max(fields.indexOf('key'), fields.indexOf('value')) + 1
 }
 

@@ -36,6 +36,7 @@ const MULTILINE_OBJECT = /^\s*\{\s*[\r\n]\s*"/
 const JSON_LINE = /^\s*\{\s*["}]/
 const JSON_LINES_FILE = /\.(?:jsonl|ndjson)$/i
 const SOME_JSON_LINE = /^[ \t]*\{/m
+const NO_DOCUMENTS = '--document does not apply to the values of etcd and Consul, which are bytes'
 
 /**
  * Throws a usage error if the format is not recognized or does not fit the options.
@@ -77,6 +78,7 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   }
   const isExport =
     (format ?? options.valueColumn ?? options.wholeRow) === undefined && CONSUL_EXPORT.test(head)
+  if (isExport && options.document === true) throw usageError(NO_DOCUMENTS)
   if (isExport) options.warn?.('decoding the base64 of a Consul export; --format json keeps it')
   const reading = { ...options, isConsul: isExport || format === 'consul' }
   if (JSON_ARRAY.test(head)) return { unit: 'element', records: elementRecords(all(0), reading) }
@@ -87,6 +89,7 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   if (hasRows || !/^\s*\{/.test(head)) return { unit, records: objects }
   const mayBeMap = !JSON_LINES_FILE.test(options.file ?? '')
   const { collection, records } = await detectCollection(objects, mayBeMap, options)
+  if (collection === 'etcd' && options.document === true) throw usageError(NO_DOCUMENTS)
   if (collection === undefined) return { unit, records }
   return { unit: 'element', records: collectionRecords(collection, records, options) }
 }
@@ -99,6 +102,12 @@ function checkOptions(options: InputOptions): void {
     (wholeRow ?? keyColumn ?? valueColumn ?? ignoreColumn) !== undefined
   ) {
     throw usageError(`--format ${format} has no columns`)
+  }
+  if (options.document === true) {
+    if (format === 'etcd' || format === 'consul') throw usageError(NO_DOCUMENTS)
+    if ((wholeRow ?? int ?? bytes ?? options.json) !== undefined) {
+      throw usageError('--document cannot be combined with --whole-row, --int, --bytes or --json')
+    }
   }
   const isSingleValue = (valueColumn ?? int ?? bytes) !== undefined || format === 'consul'
   if (wholeRow === true && (isSingleValue || header === false)) {

@@ -8,16 +8,18 @@ import { messageOf } from '../base/message-of.ts'
 import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { bytesOfBase64, membersOfJson } from '../syntax/exact-json.ts'
-import { valueOfJson } from '../syntax/values.ts'
 import { valueOfBase64 } from './consul.ts'
 import type { JsonRecord } from './json-records.ts'
 import type { InputRecord } from './record.ts'
-import { fieldNamed, plainRow, type LoadRow, type RowOptions } from './row.ts'
+import { fieldNamed, plainRow, valueOfField, type LoadRow, type RowOptions } from './row.ts'
 
 export type Collection = 'map' | 'etcd'
 
+/** Stands for the text of a record that cannot be read. */
+const INVALID = 'invalid'
+const ETCD_FIELDS = ['header', 'kvs', 'more', 'count']
 const MAP_NOTICE =
-  'reading the object as a map from keys to values; to load it as one document, use "kvctl put"'
+  'reading the object as a map from keys to values; to load it as one document, use "kvctl put --document"'
 const LEASE_NOTICE = 'the leases of etcd are not loaded: those keys will not expire'
 const PARTIAL_NOTICE = 'the output of etcdctl was limited, and lacks some keys'
 
@@ -32,29 +34,46 @@ export async function detectCollection(
   options: RowOptions,
 ): Promise<{ collection: Collection | undefined; records: AsyncIterable<JsonRecord> }> {
   const read: JsonRecord[] = []
+  /** An error of the reader. The load reports it after the records that precede it. */
+  let failure: Error | undefined
   /** The text of the next record that is not blank; undefined at the end. */
   const nextText = async (): Promise<string | undefined> => {
-    for (let next = await records.next(); next.done !== true; next = await records.next()) {
-      read.push(next.value)
-      const text = textOrInvalid(next.value)
-      if (text !== '') return text
+    try {
+      for (let next = await records.next(); next.done !== true; next = await records.next()) {
+        read.push(next.value)
+        const text = textOrInvalid(next.value)
+        if (text !== '') return text
+      }
+      return undefined
+    } catch (error) {
+      failure = error as Error
+      return INVALID
     }
-    return undefined
   }
   const first = await nextText()
-  const names = first?.startsWith('{') === true ? membersOfJson(first).map(([name]) => name) : []
+  const members = new Map(first?.startsWith('{') === true ? membersOfJson(first) : [])
+  const names = [...members.keys()]
   const isRow = names.some((name) => ['key', 'value'].includes(fieldNamed(name, options) ?? ''))
   let collection: Collection | undefined
-  if (!isRow && names.includes('header') && names.includes('kvs')) collection = 'etcd'
+  if (isEtcdOutput(members)) collection = 'etcd'
   else if (!isRow && names.length > 0 && mayBeMap && (await nextText()) === undefined) {
     collection = 'map'
     options.warn?.(MAP_NOTICE)
   }
   async function* all(): AsyncGenerator<JsonRecord> {
     yield* read
+    if (failure !== undefined) throw failure
     yield* records
   }
   return { collection, records: all() }
+}
+
+/** etcdctl omits `kvs` if no key matches. */
+function isEtcdOutput(members: ReadonlyMap<string, string>): boolean {
+  const header = members.get('header')
+  if (header?.startsWith('{') !== true) return false
+  if ([...members.keys()].some((name) => !ETCD_FIELDS.includes(name))) return false
+  return members.has('kvs') || membersOfJson(header).some(([name]) => name === 'revision')
 }
 
 /** An invalid record is reported when it is parsed as a row. */
@@ -62,7 +81,7 @@ function textOrInvalid(record: JsonRecord): string {
   try {
     return record.text()
   } catch {
-    return 'invalid'
+    return INVALID
   }
 }
 
@@ -79,7 +98,7 @@ export async function* collectionRecords(
       const text = object.text()
       if (text === '') continue
       if (!text.startsWith('{')) throw usageError('expected a JSON object')
-      rows = collection === 'map' ? rowsOfMap(text) : rowsOfEtcd(text, options)
+      rows = collection === 'map' ? rowsOfMap(text, options) : rowsOfEtcd(text, options)
     } catch (error) {
       throw usageError(`line ${line}: ${messageOf(error)}`)
     }
@@ -87,10 +106,10 @@ export async function* collectionRecords(
   }
 }
 
-function rowsOfMap(text: string): (() => LoadRow)[] {
+function rowsOfMap(text: string, options: RowOptions): (() => LoadRow)[] {
   return membersOfJson(text).map(([key, value]) => () => {
     try {
-      return plainRow(key, valueOfJson(value))
+      return plainRow(key, valueOfField(value, options))
     } catch (error) {
       throw usageError(`key ${quoted(describeValue(key))}: ${messageOf(error)}`)
     }

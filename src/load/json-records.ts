@@ -4,6 +4,7 @@
  */
 import { messageOf } from '../base/message-of.ts'
 import { usageError } from '../base/exit.ts'
+import { checkJson } from '../syntax/exact-json.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
 import { NOT_UTF8_ADVICE, RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
 import { rowOfJson, type LoadRow, type RowOptions } from './row.ts'
@@ -20,7 +21,7 @@ function jsonTextOf(line: string): string {
   // This also removes the byte order mark of a file that was appended to another.
   const text = line.trim()
   try {
-    if (text !== '') JSON.parse(text)
+    if (text !== '') checkJson(text)
   } catch (error) {
     throw usageError(`not JSON: ${messageOf(error)}`)
   }

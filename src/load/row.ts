@@ -33,6 +33,8 @@ export interface RowOptions {
   readonly ignoreColumn?: readonly string[] | undefined
   /** Whether the value is the whole row, as a document. */
   readonly wholeRow?: boolean | undefined
+  /** Whether every value is a document, even a string, an integer or an array of those. */
+  readonly document?: boolean
   /** Receives the same text for every row that a warning applies to. */
   readonly warn?: (text: string) => void
   /** Whether JSON values are in Consul's encoding. */
@@ -51,6 +53,11 @@ const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
  * Fields that `get` and `watch` print with a row. They describe the old version and are ignored.
  */
 const OUTPUT_ONLY = ['timestamp', 'author', 'context', 'clock', 'token', 'type']
+
+/** Matches valid JSON that is a number. */
+const NUMBER = /^-?\d/
+const FRACTION_NOTICE =
+  'a fraction is stored as a document, but a whole number as an integer, which merges as a counter; --document stores every value as a document'
 
 /**
  * The multiplier that turns a Unix time into microseconds, by its number of digits. From 2001 to
@@ -99,7 +106,7 @@ export function rowOfJson(text: string, options: RowOptions): LoadRow {
     else if (field in fields) throw usageError(`"${field}" is given twice`)
     else fields[field] = member
   }
-  if (fields.key === undefined) throw usageError(`${quoted(keyColumn)} is missing`)
+  if (fields.key === undefined) throw missingKey(options)
   if (fields.value === undefined) {
     throw usageError(`${quoted(valueColumn)} is missing; --whole-row stores the row as a document`)
   }
@@ -108,8 +115,19 @@ export function rowOfJson(text: string, options: RowOptions): LoadRow {
   if (!isConsul && unused.some((name) => normalized(name) === 'flags')) {
     options.warn?.('if these rows are from Consul, use --format consul to decode their base64')
   }
-  const value = isConsul ? consulValue(JSON.parse(fields.value)) : valueOfJson(fields.value)
+  const value = isConsul
+    ? consulValue(JSON.parse(fields.value))
+    : valueOfField(fields.value, options)
   return rowOf(keyOfJson(fields.key), value, (field) => textOfJson(field, fields[field]), options)
+}
+
+/** @param text valid JSON, trimmed. Throws a usage error for an invalid value. */
+export function valueOfField(text: string, { document, warn }: RowOptions): AnyValue {
+  if (document === true) return parseDocument(text)
+  const value = valueOfJson(text)
+  // Among prices, 20 would become an integer and 19.99 a document.
+  if (NUMBER.test(text) && typeof value !== 'bigint') warn?.(FRACTION_NOTICE)
+  return value
 }
 
 /**
@@ -132,9 +150,13 @@ function keyAmong(members: readonly (readonly [string, string])[], options: RowO
     members.find(([name]) => name === keyColumn) ??
     members.find(([name]) => fieldNamed(name, options) === 'key') ??
     []
-  if (text === undefined)
-    throw usageError(`${quoted(keyColumn)} is missing; name it with --key-column`)
+  if (text === undefined) throw missingKey(options)
   return keyOfJson(text)
+}
+
+function missingKey({ keyColumn }: RowOptions): Error {
+  const advice = keyColumn === undefined ? '; name the field of the key with --key-column' : ''
+  return usageError(`${quoted(keyColumn ?? 'key')} is missing${advice}`)
 }
 
 /** A row without an expiry or a keyspace. */
@@ -190,7 +212,7 @@ function optionalField<Parsed>(
 
 /** A number gives the same key as in CSV. */
 function keyOfJson(text: string): KeyInput {
-  if (/^-?\d/.test(text)) return text
+  if (NUMBER.test(text)) return textOfNumber(text)
   const key = valueOfJson(text)
   if (typeof key === 'bigint') return key.toString()
   if (typeof key === 'string' || key instanceof Uint8Array) return key
@@ -198,11 +220,15 @@ function keyOfJson(text: string): KeyInput {
 }
 
 function textOfJson(field: Field, text = 'null'): string {
-  if (/^-?\d/.test(text)) return text
+  if (NUMBER.test(text)) return textOfNumber(text)
   const given: unknown = JSON.parse(text) ?? ''
   const plain = isRecord(given) ? given['int'] : given
   if (typeof plain === 'string' || typeof plain === 'number') return String(plain)
   throw usageError(`"${field}" must be a string or a number, not ${describeValue(given)}`)
+}
+
+function textOfNumber(text: string): string {
+  return text === '-0' ? '0' : text
 }
 
 function expiryOf(text: string): number {

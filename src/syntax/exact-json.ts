@@ -8,11 +8,30 @@ import { quoted } from '../base/printable.ts'
 import { toKeyBound, type KeyInput } from '../client/wire/keys.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
-import { endOfString } from '../versions/json/text.ts'
+import { DEPTH_MAX, endOfString } from '../versions/json/text.ts'
 import { INT_MAX, INT_MIN } from '../versions/value.ts'
 
 /** The start of a string, a bracket, or a separator. */
 const STRUCTURE = /["[\]{},:]/g
+/** Nesting up to this depth is left to the parser of documents, whose error names the path. */
+const DEPTH_PARSED_MAX = 1000
+
+/** Throws `SyntaxError` unless the text is JSON. */
+export function checkJson(text: string): void {
+  // `JSON.parse` would spend seconds and gigabytes on millions of brackets.
+  let depth = 0
+  STRUCTURE.lastIndex = 0
+  while (text.length > DEPTH_PARSED_MAX && STRUCTURE.test(text)) {
+    const at = STRUCTURE.lastIndex - 1
+    const token = text[at]
+    if (token === '"') STRUCTURE.lastIndex = endOfString(text, at)
+    else if (token === ']' || token === '}') depth--
+    else if ((token === '[' || token === '{') && ++depth > DEPTH_PARSED_MAX) {
+      throw new SyntaxError(`nested too deeply: the limit is ${DEPTH_MAX} levels`)
+    }
+  }
+  JSON.parse(text)
+}
 
 /**
  * The text of each element of an array, or of each name and value of an object in turn. `text`

@@ -14,7 +14,7 @@ import {
 import { isList, type AnyValue, type Scalar } from '../client/wire/values.ts'
 import { parseJson } from '../versions/json/canonicalize.ts'
 import { fromUtf8 } from '../versions/json/text.ts'
-import { bytesOfBase64, intOfText, membersOfJson, partsOfJson } from './exact-json.ts'
+import { bytesOfBase64, checkJson, intOfText, membersOfJson, partsOfJson } from './exact-json.ts'
 import { usageError } from '../base/exit.ts'
 
 type JsonScalar = string | number | { readonly int: string } | { readonly bytes: string }
@@ -43,7 +43,7 @@ export function parseValue(text: string, flags: ValueFlags): AnyValue {
   if (flags.bytes === true) return bytesOfBase64(text)
   if (flags.json !== true) return text
   try {
-    JSON.parse(text)
+    checkJson(text)
   } catch (error) {
     throw usageError(`--json: ${messageOf(error)}`)
   }
@@ -108,15 +108,14 @@ export function valueOfJson(text: string): AnyValue {
     const isScalars = elements.every((read) => read !== undefined)
     return isScalars ? elements.map((read) => read()) : parseDocument(text)
   }
-  const [tag, enclosed] = tagOf(text)
-  return scalarReader(text)?.() ?? parseDocument(tag === 'json' ? enclosed : text)
+  const tagged = tagOf(text)
+  return scalarReader(text, tagged)?.() ?? parseDocument(tagged[0] === 'json' ? tagged[1] : text)
 }
 
 /** Undefined if the text is not a form of a scalar. The function throws if it is an invalid one. */
-function scalarReader(text: string): (() => Scalar) | undefined {
+function scalarReader(text: string, [tag, enclosed] = tagOf(text)): (() => Scalar) | undefined {
   if (text.startsWith('"')) return () => JSON.parse(text) as string
   if (/^-?\d+$/.test(text)) return () => intOfText(text)
-  const [tag, enclosed] = tagOf(text)
   if ((tag !== 'int' && tag !== 'bytes') || !enclosed.startsWith('"')) return undefined
   return () => (tag === 'int' ? intOfText : bytesOfBase64)(JSON.parse(enclosed) as string)
 }

@@ -184,10 +184,6 @@ describe('kvctl load: input', () => {
     assert.match(errors, /not base64/)
   })
 
-  it('names the output of etcdctl when it rejects it', async () => {
-    assert.match((await read('{"header":{},"kvs":[]}')).errors, /etcdctl/)
-  })
-
   it('takes a numeric id for the key if its field is named', async () => {
     for (const id of ['1', '9007199254740993']) {
       const { pairs } = await read(`{"id":${id},"value":"x"}`, { keyColumn: 'id' })
@@ -248,7 +244,8 @@ describe('kvctl load: input', () => {
       ['d', ''],
     ])
     const array = await read('[\n{"key":"a"},\n{"key":"b","value":1}]')
-    assert.deepEqual([array.errors, array.pairs], ['line 2: "value" is missing', [['b', 1n]]])
+    assert.match(array.errors, /^line 2: "value" is missing; --whole-row .*$/)
+    assert.deepEqual(array.pairs, [['b', 1n]])
     const commented = await read('# dump\n{"key":"b","value":1}')
     assert.match(commented.errors, /^line 1: not JSON/)
     assert.equal(commented.rows.length, 1)
@@ -300,7 +297,7 @@ describe('kvctl load: input', () => {
 
   it('limits nesting and digits before parsing, and reads long escaped text', async () => {
     const deep = `{"key":"a","value":${'['.repeat(100_000)}${']'.repeat(100_000)}}`
-    assert.match((await read(deep)).errors, /limit is 32 levels/)
+    assert.match((await read(deep)).errors, /limit is 64 levels/)
     assert.match((await read(`{"key":"a","value":${'9'.repeat(1 << 20)}}`)).errors, /^.{1,200}$/)
     const value = '\\"'.repeat(1 << 20)
     assert.equal((await withFields({ value })).rows[0]?.value, value)

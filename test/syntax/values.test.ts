@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { jsonOfKey, parseExactJson } from '../../src/syntax/exact-json.ts'
+import { jsonOfKey } from '../../src/syntax/exact-json.ts'
 import { CliError } from '../../src/base/exit.ts'
 import { parseLoadLine } from '../../src/load/json-records.ts'
 import { dumpRow } from '../../src/cli/kvctl/keys/scan-command.ts'
@@ -13,7 +13,9 @@ import {
   rawValue,
   valueOfJson,
 } from '../../src/syntax/values.ts'
-import type { Value } from '../../src/client/wire/values.ts'
+import { documentOf, json, stringifyExactly } from '../../src/client/wire/documents.ts'
+import { typedValue, untypedValue, type AnyValue } from '../../src/client/wire/values.ts'
+import type { KeyedEntry } from '../../src/client/index.ts'
 import { keyOfBytes, keyText } from '../../src/base/ids.ts'
 import { formatBytes, formatSeconds, parseDuration } from '../../src/syntax/units.ts'
 
@@ -22,7 +24,32 @@ const scalar = fc.oneof(
   fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
   fc.uint8Array(),
 )
-const anyValue: fc.Arbitrary<Value> = fc.oneof(scalar, fc.array(scalar))
+/** Includes the names of the notation and of `Object.prototype`. */
+const name = fc.constantFrom(
+  'a',
+  'é',
+  '',
+  'json',
+  'int',
+  'bytes',
+  '__proto__',
+  'constructor',
+  'toJSON',
+)
+const { data } = fc.letrec((tie) => ({
+  data: fc.oneof(
+    { maxDepth: 3 },
+    fc.constantFrom(null, true, '5', '\\ud8001', 2 ** 53, 2n ** 53n + 1n),
+    fc.string({ unit: 'grapheme' }),
+    fc.double({ noNaN: true, noDefaultInfinity: true }),
+    fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
+    fc.array(tie('data'), { maxLength: 3 }),
+    fc.array(fc.tuple(name, tie('data')), { maxLength: 3 }).map(Object.fromEntries),
+  ),
+}))
+/** In the form in which a read returns it. */
+const document = data.map((root) => untypedValue(typedValue(json(root))))
+const anyValue: fc.Arbitrary<AnyValue> = fc.oneof(scalar, fc.array(scalar), document)
 
 describe('kvctl: values', () => {
   it('are text unless a flag says otherwise', () => {
@@ -46,12 +73,35 @@ describe('kvctl: values', () => {
     assert.throws(() => parseValue('1.5', { int: true }), usage)
     assert.throws(() => parseValue('not base64!', { bytes: true }), usage)
     assert.throws(() => parseValue('{', { json: true }), usage)
-    assert.throws(() => parseValue('1.5', { json: true }), usage)
-    assert.throws(() => parseValue('null', { json: true }), usage)
-    assert.throws(() => parseValue('{"a":1}', { json: true }), usage)
-    assert.throws(() => parseValue('[["nested"]]', { json: true }), usage)
+    assert.throws(() => parseValue('word', { document: true }), usage)
+    assert.throws(() => parseValue('1', { json: true, document: true }), usage)
+    assert.throws(() => parseElement('{"a":1}', { json: true }), usage)
     assert.throws(() => parseValue('1', { int: true, json: true }), usage)
     assert.throws(() => parseElement('[1]', { json: true }), usage)
+  })
+
+  it('are documents with --json if they are no other type, and always with --document', () => {
+    const texts = ['1.5', 'null', 'true', '{}', '{"a":1}', '[["x"]]', '[1,2.5]', '{"int":5}']
+    for (const text of [...texts, '{"bytes":"AAE=","int":"5"}', '{"a":1,"json":2}']) {
+      assert.deepEqual(parseValue(` ${text}\n`, { json: true }), documentOf(text), text)
+    }
+    for (const text of [...texts, '5', '"x"', '[]', '["a"]', '{"int":"5"}', '{"json":1}']) {
+      assert.deepEqual(parseValue(text, { document: true }), documentOf(text), text)
+      assert.deepEqual(parseValue(`{"json": ${text}}`, { json: true }), documentOf(text), text)
+    }
+  })
+
+  it('are rejected with the path if they are invalid documents', () => {
+    for (const [text, message] of [
+      ['{"a":{"b":1,"b":2}}', /"\/a\/b": the name occurs twice/],
+      ['{"a":[9223372036854775808]}', /"\/a\/0": .*64 bits/],
+      ['{"a":"\\ud800"}', /"\/a": .*lone surrogate/],
+      ['{"a":1e999}', /"\/a": .*too large/],
+      [`${'['.repeat(65)}${']'.repeat(65)}`, /"\/0\/0.*more than 64 levels/],
+    ] as const) {
+      assert.throws(() => parseValue(text, { json: true }), message)
+      assert.throws(() => parseValue(text, { document: true }), message)
+    }
   })
 
   it('are rejected unless they are strictly valid base64', () => {
@@ -69,21 +119,17 @@ describe('kvctl: values', () => {
     }
   })
 
-  it('are exact integers, or are rejected with the original text', () => {
+  it('are integers only if they are written as exact integers', () => {
     for (const text of ['', ' 5', '5\n', '1e3', '0x10', '1_000', '٣', '5.0', '--5']) {
       assert.throws(() => parseValue(text, { int: true }), /is not an integer/, text)
     }
     for (const text of ['1e3', '5.0', '0.99999999999999999999', '9007199254740991.4', '1e-400']) {
-      assert.throws(
-        () => parseValue(text, { json: true }),
-        (error: Error) => error.message.includes(`"${text}" is not an integer`),
-      )
+      assert.deepEqual(parseValue(text, { json: true }), json(Number(text)))
     }
     assert.equal(parseValue('-0', { int: true }), 0n)
     assert.equal(parseValue('-0', { json: true }), 0n)
     assert.throws(() => parseValue('9223372036854775808', { json: true }), /64-bit/)
     assert.throws(() => parseValue('01234567890123456789', { json: true }), /--json/)
-    assert.throws(() => parseValue('{"bytes":"AAE=","int":"5"}', { json: true }), /is not a value/)
   })
 
   it('have raw bytes, except for lists', () => {
@@ -97,8 +143,16 @@ describe('kvctl: values', () => {
   it('keep every bit through JSON', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
-        const text = JSON.stringify(jsonOfValue(value))
-        assert.deepEqual(valueOfJson(parseExactJson(text)), value)
+        const text = stringifyExactly(jsonOfValue(value), 2)
+        assert.deepEqual(valueOfJson(text), value)
+      }),
+    )
+  })
+
+  it('that are documents are read back from their plain form', () => {
+    fc.assert(
+      fc.property(document, (value) => {
+        assert.deepEqual(parseValue(plainValue(value), { document: true }), value)
       }),
     )
   })
@@ -112,6 +166,11 @@ describe('kvctl: values', () => {
     assert.equal(displayValue(5n), '5')
     assert.equal(displayValue(Uint8Array.of(0, 1)), 'bytes(AAE=)')
     assert.equal(displayValue(['a', 1n]), '["a",1]')
+    assert.equal(displayValue(json(['a', 1])), 'json(["a",1])')
+    assert.equal(
+      displayValue({ id: 2n ** 60n, text: '\x9b' }),
+      '{"id":1152921504606846976,"text":"\\u009b"}',
+    )
   })
 
   it('have durations and sizes in common units', () => {
@@ -141,7 +200,7 @@ describe('kvctl load: lines', () => {
           const key = keyText(keyOfBytes(keyBytes))
           const context = new Uint8Array(0)
           const row = { key, keyBytes, value, expiry, context, timestamp: 1, author: '' }
-          const line = JSON.stringify(dumpRow(row, false))
+          const line = stringifyExactly(dumpRow(row as KeyedEntry, false))
           const parsed = parseLoadLine(line)!
           const back = typeof parsed.key === 'string' ? Buffer.from(parsed.key) : parsed.key
           assert.deepEqual(Uint8Array.from(back), keyBytes)
@@ -161,8 +220,8 @@ describe('kvctl load: lines', () => {
     assert.throws(() => parseLoadLine('[1]'), /not a JSON object/)
     assert.throws(() => parseLoadLine('{"value":1}'), /"key" is missing/)
     assert.throws(() => parseLoadLine('{"key":"a"}'), /"value" is missing/)
-    assert.throws(() => parseLoadLine('{"key":5,"value":1}'), /"key" must be/)
-    assert.throws(() => parseLoadLine('{"key":"a","value":1.5}'), /not an integer/)
+    assert.throws(() => parseLoadLine('{"key":null,"value":1}'), /"key" must be/)
+    assert.throws(() => parseLoadLine('{"key":"a","value":{"int":"1.5"}}'), /not an integer/)
     assert.throws(() => parseLoadLine('{"key":"a","value":1,"expiry":"x"}'), /"expiry"/)
   })
 

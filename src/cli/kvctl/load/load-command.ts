@@ -63,6 +63,10 @@ export function addLoadCommand(program: Command, run: RunCommand): void {
     .option('--bytes', 'parse CSV values as base64-encoded bytes')
     .option('--json', 'parse CSV values as JSON; with --whole-row, only the cells that are JSON')
     .option(
+      '--document',
+      'store every value as a JSON document, even a string, an integer or an array',
+    )
+    .option(
       '--dry-run',
       'validate the input and show its first rows without contacting the cluster',
     )
