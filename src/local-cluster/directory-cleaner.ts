@@ -3,10 +3,11 @@
  * pipe, which comes when the owner and every process that inherited the pipe have closed it or
  * died, and then deletes the directory.
  */
+import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
-import type { Socket } from 'node:net'
+import { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 
@@ -33,7 +34,8 @@ export async function createCleanedDirectory(prefix: string): Promise<CleanedDir
     throw error
   }
   const exited = new Promise((ended) => shell.once('exit', ended))
-  const pipe = shell.stdin as Socket
+  const pipe = shell.stdin
+  assert(pipe instanceof Socket, 'the pipe to a child process is a socket')
   shell.unref()
   pipe.unref()
   const remove = async (): Promise<void> => {

@@ -81,7 +81,7 @@ async function tryStart(count: number, mayRepeat: boolean): Promise<TestCluster 
       const what = `node ${node.plan.id} of the test cluster died: ${describeExit(exit)}`
       cluster!.failure ??= [what, ...node.lastOutput()].join('\n')
     })
-    const inherited = { variables: nodeVariables(), streams: [directory.pipe] }
+    const inherited = { variables: nodeVariables(count), streams: [directory.pipe] }
     await cluster.startNodes([process.execPath, KVD], inherited)
     await cluster.waitUntilReady({ text: 'no node has responded' })
     for (const node of cluster.nodes) node.keepParentAlive(false)
@@ -93,7 +93,7 @@ async function tryStart(count: number, mayRepeat: boolean): Promise<TestCluster 
   }
 }
 
-function nodeVariables(): NodeJS.ProcessEnv {
+function nodeVariables(count: number): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name))
   return {
     ...Object.fromEntries(kept),
@@ -104,5 +104,8 @@ function nodeVariables(): NodeJS.ProcessEnv {
     RINGKV_LOG_FILE_SIZE: '512KiB',
     RINGKV_LOG_MAX: '64MiB',
     RINGKV_STOP_GRACE: '0ms',
+    // Each RocksDB preallocates 4 MiB for its manifest, and 1.1 write buffers for its own log. The
+    // binding cannot turn that off, so three nodes need smaller buffers to stay under 20 MB.
+    RINGKV_WRITE_BUFFER: count === 1 ? '4MiB' : '512KiB',
   }
 }
