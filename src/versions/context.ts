@@ -3,7 +3,7 @@
  *
  * | part | form |
  * | --- | --- |
- * | format | 1 byte: 1 = plain clock, 2 = any clock |
+ * | format | 1 byte: 1 = plain clock, 2 = any clock; plus 4 if the reader found no value |
  * | timestamp | 8 bytes, big-endian |
  * | incarnation | varint length, UTF-8 |
  * | clock | format 2 only, as in version-codec.ts; format 1 means one event of the store |
@@ -22,6 +22,7 @@ import type { Context } from './version.ts'
 
 const FORMAT_PLAIN = 1
 const FORMAT_ANY = 2
+const FLAG_ABSENT = 4
 const CHECKSUM_BYTES = 4
 
 /**
@@ -42,7 +43,7 @@ export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context):
   const plain = isPlainClock(clock, at, incarnation)
   scratch
     .reset()
-    .u8(plain ? FORMAT_PLAIN : FORMAT_ANY)
+    .u8((plain ? FORMAT_PLAIN : FORMAT_ANY) | (context.isAbsent ? FLAG_ABSENT : 0))
     .u64be(at)
     .utf8(incarnation)
   if (!plain) writeClock(scratch, clock, incarnation)
@@ -50,6 +51,15 @@ export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context):
   const bytes = scratch.u32be(0).finish()
   bytes.writeUInt32BE(checksum(keyspace, key, bytes, end), end)
   return bytes
+}
+
+/**
+ * The context for a reader that found no value.
+ * @param ofVersion the context of the tombstone or expired version; empty if there is none
+ */
+export function absentContext(keyspace: KeyspaceId, key: Key, ofVersion: Uint8Array): Buffer {
+  const context = decodeContext(keyspace, key, ofVersion) ?? CONTEXT_OF_NOTHING
+  return encodeContext(keyspace, key, { ...context, isAbsent: true })
 }
 
 /**
@@ -87,16 +97,18 @@ export function peekContext(bytes: Uint8Array): Context | undefined {
 }
 
 function readContext(reader: ByteReader): Context {
-  const format = reader.u8()
+  const first = reader.u8()
+  const format = first & ~FLAG_ABSENT
   if (format !== FORMAT_PLAIN && format !== FORMAT_ANY) {
-    throw new MalformedBytes(`unknown context format ${format}`)
+    throw new MalformedBytes(`unknown context format ${first}`)
   }
   const at = timestamp(reader.u64be())
   const incarnation = reader.utf8()
   const clock =
     format === FORMAT_PLAIN ? plainClock(at, incarnation) : readClock(reader, incarnation)
   reader.expectEnd()
-  return { incarnation, timestamp: at, clock }
+  const context = { incarnation, timestamp: at, clock }
+  return first === format ? context : { ...context, isAbsent: true }
 }
 
 function checksum(keyspace: KeyspaceId, key: Key, content: Uint8Array, end: number): number {

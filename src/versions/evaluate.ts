@@ -103,8 +103,8 @@ export function evaluateWrite(input: WriteInput): Evaluation {
   }
   if (context === 'none' && ownDots.length === 0) return follow(input)
   // If the key was created, deleted and collected in between, it is still as the writer saw it.
-  if (current === undefined && ownDots.length === 0 && sawNothing(input)) return follow(input)
-  const seen = seenBy(input)
+  if (current === undefined && ownDots.length === 0 && sawNoValue(incoming)) return follow(input)
+  const seen = seenBy(incoming, input.incarnation)
   if (typeof seen === 'string') return unknownContext(input, seen)
   if (ownDots.length > 0 && ownDots[0]! <= greatestCounter(seen.context.clock)) {
     return reject('INVALID_ARGUMENT', 'an own dot must be above every counter of its context')
@@ -147,7 +147,9 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   }
   // The key is deleted, so the precondition is satisfied.
   if (incoming.ifAbsent) return follow(input)
-  return applyPolicy(input, seen, { head, relation, base: base === 'gone' ? undefined : base })
+  const known = base === 'gone' ? undefined : base
+  const asSeen = known && sawNoValue(incoming) ? { ...known, value: undefined } : known
+  return applyPolicy(input, seen, { head, relation, base: asSeen })
 }
 
 /** The base that the caller passed (possibly `unfetched`), or `gone` if there cannot be one. */
@@ -199,12 +201,14 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
 /**
  * The base's value, or `gone` if the edit may have started from a different value. That is so if an
  * earlier edit of the same offline chain was applied, which a merge would count twice. It may be so
- * if the base has expired, because the writer may have seen the key as deleted.
+ * if the base has expired, because the writer may have seen the key as deleted, unless its context
+ * says that it did.
  */
 function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   const { base, head } = missed
   const { actor } = input.incoming
   if (actor !== '' && mayHaveLaterDot(head.clock, base?.clock ?? EMPTY_CLOCK, actor)) return 'gone'
+  if (seen.context.isAbsent) return undefined
   if (base === undefined) return seen.context.timestamp === 0 ? undefined : 'gone'
   if (base.value !== undefined && base.expiry !== 0 && base.expiry <= input.writeTimestamp)
     return 'gone'
@@ -349,21 +353,17 @@ function ownDotsProblem({ actor, ownDots }: IncomingWrite): string | undefined {
  * The events that the writer has seen, or why they are unknown. A writer with own dots but no
  * context has seen only those dots.
  */
-function seenBy(input: WriteInput): Seen | UnknownCause {
-  const { context, actor, ownDots } = input.incoming
-  if (context === 'none' || sawNothing(input))
-    return { context: CONTEXT_OF_NOTHING, actor, ownDots }
+function seenBy(incoming: IncomingWrite, incarnation: string): Seen | UnknownCause {
+  const { context, actor, ownDots } = incoming
+  if (context === 'none') return { context: CONTEXT_OF_NOTHING, actor, ownDots }
   if (context === 'invalid') return 'MALFORMED'
-  if (context.incarnation !== input.incarnation) return 'OTHER_INCARNATION'
+  const isOfNothing = context.isAbsent === true && context.timestamp === 0
+  if (context.incarnation !== incarnation && !isOfNothing) return 'OTHER_INCARNATION'
   return { context, actor, ownDots }
 }
 
-/** Whether the write has the context of a key without a version. */
-function sawNothing({ incoming: { context }, mergesCreations }: WriteInput): boolean {
-  if (mergesCreations !== true || typeof context === 'string') return false
-  return (
-    context.timestamp === 0 && context.incarnation === '' && greatestCounter(context.clock) === 0
-  )
+function sawNoValue({ context }: IncomingWrite): boolean {
+  return typeof context !== 'string' && context.isAbsent === true
 }
 
 // ---- results ------------------------------------------------------------------------------------

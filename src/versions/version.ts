@@ -62,6 +62,11 @@ export interface Context {
   readonly incarnation: string
   readonly timestamp: Timestamp
   readonly clock: VectorClock
+  /**
+   * The reader found no value: the version was a tombstone or had expired, or there was none. Needs
+   * evaluation version 5.
+   */
+  readonly isAbsent?: true
 }
 
 /**

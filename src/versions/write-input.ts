@@ -40,10 +40,7 @@ export interface WriteInput {
    * incoming expiry even if the writer did not change it.
    */
   readonly legacyMerge?: boolean
-  /**
-   * Set for log entries from evaluation version 5 on. They accept the context of a missing key, and
-   * merge two creations of a list or document.
-   */
+  /** Set for log entries from evaluation version 5 on: two new lists or documents are merged. */
   readonly mergesCreations?: boolean
   /** Timestamp of the new version. It must be above the head's. */
   readonly writeTimestamp: Timestamp

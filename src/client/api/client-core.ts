@@ -8,6 +8,7 @@ import type { CallKind, Header } from '../dispatch/call.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
 import { onAbort, reasonOf } from './abort.ts'
+import { gatedOption, GATED_OPTIONS_VERSION, optionUnavailable } from './gated-options.ts'
 import { keyspaceOr } from './operations.ts'
 import {
   checkTimeout,
@@ -46,6 +47,8 @@ export class ClientCore {
   readonly defaults: ClientDefaults
   /** Until this monotonic time, transactions do not ask for reservations. */
   noReservationsUntilMs = -Infinity
+  /** A node has reported a cluster version in which no node ignores the gated options. */
+  private hasGatedOptions = false
 
   constructor(dispatcher: Dispatcher, defaults: ClientDefaults) {
     this.dispatcher = dispatcher
@@ -103,6 +106,14 @@ export class ClientCore {
       }
       return Promise.reject(reasonOf(signal))
     }
+    if (invocation.header !== undefined && !this.hasGatedOptions) {
+      const option = gatedOption(invocation.request, this.defaults.actor)
+      if (option !== undefined) {
+        return this.requireOption(option, invocation.header, deadlineMs, signal).then(() =>
+          this.invoke(invocation, deadlineMs, signal, decode),
+        )
+      }
+    }
     return new Promise<Result>((resolve, reject) => {
       const call = this.dispatcher.submit({
         kind: invocation.kind,
@@ -148,6 +159,28 @@ export class ClientCore {
       const stopOnClose = dispatcher.onClose(() => end(closedError()))
       const stopOnAbort = signal && onAbort(signal, () => end(reasonOf(signal)))
     })
+  }
+
+  /** Asks a node for the cluster version. If this throws, the write with `header` is never sent. */
+  private async requireOption(
+    option: string,
+    header: Header,
+    deadlineMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    try {
+      const version = await this.invoke(
+        { kind: 'read', request: { begin: {} } },
+        deadlineMs,
+        signal,
+        ({ begin }) => begin?.clusterVersion ?? 0,
+      )
+      if (version < GATED_OPTIONS_VERSION) throw optionUnavailable(option)
+      this.hasGatedOptions = true
+    } catch (error) {
+      this.dispatcher.ids.acknowledge(header.id)
+      throw error
+    }
   }
 }
 

@@ -107,8 +107,8 @@ export interface ReadOptions extends KeyspaceOptions {
 /** Names the author of a call's writes. */
 export interface ActorOption {
   /**
-   * The author to record, at most 64 bytes. Nodes before release 0.9.0 ignore it. Default: the
-   * `actor` option of `connect`.
+   * The author to record, at most 64 bytes. Needs cluster version 9. Default: the `actor` option of
+   * `connect`.
    */
   readonly actor?: string
 }
@@ -120,7 +120,7 @@ export interface WriteOptions extends KeyspaceOptions, ActorOption {}
 export interface IncrementOptions extends WriteOptions {
   /**
    * Time to live in milliseconds if this increment creates the value. An existing value keeps its
-   * expiry. Needs cluster version 9; nodes before release 0.9.0 ignore it. Default: none.
+   * expiry. Needs cluster version 9. Default: none.
    */
   readonly ttlMs?: number
 }

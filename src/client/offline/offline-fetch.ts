@@ -44,7 +44,14 @@ export async function readVersions(
     core.invoke(
       {
         kind: 'read',
-        request: { batchGet: { keyspace, keys: group.map(({ key }) => keyBytes(key)), at } },
+        request: {
+          batchGet: {
+            keyspace,
+            keys: group.map(({ key }) => keyBytes(key)),
+            at,
+            contextIfMissing: true,
+          },
+        },
         ...{ keyspace, key: group[0]!.key },
       },
       deadlineMs,
@@ -74,7 +81,8 @@ function versionOf(row: WireRow): OfflineVersion {
   return {
     timestamp: row.timestamp ?? 0,
     value: typedValue(decodeValue(row.value)),
-    context: new Uint8Array(row.context ?? []),
+    // Without a version, the edit's own dots are enough to detect a concurrent creation.
+    context: new Uint8Array(row.timestamp ? (row.context ?? []) : []),
     expiry: row.expiry ?? 0,
   }
 }

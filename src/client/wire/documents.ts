@@ -191,9 +191,17 @@ export function documentOf(text: string): JsonDocument {
 
 /** The value of canonical text. */
 export function dataOf(text: string): JsonData {
-  const data = JSON.parse(text) as JsonData
+  const data = parsed(text)
   // The node needs only the text's structure, which is the same in any encoding.
   return LARGE_INTEGER.test(text) ? withExactIntegers(data, new JsonNode(text)) : data
+}
+
+function parsed(text: string): JsonData {
+  try {
+    return JSON.parse(text) as JsonData
+  } catch {
+    throw new RingKvError('INTERNAL', 'the server sent a document that is not valid JSON')
+  }
 }
 
 function withExactIntegers(data: JsonData, node: JsonNode): JsonData {

@@ -68,7 +68,7 @@ export interface WriteResult<V = Value> {
    * The context of the new version, for the next write. It belongs to `value` if that is set, and
    * otherwise to what was written. It is absent if the caller does not know the version's value:
    * after `LOST`, with `omitValue`, or if a retry no longer finds the version. Read the key then.
-   * It is also absent below cluster version 9.
+   * It is also absent below cluster version 9, and without the `read` permission.
    */
   readonly context?: Uint8Array
 }

@@ -73,12 +73,22 @@ export function decodeError(encoded: WireError): RingKvError {
   const code = errorCodeOfWire(encoded.code ?? 0)
   const message = messageOr(encoded.message, code)
   if (code === 'CONFLICT') {
-    const details: ConflictDetails = { conflicts: (encoded.conflicts ?? []).map(decodeConflict) }
+    const details: ConflictDetails = { conflicts: conflictsOf(encoded) }
     return rejectionError(code, message, details)
   }
   const delayMs = encoded.retryAfterMs ?? 0
   const details: RetryAfterDetails | undefined = delayMs > 0 ? { retryAfterMs: delayMs } : undefined
   return rejectionError(code, message, details)
+}
+
+/** Empty if a value has a type of a later release: the write was rejected all the same. */
+function conflictsOf({ conflicts, documentConflicts }: WireError): Conflict[] {
+  try {
+    return [...(conflicts ?? []), ...(documentConflicts ?? [])].map(decodeConflict)
+  } catch (error) {
+    if (error instanceof RingKvError) return []
+    throw error
+  }
 }
 
 function messageOr(message: string | null | undefined, code: ErrorCode): string {

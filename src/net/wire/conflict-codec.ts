@@ -93,6 +93,18 @@ function encodeExplanation(explanation: ConflictExplanation): wire.Conflict.$Pro
   }
 }
 
+/**
+ * Moves an error's conflicts to `document_conflicts` if one has a document. SDKs before release
+ * 0.9.0 decode errors in the handler of their stream, where an unknown value would end the process.
+ */
+export function withDocumentsApart(error: wire.Error.$Properties): wire.Error.$Properties {
+  const { conflicts } = error
+  const hasDocument = conflicts?.some(({ base, theirs, mine }) =>
+    [base, theirs, mine].some((side) => typeof side?.value?.json === 'string'),
+  )
+  return hasDocument === true ? { ...error, conflicts: [], documentConflicts: conflicts! } : error
+}
+
 function encodeField(field: ConflictingField): wire.ConflictField.$Properties {
   const text = (side: 'base' | 'theirs' | 'mine'): string => fromUtf8(field[side]?.value ?? '')
   const { path, truncated } = field

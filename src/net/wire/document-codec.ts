@@ -18,10 +18,14 @@ export const DOCUMENTS_VERSION = 9
 /** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
 const PATCH_SPARE_BYTES = 64 * 1024
 
+export function hasDocuments({ view }: Pick<VersionedContext, 'view'>): boolean {
+  return view.clusterVersion.number >= DOCUMENTS_VERSION
+}
+
 /** @throws RingKvError UNIMPLEMENTED */
 export function requireDocuments({ view }: Pick<VersionedContext, 'view'>, what: string): void {
+  if (hasDocuments({ view })) return
   const version = view.clusterVersion.number
-  if (version >= DOCUMENTS_VERSION) return
   throw new RingKvError(
     'UNIMPLEMENTED',
     `${what} requires cluster version ${DOCUMENTS_VERSION}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,

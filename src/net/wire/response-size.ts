@@ -45,6 +45,6 @@ export function shrinkResponse(
     )
     return { batchPut: { results } }
   }
-  if (error != null) return { error: { ...error, conflicts: [] } }
+  if (error != null) return { error: { ...error, conflicts: [], documentConflicts: [] } }
   return { error: encodeError(responseTooLarge(size)) }
 }

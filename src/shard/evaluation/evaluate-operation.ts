@@ -167,7 +167,7 @@ export function evaluateCompared(
     value,
     expiry,
     keepExpiry,
-    context: contextOf(write),
+    context: contextOf(write, batch.evaluationVersion),
     ownDots,
     actor: author,
     ifAbsent,
@@ -265,8 +265,15 @@ function newestContext(context: EntryContext, entry: HeadEntry): Uint8Array {
   return encodeContext(keyspace, key, { incarnation, timestamp: at, clock })
 }
 
-function contextOf({ keyspace, key, context }: Compared): Context | 'none' | 'invalid' {
-  return context.length === 0 ? 'none' : (decodeContext(keyspace, key, context) ?? 'invalid')
+function contextOf(
+  { keyspace, key, context }: Compared,
+  evaluationVersion: number,
+): Context | 'none' | 'invalid' {
+  if (context.length === 0) return 'none'
+  const decoded = decodeContext(keyspace, key, context)
+  // Replicas of earlier releases cannot decode the context of a missing key.
+  if (decoded?.isAbsent && evaluationVersion < DOCUMENTS_SINCE) return 'invalid'
+  return decoded ?? 'invalid'
 }
 
 /** The expiry of a live version; 0 if it is a tombstone or never expires. */

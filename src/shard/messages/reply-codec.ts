@@ -46,7 +46,8 @@ const REPLIES = [
   'done',
   'range-deleted',
   'deferred',
-] as const satisfies readonly CommandReply['kind'][]
+  'written-with-context',
+] as const satisfies readonly (CommandReply['kind'] | 'written-with-context')[]
 
 const RESPONSES = [
   'prepared',
@@ -74,7 +75,8 @@ const READ_REPLIES = [
 const writer = new ByteWriter(16384)
 
 export function encodeCommandReply(reply: CommandReply): Buffer {
-  writer.reset().u8(REPLIES.indexOf(reply.kind))
+  const hasContext = reply.kind === 'written' && reply.context !== undefined
+  writer.reset().u8(REPLIES.indexOf(hasContext ? 'written-with-context' : reply.kind))
   switch (reply.kind) {
     case 'written':
       writeWriteResult(writer, reply.result)
@@ -124,10 +126,10 @@ export function decodeCommandReply(bytes: Uint8Array): CommandReply {
 function readCommandReply(reader: ByteReader): CommandReply {
   const kind = readMember(reader, REPLIES, 'reply')
   switch (kind) {
-    case 'written': {
-      const result = readWriteResult(reader)
-      return reader.done ? { kind, result } : { kind, result, context: reader.bytes() }
-    }
+    case 'written':
+      return { kind, result: readWriteResult(reader) }
+    case 'written-with-context':
+      return { kind: 'written', result: readWriteResult(reader), context: reader.bytes() }
     case 'transacted': {
       const succeeded = reader.bool()
       const timestamp = readTimestamp(reader)

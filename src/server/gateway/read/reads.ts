@@ -3,9 +3,9 @@
  * its read timestamp.
  */
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
-import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { timestamp, type KeyspaceId, type Timestamp } from '../../../base/ids.ts'
 import { KEY_INDEX_SINCE } from '../../../base/release.ts'
-import { requireDocuments } from '../../../net/wire/document-codec.ts'
+import { hasDocuments, requireDocuments } from '../../../net/wire/document-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
@@ -16,7 +16,8 @@ import {
   type ScanPage,
 } from '../../../net/wire/read-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import { CONTEXT_OF_NOTHING, encodeContext } from '../../../versions/context.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
+import { absentContext } from '../../../versions/context.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { scanInKeyOrder } from './ordered-scan.ts'
@@ -49,10 +50,8 @@ export class GatewayReads {
         context.respondError(from, id, reply)
         return
       }
-      const row = encodeRow(reply.rows[0]!)
-      if (contextIfMissing === true && row.timestamp === 0) {
-        row.context = encodeContext(read.keyspace, read.keys[0]!, CONTEXT_OF_NOTHING)
-      }
+      const found = reply.rows[0]!
+      const row = encodeRow(contextIfMissing === true ? withContext(read.keyspace, found) : found)
       const { readAt } = reply
       const get = routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: routed.keyspace }
       from.respond(id, { get })
@@ -71,7 +70,11 @@ export class GatewayReads {
     readSnapshot(context, read, context.deadlineOf(request), (result) => {
       if ('error' in result) context.respondError(from, request.id, result.error)
       else {
-        const { rows, readAt } = result
+        const { readAt } = result
+        const rows =
+          body.contextIfMissing === true && hasDocuments(context.cluster)
+            ? result.rows.map((row) => withContext(read.keyspace, row))
+            : result.rows
         from.respond(request.id, { batchGet: { rows: rows.map(encodeRow), readAt } })
       }
     })
@@ -131,4 +134,10 @@ function requireVersion({ cluster }: GatewayContext, since: number, what: string
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {
   return { ...read, at, anyReplica: true }
+}
+
+/** Gives a row without a value a context that says so. */
+function withContext(keyspace: KeyspaceId, row: ReadRow): ReadRow {
+  if (row.value !== undefined) return row
+  return { ...row, context: absentContext(keyspace, row.key, row.context) }
 }

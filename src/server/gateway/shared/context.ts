@@ -7,6 +7,7 @@ import type { Clock } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import type { HybridClock } from '../../../base/hybrid-clock.ts'
 import {
+  keyBytes,
   type Key,
   type KeyspaceId,
   type OperationId,
@@ -16,10 +17,12 @@ import {
 import { EXPIRY_MICROS_MAX, OperationIds } from '../../../base/operation-ids.ts'
 import { tokenOf } from '../../../base/token.ts'
 import type { Meters } from '../../../metrics/meters.ts'
+import { withDocumentsApart } from '../../../net/wire/conflict-codec.ts'
 import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
 import { decodeHeader, type WriteHeader } from '../../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { actorOf } from '../../../net/wire/request-context.ts'
+import type { Written } from '../../../net/wire/write-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ShardMap } from '../../../placement/map/shard-map.ts'
 import type { CommitBacklog } from '../../calls/commit-backlog.ts'
@@ -217,6 +220,19 @@ export class GatewayContext {
     return boundId(id, from.identity!.user, cluster.view.clusterVersion.idBinding)
   }
 
+  /**
+   * The result of a write, without its context unless the caller may read the key: the context's
+   * clock names the key's other writers.
+   */
+  visibleTo({ identity }: Requester, { keyspace, key }: KeyRef, result: Written): Written {
+    const { access, cluster } = this.options
+    if (!access.isSecure || result.context === undefined) return result
+    const permissions = access.isStillValid(identity) && access.authorizerFor(identity).permissions
+    const mayRead =
+      permissions && permissions.coversKey('read', cluster.keyspaceName(keyspace), keyBytes(key))
+    return mayRead ? result : { ...result, context: undefined }
+  }
+
   /** @throws RingKvError KEYSPACE_UNKNOWN if the keyspace was dropped */
   tokenOf(keyspace: KeyspaceId, key: Key): Token {
     const rules = this.cluster.rules(keyspace)
@@ -243,7 +259,8 @@ export class GatewayContext {
   respondError(from: Requester, id: number, error: unknown, operation?: OperationId): void {
     const known = asRingKvError(error)
     if (known.code === 'INTERNAL') this.options.onBug(error)
-    from.respond(id, { error: this.encodeError(known, operation) })
+    const encoded = this.encodeError(known, operation)
+    from.respond(id, { error: from.client === '' ? encoded : withDocumentsApart(encoded) })
   }
 
   /**

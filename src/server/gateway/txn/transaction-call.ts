@@ -112,7 +112,8 @@ export class TransactionCall {
       if (this.message.transact?.returnContexts !== true) this.succeed(outcome)
       else {
         const operations = this.operationsOf(outcome)
-        addContexts(this.context, operations, outcome, this.deadlineMs, (all) => this.succeed(all))
+        const { context, from, deadlineMs } = this
+        addContexts(context, from, operations, outcome, deadlineMs, (all) => this.succeed(all))
       }
       return
     }

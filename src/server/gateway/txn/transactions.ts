@@ -59,7 +59,9 @@ export class GatewayTransactions {
     const minTimestamp = timestamp(body.floor ?? 0)
     this.context.checkReadTime(minTimestamp)
     clock.mergeNear(minTimestamp, maxSkewMicros(this.context.cluster.limits))
-    const respond = (): void => from.respond(request.id, { begin: { timestamp: clock.now() } })
+    const clusterVersion = this.context.cluster.view.clusterVersion.number
+    const respond = (): void =>
+      from.respond(request.id, { begin: { timestamp: clock.now(), clusterVersion } })
     if (body.behindCommits !== true || !commitBacklog.isQueueing) {
       respond()
       return

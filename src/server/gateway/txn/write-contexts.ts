@@ -4,6 +4,7 @@
  * retry the same ones.
  */
 import { RingKvError } from '../../../base/errors.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
 import type { TransactOutcome } from '../../../net/wire/transaction-codec.ts'
 import type { Written } from '../../../net/wire/write-codec.ts'
 import { revealsVersion } from '../../../shard/evaluation/operations.ts'
@@ -19,6 +20,7 @@ import { laterWrites } from './result-rebuilder.ts'
  */
 export function addContexts(
   context: GatewayContext,
+  from: Requester,
   operations: readonly TransactOperation[],
   outcome: TransactOutcome,
   deadlineMs: number,
@@ -38,7 +40,9 @@ export function addContexts(
     pending++
     const locations = [{ keyspace, token: context.tokenOf(keyspace, key) }]
     findWrittenVersion(context, { key, locations, at: outcome.timestamp, deadlineMs }, (found) => {
-      if (!(found instanceof RingKvError)) results[i] = { ...result, context: found?.row.context }
+      if (!(found instanceof RingKvError)) {
+        results[i] = context.visibleTo(from, write, { ...result, context: found?.row.context })
+      }
       finishOne()
     })
   })

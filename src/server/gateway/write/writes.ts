@@ -3,7 +3,7 @@
  * deletes.
  */
 import { decodeDeleteRange } from '../../../net/wire/delete-range-codec.ts'
-import { DOCUMENTS_VERSION } from '../../../net/wire/document-codec.ts'
+import { hasDocuments } from '../../../net/wire/document-codec.ts'
 import { keyOfBytes, type Token } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOf, invalid } from '../../../net/wire/request-context.ts'
@@ -47,7 +47,10 @@ export class GatewayWrites {
     new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
       if (result instanceof RingKvError) {
         context.respondError(from, id, result, writeIdentity.id)
-      } else from.respond(id, { written: encodeWriteResult(result, writeIdentity.minted) })
+      } else {
+        const written = context.visibleTo(from, operation, result)
+        from.respond(id, { written: encodeWriteResult(written, writeIdentity.minted) })
+      }
     }).start()
   }
 
@@ -95,7 +98,8 @@ export class GatewayWrites {
             return
           }
           new WriteRequest(context, token, operation, writeIdentity, deadlineMs, (result) => {
-            finish(result, writeIdentity)
+            const isError = result instanceof RingKvError
+            finish(isError ? result : context.visibleTo(from, operation, result), writeIdentity)
             done(result)
           }).start()
         })
@@ -240,8 +244,7 @@ class WriteRequest {
     const { write, token, deadlineMs } = this
     const isPutOrDelete = write.op === 'put' || write.op === 'delete'
     const hasValue = isPutOrDelete ? outcome === 'MERGED' : !('omitValue' in write)
-    const isEnabled = this.context.cluster.view.clusterVersion.number >= DOCUMENTS_VERSION
-    const hasContext = isEnabled && revealsVersion(write, outcome)
+    const hasContext = hasDocuments(this.context.cluster) && revealsVersion(write, outcome)
     if (!hasValue && !hasContext) {
       this.finish(withoutValue)
       return
