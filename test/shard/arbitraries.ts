@@ -34,6 +34,8 @@ import type {
   WriteResult,
 } from '../../src/txn/types.ts'
 import { blindVersion } from '../../src/versions/evaluate.ts'
+import { PATCH_OPS } from '../../src/versions/json/patch-steps.ts'
+import { RULE_KINDS } from '../../src/versions/json/rules.ts'
 import { writeRow } from '../../src/versions/row-block.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
 import {
@@ -43,6 +45,7 @@ import {
   type VectorClock,
   type WriteOutcome,
 } from '../../src/versions/version.ts'
+import { arbitraryDocument } from '../versions/json/support.ts'
 import { LIMITS } from './replica.ts'
 
 /** Generates objects with the ordinary prototype, like object literals. */
@@ -71,6 +74,7 @@ const aScalar: fc.Arbitrary<Scalar> = fc.oneof(
 const aValue: fc.Arbitrary<Value> = fc.oneof(
   aScalar,
   plain({ type: fc.constant('list'), value: fc.array(aScalar, { maxLength: 4 }) }),
+  arbitraryDocument,
 )
 
 const anId: fc.Arbitrary<OperationId> = plain({
@@ -94,7 +98,28 @@ const putFields = {
   ifAbsent: fc.boolean(),
 }
 
+const aPath = fc.array(aKey, { maxLength: 3 })
+const aRule = plain({ path: aPath, kind: fc.constantFrom(...RULE_KINDS), name: aKey })
+const aStep = plain({
+  op: fc.constantFrom(...PATCH_OPS),
+  path: aPath,
+  from: aPath,
+  value: arbitraryDocument.map(({ value }) => value),
+})
+const patchFields = { op: fc.constant('patch'), ...keyed, steps: fc.array(aStep, { maxLength: 3 }) }
+const mergePatchFields = { op: fc.constant('mergePatch'), ...keyed, patch: arbitraryDocument }
+
 const aWrite = fc.oneof(
+  plain({
+    ...putFields,
+    ttlMicros: aTimestamp,
+    mergeRules: fc.array(aRule, { minLength: 1, maxLength: 3 }),
+  }),
+  plain(patchFields),
+  plain({ ...patchFields, omitValue: fc.constant(true) }),
+  plain(mergePatchFields),
+  plain({ ...mergePatchFields, omitValue: fc.constant(true) }),
+  plain({ op: fc.constant('increment'), ...keyed, by: fc.constant(1n), ttlMicros: aTimestamp }),
   plain(putFields),
   plain({ ...putFields, ttlMicros: aTimestamp }),
   plain({ ...putFields, keepExpiry: fc.constant(true) }),
@@ -389,6 +414,19 @@ const anExplanation: fc.Arbitrary<ConflictExplanation> = fc
       undefined,
       { kind: 'unknown', cause: 'PRUNED' },
       { kind: 'overlap', start: 3, end: 400 },
+      {
+        kind: 'fields',
+        count: 20,
+        fields: [
+          {
+            path: '/größe',
+            base: undefined,
+            theirs: { type: 'json', value: 'null' },
+            mine: { type: 'json', value: '[1]' },
+            truncated: true,
+          },
+        ],
+      },
     ),
   })
   .map(({ detail, ...rest }) => (detail === undefined ? rest : { ...rest, detail }))
@@ -442,6 +480,7 @@ const aResponse = fc.oneof(
 
 export const aReply = fc.oneof(
   plain({ kind: fc.constant('written'), result: aResult }),
+  plain({ kind: fc.constant('written'), result: aResult, context: someBytes }),
   plain({
     kind: fc.constant('transacted'),
     succeeded: fc.boolean(),
@@ -458,7 +497,7 @@ export const aReply = fc.oneof(
   plain({ kind: fc.constant('rejected'), rejection: aRejection, recorded: fc.boolean() }),
   plain({ kind: fc.constant('participant'), response: aResponse }),
   plain({ kind: fc.constant('locked'), holder: anId, age: aTimestamp, ...keyed }),
-  fc.constantFrom({ kind: 'stale-epoch' }, { kind: 'done' }),
+  fc.constantFrom({ kind: 'stale-epoch' }, { kind: 'deferred' }, { kind: 'done' }),
   plain({ kind: fc.constant('range-deleted'), deleted: fc.nat(), timestamp: aTimestamp }),
 ) as fc.Arbitrary<CommandReply>
 

@@ -11,6 +11,7 @@ import { INT_MAX, INT_MIN } from '../../src/versions/value.ts'
 import { StoreEvent } from '../../src/versions/store-event.ts'
 import { readVersion, writeVersion } from '../../src/versions/version-codec.ts'
 import type { Context, Policy, VectorClock, Version } from '../../src/versions/version.ts'
+import { arbitraryDocument } from './json/support.ts'
 
 export { holds } from '../properties.ts'
 
@@ -60,6 +61,7 @@ const arbitraryScalar: fc.Arbitrary<Scalar> = fc.oneof(
 export const arbitraryValue: fc.Arbitrary<Value> = fc.oneof(
   arbitraryScalar,
   fc.array(arbitraryScalar).map((value): Value => ({ type: 'list', value })),
+  arbitraryDocument,
 )
 
 export const arbitraryTimestamp = fc.integer({ min: 1, max: 2 ** 51 }).map(timestamp)

@@ -31,7 +31,7 @@ describe('client: values', () => {
     assert.throws(() => encodeValue(0.5, KEY), /number 0.5 is not a valid value/)
     assert.throws(() => encodeValue(2 ** 53, KEY), /not a valid value/)
     assert.throws(() => encodeValue(2n ** 63n, KEY), /64-bit/)
-    assert.throws(() => encodeValue({} as never, KEY), /object/)
+    assert.throws(() => encodeValue(new Map(), KEY), /object/)
     assert.throws(() => encodeValue([['nested']] as never, KEY), /nested/)
     assert.throws(() => encodeValue(undefined as never, KEY), /undefined/)
   })

@@ -1,6 +1,7 @@
 import type { Target } from '../target.ts'
 import { BACKUP_FILE_TARGETS } from './backup-files.ts'
 import { BACKUP_TARGETS } from './backup.ts'
+import { DOCUMENT_TARGETS } from './documents.ts'
 import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
@@ -13,6 +14,7 @@ import { TEXT_TARGETS } from './texts.ts'
 export const TARGETS: readonly Target[] = [
   ...REQUEST_TARGETS,
   ...RESPONSE_TARGETS,
+  ...DOCUMENT_TARGETS,
   ...PEER_TARGETS,
   ...SHARD_TARGETS,
   ...BACKUP_TARGETS,

@@ -3,6 +3,7 @@ import { REQUESTS } from '../../../src/gen/schema.js'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { decodeConflictsRead } from '../../../src/net/wire/conflict-codec.ts'
 import { decodeDeleteRange } from '../../../src/net/wire/delete-range-codec.ts'
+import { decodePatch, decodeRules, decodeValueOf } from '../../../src/net/wire/document-codec.ts'
 import {
   decodeClientId,
   decodeHeader,
@@ -27,12 +28,17 @@ import {
   decodePolicy,
   decodePut,
 } from '../../../src/net/wire/write-codec.ts'
-import { TEST_CONTEXT } from '../../net/support.ts'
+import { RELEASE } from '../../../src/base/release.ts'
+import { TEST_CONTEXT as OLDER_CONTEXT } from '../../net/support.ts'
 import { FakeSession } from '../fake-session.ts'
 import type { Decoder, Target } from '../target.ts'
 import { randomMessage } from '../wire-message.ts'
 
 const CLIENT = 'ab'.repeat(16)
+const TEST_CONTEXT = {
+  ...OLDER_CONTEXT,
+  view: { clusterVersion: { number: RELEASE.supported.newest } },
+}
 
 /** A target that decodes a request and then parses it as the gateway does. */
 const request = (
@@ -68,16 +74,20 @@ const READ: readonly Target[] = [
   request(`${KV}/Watch`, [decodeWatch], (watch: wire.WatchRequest) =>
     decodeWatch(TEST_CONTEXT, watch),
   ),
-  request(`${KV}/Put`, [decodePut, decodeHeader, decodeValue], (put: wire.PutRequest) => [
-    header(put),
-    decodePut(TEST_CONTEXT, put),
-  ]),
+  request(
+    `${KV}/Put`,
+    [decodePut, decodeHeader, decodeValue, decodeValueOf, decodeRules],
+    (put: wire.PutRequest) => [header(put), decodePut(TEST_CONTEXT, put)],
+  ),
   request(`${KV}/Delete`, [decodeDelete, decodePolicy], (message: wire.DeleteRequest) => [
     header(message),
     decodeDelete(TEST_CONTEXT, message),
   ]),
   request(`${KV}/Increment`, [decodeIncrement], (message: wire.IncrementRequest) =>
     decodeIncrement(TEST_CONTEXT, message),
+  ),
+  request(`${KV}/Patch`, [decodePatch], (message: wire.PatchRequest) =>
+    decodePatch(TEST_CONTEXT, message),
   ),
   request(`${KV}/ListPop`, [decodePop], (message: wire.ListPopRequest) =>
     decodePop(TEST_CONTEXT, message),
