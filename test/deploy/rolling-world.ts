@@ -59,6 +59,8 @@ export class World {
   readonly printed: string[] = []
   /** Whether the administrator has pressed Ctrl-C. */
   isInterrupted = (): boolean => false
+  /** The error of the node that is asked for the view, if any. */
+  viewError = (): Error | undefined => undefined
   onEviction = (): void => undefined
   /** The number of actions until the administrator's machine crashes. */
   steps = Infinity
@@ -146,7 +148,12 @@ export class World {
   }
 
   private readonly cluster: Cluster = {
-    view: () => this.acting(() => this.view),
+    view: () =>
+      this.acting(() => {
+        const error = this.viewError()
+        if (error !== undefined) throw error
+        return this.view
+      }),
     evictLeaders: (node, forMs) =>
       this.acting(() => {
         this.nodes[node - 1]!.evictions = forMs > 0

@@ -3,10 +3,16 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { RingKvError } from '../../src/base/errors.ts'
 import { ProgressFile, supersede } from '../../src/deploy/rolling/progress.ts'
 import { World } from './rolling-world.ts'
 
 const versionsIn = ({ nodes }: World): string => nodes.map(({ version }) => version).join('')
+
+const STARTING = new RingKvError(
+  'NO_QUORUM',
+  'this node is starting and has not loaded the users yet',
+)
 
 describe('a rolling restart', () => {
   it('restarts hosts one at a time, the placement leader last, and restores their leaders', async () => {
@@ -111,6 +117,38 @@ describe('a rolling restart', () => {
     assert.deepEqual(world.restarted, [])
     world.isInterrupted = () => false
     assert.equal(await world.resume(), true)
+  })
+
+  it('waits if a node that is starting answers any request for the view', async () => {
+    for (let first = 1, views = 1; first <= views; first++) {
+      const world = new World()
+      views = 0
+      world.viewError = () => ([first, first + 1].includes(++views) ? STARTING : undefined)
+      assert.equal(await world.begin({ left: ['b:1'] }), true, `from request ${first}`)
+      assert.deepEqual(world.restarted, ['b:1'])
+      world.assertHealthy()
+    }
+  })
+
+  it('says once that it waits for a starting node, and gives up after two minutes', async () => {
+    const world = new World()
+    const startMs = world.time.monotonicMs()
+    world.viewError = () => STARTING
+    assert.equal(await world.begin(), STARTING)
+    assert.equal(Math.round((world.time.monotonicMs() - startMs) / 60_000), 2)
+    assert.deepEqual(world.printed, [`waiting for the cluster: ${STARTING.message}`])
+    assert.deepEqual(world.restarted, [])
+  })
+
+  it('does not wait after a permanent error or an interruption', async () => {
+    const world = new World()
+    const startMs = world.time.monotonicMs()
+    world.viewError = () => new RingKvError('PERMISSION_DENIED', 'denied')
+    assert.match(String(await world.begin()), /denied/)
+    world.viewError = () => STARTING
+    world.isInterrupted = () => true
+    assert.match(String(await world.resume()), /interrupted/)
+    assert.ok(world.time.monotonicMs() - startMs < 1000)
   })
 
   it("resumes after the administrator's machine crashes at any step", async () => {

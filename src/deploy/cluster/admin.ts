@@ -1,6 +1,5 @@
 /** The Admin service as deployment commands use it, with retries. */
-import { setTimeout as pause } from 'node:timers/promises'
-import { systemClock } from '../../base/clock.ts'
+import { systemClock, systemScheduler, type Clock, type Scheduler } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 
@@ -15,21 +14,31 @@ const UNAVAILABLE = 5
 const RETRY_TIMEOUT_MS = 120_000
 const RETRY_INTERVAL_MS = 500
 
+interface RetryOptions {
+  readonly time?: Clock & Scheduler
+  /** Called before each pause. It may throw to stop the retries. */
+  readonly onRetry?: (error: RingKvError) => void
+}
+
 /**
  * Retries `call` while the cluster is unavailable, as leaders change when nodes join and leave. Use
  * it only for idempotent requests. Throws other errors immediately, and unavailability after two
  * minutes.
  */
-export async function withRetries<Result>(call: () => Promise<Result>): Promise<Result> {
-  const giveUpAt = systemClock.monotonicMs() + RETRY_TIMEOUT_MS
+export async function withRetries<Result>(
+  call: () => Promise<Result>,
+  { time = { ...systemClock, ...systemScheduler }, onRetry }: RetryOptions = {},
+): Promise<Result> {
+  const giveUpAt = time.monotonicMs() + RETRY_TIMEOUT_MS
   for (;;) {
     try {
       return await call()
     } catch (error) {
       const isUnavailable =
         error instanceof RingKvError && ERROR_TABLE[error.code].exit === UNAVAILABLE
-      if (!isUnavailable || systemClock.monotonicMs() > giveUpAt) throw error
+      if (!isUnavailable || time.monotonicMs() > giveUpAt) throw error
+      onRetry?.(error)
     }
-    await pause(RETRY_INTERVAL_MS)
+    await new Promise<void>((resolve) => void time.after(RETRY_INTERVAL_MS, resolve))
   }
 }

@@ -2,13 +2,13 @@
  * One step of a rolling restart. Its nodes are stopped only when all others are healthy and have
  * taken over their leaders. The step ends when they have caught up and regained their leaders.
  */
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import { crashText } from '../cluster/crashes.ts'
 import { hasCrashed, isDown, lastLinesOf, type Unit, type Units } from '../cluster/units.ts'
-import type { Cluster, ClusterView, Member } from './cluster.ts'
+import type { ClusterView, Member } from './cluster.ts'
 import { reasonsAgainst } from './decide.ts'
 import type { Progress } from './progress.ts'
 import { nodesText } from './steps.ts'
+import { awaitView, type ViewSource } from './view.ts'
 
 const POLL_INTERVAL_MS = 250
 /** Time to wait for the cluster to become healthy, since other nodes may have just restarted. */
@@ -17,9 +17,7 @@ const TRANSFER_TIMEOUT_MS = 60_000
 /** The eviction expires by itself, so that the nodes can lead again if this command dies. */
 const EVICTION_MS = 10 * 60_000
 
-export interface RollOptions {
-  readonly cluster: Cluster
-  readonly time: Clock & Scheduler
+export interface RollOptions extends ViewSource {
   /** Maximum time for the nodes of a step to recover after their restart. */
   readonly recoveryTimeoutMs: number
   /** Slow work for a restart, which is done before the quorums are checked. */
@@ -32,9 +30,6 @@ export interface RollOptions {
   readonly journal: (address: string) => Promise<string>
   /** Returns when the progress is durable. */
   readonly save: (progress: Progress) => void
-  readonly notify: (line: string) => void
-  /** Throws if the command has lost its lock or was interrupted. */
-  readonly throwIfAborted: () => void
 }
 
 export class StepRestart {
@@ -54,7 +49,7 @@ export class StepRestart {
 
   async run(): Promise<void> {
     const wasRestarted = this.led.size > 0 && this.progress.step?.isRestarted === true
-    const view = await this.options.cluster.view()
+    const view = await awaitView(this.options)
     const nodes = this.addresses.map((address) => memberAt(view, address))
     try {
       const units = await this.options.units(this.addresses)
@@ -103,7 +98,7 @@ export class StepRestart {
     const { cluster, notify } = this.options
     const ids = idsOf(running)
     const ledIn = ({ shards }: ClusterView) => shards.filter(({ leader }) => ids.includes(leader))
-    const now = ledIn(await cluster.view())
+    const now = ledIn(await awaitView(this.options))
     for (const { id, address } of running) {
       const own = now.filter(({ leader }) => leader === id).map((shard) => shard.id)
       // An earlier attempt may already have moved some leaders.

@@ -6,6 +6,7 @@ import type { Units } from '../cluster/units.ts'
 import type { Progress } from './progress.ts'
 import { StepRestart, type RollOptions } from './restart.ts'
 import { limitText, nodesText, stepsOf } from './steps.ts'
+import { awaitView } from './view.ts'
 import { hostOfAddress } from '../../base/address.ts'
 
 /** The rolling restart was aborted at a step. */
@@ -19,12 +20,12 @@ export class RollError extends Error {
  * @throws RollError; another call resumes from the last saved progress
  */
 export async function roll(options: RollOptions, progress: Progress, units: Units): Promise<void> {
-  const { save, notify, cluster } = options
+  const { save, notify } = options
   const explained = new Set<string>()
   let current = progress
   for (let done = 1; current.left.length > 0; done++) {
     // Replicas and leaders move between the steps, so the remaining ones are planned again.
-    const steps = stepsOf(current, units, await cluster.view())
+    const steps = stepsOf(current, units, await awaitView(options))
     const step = steps[0]!
     const name = nodesText(step.nodes)
     const host = hostOfAddress(step.nodes[0]!)
