@@ -38,8 +38,11 @@ export interface Inherited {
   readonly streams?: readonly Stream[]
 }
 
-/** A node preallocates two log files, which would take 128 MiB at the default size. */
-const DEFAULT_VARIABLES = { RINGKV_LOG_FILE_SIZE: '2MiB' }
+/**
+ * A node preallocates two log files, and RocksDB preallocates 1.1 write buffers for its own log. At
+ * the default sizes, an empty node would take 185 MiB.
+ */
+const DEFAULT_VARIABLES = { RINGKV_LOG_FILE_SIZE: '2MiB', RINGKV_WRITE_BUFFER: '8MiB' }
 const STDERR_KEPT = 4000
 const LOG_TAIL_BYTES = 8192
 const LOG_TAIL_LINES = 8
