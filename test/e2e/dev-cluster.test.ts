@@ -1,5 +1,6 @@
 /** Tests a `kvctl dev` cluster that is started twice, moved to other ports, resized or orphaned. */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -35,7 +36,12 @@ describe('a kvctl dev cluster', () => {
   })
 
   function start(...args: string[]): Child {
-    return new Child(kvctlProgram(), ['dev', '--shards', '2', ...args], { cwd: directory })
+    // The harness would otherwise choose the size of the log files.
+    const environment = { RINGKV_LOG_FILE_SIZE: undefined }
+    return new Child(kvctlProgram(), ['dev', '--shards', '2', ...args], {
+      cwd: directory,
+      environment,
+    })
   }
 
   async function started(port: number, ...args: string[]): Promise<Child> {
@@ -62,6 +68,11 @@ describe('a kvctl dev cluster', () => {
 
   const nodePids = (): number[] =>
     [...dev.stdout.matchAll(/^ {2}node \d .* pid (\d+)$/gm)].map((match) => Number(match[1]))
+
+  it('takes under 60 MB of disk while it is almost empty', () => {
+    const kib = parseInt(execFileSync('du', ['-sk', 'data'], { cwd: directory, encoding: 'utf8' }))
+    assert.ok(kib < 60e6 / 1024, `${kib} KiB`)
+  })
 
   it('is not disturbed by a second start on the same or other ports', async () => {
     const before = endpoints()

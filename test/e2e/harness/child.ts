@@ -9,7 +9,7 @@ export interface Exit {
 
 export interface ChildOptions {
   readonly cwd?: string
-  readonly environment?: Readonly<Record<string, string>>
+  readonly environment?: Readonly<Record<string, string | undefined>>
   /**
    * Starts it in its own process group, as a shell does, so that signals also reach its children.
    */
