@@ -87,6 +87,7 @@ function printEntry(
   if (value === undefined) {
     const context = contextText(version.context)
     if (output.structured) output.data({ key: jsonOfKey(key), context, ...(trace && { trace }) })
+    else if (output.format === 'name') output.line(nameOfKey(key))
     else
       output.fields([
         ['value', '(no value)'],

@@ -68,5 +68,6 @@ function patchText(text: string | undefined, { fromFile }: PatchFlags): string {
   if ((text === undefined) === (fromFile === undefined)) {
     throw usageError('specify either a patch or --from-file')
   }
-  return text ?? textOfFile(readInput(fromFile!), fromFile!, 'save it as UTF-8')
+  const what = fromFile === '-' ? 'standard input' : fromFile!
+  return text ?? textOfFile(readInput(fromFile!), what, 'save it as UTF-8')
 }

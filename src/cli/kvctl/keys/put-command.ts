@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import type { MergeRule, MergeRules, PutOptions, RingKvClient } from '../../../client/index.ts'
 import { usageError } from '../../../base/exit.ts'
+import { quoted } from '../../../base/printable.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import type { RunCommand } from '../common/session.ts'
 import { readInput, textOfBytes, textOfFile } from '../../../syntax/strict-text.ts'
@@ -93,8 +94,8 @@ function parseMergeRules(texts: readonly string[]): MergeRules {
   for (const text of texts) {
     const [, path, rule] = /^(.*?)=(key:.*|\w+)$/s.exec(text) ?? []
     if (path === undefined)
-      throw usageError(`--merge takes PATH=RULE, such as /qty=counter, not ${text}`)
-    if (rules.has(path)) throw usageError(`--merge has two rules for ${path}`)
+      throw usageError(`--merge takes PATH=RULE, such as /qty=counter, not ${quoted(text)}`)
+    if (rules.has(path)) throw usageError(`--merge has two rules for ${quoted(path)}`)
     rules.set(path, rule as MergeRule)
   }
   return Object.fromEntries(rules)

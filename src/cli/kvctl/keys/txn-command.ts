@@ -1,6 +1,7 @@
 /** `kvctl txn`: runs a one-shot transaction over any number of shards. */
 import type { Command } from 'commander'
 import type { OneShotResult, Operation, OperationResult, Value } from '../../../client/index.ts'
+import { contextText } from './conflict-text.ts'
 import { addDecideCommands } from './decide-commands.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
@@ -39,6 +40,7 @@ The transaction is atomic. Exit code 4 if a condition does not hold and there is
 Examples:
   kvctl txn 'put a 1 --int' 'incr b 5' 'get c'
   kvctl txn 'incr acct:1 -10' 'incr acct:2 10' --if 'acct:1 > 9 --int'
+  kvctl txn "patch order:1 '{\\"paid\\":true}'" 'incr sales'
   kvctl txn 'put lock me' --if 'lock absent' --else 'get lock'
   printf 'if a exists\\nput b "two words"\\n' | kvctl txn --file -`
 
@@ -73,7 +75,7 @@ export function addTransactionCommand(program: Command, run: RunCommand): void {
         const { output } = session
         const result = await runTraced(
           { ...flags, output, dispatcher: kv.dispatcher },
-          () => kv.transactOnce(script),
+          () => kv.transactOnce(script, { contexts: output.structured }),
           (outcome, trace) => printResult(output, script, outcome, trace),
         )
         if (!result.succeeded && script.else.length === 0) throw new CliError(EXIT_CONFLICT, '')
@@ -186,6 +188,7 @@ function versionOf(result: OperationResult | undefined): number | undefined {
 function rowData(row: ResultRow): object {
   const { operation, result } = row
   const value = isMismatch(row) ? undefined : valueOf(row)
+  const context = result?.kind === 'read' ? result.entry?.context : result?.context
   return {
     operation: operation.op,
     key: jsonOfKey(operation.key),
@@ -193,5 +196,6 @@ function rowData(row: ResultRow): object {
     ...(value === undefined ? {} : { value: jsonOfValue(value) }),
     ...(isMismatch(row) ? { error: 'TYPE_MISMATCH' } : {}),
     timestamp: versionOf(result) ?? 0,
+    ...(context?.length ? { context: contextText(context) } : {}),
   }
 }

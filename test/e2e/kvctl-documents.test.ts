@@ -1,0 +1,186 @@
+/** The commands of kvctl with JSON documents, against real nodes. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { exitCodeOf } from '../../src/base/exit.ts'
+import { splitWords } from '../../src/cli/kvctl/keys/shell-words.ts'
+import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
+import { buildProgram } from '../../src/cli/kvctl/program.ts'
+import { json } from '../../src/client/index.ts'
+import { useCluster } from './harness/cluster.ts'
+
+const LARGE = '{"__proto__":{"a":1},"double":1e+300,"id":9007199254740993}'
+
+describe('kvctl with documents', () => {
+  const cluster = useCluster()
+
+  /** Runs in this process, which is much faster than starting kvctl. */
+  async function kvctl(line: string, exit = 0): Promise<string> {
+    let printed = ''
+    const write = (content: string | Uint8Array) => (printed += String(content)) !== ''
+    const ask = () => Promise.resolve(undefined)
+    const variables = { RINGKV_ENDPOINTS: cluster.current.endpoints.join(',') }
+    const terminal = { variables, isTerminal: false, isColored: false, write, ask }
+    const words = splitWords(line).map(({ text }) => text)
+    const program = await buildProgram(terminal, '')
+    const code = await program.parseAsync(words, { from: 'user' }).then(
+      () => 0,
+      (error: unknown) => {
+        printed += describeError(error)
+        return exitCodeOf(error)
+      },
+    )
+    assert.equal(code, exit, `${line}: ${printed}`)
+    return printed.trimEnd()
+  }
+
+  async function data(line: string): Promise<Record<string, unknown> & { context: string }> {
+    return JSON.parse(await kvctl(`${line} -o json`)) as { context: string }
+  }
+
+  function fileOf(name: string, content: string): string {
+    const path = join(cluster.current.directory, name)
+    writeFileSync(path, content)
+    return path
+  }
+
+  it('prints a document exactly in get, history, watch and txn', async () => {
+    const { timestamp } = await data(`put doc:exact --json --from-file ${fileOf('a.json', LARGE)}`)
+    assert.equal(await kvctl('get doc:exact'), LARGE)
+    assert.equal(await kvctl('get doc:exact --raw'), LARGE)
+    assert.match(await kvctl('get doc:exact -o yaml'), /__proto__:[^]*id: 9007199254740993\n/)
+    const watch = `watch doc:exact --limit 1 --from ${Number(timestamp) - 1}`
+    for (const line of [
+      'get doc:exact --meta',
+      'history doc:exact',
+      watch,
+      `txn 'get doc:exact'`,
+    ]) {
+      assert.ok((await kvctl(line)).includes(LARGE), line)
+      const printed = (await kvctl(`${line} -o json`)).replaceAll(/\s/g, '')
+      assert.ok(printed.includes(`"value":{"json":${LARGE}}`), printed)
+    }
+  })
+
+  it('merges by field and by rule, and names a conflicting field in put and why', async () => {
+    const put = (value: object, context: string) =>
+      `put doc:cart '${JSON.stringify(value)}' --json --context=${context}`
+    const { context } = await data(`put doc:cart '{"note":"a","qty":1}' --json`)
+    const saved = await data(put({ note: 'b', qty: 2 }, context))
+    await kvctl(put({ note: 'b', qty: 3 }, saved.context))
+    const refused = await kvctl(put({ note: 'a', qty: 5 }, context), 4)
+    assert.match(refused, /\/qty[^]*--merge \/qty=counter/)
+    assert.match(refused, /kvctl put doc:cart VALUE --document/)
+    assert.match(await kvctl('why doc:cart'), /\/qty/)
+    const [conflict] = (await data('why doc:cart'))['conflicts'] as Record<string, unknown>[]
+    assert.deepEqual(conflict!['fields'], [
+      { path: '/qty', base: 1, theirs: 3, mine: 5, truncated: false },
+    ])
+    assert.equal(
+      await kvctl(`${put({ note: 'a', qty: 5 }, context)} --merge /qty=counter --merge /x=key:a=b`),
+      'MERGED with another write: {"note":"b","qty":7}',
+    )
+    assert.match(await kvctl('why doc:cart --limit 1'), /result +\{"note":"b","qty":7\}/)
+  })
+
+  it('merges two creations that use the context of a missing key', async () => {
+    await kvctl('get doc:new', 3)
+    const { context } = await data('get doc:new --allow-missing')
+    await kvctl(`put doc:new '{"a":1}' --json --context=${context}`)
+    await kvctl(`put doc:new '{"b":2}' --json --context=${context}`)
+    assert.equal(await kvctl('get doc:new --allow-missing'), '{"a":1,"b":2}')
+  })
+
+  it('patches a document, alone and in a transaction', async () => {
+    assert.equal(await kvctl(`patch doc:p '{"a":{"b":1},"c":2}'`), '{"a":{"b":1},"c":2}')
+    const file = fileOf('patch.json', '\ufeff[{"op":"increment","path":"/a/b","value":4}]')
+    assert.equal(await kvctl(`patch doc:p --from-file ${file} --omit-value`), 'OK')
+    assert.deepEqual((await data(`patch doc:p '{"c":null}'`))['value'], { json: { a: { b: 5 } } })
+    const script = fileOf(
+      'script.txt',
+      `if doc:p = '{"a": {"b": 5.0}}' --json
+      patch doc:p '[{"op":"move","from":"/a/b","path":"/a"}]'
+      patch doc:q '{"n":1}'
+      put doc:r 5 --document`,
+    )
+    const [moved] = (await data(`txn -f ${script}`))['results'] as { context: string }[]
+    await kvctl(`txn -f ${script}`, 4)
+    assert.equal(await kvctl('get doc:p'), '{"a":5}')
+    assert.equal(await kvctl('get doc:q'), '{"n":1}')
+    assert.deepEqual((await data('get doc:r'))['value'], { json: 5 })
+    await kvctl(`put doc:p 1 --context=${moved!.context} --on-conflict abort`)
+  })
+
+  it('rejects bad input with its cause, and changes nothing', async () => {
+    await kvctl(`put doc:bad '{"a":1}' --json`)
+    const rejected: [string, number, RegExp][] = [
+      [`put doc:bad '{"a":{"b":1,"b":2}}' --json`, 2, /"\/a\/b"/],
+      [`put doc:bad '{}' --json --merge /a`, 2, /PATH=RULE/],
+      [`put doc:bad '{}' --json --merge /a=max --merge /a=lww`, 2, /two rules/],
+      [`put doc:bad '{}' --json --merge /a=sum`, 2, /must be one of/],
+      [`put doc:bad '{}' --json --merge a=max`, 2, /not a JSON Pointer/],
+      [`put doc:bad '{}' --merge /a=max`, 2, /only a document/],
+      [`patch doc:bad`, 2, /either a patch or --from-file/],
+      [`patch doc:bad 5`, 2, /an object of changes/],
+      [`patch doc:bad '{"op":"remove","path":"/a"}'`, 2, /put it in \[ \]/],
+      [`patch doc:bad '[{"op":"remove","path":"a"}]'`, 2, /not a JSON Pointer/],
+      [`patch doc:bad '[{"op":"remove","path":"/a"},{"op":"remove","path":"/b"}]'`, 4, /"\/b"/],
+      [`list append doc:bad '{"a":1}' --json`, 2, /cannot be a document/],
+      ['list show doc:bad', 1, /TYPE_MISMATCH/],
+      ['incr doc:bad', 1, /TYPE_MISMATCH/],
+    ]
+    for (const [line, exit, message] of rejected) assert.match(await kvctl(line, exit), message)
+    assert.equal((JSON.parse(await kvctl('history doc:bad -o json')) as unknown[]).length, 1)
+  })
+
+  it('sets the TTL of a counter only when an increment creates it', async () => {
+    await kvctl('incr doc:n --ttl 1h')
+    await kvctl(`txn 'incr doc:m --ttl 1h'`)
+    for (const key of ['doc:n', 'doc:m']) {
+      const { expiry } = await data(`get ${key}`)
+      assert.ok(Number(expiry) > 0)
+      assert.equal(await kvctl(`incr ${key} --ttl 2h`), '2')
+      assert.equal((await data(`get ${key}`))['expiry'], expiry)
+    }
+  })
+
+  it('loads what it exported, with the same type for every value', async () => {
+    await kvctl('keyspace create doc-from')
+    await kvctl('keyspace create doc-to')
+    const kv = await cluster.current.connect()
+    const roots = [
+      '5',
+      5,
+      2n ** 63n - 1n,
+      2 ** 63,
+      19.99,
+      null,
+      [],
+      ['a'],
+      { int: '5' },
+      { json: 1 },
+    ]
+    const values = ['5', 5n, Uint8Array.of(255), [], ['a', 2n ** 60n], ...roots.map(json)]
+    for (const [index, value] of values.entries()) {
+      const options = { keyspace: 'doc-from', ...(index % 2 === 0 && { ttlMs: 3_600_000 }) }
+      await kv.put(Uint8Array.of(120 + index), value, options)
+    }
+    const file = fileOf('export.jsonl', await kvctl('scan -o json --keyspace doc-from'))
+    assert.equal((await data(`load ${file} --keyspace doc-to`))['stored'], values.length)
+    for (const index of values.keys()) {
+      const get = (keyspace: string) => kv.get(Uint8Array.of(120 + index), { keyspace })
+      const [from, to] = [await get('doc-from'), await get('doc-to')]
+      assert.deepEqual([to!.value, to!.expiry], [from!.value, from!.expiry])
+    }
+  })
+
+  it('loads whole rows, and says how many replaced an earlier one', async () => {
+    const csv = 'id,name\ndoc:1,Ada\ndoc:2,Bob\ndoc:1,Cy\n'
+    const load = ['load', '--key-column', 'id', '--whole-row', '-o', 'json']
+    const { stdout, stderr } = await cluster.current.kvctl(load, csv)
+    const { stored, replaced } = JSON.parse(stdout) as Record<string, number>
+    assert.deepEqual([stored, replaced], [3, 1])
+    assert.equal(stderr, 'warning: 1 row replaced an earlier row with the same key\n')
+    assert.equal(await kvctl('get doc:1'), '{"id":"doc:1","name":"Cy"}')
+  })
+})
