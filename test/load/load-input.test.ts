@@ -6,6 +6,7 @@ import { openInput, type InputOptions } from '../../src/load/input.ts'
 import { RECORD_BYTES_MAX } from '../../src/load/record.ts'
 import { Output } from '../../src/cli/kvctl/output/output.ts'
 import { ENCODINGS } from '../text-variants.ts'
+import { read, warned } from './read-input.ts'
 
 const PAIRS = [
   ['grün', 'voilà'],
@@ -26,31 +27,6 @@ const FILES = {
   'joined CSV files in quotes': `"key","value"\ngrün,voilà\n\ufeff"key","value"\nb,${QUOTED}\n`,
   'CSV with empty columns': `,key,,value\n,grün,,voilà,\n,b,,${QUOTED},\n`,
   TSV: 'value\tkey\nvoilà\tgrün\na, "b"; {c} 🌍\tb\n',
-}
-
-/** Rows, and `line N: cause` for invalid ones. */
-async function read(input: string | Buffer, options: InputOptions = {}, chunkBytes = 1 << 16) {
-  const bytes = Buffer.from(input).toString('latin1')
-  const chunks = bytes.match(new RegExp(`[^]{1,${chunkBytes}}`, 'g')) ?? []
-  const rows = []
-  const errors = []
-  for await (const record of (await openInput(Readable.from(chunks), options)).records) {
-    try {
-      const row = record.parse()
-      if (row !== undefined) rows.push(row)
-    } catch (error) {
-      errors.push(`line ${record.line}: ${(error as Error).message}`)
-    }
-  }
-  return { rows, pairs: rows.map(({ key, value }) => [key, value]), errors: errors.join('\n') }
-}
-
-/** Like `read` for valid input, with the distinct warnings. */
-async function warned(input: string, options: InputOptions = {}, chunkBytes?: number) {
-  const all = new Set<string>()
-  const result = await read(input, { ...options, warn: (text) => void all.add(text) }, chunkBytes)
-  assert.equal(result.errors, '')
-  return { ...result, warnings: [...all].join('\n') }
 }
 
 const withFields = (fields: object, options?: InputOptions) =>
