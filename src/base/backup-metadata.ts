@@ -71,6 +71,8 @@ export interface BackupMetadata {
    * continue a backup only if the metadata before and after them has the same lineage.
    */
   readonly lineage: string
+  /** Added by the node that responds, from release 0.9 on. */
+  readonly clusterVersion?: number
   /** The cluster settings at the time of the call. */
   readonly settings: Readonly<Record<string, number>>
   /** Users and roles at the time of the call. Absent in an insecure cluster. */

@@ -10,6 +10,7 @@ import {
 } from '../../src/revert/revert-plan.ts'
 import { RevertWriter } from '../../src/revert/revert-writer.ts'
 import type { Client } from '../../src/client/api/client.ts'
+import { json } from '../../src/client/index.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -98,6 +99,39 @@ describe('a revert', () => {
     const scope = scopeOf(to, await now())
     return { ...scope, keyspace: { ...scope.keyspace, hasQuota: true } }
   }
+
+  it('brings back documents exactly, and skips those that are equal again', async () => {
+    const odd = JSON.parse('{"__proto__":{"a":1},"constructor":null}') as object
+    const changes: Record<string, [before: object, after: object]> = {
+      digit: [{ id: 2n ** 60n + 1n }, { id: 2n ** 60n }],
+      double: [{ id: 2 ** 60 }, { id: 2n ** 60n }],
+      list: [json(['a']), ['a']],
+      names: [odd, { constructor: null }],
+      root: [json(null), { value: null }],
+      same: [
+        { a: 1, b: [odd] },
+        { b: [odd], a: 1 },
+      ],
+    }
+    const putAll = (side: number) =>
+      run(() =>
+        Promise.all(Object.entries(changes).map(([key, it]) => kv.put(`p:${key}`, it[side]!))),
+      )
+    await putAll(0)
+    await run(() => kv.put('p:large', { text: 'x'.repeat(5000), n: 0 }, { ttlMs: 3_600_000 }))
+    const count = () => run(() => kv.patch('p:large', [{ op: 'increment', path: '/n', value: 1 }]))
+    await count()
+    const [to, good] = [await now(), await contents()]
+    await putAll(1)
+    await count()
+    const { steps } = await revert(scopeOf(to, await now()))
+    const changed = ['digit', 'double', 'large', 'list', 'names', 'root']
+    assert.deepEqual(
+      steps,
+      changed.map((key) => `overwrite p:${key}`),
+    )
+    assert.deepEqual(await contents(), good)
+  })
 
   it('frees space first in a full keyspace, and waits until that is noticed', async () => {
     await fill('shrunk', 100)

@@ -53,6 +53,8 @@ export const MANIFEST_SCHEMA = z
     /** As in `BackupMetadata`. */
     lineage: z.string(),
     lastKeyspaceId: COUNT,
+    /** The cluster version at `to` or soon after. Absent if kvctl or the node predates 0.9. */
+    clusterVersion: COUNT.optional(),
     /** The keyspaces at `from`, and after each later change. */
     keyspaces: z.array(z.object({ at: COUNT, list: z.array(KEYSPACE) })),
     /** The settings, users and roles at `from`, and whenever a backup found them changed. */

@@ -33,6 +33,8 @@ export interface Moment {
   readonly at: number
   readonly sources: readonly KeyspaceSource[]
   readonly cluster: ClusterState
+  /** The greatest cluster version that the moment's manifests record; 0 = none. */
+  readonly clusterVersion: number
   /** The greatest keyspace id in the whole repository. */
   readonly lastKeyspaceId: number
 }
@@ -65,6 +67,7 @@ export function findMoment(
     at: time,
     sources,
     cluster: stateAt(last.cluster, time),
+    clusterVersion: chain.reduce((max, { clusterVersion = 0 }) => Math.max(max, clusterVersion), 0),
     lastKeyspaceId: readable.reduce((max, { lastKeyspaceId }) => Math.max(max, lastKeyspaceId), 0),
   }
 }

@@ -7,7 +7,7 @@ import type { Repository } from '../repository/repository.ts'
 import { problemsOf } from '../repository/verify.ts'
 import { importsOf, interruptedAt, labelOf } from './imports.ts'
 import { filesOfSource, findMoment } from './moment.ts'
-import { nameConflicts, obstaclesOf, warningsOf } from './obstacles.ts'
+import { nameConflicts, obstaclesOf, versionWarnings, warningsOf } from './obstacles.ts'
 import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
 
 const KEYSPACE_NAME = /^[A-Za-z][A-Za-z0-9._-]{0,63}$/
@@ -69,6 +69,7 @@ export async function planRestore(
       ...(Object.keys(changes).length === 0 ? [] : await target.settingsObstacles(changes)),
     ],
     warnings: [
+      ...versionWarnings(plan, facts),
       ...warningsOf(plan, request, imports),
       ...problemsOf(catalog).map(({ message }) => `in the repository, ${message}`),
     ],

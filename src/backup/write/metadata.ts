@@ -31,11 +31,12 @@ export function keyspaceOf(keyspace: BackupKeyspace): Keyspace {
 /** The manifest of a snapshot at the time of `metadata`, without its rows. */
 export function manifestOf(repository: Repository, metadata: BackupMetadata): Manifest {
   checkCluster(repository, metadata.clusterId)
-  const { at, lineage, lastKeyspaceId, settings, access } = metadata
+  const { at, lineage, lastKeyspaceId, clusterVersion, settings, access } = metadata
   const list = metadata.keyspaces.filter((it) => isSelected(repository, it)).map(keyspaceOf)
   const accessCopy = access && { users: [...access.users], roles: [...access.roles] }
   return {
     ...{ from: at, to: at, rowFormat: ROW_FORMAT, level: 0, lineage, lastKeyspaceId },
+    ...(clusterVersion !== undefined && { clusterVersion }),
     keyspaces: [{ at, list }],
     cluster: [{ at, settings, access: accessCopy }],
     copies: [],

@@ -66,7 +66,8 @@ export async function exportMetadata(
   pastTimestamp(node, after)
   const command = { kind: 'export-metadata', at: pastTimestamp(node, at), after } as const
   const { metadata } = await proposeFor(node, 'metadata', command)
-  return { json: JSON.stringify(metadata) }
+  const clusterVersion = node.cluster.view.clusterVersion.number
+  return { json: JSON.stringify({ ...metadata, clusterVersion }) }
 }
 
 /**

@@ -68,6 +68,7 @@ export async function listImports(node: Node): Promise<wire.ListImportsResponse.
     valueBytesMax: limits.valueBytes,
     secure: node.requests.access.isSecure,
     now: node.clock.peek(),
+    clusterVersion: view.clusterVersion.number,
     shardStarts: slots
       .filter((_, i) => i % step === 0)
       .map((slot) => view.shards.descriptorAt(slot).range.start),

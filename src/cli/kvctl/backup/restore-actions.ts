@@ -65,7 +65,7 @@ export async function restoreRepository(
   const restored = await job
     .showingProgress(() => restore(repository, target, plan, options))
     .catch((error: unknown) => {
-      if (isBackupError(error, 'damaged') || isBackupError(error, 'missing')) {
+      if (isBackupError(error, 'damaged', 'missing') || hasCode(error, 'UNIMPLEMENTED')) {
         runtime.notify('the rows loaded so far stay hidden; "kvctl restore --abort" discards them')
       }
       throw error
