@@ -19,7 +19,7 @@ export type Collection = 'map' | 'etcd'
 const INVALID = 'invalid'
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count']
 const MAP_NOTICE =
-  'reading the object as a map from keys to values; to load it as one document, use "kvctl put --document"'
+  'reading the object as a map from keys to values; to load it as one document, use "kvctl put KEY --document --from-file FILE"'
 const LEASE_NOTICE = 'the leases of etcd are not loaded: those keys will not expire'
 const PARTIAL_NOTICE = 'the output of etcdctl was limited, and lacks some keys'
 
