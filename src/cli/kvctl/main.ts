@@ -9,9 +9,11 @@ import { buildProgram } from './program.ts'
 import { standardOutput } from './output/standard-output.ts'
 import { checkArguments } from '../../syntax/strict-text.ts'
 import { handleOutputErrors, setOutputRole } from './output/output-errors.ts'
+import { printWarnings } from './output/warnings.ts'
 
 export async function main(): Promise<void> {
   handleOutputErrors()
+  printWarnings()
 
   const program = await buildProgram(
     {

@@ -1,11 +1,12 @@
-/** `kvctl del`: deletes keys, or a range within one partition. */
-import type { Command } from 'commander'
+/** `kvctl del`: deletes keys, a range within one partition, or a prefix in all partitions. */
+import { Option, type Command } from 'commander'
 import { RingKvError } from '../../../base/errors.ts'
 import type { KeyInput, WriteResult } from '../../../client/index.ts'
 import { Failures, usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
+import { deletePrefix, type PrefixFlags } from './delete-prefix.ts'
 import { addOverwriteFlags, overwriteOptions, type OverwriteFlags } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
 
@@ -13,9 +14,11 @@ const BATCHED_DELETE_NOTE =
   'a large range is deleted in batches, and resolve reports only on the last batch sent; ' +
   'scan the range, or delete it again'
 
-interface DeleteFlags extends OverwriteFlags {
+const NOT_WITH_PREFIX = ['partitionOf', 'start', 'end', 'all', 'context', 'onConflict']
+
+interface DeleteFlags extends OverwriteFlags, PrefixFlags {
+  readonly allPartitions?: boolean
   readonly partitionOf?: string
-  readonly prefix?: string
   readonly start?: string
   readonly end?: string
   readonly all?: boolean
@@ -24,31 +27,49 @@ interface DeleteFlags extends OverwriteFlags {
 export function addDeleteCommand(program: Command, run: RunCommand): void {
   const command = program
     .command('del [key...]')
-    .description('delete keys, or a range of keys within one partition')
+    .description('delete keys, a range within one partition, or a prefix in all partitions')
     .option('--partition-of <key>', 'delete a range within the partition of this key')
-    .option('--prefix <prefix>', 'with --partition-of: keys with this prefix')
+    .option('--prefix <prefix>', 'with --partition-of or --all-partitions: keys with this prefix')
     .option('--start <key>', 'with --partition-of: first key of the range (inclusive)')
     .option('--end <key>', 'with --partition-of: end of the range (exclusive)')
     .option('--all', 'with --partition-of: the whole partition')
+    .addOption(
+      new Option('--all-partitions', 'delete the --prefix in all partitions').conflicts(
+        NOT_WITH_PREFIX,
+      ),
+    )
+    .option('--dry-run', 'with --all-partitions: count the keys, and change nothing')
+    .option('--yes', 'with --all-partitions: do not ask for confirmation')
   addOverwriteFlags(command)
     .addHelpText(
       'after',
       `
 A range of up to 1000 keys is deleted atomically; larger ranges are deleted in batches.
+--all-partitions shows the number of keys first and asks for confirmation. It is atomic only per
+batch within a shard, and keys that are created meanwhile may remain.
 
 Examples:
   kvctl del greeting answer
-  kvctl del --keyspace users --partition-of user:17 --prefix user:17:draft:`,
+  kvctl del --keyspace users --partition-of user:17 --prefix user:17:draft:
+  kvctl del --prefix session: --all-partitions`,
     )
     .action((names: string[], flags: DeleteFlags, self: Command) =>
       run(self, async (session) => {
         const keys = names.map(keyOfArgument)
+        if (flags.allPartitions === true) {
+          if (keys.length > 0) throw usageError('specify keys or a prefix, not both')
+          await deletePrefix(session, flags)
+          return
+        }
+        if (flags.dryRun === true || flags.yes === true)
+          throw usageError('--dry-run and --yes need --all-partitions')
         if (flags.partitionOf !== undefined) {
           if (keys.length > 0) throw usageError('specify keys or a range, not both')
           await deleteRange(session, flags, flags.partitionOf)
           return
         }
-        if (keys.length === 0) throw usageError('specify keys, or a range with --partition-of')
+        if (keys.length === 0)
+          throw usageError('specify keys, or a range with --partition-of or --all-partitions')
         if (flags.context !== undefined && keys.length > 1) {
           throw usageError('--context applies to a single key; specify only one')
         }

@@ -1,11 +1,10 @@
 /** `kvctl scan`: prints rows as a table, or as JSON lines that `kvctl load` can read back. */
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import type { KeyedEntry, ScanOptions } from '../../../client/index.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
-import { usageError } from '../../../base/exit.ts'
 import type { RunCommand } from '../common/session.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
@@ -14,11 +13,15 @@ import { parseCount } from '../../../syntax/units.ts'
 interface ScanFlags extends ReadFlags {
   readonly start?: string
   readonly end?: string
+  readonly after?: string
+  readonly order?: 'key' | 'ring'
   readonly partitionOf?: string
   readonly reverse?: boolean
   readonly limit?: string
   readonly keysOnly?: boolean
 }
+
+const ORDERS = ['key', 'ring']
 
 /** Rows per table. Long output is split into tables, since column widths depend on all rows. */
 const TABLE_ROWS = 500
@@ -29,8 +32,12 @@ export function addScanCommand(program: Command, run: RunCommand): void {
     .description('list keys and values, optionally only those with a prefix')
     .option('--start <key>', 'first key of the range (inclusive)')
     .option('--end <key>', 'end of the range (exclusive)')
+    .addOption(
+      new Option('--order <order>', 'the order of the rows; ring by default').choices(ORDERS),
+    )
+    .option('--after <key>', 'continue after this key, in key order')
     .option('--partition-of <key>', 'scan only the partition of this key, in key order')
-    .option('--reverse', 'descending key order; needs --partition-of')
+    .option('--reverse', 'descending key order')
     .option('--limit <rows>', 'maximum number of rows')
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
@@ -38,13 +45,14 @@ export function addScanCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-Rows are returned in token order, and in key order within a partition. All rows are read from one
-consistent snapshot. Keys with a common prefix are spread over all shards, so the whole keyspace is
-read unless you specify --partition-of. With -o json, each row is one line that "kvctl load" accepts.
+All rows are read from one consistent snapshot. Ring order is by the hash of the partition and then
+by key: it is the fastest way to read everything, but cannot be paged. To page, use --order key and
+--limit, and pass the last key as --after. With -o json, each row is one line that "kvctl load" accepts.
 
 Examples:
   kvctl scan
-  kvctl scan user: --limit 20
+  kvctl scan user: --order key --limit 20
+  kvctl scan user: --after user:20 --limit 20
   kvctl scan user: --at -1h
   kvctl scan --partition-of '{ada}' --reverse --limit 1
   kvctl scan -o json > backup.jsonl && kvctl load backup.jsonl
@@ -61,14 +69,13 @@ Examples:
 }
 
 function scanOptions(prefix: string | undefined, flags: ScanFlags): ScanOptions {
-  const { start, end, partitionOf, limit } = flags
-  if (flags.reverse === true && partitionOf === undefined) {
-    throw usageError('--reverse needs --partition-of: keys are ordered only within a partition')
-  }
+  const { start, end, after, order, partitionOf, limit } = flags
   return {
     ...(prefix === undefined ? {} : { prefix: keyOfArgument(prefix) }),
     ...(start === undefined ? {} : { start: keyOfArgument(start) }),
     ...(end === undefined ? {} : { end: keyOfArgument(end) }),
+    ...(after === undefined ? {} : { after: keyOfArgument(after) }),
+    ...(order === undefined ? {} : { order }),
     ...(partitionOf === undefined ? {} : { partitionOf: keyOfArgument(partitionOf) }),
     ...(limit === undefined ? {} : { limit: parseCount(limit, '--limit') }),
     ...(flags.reverse === true ? { reverse: true } : {}),

@@ -1,0 +1,19 @@
+/** Prints the SDK's warnings, with flags in place of the options that they name. */
+import { printableLines } from '../../../base/printable.ts'
+
+const FLAGS = [
+  [/^RingKV: /, ''],
+  ['"start" and "limit"', '--start and --limit'],
+  ["scanPage, or order: 'key'", '--order key, or --after'],
+  ['Omit "partitionOf"', 'Omit --partition-of'],
+] as const
+
+export function printWarnings(): void {
+  // Node.js has no listener if it runs with --no-warnings.
+  if (process.listenerCount('warning') === 0) return
+  process.removeAllListeners('warning')
+  process.on('warning', ({ message }) => {
+    const text = FLAGS.reduce((all, [option, flag]) => all.replace(option, flag), message)
+    process.stderr.write(`warning: ${printableLines(text)}\n`)
+  })
+}
