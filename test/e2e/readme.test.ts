@@ -19,7 +19,16 @@ import { eventually } from './harness/eventually.ts'
 import { freeBasePort } from './harness/ports.ts'
 import { kvctlProgram } from './harness/program.ts'
 
-const GUIDES = ['transactions', 'data-model', 'conflicts', 'watch', 'locks', 'queues', 'testing']
+const GUIDES = [
+  'transactions',
+  'data-model',
+  'modeling',
+  'conflicts',
+  'watch',
+  'locks',
+  'queues',
+  'testing',
+]
 /** In the order in which they run: some commands depend on what earlier pages wrote. */
 const PAGES = ['README.md', ...GUIDES.map((name) => `docs/guide/${name}.md`)].map((path) => {
   return { path, markdown: readFileSync(join(PROJECT, path), 'utf8') }
