@@ -6,6 +6,7 @@
  *
  * To save time, the keys are written straight into the engine of the stopped node, as copies of a
  * head row that the node wrote. They go in random order through ordinary flushes and compactions.
+ * The node then builds its key index, as after an upgrade, and its peak memory includes that.
  * A key is *cold* because no operation has used it since the node started; its file may be in the
  * page cache.
  */
@@ -15,11 +16,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { keyOfText, segment } from '../src/base/ids.ts'
 import { tokenOf } from '../src/base/token.ts'
 import { partsOf } from '../src/config/memory.ts'
-import { decodeHeadKey, headKey, SEGMENT_OFFSET, tableBounds } from '../src/shard/rows/keys.ts'
+import {
+  decodeHeadKey,
+  headKey,
+  INDEX_STATE_KEY,
+  SEGMENT_OFFSET,
+  tableBounds,
+} from '../src/shard/rows/keys.ts'
 import { openRocksEngine } from '../src/storage/rocks-engine.ts'
 import { WriteBatch } from '../src/storage/write-batch.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { metricsAt } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
 import { cpuSeconds, peakMib } from './lib/process-usage.ts'
@@ -90,6 +98,7 @@ async function fill({ cluster, keys }: Subject): Promise<void> {
     }
     await engine.write(batch)
   }
+  await engine.write(new WriteBatch().delete(INDEX_STATE_KEY))
   await engine.flush()
   const property = async (name: string) => Number(await engine.property(`rocksdb.${name}`))
   const isSettled = async () =>
@@ -151,6 +160,14 @@ async function alternate(subjects: readonly Subject[], workload: Workload): Prom
   return costs
 }
 
+async function buildIndex(cluster: Cluster): Promise<void> {
+  const { pid } = cluster.node(1).process!
+  while ((await metricsAt(cluster.metricsPorts[0]!, 'ringkv_key_index_built_ratio'))[0] !== 1)
+    await pause(1000)
+  const cost = `${cpuSeconds(pid).toFixed(0)} s of CPU, peak memory ${peakMib(pid).toFixed(0)} MiB`
+  console.log(`built the key index: ${cost}`)
+}
+
 /** Prints the results of one build, and returns whether they are within the limits. */
 async function report(subjects: readonly Subject[], checkout: string): Promise<boolean> {
   console.log(`\n${resolve(checkout)}`)
@@ -167,6 +184,7 @@ async function report(subjects: readonly Subject[], checkout: string): Promise<b
       },
       SETTLE_MS_MAX,
     )
+    await buildIndex(cluster)
   }
   let isWithinLimits = true
   for (const workload of WORKLOADS) {
@@ -193,7 +211,13 @@ const subjects: Subject[] = []
 try {
   for (const keys of sizes) {
     const flags = ['--memory', `${MEMORY_MIB}MiB`]
-    const cluster = await Cluster.start({ nodes: 1, shards: 1, flags, program: resolve(KVD) })
+    const cluster = await Cluster.start({
+      nodes: 1,
+      shards: 1,
+      metrics: true,
+      flags,
+      program: resolve(KVD),
+    })
     subjects.push({ keys, cluster, used: 0 })
     await fill(subjects.at(-1)!)
   }

@@ -67,7 +67,7 @@ export const RELEASE: Release = releaseOf([
   { software: '0.7.0', evaluation: 3, largeBytes: 65_536, listsChanges: true },
   // Evaluation version 4 counts a TTL from its write, and corrects list merges and offline replays.
   { software: '0.8.0', evaluation: 4, largeBytes: 65_536, listsChanges: true },
-  // Nodes keep the key index, placement bounds the scatter width, and evaluation version 5 has JSON.
+  // Nodes keep the key index, and placement bounds the scatter width. Evaluation 5 has JSON.
   { software: '0.9.0', evaluation: 5, largeBytes: 65_536, listsChanges: true },
 ])
 

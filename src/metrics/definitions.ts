@@ -239,6 +239,11 @@ const STORAGE = [
     ({ node }) => node.keyIndexRatio,
   ),
   counter(
+    'ringkv_scan_engine_rows_total',
+    'Engine rows that scans have read. It is far above the rows returned if they pass many deleted keys.',
+    ({ meters }) => meters.scanRowsRead,
+  ),
+  counter(
     'ringkv_engine_stall_seconds_total',
     'Time for which RocksDB has delayed or stopped writes, because flushes or compactions were behind.',
     ({ engine }) => engine.stallSeconds,

@@ -50,6 +50,8 @@ export class Meters {
   readonly elections = counters(ELECTION_CAUSES)
   readonly snapshots = counters(DIRECTIONS)
   readonly snapshotBytes = counters(DIRECTIONS)
+  /** Index rows, heads and history rows. */
+  scanRowsRead = 0
   readonly transactions = counters(SHARD_COUNTS)
   lockWaits = 0
   expiredReservations = 0

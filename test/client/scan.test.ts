@@ -115,7 +115,7 @@ describe('client: scans', () => {
   })
 
   it('reject contradictory options', async () => {
-    await assert.rejects(collect(cluster(1), { prefix: 'a', start: 'b' }), /not both/)
+    await assert.rejects(collect(cluster(1), { after: 'a', order: 'ring' }), /needs key order/)
     await assert.rejects(collect(cluster(1), { limit: 0 }), /above 0/)
     await assert.rejects(collect(cluster(1), { pageRows: 0 }), /pageRows/)
   })

@@ -335,6 +335,22 @@ describe('an import', () => {
     assert.equal(stale?.value, 'y')
   })
 
+  it('can be scanned in key order once it is published', async () => {
+    const setup = await Setup.started()
+    await setup.fill(40)
+    const asOf = setup.now
+    await setup.restore(await setup.snapshot(asOf), asOf, 'copy')
+    const keys = Array.from({ length: 40 }, (_, i) => `key-${i}`).sort()
+    for (const waitMs of [0, 5_000]) {
+      await setup.cluster.time.pass(waitMs)
+      const { rows } = await setup.run(setup.kv.scanPage({ keyspace: 'copy', prefix: 'key-' }))
+      assert.deepEqual(
+        rows.map(({ key }) => key),
+        keys,
+      )
+    }
+  })
+
   it('ignores commands that arrive after publication', async () => {
     const s = await Setup.started({ settings: { initialShards: 1 } })
     const asOf = timestamp(s.now)

@@ -62,7 +62,7 @@ describe('large values beside a prefix', () => {
       scan!.rows!.map((row) => row.value!.string === value),
       [true],
     )
-    assert.equal(rowsRead, 1)
+    assert.equal(rowsRead, 2, 'the head and the large row of the one key')
   })
 
   it('are not read by a watch that catches up', async () => {

@@ -222,7 +222,7 @@ describe('a release that does not support the cluster version', () => {
     assert.equal(kind, 'version-refused')
     assert.match(
       message,
-      /has version 9, but this software supports 1 to 8: install RingKV 7\.0\.0/,
+      new RegExp(`version ${RAISED}, but this software supports 1 to ${PRESENT}: install RingKV 7`),
     )
     await cluster.install(2, NEXT)
     await cluster.ready()
@@ -268,8 +268,10 @@ describe('a release that does not support the cluster version', () => {
     for (const error of [old, far]) {
       assert(error instanceof FatalError && error.kind === 'version-refused', String(error))
     }
-    assert.match(String(old), /install RingKV 0\.8\.0 or newer/)
-    assert.match(String(far), /supports 9 to 10: install RingKV 0\.8\.0, and upgrade further after/)
+    const install = `install RingKV ${RELEASE.versions.at(-1)!.software}`
+    assert.match(String(old), new RegExp(`${install} or newer`))
+    const supports = `supports ${RAISED} to ${FAR.supported.newest}`
+    assert.match(String(far), new RegExp(`${supports}: ${install}, and upgrade further after`))
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 3)
     cluster.assertHealthy()
   })

@@ -4,7 +4,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RELEASE } from '../../src/base/release.ts'
-import { OfflineSession, RingKv, type RingKvClient } from '../../src/client/index.ts'
+import {
+  OfflineSession,
+  RingKv,
+  type RingKvClient,
+  type ScanOptions,
+} from '../../src/client/index.ts'
 import { readContents, type Kvctl } from '../formats/contents.ts'
 import {
   ENDINGS,
@@ -75,6 +80,29 @@ describe('stored data of earlier releases', () => {
     assert.deepEqual(withFieldsOf(contents, await readContents(client, kvctl)), contents)
   }
 
+  /** Finalizes the upgrade. Key order and prefixes must then agree with a walk over all heads. */
+  async function assertKeyIndex(client: RingKvClient): Promise<void> {
+    await kvctl('cluster', 'finalize')
+    const keysOf = async (options: ScanOptions): Promise<string[]> => {
+      const keys: string[] = []
+      for await (const row of client.scan(options))
+        keys.push(Buffer.from(row.keyBytes).toString('latin1'))
+      return keys
+    }
+    await eventually('every node scans in key order', async () => {
+      const { notices } = JSON.parse(await kvctl('status', '-o', 'json')) as { notices: string[] }
+      return notices.length === 0 && (await client.scanPage({ limit: 1 })).rows.length === 1
+    })
+    for (const keyspace of Object.keys((manifest.contents as { rows: object }).rows)) {
+      const all = await keysOf({ keyspace })
+      const sorted = all.toSorted()
+      assert.deepEqual(await keysOf({ keyspace, order: 'key', pageRows: 50 }), sorted)
+      assert.deepEqual(await keysOf({ keyspace, reverse: true }), sorted.toReversed())
+      const few = all.filter((key) => key.startsWith('l'))
+      assert.deepEqual(await keysOf({ keyspace, prefix: 'l' }), few)
+    }
+  }
+
   async function assertSavedStateWorks(client: RingKvClient): Promise<void> {
     const { context, watchToken, offlineSession } = manifest.saved
     const merged = await client.put('counter', 110n, { context: Buffer.from(context, 'base64') })
@@ -96,6 +124,7 @@ describe('stored data of earlier releases', () => {
         const client = await connect()
         await assertContents(client)
         await assertSavedStateWorks(client)
+        if (ending === 'killed') await assertKeyIndex(client)
       })
     }
   }

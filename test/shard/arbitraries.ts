@@ -312,7 +312,26 @@ const aPosition = plain({
   since: fc.constantFrom(undefined, timestamp(7)),
 })
 
+const someTokenRanges = fc.uniqueArray(aToken, { maxLength: 6 }).map((tokens) => {
+  const ends = [...tokens.sort((a, b) => a - b), 2 ** 32]
+  return ends.flatMap((end, at) => (at % 2 === 1 ? [{ start: ends[at - 1]!, end }] : []))
+})
+
 export const aRead = fc.oneof(
+  plain({
+    kind: fc.constant('ordered'),
+    keyspace: aKeyspace,
+    start: aKey,
+    end: aKey,
+    at: aTimestamp.filter((at) => at > 0),
+    limit: fc.integer({ min: 1 }),
+    maxBytes: fc.integer({ min: 1 }),
+    keysOnly: fc.boolean(),
+    reverse: fc.boolean(),
+    anyReplica: fc.boolean(),
+    ranges: someTokenRanges,
+    shards: few(fc.nat(1000)),
+  }),
   plain({
     kind: fc.constant('export'),
     keyspace: aKeyspace,
@@ -502,6 +521,17 @@ export const aReply = fc.oneof(
 ) as fc.Arbitrary<CommandReply>
 
 export const aReadReply = fc.oneof(
+  plain({
+    kind: fc.constant('ordered'),
+    rows: few(aRow),
+    readAt: aTimestamp,
+    isIndexed: fc.boolean(),
+    covered: someTokenRanges,
+    completeTo: fc.option(
+      aKey.filter((key) => key !== ''),
+      { nil: undefined },
+    ),
+  }),
   plain({ kind: fc.constant('export'), block: someBytes, next: aPosition, readAt: aTimestamp }),
   plain({ kind: fc.constant('rows'), rows: few(aRow), readAt: aTimestamp }),
   plain({

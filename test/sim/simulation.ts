@@ -566,10 +566,11 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
     })
-  // A backup reads the keys of the other workloads, so it runs in addition to them. So do `queue`
-  // and `constant`, which leaves the workloads of the seeds that catch mutants as they are.
+  // A backup reads the keys of the other workloads, so it runs in addition to them. So do the
+  // others named here, which leaves the workloads of the seeds that catch mutants as they are.
+  const additional: WorkloadName[] = ['backup', 'queue', 'constant', 'ordered']
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
-    (name) => name !== 'backup' && name !== 'queue' && name !== 'constant',
+    (name) => !additional.includes(name),
   )
   const workloads: WorkloadName[] = shuffled(forWorkloads, names).slice(
     0,
@@ -577,6 +578,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   )
   if (options.seed % 7 === 6) workloads.push('backup')
   if (options.seed % 7 === 3) workloads.push('queue')
+  if (options.seed % 7 === 2 || options.seed % 7 === 5) workloads.push('ordered')
   // `bulk` makes followers need snapshots.
   if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])

@@ -426,7 +426,7 @@ export class Client implements AsyncDisposable {
   /**
    * Deletes all keys with a prefix, in all partitions. This is not atomic: each batch of up to 500
    * keys of one shard is, but readers can see the prefix partly deleted, and keys that are created
-   * meanwhile may remain. After an error, call it again to delete the rest. Needs cluster version 9.
+   * meanwhile may remain. After an error, call it again. Needs cluster version 9.
    * @throws `KEY_INVALID` if the prefix is empty.
    */
   async deletePrefix(

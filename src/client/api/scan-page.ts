@@ -1,4 +1,4 @@
-/** One page of a scan in key order, with a cursor that an application can pass to its own clients. */
+/** One page of a scan in key order, with a cursor that an application can hand to its users. */
 import { wire } from '../../net/wire/protobuf.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../wire/entries.ts'
 import type { ClientCore } from './client-core.ts'
@@ -26,8 +26,8 @@ export interface ScanPageResult {
   /** In key order. There are fewer than `limit` only on the last page, or beyond 4 MiB. */
   readonly rows: KeyedEntry[]
   /**
-   * Continues the scan in the same snapshot, on any client, for as long as the keyspace's retention.
-   * Only `undefined` means the end. It is URL-safe, and contains a key of the range unencrypted.
+   * Continues the scan in the same snapshot, on any client, within the keyspace's retention. Only
+   * `undefined` means the end. It is URL-safe, and contains a key of the range unencrypted.
    */
   readonly cursor: string | undefined
   /** The timestamp of the snapshot, in microseconds since 1970. */
@@ -54,7 +54,7 @@ export async function scanPage(
         checkOrder(request, page)
         if (cursor.length === 0) warnOfOtherPartition(request, page)
         rows.push(...(page.rows ?? []).map(decodeKeyedRow))
-        bytes += wire.ScanResponse.encode(page).len
+        bytes += wire.ScanResponse.encode(page).pos
         cursor = Buffer.from(page.cursor ?? [])
         return { readAt: page.readAt ?? 0, keyspaceId: page.keyspaceId ?? 0 }
       },

@@ -34,7 +34,7 @@ export interface ScanRange extends ReadOptions {
    * its partition by itself. Default: all partitions.
    */
   readonly partitionOf?: KeyInput
-  /** Return the rows in descending key order; `start` and `end` keep their meaning. Default: false. */
+  /** Descending key order; `start` and `end` keep their meaning. Default: false. */
   readonly reverse?: boolean
   /** Do not fetch values; `value` is then an empty string. Default: false. */
   readonly keysOnly?: boolean

@@ -66,7 +66,7 @@ function encodeScalar(part: unknown, what: string): string {
   )
 }
 
-/** Each escape starts with a character of the group that it stands for, so it sorts in its place. */
+/** An escape starts with a character of the group that it stands for, so it sorts in its place. */
 function escape(character: string): string {
   const hex = character.charCodeAt(0).toString(16).padStart(2, '0')
   return (character <= '$' ? '$' : '|') + hex

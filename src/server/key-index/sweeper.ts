@@ -53,7 +53,9 @@ export interface SweeperOptions {
 /** @param isThorough also look for extra rows of open replicas, which costs a get per row */
 export async function sweepIndex(options: SweeperOptions, isThorough: boolean): Promise<void> {
   const { index, engine, isPurged, pause } = options
-  for (let range = { ...INDEX_BOUNDS, ...PAGE }; ; await pause(PAUSE_MS)) {
+  let range = { ...INDEX_BOUNDS, ...PAGE }
+  for (let isFirst = true; ; isFirst = false) {
+    if (!isFirst) await pause(PAUSE_MS)
     const stored = await engine.iterate(range)
     if (stored.length === 0) return
     const all = stored.map(decodeIndexRow)

@@ -82,7 +82,7 @@ export class IndexWorker {
 
   /**
    * Call in the turn in which a replica check takes its engine snapshot. Returns undefined if the
-   * index need not have the keyspace's keys. The opposite check, for extra rows, follows in a sweep.
+   * index need not have the keyspace's keys. A sweep then looks for extra rows.
    */
   verifier(keyspace: KeyspaceId): IndexVerifier | undefined {
     const { keyIndex, environment } = this.context

@@ -50,7 +50,7 @@ export function serveOrdered(
 
   const readPage = (): void => {
     const shards = stable.flatMap((replica) => {
-      const isOpen = !replica.isClosed && local.replica(replica.shard) === replica
+      const isOpen = !replica.isClosed && !replica.raft.isRetired
       return (isOpen && replica.machine.freezeForOrderedScan(read)) || []
     })
     const covered = joinRanges(shards.flatMap(({ ranges }) => ranges))
@@ -62,10 +62,7 @@ export function serveOrdered(
     }
     const stored = tokenCount([...local.replicas()].map(({ descriptor }) => descriptor.range))
     call.marks?.push({ stage: 'engine_read', atMs: environment.monotonic.monotonicMs() })
-    readInSnapshot(
-      orderedPage(read, shards, stored / tokenCount(covered)),
-      environment.engine,
-    ).then(
+    readInSnapshot(orderedPage(read, shards, stored / tokenCount(covered)), environment).then(
       (page) => isolated(() => call.onReadOutcome({ kind: 'read', reply: { ...reply, ...page } })),
       (error: unknown) => readFailed(environment, error),
     )

@@ -304,7 +304,7 @@ export class ShardRead {
       return
     }
     this.enter('engine_read')
-    readInSnapshot(planned.plan.page(), environment.engine).then(
+    readInSnapshot(planned.plan.page(), environment).then(
       (page) =>
         this.isolated(() => {
           if (!this.host.canServe) this.redirect()

@@ -3,8 +3,8 @@
  * takes the engine snapshot in the same event-loop turn. Together they are the state at one applied
  * index, even for pages that are read after later entries have been applied.
  *
- * A scan across partitions passes every head of the shard, unless the key index shows that its range
- * has few keys. It then sorts those by token, and fetches their heads.
+ * A scan across partitions passes every head of the shard, unless the key index shows that its
+ * range has few keys. It then sorts those by token, and fetches their heads.
  *
  * A page ends when it is full or has used up its work budget. The budget does not shrink with the
  * row limit, so a small limit costs no extra pages behind rows that the scan does not return:

@@ -31,7 +31,7 @@ export class ExtraIndexRows {
     return { places: places.filter((place) => !this.hasCachedHead(place)), since }
   }
 
-  /** Schedules the deletes for the next batch. Pass the suspects that the engine has no head for. */
+  /** Schedules the deletes for the next batch. Pass the suspects without a head in the engine. */
   remove(suspects: Suspects): void {
     this.found.push(suspects)
   }

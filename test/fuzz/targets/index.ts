@@ -6,6 +6,7 @@ import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
 import { REQUEST_TARGETS } from './requests.ts'
+import { SCAN_TARGETS } from './scans.ts'
 import { SHARD_TARGETS } from './shard.ts'
 import { STORAGE_TARGETS } from './storage.ts'
 import { TEXT_TARGETS } from './texts.ts'
@@ -17,6 +18,7 @@ export const TARGETS: readonly Target[] = [
   ...DOCUMENT_TARGETS,
   ...PEER_TARGETS,
   ...SHARD_TARGETS,
+  ...SCAN_TARGETS,
   ...BACKUP_TARGETS,
   ...BACKUP_FILE_TARGETS,
   ...PLACEMENT_TARGETS,

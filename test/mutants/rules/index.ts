@@ -13,6 +13,7 @@ import { FAILURE_DOMAINS } from './failure-domains.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
 import { CONNECTION_LIMITS } from './connection-limits.ts'
 import { PROCESS_GROUP } from './process.ts'
+import { KEY_INDEX } from './key-index.ts'
 import { KEYSPACES } from './keyspaces.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
 import { LIST_DELTAS_GROUP } from './list-deltas.ts'
@@ -52,6 +53,7 @@ export const GROUPS: readonly MutantGroup[] = [
   LIST_DELTAS_GROUP,
   KEYSPACES,
   SCANS,
+  KEY_INDEX,
   BACKUP_NODES,
   WATCHES_GROUP,
   QUEUES,

@@ -166,7 +166,7 @@ describe('permissions of client requests', () => {
   })
 
   it('must cover a whole range: with a narrower grant the request is rejected, not filtered', () => {
-    const ranges: readonly (readonly [Range, boolean])[] = [
+    const ranges: readonly (readonly [Range, boolean | 'in a scan'])[] = [
       [{ prefix: bytes('a:1') }, true],
       [{ start: bytes('a:1'), end: bytes('a:2') }, true],
       [{ start: bytes('a:1'), end: bytes('a:1\xff') }, true],
@@ -175,12 +175,14 @@ describe('permissions of client requests', () => {
       [{ start: bytes('a:1') }, false],
       [{ end: bytes('a:2') }, false],
       [{ start: bytes('a:1'), end: bytes('a:3') }, false],
-      [{ prefix: bytes('a:1'), end: bytes('b') }, false],
+      [{ prefix: bytes('a:1'), end: bytes('b') }, 'in a scan'],
     ]
     for (const [needs, bodyOf] of OF_RANGE) {
-      for (const [range, isNarrow] of ranges) {
+      for (const [range, narrow] of ranges) {
         for (const permissions of ALL_ROLES) {
           const body = bodyOf({ keyspace: KEYSPACE, ...range })
+          // Only a scan intersects a prefix with other bounds.
+          const isNarrow = narrow === 'in a scan' ? 'scan' in body : narrow
           const has = needs.every((permission) => permissions.includes(permission))
           const on = (prefix: string) =>
             isAllowed(

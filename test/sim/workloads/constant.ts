@@ -77,9 +77,14 @@ export class Constant implements Workload {
         ...{ kind: 'scan', ...page, start: NO_KEY, end: NO_KEY, token: undefined },
         ...{ after: undefined, limit: 100, keysOnly: true, anyReplica: true },
       },
+      {
+        ...{ kind: 'ordered', ...page, ranges: [range] },
+        ...{ shards: [], limit: 100, keysOnly: true, reverse: false, anyReplica: true },
+        ...{ start: 'constant-' as Key, end: 'constant.' as Key },
+      },
     ]
     for (const read of reads) {
-      replica.read({
+      node.node.store.read(replica.shard, {
         read,
         rangeEpoch: epoch.range,
         deadlineMs: node.time.monotonicMs() + TIMEOUT_MS,
@@ -105,6 +110,10 @@ function contentsOf(reply: ReadReply): { found: Key[]; end: number } {
   if (reply.kind === 'export') {
     const rows = rowsOf(Buffer.from(reply.block))
     return { found: rows.map((row) => opened(row).key), end: reply.next.token }
+  }
+  if (reply.kind === 'ordered') {
+    const end = reply.isIndexed ? (reply.covered[0]?.end ?? 0) : 0
+    return { found: reply.rows.map(({ key }) => key), end }
   }
   assert(reply.kind === 'rows' || reply.kind === 'page')
   const found = reply.rows.filter((row) => row.timestamp !== 0).map(({ key }) => key)

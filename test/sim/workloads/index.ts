@@ -12,6 +12,7 @@ import { Fresh } from './fresh.ts'
 import { Keys } from './keys.ts'
 import { Lists } from './lists.ts'
 import { Merges } from './merges.ts'
+import { Ordered } from './ordered.ts'
 import { Pairs } from './pairs.ts'
 import { Past } from './past.ts'
 import { Queue } from './queue.ts'
@@ -45,6 +46,7 @@ export const WORKLOADS = {
   reserved: (world) => new Reserved(world),
   backup: (world) => new Backup(world),
   constant: (world) => new Constant(world),
+  ordered: (world) => new Ordered(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

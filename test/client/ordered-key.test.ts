@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import { keyOfText } from '../../src/base/ids.ts'
+import { determinesPartition, partitionOf } from '../../src/base/token.ts'
+import { orderedKey } from '../../src/client/index.ts'
+
+const aText = fc.oneof(
+  fc.string({ unit: fc.constantFrom(...'\0 !#$%az{|}~é😀\uffff'), maxLength: 4 }),
+  fc.string({ unit: 'binary', maxLength: 4 }),
+)
+const anInteger = fc.oneof(
+  fc.bigInt({ min: -120n, max: 120n }),
+  fc.bigInt({ min: 1n - 10n ** 26n, max: 10n ** 26n - 1n }),
+)
+const aDate = fc.date({
+  min: new Date('0000-01-01T00:00:00Z'),
+  max: new Date('9999-12-31T23:59:59Z'),
+  noInvalidDate: true,
+})
+const bytesOrder = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b))
+
+describe('orderedKey', () => {
+  it('sorts by its parts', () => {
+    const aTuple = fc.tuple(aText, anInteger, aDate)
+    fc.assert(
+      fc.property(aTuple, aTuple, fc.nat(2), (a, other, shared) => {
+        const b = other.map((part, at) => (at < shared ? a[at]! : part)) as typeof a
+        const expected =
+          bytesOrder(a[0], b[0]) || Math.sign(Number(a[1] - b[1])) || Math.sign(+a[2] - +b[2])
+        assert.equal(bytesOrder(orderedKey(...a), orderedKey(...b)), expected)
+      }),
+      { numRuns: 1000 },
+    )
+  })
+
+  it('is a prefix only of the keys that extend its parts, and text never becomes a tag', () => {
+    fc.assert(
+      fc.property(aText, aText, aText, (a, b, rest) => {
+        assert.equal(orderedKey(b, rest).startsWith(orderedKey(a)), a === b)
+        assert(!determinesPartition(keyOfText(orderedKey(a, b)), { kind: 'key' }))
+      }),
+      { numRuns: 1000 },
+    )
+  })
+
+  it('puts the keys with one tag into one partition', () => {
+    const partition = (key: string) => partitionOf(keyOfText(key), { kind: 'key' })
+    const keys = [orderedKey('cart', { tag: 'a}b' }), orderedKey('{x}', { tag: 'a}b' }, 1)]
+    assert.equal(partition(keys[0]!), partition(keys[1]!))
+    assert.notEqual(partition(keys[0]!), partition(orderedKey('cart', { tag: 'a}c' })))
+  })
+
+  it('keeps its encoding, which is stored', () => {
+    assert.equal(
+      orderedKey('a b{', { tag: 7 }, new Date(0), 42, -42n, 0),
+      'a$20b|7b#{a7}#1970-01-01T00:00:00.000Z#b42#Y57#a0#',
+    )
+  })
+
+  it('rejects what it cannot order', () => {
+    const bad = [1.5, NaN, 2 ** 53, 10n ** 26n, new Date(NaN), new Date(-1e14), '\ud800', null, {}]
+    for (const part of [...bad, undefined, true, { tag: '' }])
+      assert.throws(() => orderedKey('a', part as never), {
+        code: 'KEY_INVALID',
+        message: /part 2/,
+      })
+    assert.throws(() => orderedKey(), { code: 'KEY_INVALID' })
+  })
+})

@@ -1,0 +1,39 @@
+/** Rows of the key index, and cursors of scans in key order. */
+import { keyOfText, keyspaceId, segment, timestamp } from '../../../src/base/ids.ts'
+import { decodeKeyCursor, encodeKeyCursor } from '../../../src/net/wire/key-cursor.ts'
+import { decodeIndexRow, indexKey } from '../../../src/shard/rows/index-rows.ts'
+import { CHECKSUM_START, checksumOf, sumBytes } from '../../../src/versions/checksum.ts'
+import { oneOf, type Target } from '../target.ts'
+
+const KEYS = ['a', 'user:17', '\0', 'é\0\0z'].map(keyOfText)
+const keyspace = keyspaceId(1)
+const SCOPE = { clusterId: 'fuzz', keyspace, reverse: false, bounds: KEYS }
+const WORD = 4
+
+export const SCAN_TARGETS: readonly Target[] = [
+  {
+    name: 'an index row: its value, then its key',
+    covers: [decodeIndexRow],
+    form: 'bytes',
+    sample: (random) => {
+      const key = indexKey(segment(random.integer(1, 99)), { keyspace, key: oneOf(random, KEYS) })
+      return Buffer.concat([Buffer.alloc(WORD, random.integer(0, 255)), key])
+    },
+    decode: (bytes) =>
+      decodeIndexRow({ value: bytes.subarray(0, WORD), key: bytes.subarray(WORD) }),
+  },
+  {
+    name: decodeKeyCursor.name,
+    covers: [decodeKeyCursor],
+    form: 'bytes',
+    sample: (random) => {
+      const at = timestamp(random.integer(1, 2 ** 30) * 2 ** 20)
+      return encodeKeyCursor(SCOPE, { key: oneOf(random, KEYS), at })
+    },
+    fixChecksum: (bytes) => {
+      const end = bytes.length - WORD
+      if (end > 0) bytes.writeUInt32BE(checksumOf(sumBytes(CHECKSUM_START, bytes, end)), end)
+    },
+    decode: (bytes) => decodeKeyCursor(SCOPE, bytes),
+  },
+]
