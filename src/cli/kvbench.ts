@@ -1,7 +1,8 @@
 /** kvbench: generates load on a cluster and reports throughput and latency. */
 import { fileURLToPath } from 'node:url'
 import { planOf, workersOf, type Flags } from './kvbench/flags.ts'
-import type { BenchPlan, BenchResult, Progress, Workload } from './kvbench/plan.ts'
+import { IntervalLog } from './kvbench/interval-log.ts'
+import type { BenchPlan, Workload } from './kvbench/plan.ts'
 import { buildProgram } from './kvbench/program.ts'
 import {
   describeSummary,
@@ -11,6 +12,13 @@ import {
   writeReport,
 } from './kvbench/report.ts'
 import { fillKeys } from './kvbench/runner.ts'
+import {
+  cellsOf,
+  pointOf,
+  TIMELINE_TITLES,
+  timelineLine,
+  type TimelinePoint,
+} from './kvbench/timeline.ts'
 import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
 import { CliError, EXIT_FAILED } from '../base/exit.ts'
@@ -36,22 +44,21 @@ async function fill(plan: BenchPlan): Promise<void> {
   }
 }
 
-function measure(plan: BenchPlan, workers: number): Promise<BenchResult[]> {
-  const last = new Map<number, Progress>()
-  const line = new ProgressLine(process.stderr, () => progressText(plan, [...last.values()]))
-  return runWorkers(plan, workers, fileURLToPath(import.meta.url), (progress, worker) => {
-    last.set(worker, progress)
-  }).finally(() => line.end())
-}
-
-/** Summarizes the last second of all workers. */
-function progressText({ durationMs }: BenchPlan, all: readonly Progress[]): string {
-  if (all.length === 0) return 'starting'
-  const operations = all.reduce((sum, one) => sum + one.operations, 0)
-  const p99Ms = Math.max(...all.map((one) => one.p99Ms))
-  const leftMs = Math.max(0, ...all.map((one) => one.leftMs))
-  const phase = leftMs > durationMs ? 'warming up' : `${Math.ceil(leftMs / 1000)} s left`
-  return `${phase}: ${operations.toLocaleString('en-US')} ops/s, p99 ${p99Ms.toFixed(1)} ms`
+async function measure(plan: BenchPlan, workers: number, flags: Flags, log?: IntervalLog) {
+  const timeline: TimelinePoint[] = []
+  let lines = 0
+  const print = (cells: readonly string[]): void => {
+    if (lines++ === 0) process.stderr.write(`${timelineLine(TIMELINE_TITLES)}\n`)
+    process.stderr.write(`${timelineLine(cells)}\n`)
+  }
+  const results = await runWorkers(plan, workers, fileURLToPath(import.meta.url), (interval) => {
+    const point = pointOf(interval, plan.durationMs)
+    if (flags.progress ?? process.stderr.isTTY) print(cellsOf(point))
+    if (log === undefined || point.phase === 'warm-up') return
+    log.add(interval)
+    timeline.push(point)
+  })
+  return { results, timeline }
 }
 
 async function main(): Promise<void> {
@@ -64,11 +71,13 @@ async function main(): Promise<void> {
   const reads =
     ['get', 'mixed', 'scan', 'scan-deleted', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
   if (flags.fill && reads) await fill(plan)
-  const results = await measure(plan, workers)
+  const log = flags.out === undefined ? undefined : new IntervalLog(`${flags.out}.hlog`)
+  const { results, timeline } = await measure(plan, workers, flags, log)
   const report = summarize(results)
   const describe = flags.output === 'json' ? summaryJson : describeSummary
   process.stdout.write(`${describe(plan, workers, report.summary)}\n`)
-  if (flags.out !== undefined) writeReport(flags.out, plan, workers, report)
+  if (flags.out !== undefined) writeReport(flags.out, plan, workers, { ...report, timeline })
+  log?.check()
   const failure = results.find(({ firstError }) => firstError !== undefined)?.firstError
   if (failure !== undefined) throw new CliError(EXIT_FAILED, `first error: ${failure}`)
   if (report.summary.operations === 0)

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { HistogramLogReader } from 'hdr-histogram-js'
 import type { Summary } from '../../src/cli/kvbench/report.ts'
 import { accountKey } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { Child } from './harness/child.ts'
+import { eventually } from './harness/eventually.ts'
 import { kvbenchProgram } from './harness/program.ts'
 import { Cluster } from './harness/real-cluster.ts'
 
@@ -28,6 +32,7 @@ describe('kvbench against a cluster', () => {
   for (const [line, key] of [
     ['get --hot --value-bytes 1MiB', 'bench:hot'],
     ['scan --keys 3 --workers 2', '{bench:0}:2'],
+    ['get --keys 102 --partitioned', '{bench:1}:101'],
     ['txn --keys 500', 'bench:{t499}:b'],
   ] as const) {
     it(`preloads the keys that it reads: ${line}`, async () => {
@@ -99,5 +104,39 @@ describe('kvbench against a cluster', () => {
     const { errors, stderr } = await kvbench('put --value-bytes 1025KiB')
     assert.deepEqual(Object.keys(errors), ['VALUE_TOO_LARGE'])
     assert.match(stderr, /more than the limit of 1048576/)
+    assert.doesNotMatch(stderr, /p99 ms/, 'the timeline is only for terminals')
+  })
+
+  it('shows an outage in its lines, its interval log and its report', async () => {
+    const out = join(cluster.directory, 'outage')
+    const line = 'put --rate 20 --workers 2 --warm-up 1s --duration 6s --timeout 50s --progress'
+    const words = [...line.split(' '), '-o', 'json', '--out', out]
+    const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
+    const child = new Child(kvbenchProgram(), words, { environment })
+    await eventually('the warm-up has ended', () => child.stderr.includes('warm-up'))
+    const printed = child.stderr.length
+    for (const node of cluster.nodes) node.pause()
+    try {
+      await eventually('a second without operations is printed', () => {
+        return /\d +0 +- +- +- +0\n/.test(child.stderr.slice(printed))
+      })
+    } finally {
+      for (const node of cluster.nodes) node.resume()
+    }
+    assert.equal((await child.exit()).code, 0, child.stderr)
+
+    const reader = new HistogramLogReader(readFileSync(`${out}.hlog`, 'utf8'))
+    const counts: number[] = []
+    for (let next; (next = reader.nextIntervalHistogram());) counts.push(next.totalCount)
+    const { operations, latencyMs } = JSON.parse(child.stdout) as Summary
+    assert.equal(
+      counts.slice(0, 6).reduce((sum, count) => sum + count),
+      operations,
+    )
+    assert.ok(counts.includes(0), counts.join())
+    assert.ok(latencyMs['max']! > 900)
+    const html = readFileSync(`${out}.html`, 'utf8')
+    assert.ok(html.includes('<td>0</td><td>-</td>'), 'the second without operations')
+    assert.ok(html.includes(`<td>${latencyMs['max']!.toFixed(2)}</td>`), 'the slowest operation')
   })
 })

@@ -8,7 +8,7 @@ import {
   type CertificateFlags,
 } from '../kvctl/common/session.ts'
 import { parseBytes, parseCount, parseDuration } from '../../syntax/units.ts'
-import type { BenchPlan, Workload } from './plan.ts'
+import { WORKLOADS, type BenchPlan, type Workload } from './plan.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 import { isYcsb, YCSB_ZIPF } from './ycsb.ts'
 
@@ -23,6 +23,7 @@ export interface Flags extends CertificateFlags {
   readonly zipf: string
   readonly readFraction: string
   readonly hot?: boolean
+  readonly partitioned?: boolean
   readonly lock?: boolean
   readonly listLength?: string
   readonly work?: string
@@ -33,11 +34,17 @@ export interface Flags extends CertificateFlags {
   readonly fill: boolean
   readonly output: 'table' | 'json'
   readonly out?: string
+  readonly progress?: boolean
 }
 
 /** The flags that apply only to some workloads. */
 const SPECIFIC_FLAGS: readonly (readonly [keyof Flags, string, readonly Workload[]])[] = [
   ['hot', '--hot', ['put', 'get', 'incr']],
+  [
+    'partitioned',
+    '--partitioned',
+    ['put', 'get', 'mixed', 'scan', 'txn2', ...WORKLOADS.filter(isYcsb)],
+  ],
   ['lock', '--lock', ['rmw', 'transfer', 'transfer-once', 'slow-txn']],
   ['listLength', '--list-length', ['append', 'queue']],
   ['work', '--work', ['slow-txn']],
@@ -66,6 +73,7 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
     zipf: parseAmount(flags.zipf, '--zipf') || (isYcsb(workload) ? YCSB_ZIPF : 0),
     readFraction: parseAmount(flags.readFraction, '--read-fraction'),
     hot,
+    partitioned: flags.partitioned,
     lock,
     listLength: listLength === undefined ? undefined : parseCount(listLength, '--list-length', 0),
     workMs: work === undefined ? undefined : parseDuration(work),

@@ -7,6 +7,7 @@ import {
   decodeFromCompressedBase64,
   encodeIntoCompressedBase64,
   type Histogram,
+  type JsHistogram,
 } from 'hdr-histogram-js'
 
 /** Latencies are capped at ten minutes. */
@@ -24,6 +25,24 @@ export function newHistogram(): Histogram {
 
 export function recordMicros(histogram: Histogram, micros: number): void {
   histogram.recordValue(Math.min(MICROS_MAX, Math.max(1, Math.round(micros))))
+}
+
+/** A copy of `micros` in nanoseconds, at the same relative precision. */
+export function inNanoseconds(micros: Histogram): Histogram {
+  const nanos = build({
+    bitBucketSize: 32,
+    lowestDiscernibleValue: 1000,
+    highestTrackableValue: MICROS_MAX * 1000,
+    numberOfSignificantValueDigits: 3,
+    useWebAssembly: false,
+  })
+  const source = micros as JsHistogram
+  for (let index = 0, left = source.totalCount; left > 0; index++) {
+    const count = source.getCountAtIndex(index)
+    if (count > 0) nanos.recordValueWithCount(source.valueFromIndex(index) * 1000, count)
+    left -= count
+  }
+  return nanos
 }
 
 export function encodeHistogram(histogram: Histogram): string {

@@ -52,6 +52,8 @@ export interface BenchPlan {
   readonly readFraction: number
   /** Whether `put`, `get` and `incr` use a single key. */
   readonly hot: boolean
+  /** Whether all key-value workloads use the keys of the scans, in partitions of 100. */
+  readonly partitioned?: boolean | undefined
   /** Whether interactive transactions reserve their keys before the first attempt. */
   readonly lock?: boolean | undefined
   /** Number of elements that the list of `append` and `queue` starts with. */
@@ -62,14 +64,6 @@ export interface BenchPlan {
   readonly connections: number
   readonly timeoutMs: number
   readonly seed: number
-}
-
-/** A worker's statistics for the last second. */
-export interface Progress {
-  readonly operations: number
-  readonly p99Ms: number
-  /** Time remaining in the run. */
-  readonly leftMs: number
 }
 
 /** What a worker measured. */

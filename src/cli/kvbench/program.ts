@@ -38,6 +38,13 @@ An operation that completes after the measured time counts toward latency but no
 "attempts" is the mean per commit, without the warm-up and without retries inside a node. All keys
 start with "bench:" and are not deleted; use a separate --keyspace to remove them easily.
 
+On a terminal, kvbench prints the rate, latencies and errors of each second to standard error.
+--out writes four files, none of which includes the warm-up:
+  PATH.html  a self-contained report with the timeline and the percentile plot
+  PATH.json  the parameters and the summary, as printed by -o json
+  PATH.hgrm  the percentile distribution in milliseconds, for HdrHistogram's plotters
+  PATH.hlog  an HdrHistogram interval log in nanoseconds, which grows by a line per second
+
 Examples:
   kvbench put --in-flight 256 --duration 30s
   kvbench get --rate 5000 --out results/get-5000
@@ -84,6 +91,10 @@ export function buildProgram(): Command {
     .option('--read-fraction <share>', 'fraction of reads in the mixed workload', '0.5')
     .option('--hot', 'use a single key (put, get and incr only)')
     .option(
+      '--partitioned',
+      'use the keys of scan and ycsb-e, so that one load serves put, get, mixed, txn2 and all of YCSB',
+    )
+    .option(
       '--lock',
       'reserve the keys before the first attempt (rmw, transfers and slow-txn only)',
     )
@@ -102,7 +113,8 @@ export function buildProgram(): Command {
         .choices(['table', 'json'])
         .default('table'),
     )
-    .option('--out <path>', 'write the results to PATH.hgrm and PATH.json')
+    .option('--out <path>', 'write the results to PATH.html, PATH.json, PATH.hgrm and PATH.hlog')
+    .option('--progress', 'print a line per second even if standard error is not a terminal')
     .addHelpText('after', HELP)
     .exitOverride()
 }

@@ -1,12 +1,14 @@
-/** Formats benchmark results as text, as JSON, and as `.hgrm` files for HdrHistogram's plotters. */
+/** Formats benchmark results as text and as JSON, and writes the files of `--out`. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { dirname, sep } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
 import { usageError } from '../../base/exit.ts'
 import { mergeHistograms } from './histogram.ts'
+import { htmlReport } from './html-report.ts'
 import { isTransactional, type BenchPlan, type BenchResult } from './plan.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
+import type { TimelinePoint } from './timeline.ts'
 
 const PERCENTILES = [50, 90, 99, 99.9] as const
 const HGRM_TICKS = 5
@@ -127,10 +129,18 @@ export function prepareOut(path: string): void {
   }
 }
 
-/** Writes `<path>.hgrm` and `<path>.json`. */
-export function writeReport(path: string, plan: BenchPlan, workers: number, report: Report): void {
+/** Writes `<path>.hgrm` for HdrHistogram's plotters, `<path>.json` and `<path>.html`. */
+export function writeReport(
+  path: string,
+  plan: BenchPlan,
+  workers: number,
+  report: Report & { readonly timeline: readonly TimelinePoint[] },
+): void {
+  const json = summaryJson(plan, workers, report.summary)
+  const summary = describeSummary(plan, workers, report.summary)
   writeFileSync(`${path}.hgrm`, report.histogram.outputPercentileDistribution(HGRM_TICKS, 1000))
-  writeFileSync(`${path}.json`, `${summaryJson(plan, workers, report.summary)}\n`)
+  writeFileSync(`${path}.json`, `${json}\n`)
+  writeFileSync(`${path}.html`, htmlReport({ ...report, summary, json }))
 }
 
 /** Formats the summary as JSON. Omits the password and token, because results get shared. */

@@ -18,7 +18,8 @@ import { pauseAfterLossMs } from '../../client/api/transaction-backoff.ts'
 import { connect } from '../../client/api/connect.ts'
 import type { RingKvClient } from '../../client/index.ts'
 import { encodeHistogram, newHistogram, recordMicros } from './histogram.ts'
-import { isSdkWorkload, type BenchPlan, type BenchResult, type Progress } from './plan.ts'
+import { IntervalRecorder, type Interval } from './intervals.ts'
+import { isSdkWorkload, type BenchPlan, type BenchResult } from './plan.ts'
 import { fillDeleted, sdkOperation, type Observer, type Operation } from './sdk-workloads.ts'
 import { MERGED_KEY, TaskSource, type NextTask, type Task } from './workloads.ts'
 
@@ -34,7 +35,8 @@ const FILL_IN_FLIGHT = 512
 const FILL_BYTES = 4 * 2 ** 20
 const TOO_SLOW = 'the cluster or this worker cannot keep up: lower --rate or raise --workers'
 const NO_CONTEXT = new Uint8Array()
-const PROGRESS_MS = 1000
+/** How often the end of an interval is checked for while no operation completes, in milliseconds. */
+const INTERVAL_CHECK_MS = 100
 
 /** The load of one client. */
 type Lane = TaskLane | { readonly operation: Operation }
@@ -44,21 +46,22 @@ interface TaskLane {
   readonly next: NextTask
 }
 
-/**
- * Connects, warms up and measures. Throws if the cluster is unreachable.
- * @param onProgress called once per second during the run
- */
-export async function runWorker(
-  plan: BenchPlan,
-  onProgress: (progress: Progress) => void,
-): Promise<BenchResult> {
+export interface RunListener {
+  /** Called when the clients have connected. The load starts when it resolves. */
+  readonly ready?: () => Promise<void>
+  readonly interval: (interval: Interval) => void
+}
+
+/** Connects, warms up and measures. Throws if the cluster is unreachable. */
+export async function runWorker(plan: BenchPlan, listener: RunListener): Promise<BenchResult> {
   const clients = await Promise.all(
     Array.from({ length: plan.connections }, () => connectFor(plan)),
   )
   try {
     const base = plan.workload === 'merge' ? await putMergeBase(clients[0]!) : NO_CONTEXT
     const lanes = await Promise.all(clients.map((client, i) => laneOf(plan, client, i, base)))
-    return await new Run(plan, lanes).measure(onProgress)
+    await listener.ready?.()
+    return await new Run(plan, lanes, listener.interval).measure()
   } finally {
     await Promise.all(clients.map((client) => client.close()))
   }
@@ -142,7 +145,7 @@ export function submit(
 }
 
 /** Whether a read found nothing. Such reads are cheaper than a hit and would skew the result. */
-function isMiss({ get, scan, transact }: WireResponse): boolean {
+export function isMiss({ get, scan, transact }: WireResponse): boolean {
   if (get) return !get.row?.value
   if (scan) return (scan.rows ?? []).length === 0
   return transact?.results?.some(({ row }) => row && !row.value) ?? false
@@ -152,8 +155,7 @@ class Run {
   private readonly plan: BenchPlan
   private readonly lanes: readonly Lane[]
   private readonly histogram: Histogram = newHistogram()
-  /** Latencies since the last progress report. */
-  private readonly recent: Histogram = newHistogram()
+  private readonly intervals: IntervalRecorder
   private readonly errors: Record<string, number> = {}
   private firstError: string | undefined
   private operations = 0
@@ -168,12 +170,13 @@ class Run {
   private endMs = 0
   private finished: () => void = () => undefined
 
-  constructor(plan: BenchPlan, lanes: readonly Lane[]) {
+  constructor(plan: BenchPlan, lanes: readonly Lane[], onInterval: RunListener['interval']) {
     this.plan = plan
     this.lanes = lanes
+    this.intervals = new IntervalRecorder(plan, Date.now(), onInterval)
   }
 
-  async measure(onProgress: (progress: Progress) => void): Promise<BenchResult> {
+  async measure(): Promise<BenchResult> {
     const ended = new Promise<void>((resolve) => {
       this.finished = resolve
     })
@@ -182,9 +185,10 @@ class Run {
     this.endMs = this.recordFromMs + this.plan.durationMs
     if (this.plan.rate > 0) this.openLoop(startMs)
     else for (let i = 0; i < this.plan.inFlight; i++) new Slot(this, this.nextLane()).start()
-    const timer = setInterval(() => onProgress(this.takeProgress()), PROGRESS_MS)
+    const timer = setInterval(() => this.intervals.advance(this.elapsedMs), INTERVAL_CHECK_MS)
     await ended
     clearInterval(timer)
+    this.intervals.finish(this.elapsedMs)
     return {
       operations: this.operations,
       measuredMs: this.plan.durationMs,
@@ -208,7 +212,9 @@ class Run {
   /** Records the completion of an operation that was scheduled for `dueMs`. */
   record(dueMs: number, error: RingKvError | undefined, attempts: number): void {
     const nowMs = performance.now()
-    if (error === undefined) recordMicros(this.recent, (nowMs - dueMs) * 1000)
+    const atMs = nowMs - this.recordFromMs
+    if (error === undefined) this.intervals.succeeded(atMs, (nowMs - dueMs) * 1000)
+    else this.intervals.failed(atMs)
     if (nowMs < this.recordFromMs) return
     this.attempts += attempts
     if (error === undefined) {
@@ -234,12 +240,9 @@ class Run {
     return performance.now() >= this.endMs
   }
 
-  private takeProgress(): Progress {
-    const { recent } = this
-    const operations = recent.totalCount
-    const p99Ms = operations === 0 ? 0 : recent.getValueAtPercentile(99) / 1000
-    recent.reset()
-    return { operations, p99Ms, leftMs: this.endMs - performance.now() }
+  /** Milliseconds since the start of the measured time. */
+  private get elapsedMs(): number {
+    return performance.now() - this.recordFromMs
   }
 
   private openLoop(startMs: number): void {
@@ -256,7 +259,10 @@ class Run {
           const slot = free.pop() ?? new Slot(this, lane, free)
           slot.startAt(dueMs, lane)
           budget--
-        } else if (dueMs >= this.recordFromMs) this.countError('TOO_SLOW', TOO_SLOW)
+        } else if (dueMs >= this.recordFromMs) {
+          this.intervals.failed(nowMs - this.recordFromMs)
+          this.countError('TOO_SLOW', TOO_SLOW)
+        }
       }
       if (started < due) setImmediate(begin)
       else if (nowMs < this.endMs) setTimeout(begin, 1)

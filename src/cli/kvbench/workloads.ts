@@ -30,7 +30,7 @@ export type NextTask = () => Task
 
 const VALUES = 16
 /** Number of keys per partition, and therefore per scan. */
-const PARTITION_KEYS = 100
+export const PARTITION_KEYS = 100
 
 const ONE_SHARD = 'txn2 needs keys on two shards: raise --keys, or split the shard'
 
@@ -71,12 +71,12 @@ export class TaskSource {
     const { plan } = this
     switch (plan.workload) {
       case 'put':
-        return () => this.put(plan.hot ? HOT_KEY : benchKey(this.pick()))
+        return () => this.put(plan.hot ? HOT_KEY : this.keyOf(this.pick()))
       case 'get':
-        return () => this.get(plan.hot ? HOT_KEY : benchKey(this.pick()))
+        return () => this.get(plan.hot ? HOT_KEY : this.keyOf(this.pick()))
       case 'mixed':
         return () => {
-          const key = benchKey(this.pick())
+          const key = this.keyOf(this.pick())
           return this.random.float() < plan.readFraction ? this.get(key) : this.put(key)
         }
       case 'scan':
@@ -118,11 +118,11 @@ export class TaskSource {
    * Indexes from `plan.keys` up are inserted keys. Scan workloads interleave them with loaded keys.
    */
   private keyOf(index: number): Key {
-    const { keys, workload } = this.plan
+    const { keys, workload, partitioned = false } = this.plan
     const old = index % keys
-    const name = index < keys ? String(index) : `${old}-${this.name}-${index}`
-    const isScanned = workload === 'scan' || workload === 'ycsb-e'
-    return keyOfText(`${isScanned ? partitionOf(old) : 'bench:'}${name}`)
+    const isPartitioned = partitioned || workload === 'scan' || workload === 'ycsb-e'
+    const loaded = isPartitioned ? partitionedKey(old) : `bench:${old}`
+    return keyOfText(index < keys ? loaded : `${loaded}-${this.name}-${index}`)
   }
 
   private insert(index: number): Task {
@@ -202,11 +202,11 @@ export class TaskSource {
   /** Writes two keys on different shards. */
   private twoShards(): Task {
     const { keyspace } = this.plan
-    const first = benchKey(this.pick())
+    const first = this.keyOf(this.pick())
     const shard = this.dispatcher.routes.shardOf(keyspace, first)
-    let second = benchKey(this.pick())
+    let second = this.keyOf(this.pick())
     for (let tries = 0; tries < 100 && this.isOn(second, shard); tries++) {
-      second = benchKey(this.pick())
+      second = this.keyOf(this.pick())
     }
     const value = this.value()
     const then = [
@@ -222,8 +222,8 @@ export class TaskSource {
 
   private hasTwoShards(): boolean {
     const { keyspace, keys } = this.plan
-    const shard = this.dispatcher.routes.shardOf(keyspace, benchKey(0))
-    for (let index = 1; index < keys; index++) if (!this.isOn(benchKey(index), shard)) return true
+    const shard = this.dispatcher.routes.shardOf(keyspace, this.keyOf(0))
+    for (let index = 1; index < keys; index++) if (!this.isOn(this.keyOf(index), shard)) return true
     // Without a route, assume that there are two shards.
     return shard === undefined
   }
@@ -247,6 +247,7 @@ function partitionOf(index: number): string {
   return `{bench:${Math.floor(index / PARTITION_KEYS)}}:`
 }
 
-function benchKey(index: number): Key {
-  return keyOfText(`bench:${index}`)
+/** The name of key number `index` in the scan workloads, and with `--partitioned`. */
+export function partitionedKey(index: number): string {
+  return `${partitionOf(index)}${index}`
 }

@@ -1,0 +1,149 @@
+/** Draws line charts as SVG without scripts, so that they also show in Markdown and in mail. */
+import type { Histogram } from 'hdr-histogram-js'
+
+type Point = readonly [x: number, y: number]
+
+export interface Series {
+  readonly name: string
+  /** In order of x. Undefined interrupts the line. */
+  readonly points: readonly (Point | undefined)[]
+}
+
+export interface Axis {
+  readonly title: string
+  /** A logarithmic axis needs values above 0. A linear one starts at 0. */
+  readonly isLogarithmic?: boolean
+  /** The labeled values, ascending, from one end of the axis to the other. Default: round ones. */
+  readonly ticks?: readonly number[]
+  readonly label?: (tick: number) => string
+}
+
+export interface Chart {
+  readonly title: string
+  readonly x: Axis
+  readonly y: Axis
+  readonly series: readonly Series[]
+}
+
+const [WIDTH, HEIGHT] = [800, 320]
+/** The edges of the plot area, in pixels. */
+const [LEFT, RIGHT, TOP, BOTTOM] = [76, 770, 56, 270]
+/** From the palette of Okabe and Ito, which color-blind readers can tell apart. */
+const COLORS = ['#0072b2', '#e69f00', '#d55e00', '#009e73']
+/** A series with more points than this gets smaller dots. */
+const FEW_POINTS = 100
+/** Approximate width of a character of the legend, in pixels. */
+const CHARACTER_WIDTH = 7
+const STEPS_PER_DECADE = 20
+
+/** Makes text safe as the content or a quoted attribute of an HTML or SVG element. */
+export function escapeMarkup(text: string): string {
+  return text.replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
+}
+
+export function drawChart({ title, x, y, series }: Chart): string {
+  const all = series.flatMap(({ points }) => points.filter((point) => point !== undefined))
+  const [xs, ys] = [all.map((point) => point[0]), all.map((point) => point[1])]
+  const across = scaleOf(x, xs, LEFT, RIGHT)
+  const up = scaleOf(y, ys, BOTTOM, TOP)
+  const place = (point: Point): Point => [across.place(point[0]), up.place(point[1])]
+  const grid = (path: string): string => `<path d="${path}" stroke="#ddd"/>`
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escapeMarkup(title)}" font-family="sans-serif" font-size="13" fill="#222">`,
+    `<rect width="${WIDTH}" height="${HEIGHT}" fill="#fff"/>`,
+    text(LEFT, 20, title, 'font-weight="bold" font-size="15"'),
+    ...across.ticks.flatMap(({ at, label }) => [
+      grid(`M${at} ${TOP}V${BOTTOM}`),
+      text(at, BOTTOM + 18, label, 'text-anchor="middle"'),
+    ]),
+    ...up.ticks.flatMap(({ at, label }) => [
+      grid(`M${LEFT} ${at}H${RIGHT}`),
+      text(LEFT - 6, at + 4, label, 'text-anchor="end"'),
+    ]),
+    text((LEFT + RIGHT) / 2, HEIGHT - 10, x.title, 'text-anchor="middle"'),
+    text(-(TOP + BOTTOM) / 2, 14, y.title, 'text-anchor="middle" transform="rotate(-90)"'),
+    ...(series.length > 1 ? legendOf(series) : []),
+    ...series.map(({ points }, index) => {
+      const placed = points.map((point) => point && place(point))
+      return lineOf(placed, colorOf(index))
+    }),
+    '</svg>',
+  ].join('\n')
+}
+
+/** Latency against percentile. Each further nine takes the same width, as in HdrHistogram. */
+export function percentileChart(
+  title: string,
+  histograms: readonly (readonly [name: string, micros: Histogram])[],
+): Chart {
+  const decadesOf = ({ totalCount }: Histogram): number => Math.log10(Math.max(1, totalCount))
+  const series = histograms.map(([name, micros]) => {
+    // The last step is past the last percentile that the count resolves, and so is the maximum.
+    const length = micros.totalCount && Math.ceil(decadesOf(micros) * STEPS_PER_DECADE) + 2
+    const points = Array.from({ length }, (_, step): Point => {
+      const nines = step / STEPS_PER_DECADE
+      return [nines, micros.getValueAtPercentile(100 - 100 / 10 ** nines) / 1000]
+    })
+    return { name, points }
+  })
+  const last = Math.max(1, ...series.map(({ points }) => Math.ceil(points.at(-1)?.[0] ?? 0)))
+  const x = {
+    title: 'percentile',
+    ticks: Array.from({ length: last + 1 }, (_, nines) => nines),
+    label: (nines: number) => `${(100 - 100 / 10 ** nines).toFixed(Math.max(0, nines - 2))}%`,
+  }
+  return { title, x, y: { title: 'latency, ms', isLogarithmic: true }, series }
+}
+
+/** Maps the values of an axis to the pixels from `from` to `to`. */
+function scaleOf(axis: Axis, values: readonly number[], from: number, to: number) {
+  const { isLogarithmic = false, label = (tick) => tick.toLocaleString('en-US') } = axis
+  const ticks = axis.ticks ?? (isLogarithmic ? powersOfTen(values) : roundTicks(values))
+  const warp = isLogarithmic ? Math.log10 : (value: number) => value
+  const low = warp(ticks[0]!)
+  const span = warp(ticks.at(-1)!) - low || 1
+  const place = (value: number): number =>
+    Number((from + ((warp(value) - low) / span) * (to - from)).toFixed(1))
+  return { place, ticks: ticks.map((tick) => ({ at: place(tick), label: label(tick) })) }
+}
+
+function powersOfTen(values: readonly number[]): number[] {
+  if (values.length === 0) return [1, 10]
+  const low = Math.floor(Math.log10(Math.min(...values)))
+  const high = Math.max(low + 1, Math.ceil(Math.log10(Math.max(...values))))
+  return Array.from({ length: high - low + 1 }, (_, at) => 10 ** (low + at))
+}
+
+/** Up to eight steps of 1, 2 or 5 times a power of ten, from 0 to at least the greatest value. */
+export function roundTicks(values: readonly number[]): number[] {
+  const greatest = Math.max(0, ...values) || 1
+  const power = 10 ** Math.floor(Math.log10(greatest / 8))
+  const step = [1, 2, 5, 10].find((factor) => factor * power * 8 >= greatest)! * power
+  return Array.from({ length: Math.ceil(greatest / step) + 1 }, (_, at) => at * step)
+}
+
+function lineOf(points: readonly (Point | undefined)[], color: string): string {
+  const line = points.map((point, at) => point && `${points[at - 1] ? 'L' : 'M'}${point.join(' ')}`)
+  // A dot is a line of length 0 with round ends. Without one, a point between two gaps would vanish.
+  const dots = points.map((point) => point && `M${point.join(' ')}h0`)
+  const dotWidth = points.length > FEW_POINTS ? 2.5 : 4
+  return `<g stroke="${color}" fill="none" stroke-linecap="round" stroke-linejoin="round"><path d="${line.join('')}" stroke-width="1.5"/><path d="${dots.join('')}" stroke-width="${dotWidth}"/></g>`
+}
+
+function legendOf(series: readonly Series[]): string[] {
+  let next = LEFT
+  return series.flatMap(({ name }, index) => {
+    const at = next
+    next += 40 + name.length * CHARACTER_WIDTH
+    const sample = `<path d="M${at} 38h16" stroke="${colorOf(index)}" stroke-width="3"/>`
+    return [sample, text(at + 21, 42, name, '')]
+  })
+}
+
+function colorOf(index: number): string {
+  return COLORS[index % COLORS.length]!
+}
+
+function text(x: number, y: number, content: string, attributes: string): string {
+  return `<text x="${x}" y="${y}" ${attributes}>${escapeMarkup(content)}</text>`
+}

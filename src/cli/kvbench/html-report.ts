@@ -1,0 +1,92 @@
+/** The report of a run as one HTML file, without scripts or references to other files. */
+import type { Histogram } from 'hdr-histogram-js'
+import { drawChart, escapeMarkup, percentileChart, roundTicks, type Chart } from './chart.ts'
+import { cellsOf, condense, LATENCIES, TIMELINE_TITLES, type TimelinePoint } from './timeline.ts'
+
+/** Maximum number of points per line: about one per pixel. */
+const POINTS_MAX = 720
+
+const STYLE = `
+body { font: 15px/1.4 sans-serif; color: #222; background: #fff; max-width: 56rem; margin: 2rem auto; padding: 0 1rem }
+h1 { font-size: 1.3rem } h2 { font-size: 1.15rem; margin-top: 2rem }
+pre { background: #f4f4f4; padding: 0.8rem; overflow-x: auto }
+summary { cursor: pointer; margin: 0.5rem 0 }
+th, td { text-align: right; padding: 0.1rem 0.8rem; font-variant-numeric: tabular-nums }`
+
+export interface HtmlReport {
+  /** The text that kvbench prints. Its first line describes the run. */
+  readonly summary: string
+  /** The parameters and results as JSON. */
+  readonly json: string
+  readonly histogram: Histogram
+  /** The intervals after the warm-up. */
+  readonly timeline: readonly TimelinePoint[]
+}
+
+export function htmlReport({ summary, json, histogram, timeline }: HtmlReport): string {
+  const [shape = '', ...results] = escapeMarkup(summary).split('\n')
+  const points = condense(timeline, POINTS_MAX)
+  const note =
+    points.length < timeline.length
+      ? ' Each point covers several seconds, and shows their lowest rate, their highest latencies and all their errors.'
+      : ''
+  const rows = points.map((point) => rowOf('td', cellsOf(point)))
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>kvbench: ${shape}</title>
+<style>${STYLE}</style>
+</head>
+<body>
+<main>
+<h1>kvbench: ${shape}</h1>
+<pre>${results.join('\n')}</pre>
+<h2>Timeline</h2>
+<p>An operation counts in the second in which it completed, so a stall shows as a drop in throughput followed by a peak in latency.${note}</p>
+${timelineCharts(points).map(drawChart).join('\n')}
+<details>
+<summary>Timeline as a table</summary>
+<table>
+${[rowOf('th', TIMELINE_TITLES), ...rows].join('\n')}
+</table>
+</details>
+<h2>Distribution</h2>
+${drawChart(percentileChart('Latency by percentile', [['latency', histogram]]))}
+<details>
+<summary>Parameters and results as JSON</summary>
+<pre>${escapeMarkup(json)}</pre>
+</details>
+</main>
+</body>
+</html>
+`
+}
+
+function timelineCharts(points: readonly TimelinePoint[]): Chart[] {
+  const seconds = points.map(({ second }) => second)
+  const x = { title: 'seconds after the warm-up', ticks: roundTicks(seconds) }
+  const series = (name: string, valueOf: (point: TimelinePoint) => number | undefined) => ({
+    name,
+    points: points.map((point) => {
+      const value = valueOf(point)
+      return value === undefined ? undefined : ([point.second, value] as const)
+    }),
+  })
+  const rate = series('ops/s', ({ phase, rate }) => (phase === 'measured' ? rate : undefined))
+  const latencies = LATENCIES.map((name) => series(name, ({ latencyMs }) => latencyMs?.[name]))
+  const charts: Chart[] = [
+    { title: 'Throughput', x, y: { title: 'ops/s' }, series: [rate] },
+    { title: 'Latency', x, y: { title: 'ms', isLogarithmic: true }, series: latencies },
+  ]
+  if (points.some(({ errors }) => errors > 0)) {
+    const errors = series('errors', ({ errors }) => errors)
+    charts.push({ title: 'Errors', x, y: { title: 'failed operations' }, series: [errors] })
+  }
+  return charts
+}
+
+function rowOf(tag: 'th' | 'td', cells: readonly string[]): string {
+  return `<tr>${cells.map((cell) => `<${tag}>${cell}</${tag}>`).join('')}</tr>`
+}
