@@ -56,7 +56,7 @@ async function shrink(): Promise<void> {
 
 try {
   const kv = await cluster.connect({ timeoutMs: 10_000 })
-  const load = startLoad(putsAndGets(kv, keys), { rate })
+  const load = startLoad(await putsAndGets(kv, keys), { rate })
   const failures: Error[] = []
   const p99During = async (title: string, work: Promise<void>): Promise<number> => {
     await work

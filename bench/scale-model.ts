@@ -10,7 +10,6 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { RingKvClient } from '../src/client/index.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import { Cluster, type ClusterNode } from '../test/e2e/harness/real-cluster.ts'
 import { putsAndGets } from './lib/cluster.ts'
@@ -78,8 +77,12 @@ function throttle(node: ClusterNode): void {
 }
 
 /** Measures responses per second with every node saturated. Half of the requests are puts. */
-async function capacity(kv: RingKvClient, nodes: number, seconds: number): Promise<number> {
-  const load = startLoad(putsAndGets(kv, KEYS), { inFlight: IN_FLIGHT_PER_NODE * nodes })
+async function capacity(
+  operation: (index: number) => Promise<unknown>,
+  nodes: number,
+  seconds: number,
+): Promise<number> {
+  const load = startLoad(operation, { inFlight: IN_FLIGHT_PER_NODE * nodes })
   await pause(5_000)
   load.take()
   await pause(seconds * 1000)
@@ -108,9 +111,10 @@ try {
       MOVED_WITHIN_MS,
     )
     const kv = await cluster.connect({ timeoutMs: 20_000 })
-    await capacity(kv, size, WARM_SECONDS * (size / 3))
+    const operation = await putsAndGets(kv, KEYS)
+    await capacity(operation, size, WARM_SECONDS * (size / 3))
     for (const node of cluster.nodes) throttle(node)
-    const rate = await capacity(kv, size, flags.seconds)
+    const rate = await capacity(operation, size, flags.seconds)
     for (const share of shares.values()) share.lift()
     await kv.close()
     perNode.push(rate / size)

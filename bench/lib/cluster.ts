@@ -2,8 +2,10 @@
 import type { RingKvClient } from '../../src/client/index.ts'
 import { defaultInitialShards } from '../../src/config/initial-shards.ts'
 import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
+import { startLoad } from './load.ts'
 
 const VALUE = 'x'.repeat(256)
+const FILL_IN_FLIGHT = 256
 
 /** Starts three nodes that serve metrics, with the default number of shards. */
 export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
@@ -27,10 +29,17 @@ export async function metricsAt(port: number, ...names: string[]): Promise<numbe
   return names.map((name) => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)![1]))
 }
 
-/** A workload that alternates between puts of 256 bytes and gets. */
-export function putsAndGets(kv: RingKvClient, keys: number): (index: number) => Promise<unknown> {
+/** Writes every key, and returns a workload that alternates between puts of 256 bytes and gets. */
+export async function putsAndGets(
+  kv: Pick<RingKvClient, 'put' | 'get'>,
+  keys: number,
+): Promise<(index: number) => Promise<unknown>> {
+  const fill = { inFlight: FILL_IN_FLIGHT, count: keys }
+  await startLoad((index) => kv.put(`key${index}`, VALUE), fill).finished()
+  // Puts and gets each visit all keys, half a cycle apart so that a get does not follow its put.
+  const keyAt = (step: number): string => `key${(step * 7919) % keys}`
   return (index) => {
-    const key = `key${(index * 7919) % keys}`
-    return index % 2 === 0 ? kv.put(key, VALUE) : kv.get(key)
+    const step = index >> 1
+    return index % 2 === 0 ? kv.put(keyAt(step), VALUE) : kv.get(keyAt(step + (keys >> 1)))
   }
 }

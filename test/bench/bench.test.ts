@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import sinon from 'sinon'
+import { putsAndGets } from '../../bench/lib/cluster.ts'
 import { BENCHMARKS } from '../../bench/lib/list.ts'
 import { Load, startLoad, type Done } from '../../bench/lib/load.ts'
 import { median, percentileMs } from '../../bench/lib/statistics.ts'
@@ -20,6 +21,21 @@ describe('the benchmarks', () => {
   it('take the median of an odd or even number of values', () => {
     assert.deepEqual([median([10, 1, 2]), median([10, 1, 2, 4])], [2, 3])
   })
+
+  for (const keys of [10, 11]) {
+    it(`overwrite and read all of ${keys} keys, and read none that is not written`, async () => {
+      const [written, read] = [new Set(), new Set()]
+      const kv = {
+        put: (key: string) => Promise.resolve(written.add(key)),
+        get: (key: string) => Promise.resolve(read.add(key)),
+      }
+      const operation = await putsAndGets(kv as never, keys)
+      const loaded = new Set(written)
+      written.clear()
+      for (let index = 0; index < 2 * keys; index++) await operation(index)
+      assert.deepEqual([loaded.size, written, read], [keys, loaded, loaded])
+    })
+  }
 
   it('keep a closed loop full until its count is reached', async () => {
     const pending: Done[] = []
