@@ -22,7 +22,7 @@ const { inFlight, seconds, ...flags } = parseFlags('node-cost', {
 const workload = WORKLOADS.find((name) => name === flags.workload)
 if (workload === undefined) refuse(`--workload must be one of: ${WORKLOADS.join(', ')}`)
 
-const pass = await startSimulatedLoad(workload, inFlight, KEYS)
+const { pass } = await startSimulatedLoad(workload, inFlight, KEYS)
 await pass(WARM_UP_MS)
 const costs: number[] = []
 let [total, all, lost] = [0, 0, 0]

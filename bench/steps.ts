@@ -11,6 +11,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
+import type { Workload } from '../src/cli/kvbench/plan.ts'
 import { startSimulatedLoad } from './lib/simulated-load.ts'
 
 const RECORD = 'bench/steps.json'
@@ -19,6 +20,14 @@ const IN_FLIGHT = 16
 const KEYS = 1_000
 /** Matches the batching delay of engine writes, so that every shard's write is counted. */
 const PERIOD_MS = 2_000
+/** With many shards, few commands share an entry, and the cost of entries and heartbeats shows. */
+const CASES: readonly (readonly [Workload, shards?: number])[] = [
+  ['put'],
+  ['get'],
+  ['txn'],
+  ['txn2'],
+  ['put', 384],
+]
 const SOURCES = new URL('../src/', import.meta.url).href
 
 // Optimized code does not count all calls, and the moment of optimization is nondeterministic.
@@ -44,12 +53,13 @@ function stepsOf({ ranges }: Profiler.FunctionCoverage): number {
 }
 
 const counted: Record<string, number> = {}
-for (const workload of ['put', 'get', 'txn', 'txn2'] as const) {
-  const pass = await startSimulatedLoad(workload, IN_FLIGHT, KEYS)
+for (const [workload, shards] of CASES) {
+  const { pass } = await startSimulatedLoad(workload, IN_FLIGHT, KEYS, shards)
   await pass(PERIOD_MS)
   await takeSteps()
   const { done } = await pass(PERIOD_MS)
-  counted[workload] = Math.round((await takeSteps()) / done)
+  const name = shards === undefined ? workload : `${workload}, ${shards} shards`
+  counted[name] = Math.round((await takeSteps()) / done)
 }
 if (process.argv.includes('--write')) writeFileSync(RECORD, `${JSON.stringify(counted, null, 2)}\n`)
 const recorded = JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, number>

@@ -4,14 +4,16 @@
  */
 import { SeededRandom } from '../../src/base/random.ts'
 import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
-import type { BenchPlan, Workload } from '../../src/cli/kvbench/plan.ts'
+import { isSdkWorkload, type BenchPlan, type Workload } from '../../src/cli/kvbench/plan.ts'
 import { defaultInitialShards } from '../../src/config/initial-shards.ts'
 import { submit } from '../../src/cli/kvbench/runner.ts'
-import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
+import { sdkOperation } from '../../src/cli/kvbench/sdk-workloads.ts'
+import { TaskSource, type NextTask } from '../../src/cli/kvbench/workloads.ts'
 import { RigCluster } from '../../test/cluster/rig/rig-cluster.ts'
 import { ClientFactory } from '../../test/sim/world.ts'
 
 const NODES = 3
+const UNOBSERVED = { retried: () => undefined, missed: () => undefined }
 const FILL_AT_ONCE = 500
 /** Typical one-way latency on a busy machine, in milliseconds. It varies from packet to packet. */
 const HOP_MS = [2, 3, 4] as const
@@ -46,19 +48,19 @@ export async function startSimulatedLoad(
   workload: Workload,
   inFlight: number,
   keys: number,
-): Promise<Pass> {
+  initialShards = defaultInitialShards(NODES),
+): Promise<{ readonly cluster: RigCluster; readonly pass: Pass }> {
   const plan = planOf(workload, inFlight, keys)
   const random = new SeededRandom(1)
   const cluster = await RigCluster.started({
     nodes: NODES,
-    settings: { initialShards: defaultInitialShards(NODES), logFileSize: 2 ** 24, logMax: 2 ** 28 },
+    settings: { initialShards, logFileSize: 2 ** 24, logMax: 2 ** 28 },
   })
   const { time, network } = cluster
   network.latencyMs = () => HOP_MS[random.integer(0, HOP_MS.length - 1)]!
   const clientRun = await time.waitFor(new ClientFactory(cluster, random).create(), 'a client')
   const { dispatcher } = clientRun.client
   const source = new TaskSource(plan, dispatcher, random, new Uint8Array())
-  const nextTask = source.next()
   let done = 0
   let lost = 0
 
@@ -72,7 +74,7 @@ export async function startSimulatedLoad(
     await time.until(() => filled === plan.keys, 'keys to read')
   }
 
-  function keepOneInFlight(): void {
+  function keepOneInFlight(nextTask: NextTask): void {
     const task = nextTask()
     const age = dispatcher.clusterClock.now()
     let losses = 0
@@ -90,7 +92,7 @@ export async function startSimulatedLoad(
           }
           if (error !== undefined) throw error
           done++
-          keepOneInFlight()
+          keepOneInFlight(nextTask)
         },
         age,
       )
@@ -99,10 +101,20 @@ export async function startSimulatedLoad(
   }
 
   await fill()
-  for (let i = 0; i < inFlight; i++) keepOneInFlight()
-  return async (ms) => {
+  if (isSdkWorkload(workload)) {
+    const operation = await cluster.waitFor(sdkOperation(workload, clientRun.client, plan, random))
+    const repeat = async (): Promise<never> => {
+      for (; ; done++) await operation(UNOBSERVED)
+    }
+    for (let i = 0; i < inFlight; i++) void repeat()
+  } else {
+    const nextTask = source.next()
+    for (let i = 0; i < inFlight; i++) keepOneInFlight(nextTask)
+  }
+  const pass: Pass = async (ms) => {
     done = lost = 0
     await time.pass(ms)
     return { done, lost }
   }
+  return { cluster, pass }
 }
