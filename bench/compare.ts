@@ -5,7 +5,6 @@
  *
  * Systems that are not installed are skipped: `apt-get install etcd-server redis-server`.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
 import { startEtcd } from './compare/etcd.ts'
 import { isContended, runBlock, runRounds, titleOf } from './compare/measure.ts'
 import type { Block, Measure, WorkloadResults } from './compare/measure.ts'
@@ -25,12 +24,8 @@ const flags = parseFlags('compare', {
   against: ['', 'another built checkout to compare with, instead of etcd and Redis'],
   reads: ['', '"read-index" disables lease reads, to match etcd'],
   pinLeaders: [false, 'gather all RingKV leaders on one node for every workload, not only puts'],
-  write: [false, 'also update the comparison in docs/performance.md'],
 })
 const COLD_MS = 10_000
-const PAGE = 'docs/performance.md'
-const START_MARKER = '<!-- comparison start -->'
-const END_MARKER = '<!-- comparison end -->'
 const LOAD: Measure = { workload: 'put', inFlight: 256 }
 const TRANSFERS: Measure = { workload: 'transfer', keys: 10_000, inFlight: 64 }
 /** A second cluster, with all leaders on one node as in etcd. It runs only the puts. */
@@ -55,9 +50,6 @@ const ALL: readonly Measure[] = [
 ]
 const { rounds, seconds, against, only, reads, pinLeaders } = flags
 const MEASURES = ALL.filter((measure) => only.some((words) => matches(measure, words)))
-if (flags.write && [against, reads, ...only].some((text) => text !== '')) {
-  refuse('--write requires a full run, without --against, --only or --reads')
-}
 for (const words of only) {
   if (ALL.some((measure) => matches(measure, words))) continue
   refuse(`--only "${words}" matches none of: ${ALL.map(titleOf).join('; ')}`)
@@ -141,22 +133,11 @@ function report(
       return [name, rate, share ?? '']
     }),
   )
-  const results = resultsOf(about, found, starts)
-  console.log(results)
+  console.log(resultsOf(about, found, starts))
   const own = found.flatMap(({ blocks }) => blocks.get('RingKV')!)
   console.log(`Peak memory per node: ${shown(Math.max(...own.map((block) => block.peakMib)))} MiB`)
   const lags = warm?.blocks.get('RingKV')!.flatMap(({ lateness }) => lateness)
   if (lags) console.log(`Event-loop delay with 256 puts in flight: p99 ≤ ${p99Of(lags)} ms`)
-  if (flags.write) writeResults(results)
-}
-
-/** Replaces the text between the two markers of the performance page. */
-function writeResults(results: string): void {
-  const page = readFileSync(PAGE, 'utf8')
-  const [start, end] = [page.indexOf(START_MARKER), page.indexOf(END_MARKER)]
-  if (start < 0 || end < start) throw new Error(`${PAGE} lacks ${START_MARKER} or ${END_MARKER}`)
-  writeFileSync(PAGE, `${page.slice(0, start)}${START_MARKER}\n\n${results}\n${page.slice(end)}`)
-  console.log(`\nUpdated ${PAGE}. Run npm run format before committing it.`)
 }
 
 /** Formats the results of a run as Markdown. */

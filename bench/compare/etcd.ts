@@ -14,15 +14,25 @@ import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { freePorts } from '../../test/e2e/harness/ports.ts'
 import { addAll } from './etcd-stm.ts'
 import { GrpcUnary } from './grpc-unary.ts'
-import { anyKey, anyValue, KEYS, type System } from './system.ts'
+import {
+  anyKey,
+  anyValue,
+  KEYS,
+  loadPartitions,
+  VALUE_BYTES,
+  type LoadableSystem,
+  type Variant,
+} from './system.ts'
 import type { StartOperation } from '../lib/load.ts'
 
 const { root } = protobuf.parse(`
   syntax = "proto3";
   message Put { bytes key = 1; bytes value = 2; }
   message Range { bytes key = 1; }
+  message Request { Put put = 2; }
+  message Txn { repeated Request success = 2; }
 `)
-const [Put, Range] = ['Put', 'Range'].map((name) => root.lookupType(name))
+const [Put, Range, Txn] = ['Put', 'Range', 'Txn'].map((name) => root.lookupType(name))
 const EMPTY = new Uint8Array()
 /**
  * Field numbers in the `Status` response: the header, the member id within it, and the leader id.
@@ -62,7 +72,7 @@ function leaderOf(addresses: readonly string[]): Promise<string> {
 }
 
 /** Starts the cluster. Returns undefined if etcd is not installed. */
-export async function startEtcd(): Promise<System | undefined> {
+export async function startEtcd(): Promise<LoadableSystem | undefined> {
   const about = spawnSync('etcd', ['--version'], { encoding: 'utf8' })
   if (about.status !== 0) return undefined
   const directory = mkdtempSync(join(tmpdir(), 'ringkv-etcd-'))
@@ -91,11 +101,16 @@ export async function startEtcd(): Promise<System | undefined> {
       { stdio: 'ignore' },
     ),
   )
-  const end = async (): Promise<void> => {
-    const ends = processes.map((child) => new Promise((resolve) => child.once('exit', resolve)))
+  const exits = processes.map((child) => new Promise((resolve) => child.once('exit', resolve)))
+  const destroy = (): void => {
     for (const child of processes) child.kill('SIGKILL')
-    await Promise.all(ends)
-    rmSync(directory, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 3 })
+  }
+  process.once('exit', destroy)
+  const end = async (): Promise<void> => {
+    process.off('exit', destroy)
+    destroy()
+    await Promise.all(exits)
   }
   const addresses = members.map(({ client }) => client)
   const leader = await leaderOf(addresses).catch(async (error: unknown) => {
@@ -108,13 +123,34 @@ export async function startEtcd(): Promise<System | undefined> {
   const ended = (done: (error?: Error) => void) => (message: Buffer | undefined) => {
     done(message === undefined ? new Error('etcd rejected the request') : undefined)
   }
-  const put: StartOperation = (done) => {
-    const request = Put!.encode({ key: Buffer.from(anyKey()), value: anyValue() }).finish()
-    puts.call(request, ended(done))
-  }
-  const get: StartOperation = (done) => {
-    const request = Range!.encode({ key: Buffer.from(anyKey()) }).finish()
-    ranges.call(request, ended(done))
+  let isLoaded = false
+  const put =
+    (variant: Variant): StartOperation =>
+    (done) => {
+      const request = Put!.encode({ key: Buffer.from(anyKey(variant)), value: anyValue() }).finish()
+      puts.call(request, ended(done))
+    }
+  const get =
+    (variant: Variant): StartOperation =>
+    (done) => {
+      const request = Range!.encode({ key: Buffer.from(anyKey(variant)) }).finish()
+      ranges.call(request, (message) => {
+        const isMiss = message !== undefined && message.length < VALUE_BYTES
+        if (isLoaded && isMiss) done(new Error('a loaded key was not found'))
+        else ended(done)(message)
+      })
+    }
+  const load = async (keys: number): Promise<void> => {
+    await loadPartitions(keys, (rows) => {
+      const success = rows.map(({ key, value }) => ({ put: { key: Buffer.from(key), value } }))
+      return new Promise<void>((resolve, reject) => {
+        txns.call(
+          Txn!.encode({ success }).finish(),
+          ended((error) => (error ? reject(error) : resolve())),
+        )
+      })
+    })
+    isLoaded = true
   }
   const rmw: StartOperation = (done) => addAll(txns, [['bench:counter', 1]], done)
   const random = new SeededRandom(1)
@@ -129,8 +165,11 @@ export async function startEtcd(): Promise<System | undefined> {
     name: 'etcd',
     version: /etcd Version: (\S+)/.exec(about.stdout)?.[1] ?? '',
     pids: processes.map(({ pid }) => pid!),
-    begin: (workload, { keys = KEYS } = {}) =>
-      workload === 'transfer' ? transfer(keys) : { put, get, rmw }[workload as 'put'],
+    begin: (workload, variant = {}) =>
+      workload === 'transfer'
+        ? transfer(variant.keys ?? KEYS)
+        : { put: put(variant), get: get(variant), rmw }[workload as 'put'],
+    load,
     ignoresLock: true,
     stop: async () => {
       for (const method of [puts, ranges, txns]) method.close()

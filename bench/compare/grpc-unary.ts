@@ -14,6 +14,8 @@ const FRAME_HEADER = 9
 const GRPC_HEADER = 5
 const WINDOW_MAX = 2 ** 31 - 1
 const INITIAL_WINDOW = 65_535
+/** The largest frame payload that every server accepts, in bytes. */
+const PAYLOAD_MAX = 16_384
 
 const DATA = 0
 const HEADERS = 1
@@ -55,6 +57,8 @@ export class GrpcUnary {
     this.firstHeaders = headersOf(address, path)
     socket.setNoDelay(true)
     socket.on('data', (bytes: Buffer) => this.received(bytes))
+    // An error closes the socket, which fails the calls.
+    socket.on('error', () => undefined)
     socket.on('close', () => this.closed())
     const settings = Buffer.alloc(6)
     settings.writeUInt16BE(SETTING_INITIAL_WINDOW, 0)
@@ -75,6 +79,11 @@ export class GrpcUnary {
   /** Sends a request. `onResponse` receives the message, or undefined if the call failed. */
   call(request: Uint8Array, onResponse: ResponseCallback): void {
     const size = GRPC_HEADER + request.length
+    if (size > INITIAL_WINDOW) throw new RangeError("the request exceeds a stream's window")
+    if (this.socket.destroyed) {
+      setImmediate(onResponse, undefined)
+      return
+    }
     if (size > this.window) {
       this.waiting.push({ request, onResponse })
       return
@@ -88,10 +97,16 @@ export class GrpcUnary {
     // The first request fills the server's HPACK dynamic table; later requests refer to it by
     // index.
     const headers = stream === 1 ? this.firstHeaders : INDEXED_HEADERS
-    this.write(
-      frame(HEADERS, END_HEADERS, stream, headers),
-      frame(DATA, END_STREAM, stream, prefix, request),
-    )
+    this.write(frame(HEADERS, END_HEADERS, stream, headers))
+    if (size <= PAYLOAD_MAX) {
+      this.write(frame(DATA, END_STREAM, stream, prefix, request))
+      return
+    }
+    const body = Buffer.concat([prefix, request])
+    for (let at = 0; at < size; at += PAYLOAD_MAX) {
+      const end = at + PAYLOAD_MAX
+      this.write(frame(DATA, end >= size ? END_STREAM : 0, stream, body.subarray(at, end)))
+    }
   }
 
   close(): void {
@@ -141,6 +156,7 @@ export class GrpcUnary {
   private closed(): void {
     for (const { onResponse } of this.calls.values()) onResponse(undefined)
     this.calls.clear()
+    for (const { onResponse } of this.waiting.splice(0)) onResponse(undefined)
   }
 }
 

@@ -4,7 +4,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
-import type { System, Variant, Workload } from './system.ts'
+import type { Workload } from '../../src/cli/kvbench/plan.ts'
+import type { System, Variant } from './system.ts'
 import { since, type LagHistogram } from '../lib/event-loop-lag.ts'
 import { Load } from '../lib/load.ts'
 import { cpuSeconds, peakMib, runQueueSeconds } from '../lib/process-usage.ts'
@@ -75,12 +76,16 @@ export interface WorkloadResults {
   readonly blocks: Map<string, Block[]>
 }
 
-/** Runs every workload on each system that has it, in alternating rounds. */
+/**
+ * Runs every workload on each system that has it, in alternating rounds.
+ * @param afterRound receives the results so far
+ */
 export async function runRounds(
   systems: readonly System[],
   measures: readonly Measure[],
   { rounds, seconds }: { readonly rounds: number; readonly seconds: number },
   uncountedMs?: number,
+  afterRound?: (found: readonly WorkloadResults[]) => Promise<void>,
 ): Promise<WorkloadResults[]> {
   const found = measures.map((measure): WorkloadResults => ({ measure, blocks: new Map() }))
   for (let round = 0; round < rounds; round++) {
@@ -95,6 +100,7 @@ export async function runRounds(
         blocks.set(system.name, [...(blocks.get(system.name) ?? []), block])
       }
     }
+    await afterRound?.(found)
   }
   return found
 }

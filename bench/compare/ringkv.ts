@@ -4,21 +4,22 @@
 import { resolve } from 'node:path'
 import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
-import { submit } from '../../src/cli/kvbench/runner.ts'
-import { isSdkWorkload, type BenchPlan } from '../../src/cli/kvbench/plan.ts'
+import { isMiss, submit } from '../../src/cli/kvbench/runner.ts'
+import { isSdkWorkload, type BenchPlan, type Workload } from '../../src/cli/kvbench/plan.ts'
 import { sdkOperation, type Operation } from '../../src/cli/kvbench/sdk-workloads.ts'
-import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
+import { TaskSource, type Task } from '../../src/cli/kvbench/workloads.ts'
 import type { AdminClient } from '../../src/client/api/admin-client.ts'
 import type { RingKvClient } from '../../src/client/index.ts'
 import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
 import type { Cluster, ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
-import { KEYS, VALUE_BYTES, type System, type Variant, type Workload } from './system.ts'
+import { KEYS, loadPartitions, VALUE_BYTES, type LoadableSystem, type Variant } from './system.ts'
 import { pidsOf, startCluster } from '../lib/cluster.ts'
 import { lagHistogramAt } from '../lib/event-loop-lag.ts'
 import type { StartOperation } from '../lib/load.ts'
 import { sum } from '../lib/statistics.ts'
 
-export interface RingKvSystem extends System {
+export interface RingKvSystem extends LoadableSystem {
+  readonly leaders: () => Promise<readonly number[]>
   readonly kv: RingKvClient
   readonly admin: AdminClient
   /** Returns the total number of entries in all Raft logs so far. */
@@ -30,7 +31,7 @@ const TIMEOUT_MS = 30_000
 
 export const PLAN: BenchPlan = {
   ...{ workload: 'put', endpoints: [], keyspace: '', inFlight: 0, rate: 0, durationMs: 0 },
-  ...{ warmUpMs: 0, valueBytes: VALUE_BYTES, keys: KEYS, zipf: 0, readFraction: 0, hot: false },
+  ...{ warmUpMs: 0, valueBytes: VALUE_BYTES, keys: KEYS, zipf: 0, readFraction: 0.5, hot: false },
   ...{ connections: 1, timeoutMs: TIMEOUT_MS, seed: 1 },
 }
 
@@ -79,13 +80,14 @@ export async function startRingKv(
   const { dispatcher } = kv
   const { admin } = cluster.nodes[0]!
   const random = new SeededRandom(1)
+  let isLoaded = false
 
   const begin = (workload: Workload, variant: Variant = {}): StartOperation => {
     const plan = { ...PLAN, ...variant, workload }
     if (isSdkWorkload(workload)) return throughSdk(() => sdkOperation(workload, kv, plan, random))
     const nextTask = new TaskSource(plan, dispatcher, random, new Uint8Array()).next()
     return (done) => {
-      const task = nextTask()
+      let task: Task = nextTask()
       const age = task.kind === 'transaction' ? dispatcher.clusterClock.now() : 0
       let losses = 0
       const attempt = (): void => {
@@ -94,16 +96,25 @@ export async function startRingKv(
           plan,
           dispatcher,
           task,
-          (error) => {
-            if (error?.code !== 'RETRY') done(error, losses + 1)
-            else {
+          (error, response) => {
+            if (error?.code === 'RETRY') {
               const tookMs = performance.now() - beganMs
               setTimeout(attempt, pauseAfterLossMs(++losses, tookMs, random))
-            }
+            } else if (response === undefined) done(error, losses + 1)
+            else if (isLoaded && isMiss(response)) done(new Error('a loaded key was not found'))
+            else proceed()
           },
           age,
           losses > 0,
         )
+      }
+      const proceed = (): void => {
+        const next = task.after?.()
+        if (next === undefined) done(undefined, losses + 1)
+        else {
+          task = next
+          attempt()
+        }
       }
       attempt()
     }
@@ -114,6 +125,12 @@ export async function startRingKv(
     version: VERSION,
     pids: pidsOf(cluster),
     begin,
+    load: async (keys) => {
+      await loadPartitions(keys, (rows) => {
+        return kv.transactOnce({ then: rows.map((row) => ({ op: 'put', ...row })) })
+      })
+      isLoaded = true
+    },
     kv,
     admin,
     leaders: async () => {

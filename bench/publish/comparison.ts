@@ -1,0 +1,105 @@
+/** The comparison with etcd: its table, the plot of latencies, and the README's table. */
+import { percentileChart } from '../../src/cli/kvbench/chart.ts'
+import { runRounds, type Block, type Measure, type WorkloadResults } from '../compare/measure.ts'
+import type { RingKvSystem } from '../compare/ringkv.ts'
+import type { System } from '../compare/system.ts'
+import { shown, shownSpread, table } from '../lib/report.ts'
+import { latenciesOf, median, percentileMs, ratios } from '../lib/statistics.ts'
+import type { Pages } from './pages.ts'
+import { conditions, layoutOf, loadedKeys, uncountedMs, type Settings } from './settings.ts'
+
+const PLOTTED_IN_FLIGHT = 256
+
+interface Result {
+  readonly title: string
+  readonly measure: Measure
+  readonly own: readonly Block[]
+  readonly etcd: readonly Block[]
+}
+
+function measuresOf(settings: Settings): Record<string, Measure> {
+  const keys = loadedKeys(settings)
+  return {
+    'Put, 1 in flight': { workload: 'put', inFlight: 1, ...keys },
+    'Put, 16 in flight': { workload: 'put', inFlight: 16, ...keys },
+    'Put, 256 in flight': { workload: 'put', inFlight: 256, ...keys },
+    'Linearizable get, 256 in flight': { workload: 'get', inFlight: 256, ...keys },
+    'Transfer among 10,000 accounts, 64 callers': {
+      workload: 'transfer',
+      keys: 10_000,
+      inFlight: 64,
+    },
+    'Read-modify-write of one key, 64 callers': { workload: 'rmw', inFlight: 64 },
+  }
+}
+
+/** Writes the results after each round. */
+export async function publishComparison(
+  ringKv: RingKvSystem,
+  etcd: System,
+  settings: Settings,
+  pages: Pages,
+): Promise<void> {
+  const measures = Object.values(measuresOf(settings))
+  await runRounds([ringKv, etcd], measures, settings, uncountedMs(settings), (found) =>
+    write(found, ringKv, etcd, settings, pages),
+  )
+}
+
+async function write(
+  found: readonly WorkloadResults[],
+  ringKv: RingKvSystem,
+  etcd: System,
+  settings: Settings,
+  pages: Pages,
+): Promise<void> {
+  const results = Object.keys(measuresOf(settings)).map((title, at): Result => {
+    const { measure, blocks } = found[at]!
+    return { title, measure, own: blocks.get(ringKv.name)!, etcd: blocks.get(etcd.name)! }
+  })
+  const plotted = results.filter(({ measure }) => measure.inFlight === PLOTTED_IN_FLIGHT)
+  const chart = percentileChart(
+    `Latency by percentile with ${PLOTTED_IN_FLIGHT} in flight`,
+    plotted.flatMap((result) => [
+      [`${result.measure.workload}, RingKV`, latenciesOf(result.own)] as const,
+      [`${result.measure.workload}, etcd`, latenciesOf(result.etcd)] as const,
+    ]),
+  )
+  const rounds = `${results[0]!.own.length} × ${settings.seconds} s`
+  await pages.write(
+    'comparison',
+    conditions(`etcd ${etcd.version}`, await layoutOf(ringKv, settings), rounds),
+    comparisonTable(results),
+    pages.plot('latency', chart),
+  )
+  await pages.write(
+    'headline',
+    `Operations per second with ${shown(settings.keys)} keys. The higher rate is bold.`,
+    table(['Workload', 'RingKV', `etcd ${etcd.version}`], results.map(headlineRow)),
+  )
+}
+
+function comparisonTable(results: readonly Result[]): string {
+  const rows = results.map(({ title, own, etcd }) => {
+    const both = (figure: (blocks: readonly Block[]) => number): string =>
+      `${shown(figure(own))} / ${shown(figure(etcd))}`
+    return [
+      title,
+      both(rateOf),
+      shownSpread(ratios(own, etcd, ({ rate }) => rate)),
+      ...[50, 99].map((at) => both((blocks) => percentileMs(latenciesOf(blocks), at))),
+      both((blocks) => Math.round(median(blocks.map(({ serverMicros }) => serverMicros)))),
+    ]
+  })
+  return table(['RingKV / etcd', 'ops/s', 'ratio', 'p50 ms', 'p99 ms', 'CPU µs/op'], rows)
+}
+
+function headlineRow({ title, own, etcd }: Result): string[] {
+  const rates = [own, etcd].map(rateOf)
+  const isHigher = (rate: number): boolean => rate > Math.min(...rates)
+  return [title, ...rates.map((rate) => (isHigher(rate) ? `**${shown(rate)}**` : shown(rate)))]
+}
+
+function rateOf(blocks: readonly Block[]): number {
+  return Math.round(median(blocks.map(({ rate }) => rate)))
+}

@@ -1,0 +1,36 @@
+/** What the parts of the `publish` benchmark share. */
+import { VERSION } from '../../src/base/version.ts'
+import type { RingKvSystem } from '../compare/ringkv.ts'
+import type { Variant } from '../compare/system.ts'
+import { machineText, shown } from '../lib/report.ts'
+
+/** The flags of the benchmark. Times are in seconds. */
+export interface Settings {
+  readonly keys: number
+  readonly seconds: number
+  readonly warmUp: number
+  readonly rounds: number
+  readonly shards: readonly number[]
+  readonly nodes: readonly number[]
+}
+
+/** The unmeasured start of each run, in milliseconds: the delay of RingKV's engine writes. */
+export function uncountedMs({ warmUp }: Settings): number {
+  return Math.min(2000, warmUp * 1000)
+}
+
+/** Makes a workload use the keys that `LoadableSystem.load` has written. */
+export function loadedKeys({ keys }: Settings): Variant {
+  return { keys, partitioned: true }
+}
+
+/** The line above a table: what was measured, where and when. */
+export function conditions(...facts: readonly string[]): string {
+  const date = new Date().toISOString().slice(0, 10)
+  return `${[`RingKV ${VERSION}`, ...facts, machineText(), date].join('; ')}.`
+}
+
+/** The data and layout of a loaded cluster now. Shards may have split since it started. */
+export async function layoutOf(system: RingKvSystem, { keys }: Settings): Promise<string> {
+  return `${shown(keys)} keys; shards led per node ${(await system.leaders()).join('/')}`
+}
