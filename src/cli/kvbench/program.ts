@@ -38,7 +38,7 @@ An operation that completes after the measured time counts toward latency but no
 "attempts" is the mean per commit, without the warm-up and without retries inside a node. All keys
 start with "bench:" and are not deleted; use a separate --keyspace to remove them easily.
 
-On a terminal, kvbench prints the rate, latencies and errors of each second to standard error.
+On a terminal, standard error shows the rate, latencies and errors of each second.
 --out writes four files, none of which includes the warm-up:
   PATH.html  a self-contained report with the timeline and the percentile plot
   PATH.json  the parameters and the summary, as printed by -o json
