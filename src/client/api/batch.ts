@@ -18,20 +18,20 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './options.ts'
-import type { AnyValueInput } from '../wire/values.ts'
+import type { AnyValueInput, ValueInput } from '../wire/values.ts'
 
 /** Maximum keys per request, which bounds frame size and a node's event loop latency. */
 export const KEYS_PER_REQUEST = 256
 
 /** One put of `batchPut`: a key, a value and the put's own options. */
-export interface BatchEntry extends Omit<
+export interface BatchEntry<V = ValueInput> extends Omit<
   PutOptions,
   'timeoutMs' | 'signal' | 'keyspace' | 'actor'
 > {
   /** The key to write. */
   readonly key: KeyInput
   /** The value to write. */
-  readonly value: AnyValueInput
+  readonly value: V
 }
 
 const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
@@ -141,7 +141,7 @@ function groupByLeader(core: ClientCore, keyspace: string, keys: readonly Key[])
  */
 export async function batchPut(
   core: ClientCore,
-  entries: readonly BatchEntry[],
+  entries: readonly BatchEntry<AnyValueInput>[],
   options: WriteOptions,
 ): Promise<(WriteResult | RingKvError)[]> {
   const keyspace = core.keyspaceOf(options)

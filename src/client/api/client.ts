@@ -525,7 +525,7 @@ export class Client implements AsyncDisposable {
    * reason only if no put can have taken effect.
    */
   batchPut(
-    entries: readonly BatchEntry[],
+    entries: readonly BatchEntry<AnyValueInput>[],
     options: WriteOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
     OPTIONS.edit.warn(options)
@@ -559,7 +559,10 @@ export class Client implements AsyncDisposable {
    * concurrent transaction is retried until the deadline.
    * @throws `RETRY`, `OUTCOME_UNKNOWN` and `TXN_TOO_LARGE` as for `transact`.
    */
-  transactOnce(oneShot: OneShot, options: OneShotOptions = {}): Promise<OneShotResult> {
+  transactOnce(
+    oneShot: OneShot<AnyValueInput>,
+    options: OneShotOptions = {},
+  ): Promise<OneShotResult> {
     OPTIONS.transactOnce.warn(options)
     return transactOnce(this.core, oneShot, options)
   }

@@ -40,6 +40,7 @@ import {
   toInt,
   type AnyValueInput,
   type ScalarInput,
+  type ValueInput,
 } from '../wire/values.ts'
 
 /** The key that an operation or comparison addresses. */
@@ -56,10 +57,10 @@ type WithoutCall<Options> = Omit<Options, 'timeoutMs' | 'signal' | 'keyspace' | 
 /**
  * A write of one key: `put`, `delete`, `increment`, a list edit (`append`, `prepend`, `remove`),
  * `pop`, `patch` or `mergePatch`. Each behaves like the corresponding client method. The `value` in
- * the result of a `pop` is the list of the elements that it took.
+ * the result of a `pop` is the list of the elements that it took. `V` is the type of a put's value.
  */
-export type WriteOperation =
-  | (Target & { readonly op: 'put'; readonly value: AnyValueInput } & WithoutCall<PutOptions>)
+export type WriteOperation<V = ValueInput> =
+  | (Target & { readonly op: 'put'; readonly value: V } & WithoutCall<PutOptions>)
   | (Target & { readonly op: 'delete' } & WithoutCall<OverwriteOptions>)
   | (Target & {
       readonly op: 'increment'
@@ -80,8 +81,8 @@ export type WriteOperation =
   | (Target & { readonly op: 'mergePatch'; readonly patch: object } & WithoutCall<PatchOptions>)
 
 /** One operation of a one-shot transaction: a write, a `get`, or a list's `length` or `range`. */
-export type Operation =
-  | WriteOperation
+export type Operation<V = ValueInput> =
+  | WriteOperation<V>
   | (Target & { readonly op: 'get' })
   | (Target & { readonly op: 'length' })
   | (Target & { readonly op: 'range' } & ListPositions)
@@ -94,10 +95,14 @@ export type Relation = '=' | '!=' | '<' | '>'
  * timestamp in microseconds. Lists, documents, and values of different types are unordered: they are
  * only equal or unequal.
  */
-export type Compare =
+export type Compare<V = ValueInput> =
   | (Target & { readonly exists: boolean })
-  | (Target & { readonly is: Relation; readonly value: AnyValueInput })
+  | (Target & { readonly is: Relation; readonly value: V })
   | (Target & { readonly is: Relation; readonly timestamp: number })
+
+/** The exported types default to the values that programs of earlier releases expect in them. */
+export type AnyOperation = Operation<AnyValueInput>
+export type AnyWriteOperation = WriteOperation<AnyValueInput>
 
 type WireOperation = wire.Operation.$Properties
 const RELATIONS = {
@@ -112,18 +117,18 @@ const LATEST_TIME = '2255-06-05T23:47:34.740Z'
 
 const TARGET = { key: 1, keyspace: 1 }
 const OPERATION = { op: 1, ...TARGET }
-const LIST_EDIT = new KnownKeys<Extract<Operation, { elements: unknown }>>('a list edit', {
+const LIST_EDIT = new KnownKeys<Extract<AnyOperation, { elements: unknown }>>('a list edit', {
   ...OPERATION,
   elements: 1,
   omitValue: 1,
 })
 
-interface OperationSpec<Op extends Operation> {
+interface OperationSpec<Op extends AnyOperation> {
   readonly fields: KnownKeys<Op>
   readonly encode: (keyspace: string, key: Key, op: Op, clock: ClusterClock) => WireOperation
 }
 
-const OPERATIONS: { readonly [Op in Operation as Op['op']]: OperationSpec<Op> } = {
+const OPERATIONS: { readonly [Op in AnyOperation as Op['op']]: OperationSpec<Op> } = {
   put: {
     fields: new KnownKeys('a put', { ...OPERATION, value: 1, ...PUT_KEYS }),
     encode: (keyspace, key, op, clock) => ({ put: putRequest(keyspace, key, op.value, op, clock) }),
@@ -173,7 +178,7 @@ const OPERATIONS: { readonly [Op in Operation as Op['op']]: OperationSpec<Op> } 
     encode: (keyspace, key, op) => ({ listRange: rangeRequest(keyspace, key, op) }),
   },
 }
-const COMPARE_KEYS = new KnownKeys<Compare>('a compare', {
+const COMPARE_KEYS = new KnownKeys<Compare<AnyValueInput>>('a compare', {
   ...TARGET,
   exists: 1,
   is: 1,
@@ -290,7 +295,7 @@ export function listRequest(
 }
 
 export function encodeOperation(
-  operation: Operation,
+  operation: AnyOperation,
   defaultKeyspace: string,
   clock: ClusterClock,
 ): WireOperation {
@@ -300,8 +305,8 @@ export function encodeOperation(
       `the "op" of an operation must be one of ${known}, not ${describeValue(operation.op)}`,
     )
   }
-  const specs: Record<Operation['op'], unknown> = OPERATIONS
-  const { fields, encode } = specs[operation.op] as OperationSpec<Operation>
+  const specs: Record<AnyOperation['op'], unknown> = OPERATIONS
+  const { fields, encode } = specs[operation.op] as OperationSpec<AnyOperation>
   fields.require(operation)
   const key = toKey(operation.key)
   const { keyspace } = operation
@@ -317,7 +322,10 @@ type CompareFields = Partial<{
   timestamp: number
 }>
 
-export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.Compare.$Properties {
+export function encodeCompare(
+  compare: Compare<AnyValueInput>,
+  defaultKeyspace: string,
+): wire.Compare.$Properties {
   COMPARE_KEYS.require(compare)
   const key = toKey(compare.key, 'the key of a compare')
   const target = { keyspace: keyspaceOr(compare, defaultKeyspace), key: keyBytes(key) }

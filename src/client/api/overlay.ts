@@ -10,13 +10,13 @@ import type { Value as TypedValue } from '../../versions/value.ts'
 import { toInt, typedScalar, typedValue, untypedValue, type Value } from '../wire/values.ts'
 import { documentEdit } from './document-options.ts'
 import { popOf } from './list-options.ts'
-import type { WriteOperation } from './operations.ts'
+import type { AnyWriteOperation } from './operations.ts'
 
 /**
  * Whether `operation` is a blind write, whose result does not depend on the current value. Reading
  * back any other write adds its key to the read set.
  */
-export function isBlind(operation: WriteOperation): boolean {
+export function isBlind(operation: AnyWriteOperation): boolean {
   if (operation.op === 'put') return operation.context === undefined && operation.ifAbsent !== true
   return operation.op === 'delete' && operation.context === undefined
 }
@@ -28,7 +28,7 @@ export function isBlind(operation: WriteOperation): boolean {
 export function valueAfter(
   keyName: string,
   base: Value | undefined,
-  operations: readonly WriteOperation[],
+  operations: readonly AnyWriteOperation[],
 ): Value | undefined {
   let value = typedValue(base)
   for (const operation of operations) {
@@ -49,7 +49,7 @@ function popped(keyName: string, value: TypedValue | undefined, pop: Pop): Typed
 
 function editOf(
   keyName: string,
-  operation: Exclude<WriteOperation, { op: 'put' | 'delete' | 'pop' }>,
+  operation: Exclude<AnyWriteOperation, { op: 'put' | 'delete' | 'pop' }>,
 ): Edit {
   if (operation.op === 'patch' || operation.op === 'mergePatch')
     return documentEdit(operation, keyName)

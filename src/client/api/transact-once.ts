@@ -15,6 +15,7 @@ import {
   type Compare,
   type Operation,
 } from './operations.ts'
+import type { AnyValueInput, ValueInput } from '../wire/values.ts'
 import { actorField, flagOf, type ActorOption, type CallOptions } from './options.ts'
 import { abortedInDoubt, pauseBeforeRetry, resolveDoubt, starvedOr } from './transaction-retries.ts'
 
@@ -22,13 +23,13 @@ import { abortedInDoubt, pauseBeforeRetry, resolveDoubt, starvedOr } from './tra
  * A one-shot transaction: evaluates the compares, then executes one of two branches, atomically
  * across any number of shards.
  */
-export interface OneShot {
+export interface OneShot<V = ValueInput> {
   /** The conditions that select the branch. Default: none, so `then` is executed. */
-  readonly compare?: readonly Compare[]
+  readonly compare?: readonly Compare<V>[]
   /** The operations to execute if every compare is true. */
-  readonly then: readonly Operation[]
+  readonly then: readonly Operation<V>[]
   /** The operations to execute otherwise. Default: none. */
-  readonly else?: readonly Operation[]
+  readonly else?: readonly Operation<V>[]
 }
 
 /** Options of `transactOnce`. */
@@ -76,7 +77,7 @@ export interface OneShotResult {
  */
 export async function transactOnce(
   core: ClientCore,
-  oneShot: OneShot,
+  oneShot: OneShot<AnyValueInput>,
   options: OneShotOptions,
   keyspaceId?: number,
 ): Promise<OneShotResult> {
@@ -84,7 +85,7 @@ export async function transactOnce(
   ONE_SHOT_KEYS.require(oneShot)
   const { keyspace } = core.defaults
   const { clusterClock } = core.dispatcher
-  const encode = (operation: Operation): wire.Operation.$Properties =>
+  const encode = (operation: Operation<AnyValueInput>): wire.Operation.$Properties =>
     encodeOperation(operation, keyspace, clusterClock)
   const request: wire.TransactRequest.$Properties = {
     compare: (oneShot.compare ?? []).map((compare) => encodeCompare(compare, keyspace)),

@@ -18,7 +18,7 @@ import {
   type PopEnd,
 } from './list-options.ts'
 import type { ListPart } from './lists.ts'
-import type { WriteOperation } from './operations.ts'
+import type { AnyWriteOperation } from './operations.ts'
 
 interface InKeyspace {
   readonly keyspace?: string
@@ -44,7 +44,7 @@ export interface ListHost {
   /** Reads at the transaction's snapshot, and adds the key to the read set. */
   readRange(keyspace: string, key: Key, range: wire.ListRangeRequest.$Properties): Promise<ListPart>
   getList(key: KeyInput, options: InKeyspace): Promise<readonly Scalar[] | undefined>
-  write(operation: WriteOperation): void
+  write(operation: AnyWriteOperation): void
 }
 
 export async function lengthIn(

@@ -22,7 +22,7 @@ import { patchText, type PatchOperation } from './document-options.ts'
 import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
 import { checkListOptions, checkPopMany, type ListPositions, type PopEnd } from './list-options.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
-import { encodeOperation, type WriteOperation } from './operations.ts'
+import { encodeOperation, type AnyWriteOperation } from './operations.ts'
 import {
   flagOf,
   invalid,
@@ -92,7 +92,7 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
 interface BufferedWrites {
   readonly keyspace: string
   readonly key: Key
-  readonly operations: WriteOperation[]
+  readonly operations: AnyWriteOperation[]
 }
 
 /**
@@ -107,7 +107,7 @@ export class Transaction {
   private readonly actor: string
   private ended = false
   private readonly buffered = new Map<string, BufferedWrites>()
-  private readonly operations: WriteOperation[] = []
+  private readonly operations: AnyWriteOperation[] = []
 
   /** @internal Created by `RingKvClient.transact`. */
   constructor(core: ClientCore, reads: TransactionReads, actor = '') {
@@ -345,7 +345,7 @@ export class Transaction {
 
   // ---- details ----------------------------------------------------------------------------------
 
-  private write(input: WriteOperation): void {
+  private write(input: AnyWriteOperation): void {
     this.assertOpen()
     const operation = withoutCallOptions(input)
     const { defaults, dispatcher } = this.core
@@ -382,7 +382,7 @@ export class Transaction {
 function overlay(
   key: Key,
   base: Entry | undefined,
-  operations: readonly WriteOperation[],
+  operations: readonly AnyWriteOperation[],
 ): Entry | undefined {
   const value = valueAfter(keyText(key), base?.value, operations)
   if (value === undefined) return undefined

@@ -24,7 +24,7 @@ import { documentEdit, encodeRules, type PatchOperation } from '../api/document-
 import type { JsonData } from '../wire/documents.ts'
 import { expectJson } from '../wire/entries.ts'
 import { KnownKeys } from '../api/known-keys.ts'
-import { expiryAfter, type Operation } from '../api/operations.ts'
+import { expiryAfter, type AnyOperation } from '../api/operations.ts'
 import { encodePolicy, invalid, type CallOptions, type MergeRules } from '../api/options.ts'
 import type { OneShotResult } from '../api/transact-once.ts'
 import {
@@ -531,7 +531,7 @@ const NO_VERSION: OfflineVersion = {
 /**
  * Builds a write of the current local value with its dots, which the store checks for conflicts.
  */
-function operationOf(state: OfflineKeyState, defaults: OfflineCommitOptions): Operation {
+function operationOf(state: OfflineKeyState, defaults: OfflineCommitOptions): AnyOperation {
   const { keyspace, key, read, value, expiry, sent, edit } = state
   const onConflict = edit!.onConflict ?? defaults.onConflict
   const merge = value?.type === 'json' ? (edit!.merge ?? defaults.merge) : undefined
