@@ -16,6 +16,9 @@ const LARGE_BYTES = 100_000
 const KEYS_WITH_HISTORY = ['doc', 'counter', 'list', 'deleted', 'large', 'expiring']
 /** Their keys, and their numbers of elements. */
 const LONG_LISTS = { 'long-list': 5, 'large-list': 70 }
+/** Their keys, and their sizes in bytes. */
+const LONG_DOCUMENTS = { 'long-document': 5_000, 'large-document': LARGE_BYTES }
+const DOCUMENTS = ['cart', ...Object.keys(LONG_DOCUMENTS)]
 
 /** @param restart stops one node cleanly and starts it again, so that it has a checkpoint */
 export async function writeContents(
@@ -91,6 +94,29 @@ export async function writeListDeltas(kv: Sdk.RingKvClient): Promise<void> {
   }
 }
 
+/** From format 9 on: documents with deltas, a merge, a conflict, and each new kind of operation. */
+export async function writeDocuments(kv: Sdk.RingKvClient): Promise<void> {
+  const { context } = await kv.read('cart')
+  const cart = (qty: number, note: string) => ({ items: [{ id: 'thé', qty }], note })
+  await kv.put('cart', { ...cart(1, 'ring'), price: 19.99, big: 2n ** 62n }, { context })
+  const merge = { '/items/*/qty': 'counter', '/items': 'key:id' } as const
+  assert.equal((await kv.put('cart', cart(2, 'ring'), { context, merge })).outcome, 'MERGED')
+  await assert.rejects(kv.put('cart', cart(1, 'knock'), { context }), { code: 'CONFLICT' })
+  const count = [{ op: 'increment', path: '/views', value: 1 }] as const
+  for (const [key, bytes] of Object.entries(LONG_DOCUMENTS)) {
+    await kv.put(key, { text: 'd'.repeat(bytes) })
+    await kv.patch(key, count)
+    await kv.mergePatch(key, { draft: false }, { omitValue: true })
+  }
+  await kv.transact((transaction) => {
+    for (const key of DOCUMENTS) transaction.patch(key, count)
+  })
+  await assert.rejects(kv.patch('cart', [{ op: 'remove', path: '/none' }]), {
+    code: 'PATCH_FAILED',
+  })
+  await kv.increment('window', 1n, { ttlMs: 30 * DAY_MS, actor: 'limiter' })
+}
+
 /** From format 6 on: a repository's protected timestamp, imported rows and a renamed keyspace. */
 export async function writeRestoredKeyspace(kvctl: Kvctl, repository: string): Promise<void> {
   await kvctl('backup', 'create', repository)
@@ -112,13 +138,13 @@ export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<
     const found: Sdk.KeyedEntry[] = (rows[keyspace] = [])
     for await (const row of kv.scan({ keyspace })) found.push(row)
   }
-  const longLists = Object.keys(LONG_LISTS).filter((key) =>
-    rows.default!.some((row) => row.key === key),
+  const present = (keys: string[]) =>
+    keys.filter((key) => rows.default!.some((row) => row.key === key))
+  const later = present([...Object.keys(LONG_LISTS), ...DOCUMENTS])
+  const history = await Promise.all([...KEYS_WITH_HISTORY, ...later].map((key) => kv.history(key)))
+  const conflicts = await Promise.all(
+    ['counter', 'doc', ...present(['cart'])].map((key) => kv.conflicts(key)),
   )
-  const history = await Promise.all(
-    [...KEYS_WITH_HISTORY, ...longLists].map((key) => kv.history(key)),
-  )
-  const conflicts = await Promise.all(['counter', 'doc'].map((key) => kv.conflicts(key)))
   const contents = {
     rows,
     history: history.map(({ versions }) => versions),

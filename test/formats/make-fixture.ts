@@ -14,6 +14,7 @@ import { eventually } from '../e2e/harness/eventually.ts'
 import {
   readContents,
   writeContents,
+  writeDocuments,
   writeListDeltas,
   writeRestoredKeyspace,
   type Kvctl,
@@ -69,6 +70,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   })
   await eventually('a value has expired', async () => (await kv.get('expired')) === undefined)
   if (Number(format) >= 7) await writeListDeltas(kv)
+  if (Number(format) >= 9) await writeDocuments(kv)
   if (Number(format) >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   const contents = await readContents(kv, kvctl)
   await kv.close()

@@ -1,9 +1,9 @@
-/** Builds the programs of the last RingKV commit that supports only an older cluster version. */
+/** Builds the programs and the SDK of an earlier RingKV commit. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const SCRIPT = fileURLToPath(new URL('../../../scripts/older-build.mjs', import.meta.url))
 const NO_HISTORY = 3
@@ -12,17 +12,24 @@ export interface OlderBuild {
   /** Absolute paths of the programs. */
   readonly kvd: string
   readonly kvctl: string
+  /** The URL of the SDK's entry module. */
+  readonly sdk: string
   remove(): void
 }
 
-/** Returns undefined if the checkout has no git history. */
-export function olderBuild(): OlderBuild | undefined {
+/**
+ * Returns undefined if the checkout has no git history.
+ * @param commit by default, the last one that supports only an older cluster version
+ */
+export function olderBuild(commit?: string): OlderBuild | undefined {
   const directory = mkdtempSync(join(tmpdir(), 'ringkv-older-'))
   const remove = (): void => rmSync(directory, { recursive: true, force: true })
-  const { status, stderr } = spawnSync(process.execPath, [SCRIPT, directory], { encoding: 'utf8' })
+  const args = [SCRIPT, directory, ...(commit === undefined ? [] : [commit])]
+  const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   if (status !== 0) remove()
   if (status === NO_HISTORY) return undefined
   if (status !== 0) throw new Error(`the older version cannot be built: ${stderr}`)
   const programs = join(directory, 'dist', 'older', 'cli')
-  return { kvd: join(programs, 'kvd.js'), kvctl: join(programs, 'kvctl.js'), remove }
+  const sdk = pathToFileURL(join(programs, '..', 'client', 'index.js')).href
+  return { kvd: join(programs, 'kvd.js'), kvctl: join(programs, 'kvctl.js'), sdk, remove }
 }
