@@ -1,0 +1,123 @@
+/**
+ * Measures JSON documents against their targets. The history that a patch adds, and how merges and
+ * patches grow with the document, are measured in this process. Rates and elections are measured on
+ * three nodes; the rate of patches beside etcd's STM on one integer, if etcd is installed.
+ */
+import { SeededRandom } from '../src/base/random.ts'
+import { cartOf, patchShared } from '../src/cli/kvbench/document-workloads.ts'
+import type { RingKvClient } from '../src/client/index.ts'
+import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { startEtcd } from './compare/etcd.ts'
+import { runBlock } from './compare/measure.ts'
+import { costsAt, historyBytesPerPatch } from './documents/core.ts'
+import { startCluster } from './lib/cluster.ts'
+import { parseFlags } from './lib/flags.ts'
+import { runLoad } from './lib/load.ts'
+import { checkTargets, table, targetsTable, type Target } from './lib/report.ts'
+import { median, sum } from './lib/statistics.ts'
+
+const { rounds, seconds, coreOnly } = parseFlags('documents', {
+  rounds: [3, 'runs per workload'],
+  seconds: [3, 'duration of each run'],
+  coreOnly: [false as boolean, 'start no cluster'],
+})
+
+const KIB = 1024
+/** The largest document under the default limit, which includes its tag and length. */
+const LARGEST_BYTES = KIB * KIB - 4
+const CALLERS = 64
+const KEYS = 1000
+const LARGE_DOCUMENTS = 8
+/** Linear growth would be a factor of 10.24. The rest allows for CPU caches. */
+const GROWTH_MAX = 15
+
+const random = new SeededRandom(1)
+
+async function rateOf(operation: (index: number) => Promise<unknown>): Promise<number> {
+  return (await runLoad(operation, { inFlight: CALLERS }, seconds)).rate
+}
+
+/** The median rate of each operation. They take turns, and the first round is not counted. */
+async function ratesOf(...operations: ((index: number) => Promise<unknown>)[]): Promise<number[]> {
+  const rates = operations.map((): number[] => [])
+  for (let round = 0; round <= rounds; round++) {
+    for (const [i, operation] of operations.entries()) rates[i]!.push(await rateOf(operation))
+  }
+  return rates.map((each) => median(each.slice(1)))
+}
+
+async function aimsOf(kv: RingKvClient): Promise<Target[]> {
+  const cart = cartOf(KIB)
+  const text = JSON.stringify(cart)
+  const [putText, putCart, getText, getCart, patch] = await ratesOf(
+    (index) => kv.put(`text:${index % KEYS}`, text),
+    (index) => kv.put(`cart:${index % KEYS}`, cart),
+    (index) => kv.get(`text:${index % KEYS}`),
+    (index) => kv.get(`cart:${index % KEYS}`),
+    await patchShared(kv, { valueBytes: KIB }, random),
+  )
+  const rows = [
+    ['put', putText!, putCart!],
+    ['get', getText!, getCart!],
+    ['patch of one key', '', patch!],
+  ]
+  console.log(`\n${table(['per second, 1 KiB', 'string', 'document'], rows)}`)
+  const aims: Target[] = [
+    ['put rate, document / string', putCart! / putText!, '≥', 0.8],
+    ['get rate, document / string', getCart! / getText!, '≥', 0.8],
+  ]
+  const etcd = await startEtcd()
+  if (etcd === undefined) return aims
+  const measure = { workload: 'rmw', inFlight: CALLERS } as const
+  const stm = await runBlock(etcd, measure, seconds * 1000, 1000).finally(() => etcd.stop())
+  return [...aims, [`${CALLERS} callers: patches / etcd's STM`, patch! / stm.rate, '≥', 10]]
+}
+
+/** Elections won so far, without transfers of leadership. */
+async function electionsOf({ metricsPorts }: Cluster): Promise<number> {
+  const pages = metricsPorts.map(async (port) => {
+    const page = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
+    const counts = page.matchAll(/^ringkv_elections_total\{cause="(?!transfer)\w+"\} (\d+)$/gm)
+    return sum([...counts].map(([, count]) => Number(count)))
+  })
+  return sum(await Promise.all(pages))
+}
+
+async function electionsUnderPatches(cluster: Cluster, kv: RingKvClient): Promise<number> {
+  const patches = await Promise.all(
+    Array.from({ length: LARGE_DOCUMENTS }, (_, i) =>
+      patchShared(kv, { valueBytes: LARGEST_BYTES }, random, `large:${i}`),
+    ),
+  )
+  const before = await electionsOf(cluster)
+  const patch = (index: number): Promise<void> => patches[index % LARGE_DOCUMENTS]!()
+  const { rate } = await runLoad(patch, { inFlight: 4 * CALLERS }, 2 * rounds * seconds)
+  console.log(`\n${Math.round(rate)} patches per second of ${LARGE_DOCUMENTS} documents of 1 MiB`)
+  return (await electionsOf(cluster)) - before
+}
+
+const [small, large] = [costsAt(100 * KIB), costsAt(LARGEST_BYTES)]
+const names = ['merge', 'patch', 'validation'] as const
+const costs = names.map((name) => [name, small[name], large[name]])
+console.log(table(['CPU time, ms', '100 KiB', '1 MiB'], costs))
+const required: Target[] = [
+  ['history per patch of 100 KiB, bytes', await historyBytesPerPatch(100 * KIB), '≤', 2 * KIB],
+  ['merge, 1 MiB / 100 KiB', large.merge / small.merge, '≤', GROWTH_MAX],
+  ['patch, 1 MiB / 100 KiB', large.patch / small.patch, '≤', GROWTH_MAX],
+]
+if (!coreOnly) {
+  const cluster = await startCluster()
+  try {
+    const kv = await cluster.connect({ timeoutMs: 120_000 })
+    console.log(`\nAims\n\n${targetsTable(await aimsOf(kv))}`)
+    required.push([
+      'elections under patches of 1 MiB',
+      await electionsUnderPatches(cluster, kv),
+      '≤',
+      0,
+    ])
+  } finally {
+    await cluster.destroy()
+  }
+}
+checkTargets(...required)
