@@ -1,6 +1,12 @@
 /** `kvctl txn`: runs a one-shot transaction over any number of shards. */
 import type { Command } from 'commander'
-import type { OneShotResult, Operation, OperationResult, Value } from '../../../client/index.ts'
+import type {
+  AnyValueInput,
+  OneShotResult,
+  Operation,
+  OperationResult,
+  Value,
+} from '../../../client/index.ts'
 import { contextText } from './conflict-text.ts'
 import { addDecideCommands } from './decide-commands.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
@@ -104,7 +110,7 @@ function scriptOf(lines: readonly string[], flags: TxnFlags): Script {
 }
 
 interface ResultRow {
-  readonly operation: Operation
+  readonly operation: Operation<AnyValueInput>
   readonly result: OperationResult | undefined
 }
 

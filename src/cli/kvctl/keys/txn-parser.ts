@@ -11,7 +11,7 @@
  * comment with `#`.
  */
 import { messageOf } from '../../../base/message-of.ts'
-import type { Compare, Operation, Relation } from '../../../client/index.ts'
+import type { AnyValueInput, Compare, Operation, Relation } from '../../../client/index.ts'
 import { intOfText } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
@@ -23,9 +23,9 @@ import { parseElement, parseValue, type ValueFlags } from '../../../syntax/value
 import { parseCount, parseDuration } from '../../../syntax/units.ts'
 
 export interface Script {
-  readonly compare: Compare[]
-  readonly then: Operation[]
-  readonly else: Operation[]
+  readonly compare: Compare<AnyValueInput>[]
+  readonly then: Operation<AnyValueInput>[]
+  readonly else: Operation<AnyValueInput>[]
 }
 
 const SYNTAX: Readonly<Record<Operation['op'], string>> = {
@@ -71,7 +71,7 @@ const FLAGS: Readonly<Record<string, boolean>> = {
 }
 
 /** Parses one operation. Throws a usage error that quotes the line. */
-export function parseOperation(line: string): Operation {
+export function parseOperation(line: string): Operation<AnyValueInput> {
   const { words, flags } = partsOf(splitWords(line), line)
   const [name, keyName, ...rest] = words
   if (name === undefined) throw usageError('an operation is empty')
@@ -134,7 +134,7 @@ export function parseOperation(line: string): Operation {
 }
 
 /** Parses one condition. Throws a usage error that shows the valid forms. */
-export function parseCondition(line: string): Compare {
+export function parseCondition(line: string): Compare<AnyValueInput> {
   const { words, flags } = partsOf(splitWords(line), line)
   const [keyName, verb, ...rest] = words
   if (keyName === undefined || verb === undefined || flags.has('--back'))
