@@ -568,7 +568,14 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     })
   // A backup reads the keys of the other workloads, so it runs in addition to them. So do the
   // others named here, which leaves the workloads of the seeds that catch mutants as they are.
-  const additional: WorkloadName[] = ['backup', 'queue', 'constant', 'ordered']
+  const additional: WorkloadName[] = [
+    'backup',
+    'queue',
+    'constant',
+    'documents',
+    'patches',
+    'ordered',
+  ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
   )
@@ -577,6 +584,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     forWorkloads.integer(1, 3),
   )
   if (options.seed % 7 === 6) workloads.push('backup')
+  if (options.seed % 7 === 0 || options.seed % 14 === 6) workloads.push('documents')
+  if (options.seed % 14 === 11) workloads.push('patches')
   if (options.seed % 7 === 3) workloads.push('queue')
   if (options.seed % 7 === 2 || options.seed % 7 === 5) workloads.push('ordered')
   // `bulk` makes followers need snapshots.

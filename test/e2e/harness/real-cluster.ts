@@ -46,6 +46,8 @@ export class ClusterNode {
   process: Child | undefined
   /** The `kvd` to run at the next start, or undefined for the current build. */
   program: string | undefined
+  /** The Node.js executable for the next start. */
+  runtime = process.execPath
   private readonly flags: readonly string[]
   private readonly network: Namespaces | undefined
 
@@ -78,7 +80,10 @@ export class ClusterNode {
   /** Spawns an untracked process with this node's flags plus `extra`. */
   spawn(extra: readonly string[] = []): Child {
     const through = this.network?.enter(this.id) ?? []
-    return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], { wrapper: through })
+    return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], {
+      wrapper: through,
+      node: this.runtime,
+    })
   }
 
   /** Sends SIGKILL and waits for the exit. */

@@ -9,6 +9,7 @@ import { CLOCKS } from './clocks.ts'
 import { COMMIT } from './commit.ts'
 import { CONFLICTS } from './conflicts.ts'
 import { CONSENSUS } from './consensus.ts'
+import { DOCUMENTS_GROUP } from './documents.ts'
 import { FAILURE_DOMAINS } from './failure-domains.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
 import { CONNECTION_LIMITS } from './connection-limits.ts'
@@ -51,6 +52,7 @@ export const GROUPS: readonly MutantGroup[] = [
   GARBAGE_GROUP,
   LARGE_VALUES_GROUP,
   LIST_DELTAS_GROUP,
+  DOCUMENTS_GROUP,
   KEYSPACES,
   SCANS,
   KEY_INDEX,

@@ -8,6 +8,7 @@ import { Bulk } from './bulk.ts'
 import { Conflicts } from './conflicts.ts'
 import { Constant } from './constant.ts'
 import { Counters } from './counters.ts'
+import { Documents } from './documents.ts'
 import { Fresh } from './fresh.ts'
 import { Keys } from './keys.ts'
 import { Lists } from './lists.ts'
@@ -15,6 +16,7 @@ import { Merges } from './merges.ts'
 import { Ordered } from './ordered.ts'
 import { Pairs } from './pairs.ts'
 import { Past } from './past.ts'
+import { Patches } from './patches.ts'
 import { Queue } from './queue.ts'
 import { Reserved } from './reserved.ts'
 import { Rooms } from './rooms.ts'
@@ -46,6 +48,8 @@ export const WORKLOADS = {
   reserved: (world) => new Reserved(world),
   backup: (world) => new Backup(world),
   constant: (world) => new Constant(world),
+  documents: (world) => new Documents(world),
+  patches: (world) => new Patches(world),
   ordered: (world) => new Ordered(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
