@@ -92,6 +92,8 @@ describe('kvbench against a cluster', () => {
     'append --list-length 20',
     'queue --list-length 0',
     'scan-deleted --keys 600',
+    'document --keys 10',
+    'patch --value-bytes 4KiB',
   ]) {
     it(`completes its operations and finds what they read: ${line}`, async () => {
       const { errors, misses, latencyMs } = await kvbench(line)

@@ -16,6 +16,8 @@ export const SDK_WORKLOADS = [
   'append',
   'queue',
   'scan-deleted',
+  'document',
+  'patch',
 ] as const
 export type SdkWorkload = (typeof SDK_WORKLOADS)[number]
 export type Workload = (typeof WORKLOADS)[number] | SdkWorkload

@@ -28,6 +28,10 @@ Workloads for contention, lists and queues:
   queue          an append and a pop on one list per client, counted as one operation
   scan-deleted   scans with limit 1 behind --keys deleted keys
 
+Workloads for JSON documents of --value-bytes:
+  document  a put and a get of one of --keys documents, counted as one operation
+  patch     patches of one field of a single document
+
 A closed loop (--in-flight) measures throughput. An open loop (--rate) measures latency at a given
 load, from the scheduled start of each operation (no coordinated omission). TOO_SLOW counts
 operations that were skipped because 200,000 were already overdue or in flight. The exit code is 1

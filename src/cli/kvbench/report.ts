@@ -108,7 +108,7 @@ function describeData(plan: BenchPlan): string[] {
     return [`${valueBytes} B elements`, `list of ${listLength.toLocaleString('en-US')}`]
   }
   const hasIntegers = ['incr', 'merge', 'rmw', 'transfer', 'transfer-once', 'slow-txn']
-  const isHot = plan.hot || workload === 'merge' || workload === 'rmw'
+  const isHot = plan.hot || ['merge', 'rmw', 'patch'].includes(workload)
   return [
     hasIntegers.includes(workload) ? 'integers' : `${valueBytes} B values`,
     isHot ? 'one hot key' : `${count} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,

@@ -7,6 +7,7 @@ import type { Random } from '../../base/random.ts'
 import type { ClientCore } from '../../client/api/client-core.ts'
 import { transactOnce } from '../../client/api/transact-once.ts'
 import type { RingKvClient, Transaction } from '../../client/index.ts'
+import { patchShared, putAndGet } from './document-workloads.ts'
 import { keyPicker, pairPicker } from './keys.ts'
 import type { BenchPlan, SdkWorkload } from './plan.ts'
 
@@ -42,6 +43,8 @@ const FACTORIES: Readonly<Record<SdkWorkload, Factory>> = {
   append,
   queue,
   'scan-deleted': scanDeleted,
+  document: putAndGet,
+  patch: patchShared,
 }
 
 /** Writes what only this client uses, such as its list, and returns the workload's operation. */
