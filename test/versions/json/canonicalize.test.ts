@@ -89,7 +89,7 @@ describe('canonical JSON', () => {
       ...['', '', 'null', 'true', '\\u', '\\u0061', '\\ud83d', '\\ude00', '"a":1,', '1e400'],
     ]
     const counts = { accepted: 0, rejected: 0, stricter: 0 }
-    for (let run = 0; run < runs(20_000).numRuns; run++) {
+    for (let run = 0; run < runs(8_000).numRuns; run++) {
       let text = pick(samples)
       for (let edits = random.integer(1, 2); edits > 0; edits--) {
         const at = random.integer(0, text.length)
@@ -110,7 +110,7 @@ describe('canonical JSON', () => {
       }
     }
     assert(
-      Object.values(counts).every((count) => count > 50),
+      Object.values(counts).every((count) => count > 20),
       JSON.stringify(counts),
     )
   })

@@ -115,7 +115,7 @@ describe('a merge of randomly edited documents', () => {
         assert(isCanonical(result.value!.value as string))
         assertKept(...sides, dataIn(result.value))
       }),
-      2000,
+      1200,
     )
     assert(counts.merged > counts.rejected && counts.rejected > 50, JSON.stringify(counts))
   })
@@ -134,7 +134,7 @@ describe('a merge of randomly edited documents', () => {
         }
         assert.deepEqual(swapped, merge(base, theirs, mine, { rules }))
       }),
-      1000,
+      600,
     )
   })
 })

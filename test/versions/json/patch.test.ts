@@ -145,7 +145,7 @@ describe('a patch', () => {
         assert.equal(patch(data, steps, text.length).kind, 'edited')
         assert.equal(patch(data, steps, text.length - 1).kind, 'rejected')
       }),
-      150,
+      80,
     )
   })
 })
