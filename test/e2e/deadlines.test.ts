@@ -70,6 +70,7 @@ describe('call deadlines at a node that cannot reach its peers', () => {
       ['ListPrepend', KV_SERVICE.ListPrepend, { key, elements: [value] }, WRITE_FAILURES],
       ['ListRemove', KV_SERVICE.ListRemove, { key, elements: [value] }, WRITE_FAILURES],
       ['ListPop', KV_SERVICE.ListPop, { key }, WRITE_FAILURES],
+      ['Patch', KV_SERVICE.Patch, { key, mergePatch: '{}' }, WRITE_FAILURES],
       ['DeleteRange', KV_SERVICE.DeleteRange, { partitionOf: key }, WRITE_FAILURES],
       ['Transact', KV_SERVICE.Transact, { then: [{ put: { key, value } }] }, WRITE_FAILURES],
       ['Transact over all shards', KV_SERVICE.Transact, { then: increments }, WRITE_FAILURES],

@@ -136,6 +136,7 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   ListRange: (each) => ({ key: b(`list${each}`) }),
   ListPop: (each) => ({ key: b(`list${each}`) }),
   ListRemove: list,
+  Patch: (each) => ({ key: b(`json${each}`), mergePatch: JSON.stringify({ [each]: each }) }),
   BatchPut: (each) => ({ puts: [put(each), put(`${each}2`)] }),
   Transact: (each) => ({ then: [{ put: put(each) }, { put: put(`${each}3`) }] }),
   Reserve: reserved,
@@ -159,6 +160,14 @@ export const REJECTED_KV_REQUESTS: readonly (readonly [string, WellFormed])[] = 
   ['Increment', (each) => ({ key: b(each), by: 1n })],
   ['ListAppend', (each) => ({ key: b(each), elements: [{ string: each }] })],
   ['ListPop', (each) => ({ key: b(each) })],
+  ['Patch', (each) => ({ key: b(each), mergePatch: '{}' })],
+  [
+    'Patch',
+    (each) => ({
+      key: b(`none${each}`),
+      jsonPatch: JSON.stringify([{ op: 'remove', path: `/${each}` }]),
+    }),
+  ],
   ['ListRange', (each) => ({ key: b(each) })],
   ['Transact', (each) => ({ then: [{ put: put('k') }, { increment: { key: b(each), by: 1n } }] })],
   ['Commit', (each) => ({ reads: [{ key: b(each), readAt: 1 }], writes: [{ put: put(each) }] })],
