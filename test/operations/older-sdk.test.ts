@@ -59,7 +59,9 @@ class OlderProgram {
 
   private async watch(from: number): Promise<void> {
     for await (const event of this.kv.watch({ key: 'rounds', from })) {
-      if (event.type === 'put') assert.equal(event.value, BigInt(++this.watched))
+      // Delivery is at least once.
+      if (event.type !== 'put' || Number(event.value) <= this.watched) continue
+      assert.equal(event.value, BigInt(++this.watched))
     }
   }
 }
