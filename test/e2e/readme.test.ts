@@ -24,6 +24,7 @@ const GUIDES = [
   'data-model',
   'modeling',
   'conflicts',
+  'documents',
   'watch',
   'locks',
   'queues',
@@ -69,6 +70,10 @@ const SCENES: readonly Scene[] = [
     command: /^put doc three/,
     before: ['put doc one --actor ada', 'put doc two --actor bob'],
     exit: 4,
+  },
+  {
+    command: /^put desk /,
+    before: [`put desk '{"stock":5}' --json`, `put desk '{"stock":4}' --json`],
   },
   {
     command: /^history greeting/,

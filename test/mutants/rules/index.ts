@@ -10,6 +10,7 @@ import { COMMIT } from './commit.ts'
 import { CONFLICTS } from './conflicts.ts'
 import { CONSENSUS } from './consensus.ts'
 import { DOCUMENTS_GROUP } from './documents.ts'
+import { DOCUMENT_COPIES } from './document-copies.ts'
 import { FAILURE_DOMAINS } from './failure-domains.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
 import { CONNECTION_LIMITS } from './connection-limits.ts'
@@ -77,6 +78,7 @@ export const GROUPS: readonly MutantGroup[] = [
   DIRECT_FRAMES,
   PROCESS_GROUP,
   BACKUP_REPOSITORY,
+  DOCUMENT_COPIES,
   CLIENTS,
 ]
 
