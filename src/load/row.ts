@@ -222,8 +222,9 @@ function keyOfJson(text: string): KeyInput {
 function textOfJson(field: Field, text = 'null'): string {
   if (NUMBER.test(text)) return textOfNumber(text)
   const given: unknown = JSON.parse(text) ?? ''
-  const plain = isRecord(given) ? given['int'] : given
-  if (typeof plain === 'string' || typeof plain === 'number') return String(plain)
+  if (typeof given === 'string') return given
+  const int = isRecord(given) ? new Map(membersOfJson(text)).get('int') : undefined
+  if (int !== undefined && /^(?:"|-?\d{1,15}$)/.test(int)) return textOfJson(field, int)
   throw usageError(`"${field}" must be a string or a number, not ${describeValue(given)}`)
 }
 

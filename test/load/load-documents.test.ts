@@ -40,6 +40,12 @@ describe('kvctl load: JSON values', () => {
     assert.deepEqual([zero.pairs, zero.rows[0]?.ttlMs], [[['0', 1n]], 6500])
   })
 
+  it('takes {"int": …} for a ttl only if it holds an integer', async () => {
+    const rows = ['"60"', '60', '1.5'].map((int) => `{"key":"k","v":1,"ttl":{"int":${int}}}`)
+    const ttls = (await warned(rows.join('\n'), { valueColumn: 'v' })).rows.map((it) => it.ttlMs)
+    assert.deepEqual(ttls, [60_000, 60_000, 0])
+  })
+
   it('reads every other value as a document', async () => {
     const values: [string, unknown][] = [
       ['{"name":"Ada","tags":[],"boss":null}', { name: 'Ada', tags: [], boss: null }],
@@ -99,7 +105,9 @@ describe('kvctl load: JSON values', () => {
 
   it('splits any JSON into the parts that JSON.parse finds', () => {
     const indent = fc.constantFrom('', ' ', '\r\t')
-    const name = fc.string({ unit: fc.constantFrom(...'"\\,:[]{} a') })
+    const name = fc.string({
+      unit: fc.constantFrom('"', '\\', ',', ':', '[', ']', '{', '}', ' ', 'a'),
+    })
     const value = fc.oneof(fc.jsonValue({ maxDepth: 2 }), name)
     fc.assert(
       fc.property(fc.array(value), fc.dictionary(name, value), indent, (array, object, space) => {
