@@ -48,7 +48,7 @@ const OPS = Object.keys(SYNTAX) as Operation['op'][]
 export function operationsHelp(): string {
   const [put, ...others] = Object.values(SYNTAX)
   const cells = others.map((text, i) => [`\n  ${text.padEnd(28)}`, text.padEnd(27), text][i % 3])
-  return `  ${put!}${cells.join('')}`
+  return `  ${put!}${cells.join('').trimEnd()}`
 }
 
 const RELATIONS: readonly Relation[] = ['=', '!=', '<', '>']
