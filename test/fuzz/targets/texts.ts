@@ -61,9 +61,14 @@ const LINES = [
   '{"key":"a","value":"text"}',
   '{"key":{"bytes":"/wA="},"value":{"int":"9223372036854775807"},"expiry":4102444800}',
   '{"key":"l","value":["a",1,{"bytes":"AA=="}]}',
+  '{"key":7,"value":{"json":{"a":[1.5,null,{"__proto__":"\\u00e9"}]}},"ttl":{"int":"60"}}',
 ]
 
-const SCRIPTS = ['put a 1 --int\nincr a 5\nget a', 'if a exists\ndel b\nelse\nput b "x y"']
+const SCRIPTS = [
+  'put a 1 --int\nincr a 5\nget a',
+  'if a exists\ndel b\nelse\nput b "x y"',
+  `if a = '{"n":1}' --json\npatch a '[{"op":"add","path":"/b","value":1.5}]'\npatch b '{"c":null}'`,
+]
 
 /**
  * A CA, a certificate and its key. They are random, so only these cases are not reproducible from a
