@@ -426,6 +426,8 @@ export interface MembersResponse {
    */
   readonly entries: number
   readonly entriesTotal: number
+  /** Catch-up progress: the replica is receiving a snapshot, and the transfer has not stalled. */
+  readonly transferring?: boolean
 }
 
 /** A node's handlers for messages from other nodes. They must not throw. */

@@ -122,6 +122,13 @@ export class SnapshotSender {
     this.offers.set(offerKey(shard, to), { shard, to, term, sinceMs, ...state })
   }
 
+  /** Whether the follower is reading a snapshot. `tick` ends a transfer that stalls. */
+  isSending(shard: ShardId, to: ReplicaId): boolean {
+    return [...this.sending].some((offer) => {
+      return offer.shard === shard && offer.to === to && offer.started
+    })
+  }
+
   /** Handles a follower's request for the snapshot that it was offered. */
   async send({ shard, replica: to, resume }: SnapshotRequest): Promise<SnapshotSource> {
     const { clock } = this.options

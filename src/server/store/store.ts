@@ -11,6 +11,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
+import type { MembersRequest, MembersResponse } from '../../net/peer/transport.ts'
 import { featuresAt } from '../../base/release.ts'
 import { silentTrace } from '../../base/trace.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
@@ -168,6 +169,15 @@ export class Store extends Replicas implements ReplicaOwner {
     this.snapshots.tick()
     this.reconciler.tick()
     this.logTruncator.enforceBudget()
+  }
+
+  /** Also tells placement whether a snapshot is making progress, so that it waits for it. */
+  override changeMembers(request: MembersRequest): MembersResponse {
+    const response = super.changeMembers(request)
+    const { shard, step } = request
+    return step.kind === 'catch-up' && this.snapshots.isSending(shard, step.replica)
+      ? { ...response, transferring: true }
+      : response
   }
 
   /** Cluster time has become known, so replicas may serve. */
