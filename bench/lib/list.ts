@@ -10,6 +10,7 @@ export const BENCHMARKS = {
   failover: 'the outage when a node is killed, paused or isolated',
   grow: 'latency and moved replicas while a cluster grows and shrinks',
   keys: 'reads, CPU time and memory of a node with millions of small keys',
+  'large-shard': 'memory and write latency while a large shard is moved, checked and split',
   'node-cost': 'CPU time per operation in a simulated cluster, without disk or network',
   overload: 'useful throughput when several times the peak rate is offered',
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',

@@ -198,6 +198,10 @@ describe('a follower far behind', () => {
     it('starts over if the log no longer reaches back to the snapshot', async () => {
       const { cluster, shard, leader, asked } = await broken(6, 2)
       await write(cluster, leader, 'meanwhile')
+      // The log is kept for a transfer only while the disk has room to spare.
+      leader.leaveFree(2 ** 17)
+      await cluster.time.pass(3_000)
+      leader.capacityBytes = Infinity
       await cluster.assertEqualReplicas(shard, PATIENCE_MS)
       const { header } = await asked.lastCall.returnValue
       assert.ok(asked.lastCall.args[0].resume !== undefined)

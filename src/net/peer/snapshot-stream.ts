@@ -36,17 +36,19 @@ export function encodeSnapshotRequest(
   request: SnapshotRequest,
 ): wire.SnapshotRequest.$Properties {
   const { shard, replica, resume } = request
+  const roomBytes = request.roomBytes === undefined ? 0 : Math.max(1, request.roomBytes)
   const resumeIndex = resume?.index ?? 0
   const resumeChunks = resume?.chunks ?? 0
-  return { clusterId, node, to, shard, replica, resumeIndex, resumeChunks }
+  return { clusterId, node, to, shard, replica, resumeIndex, resumeChunks, roomBytes }
 }
 
 export function decodeSnapshotRequest(request: wire.SnapshotRequest): SnapshotRequest {
-  const { shard, replica, resumeIndex, resumeChunks } = request
+  const { shard, replica, resumeIndex, resumeChunks, roomBytes } = request
   return {
     shard: shardId(shard),
     replica: replicaId(replica),
     resume: resumeIndex === 0 ? undefined : { index: resumeIndex, chunks: resumeChunks },
+    ...(roomBytes > 0 && { roomBytes }),
   }
 }
 
@@ -63,6 +65,8 @@ export async function sendSnapshot(
   }
   let checksum = 0
   for await (const chunk of source.chunks) {
+    // A keepalive is an empty piece of the next chunk, which every release accepts.
+    if (chunk.length === 0 && !(await write(call, { checksum, more: true }))) return
     for (let start = 0; start < chunk.length; start += PIECE_BYTES) {
       const rows = chunk.subarray(start, start + PIECE_BYTES)
       checksum = crc32c(rows, checksum)
@@ -137,7 +141,7 @@ async function* verified(
     if (last) return
     bytes += rows.length
     if (bytes > CHUNK_BYTES_MAX) throw new SnapshotDamaged('a chunk without an end')
-    pieces.push(rows)
+    if (rows.length > 0) pieces.push(rows)
     if (more) continue
     yield pieces.length === 1 ? rows : Buffer.concat(pieces)
     pieces = []

@@ -195,11 +195,14 @@ export interface SnapshotRequest {
    * received.
    */
   readonly resume: { readonly index: number; readonly chunks: number } | undefined
+  /** The disk space that the requester has for the snapshot, in bytes; absent = unknown. */
+  readonly roomBytes?: number
 }
 
 /**
  * A snapshot stream: the header, then chunks of encoded rows with the sender's chunk boundaries.
- * The transport verifies checksums.
+ * The transport verifies checksums. An empty chunk is a keepalive: it does not count as a chunk,
+ * and need not be delivered.
  */
 export interface SnapshotSource {
   readonly header: SnapshotHeader
@@ -421,8 +424,8 @@ export interface MembersResponse {
   /** Human-readable description of what the step is waiting for; empty = nothing. */
   readonly note: string
   /**
-   * Catch-up progress: the log entries that the replica has, out of `entriesTotal`; otherwise both
-   * are 0.
+   * Catch-up progress: the log entries that the replica has, out of `entriesTotal`. While a
+   * snapshot is being sent, both count its bytes. For other steps both are 0.
    */
   readonly entries: number
   readonly entriesTotal: number

@@ -39,7 +39,11 @@ export interface Waiting {
 export function waitingFor(operator: Operator): Waiting {
   const { id, shard, reason, progress, note } = operator
   const { done, total } = progress
-  switch (currentStep(operator)) {
+  const step = currentStep(operator)
+  // The shard's leader reports a note without counts when the catch-up cannot proceed.
+  if (step === 'catch-up' && total === 0 && note !== '')
+    return { reason, shard, code: 'PAUSED', detail: note }
+  switch (step) {
     case 'add-learner':
     case 'catch-up':
       return { reason, shard, code: 'CATCHING_UP', detail: `${done}/${total}` }

@@ -16,6 +16,9 @@ import type { RaftLog } from '../../storage/raft-log.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import type { Certificates } from '../access/certificates.ts'
 
+/** The greatest `logAllowance`, as a multiple of `logMax`. */
+export const LOG_ALLOWANCE_FACTOR = 16
+
 /** The latest measurement of the process's disk, memory and CPU. */
 export interface Resources {
   readonly diskFreeBytes: number
@@ -38,6 +41,11 @@ export interface NodeEnvironment {
   readonly random: SeededRandom
   readonly engine: Engine
   readonly raftLog: RaftLog
+  /**
+   * The bytes by which snapshot transfers may keep the log above its budget, given the limit on
+   * open files. Default: the greatest allowance.
+   */
+  readonly logAllowance?: number
   /**
    * Creates the transport to the other nodes. It must not call `handlers` or `clockReading` before
    * the node is constructed. Every outgoing frame carries a `clockReading`.

@@ -3,7 +3,8 @@
  * so, a leader retains the entries that its followers still lack, and a follower retains a fixed
  * number in case it becomes leader. When the node's shared log exceeds its size budget, the shards
  * that retain the most are truncated to their applied index, a few at a time. Their lagging
- * followers then need a snapshot.
+ * followers then need a snapshot. The entries that follow a snapshot in transfer are kept
+ * (snapshot/transfer-log.ts).
  */
 import type { ShardId } from '../../base/ids.ts'
 import type { RawNode } from '../../raft/index.ts'
@@ -44,21 +45,35 @@ export class LogTruncator {
 
   /**
    * Call once a second. Shards that pin the oldest log file come first, because files are deleted
-   * in order.
+   * in order. Returns the shards in `neededAfter` that pin that file while the budget is exceeded.
+   * @param neededAfter by shard, an index after which the entries must be kept in any case
    */
-  enforceBudget(): void {
+  enforceBudget(neededAfter: ReadonlyMap<ShardId, number>): ShardId[] {
     const { raftLog, retaining } = this
-    if (raftLog.bytesOverBudget === 0 || retaining.size === 0) return
-    const candidates = raftLog
-      .largestLogs(Infinity)
-      .filter(({ shard }) => retaining.has(shard))
+    if (raftLog.bytesOverBudget === 0 || retaining.size === 0) return []
+    for (const [shard, index] of neededAfter) this.truncate(shard, index)
+    const logs = raftLog.largestLogs(Infinity)
+    const pinning = logs.filter(({ shard, pinsOldest }) => pinsOldest && neededAfter.has(shard))
+    // Truncating other shards would free no file, and only cost their followers a snapshot.
+    if (pinning.length > 0) return pinning.map(({ shard }) => shard)
+    const candidates = logs
+      .filter(
+        ({ shard, pinsOldest }) => retaining.has(shard) && (pinsOldest || neededAfter.size === 0),
+      )
       .sort((a, b) => Number(b.pinsOldest) - Number(a.pinsOldest))
-    for (const { shard } of candidates.slice(0, SHARDS_PER_CHECK)) {
-      const { log, index } = retaining.get(shard)!
-      retaining.delete(shard)
-      // Skip the shard if its replica has been replaced since.
-      if (raftLog.findShard(shard) === log) raftLog.compact(shard, index)
-    }
+    for (const { shard } of candidates.slice(0, SHARDS_PER_CHECK)) this.truncate(shard, Infinity)
+    return []
+  }
+
+  /** Truncates the entries that the shard retains for other replicas, up to `limit` at most. */
+  private truncate(shard: ShardId, limit: number): void {
+    const { raftLog, retaining } = this
+    const retention = retaining.get(shard)
+    if (retention === undefined) return
+    const { log, index } = retention
+    if (limit >= index) retaining.delete(shard)
+    // Skip the shard if its replica has been replaced since.
+    if (raftLog.findShard(shard) === log) raftLog.compact(shard, Math.min(index, limit))
   }
 
   private truncationLimit(raft: RawNode, index: number): number {

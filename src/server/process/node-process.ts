@@ -249,6 +249,7 @@ async function createAndStartNode(
     ...systemEnvironment(config, bootId, { server, security }, netLog),
     engine: directory.engine,
     raftLog: directory.raftLog,
+    logAllowance: plan.logAllowance,
     identity: directory.directoryId,
     bootCounter: directory.bootCounter,
     contacts: directory.contacts,

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
+import { LOG_ALLOWANCE_FACTOR } from '../context/environment.ts'
 
 /** Numbers of descriptors, except where noted. */
 export interface OpenFilesPlan {
@@ -13,6 +14,8 @@ export interface OpenFilesPlan {
   readonly engineFiles: number
   /** Bytes: `logMax`, or less where that many Raft log files could not be open at once. */
   readonly logMax: number
+  /** Bytes by which snapshot transfers may keep the Raft log above `logMax`. */
+  readonly logAllowance: number
   readonly httpConnections: number
   /** Connections to and from other nodes. */
   readonly peerConnections: number
@@ -49,18 +52,20 @@ export function planOpenFiles(
   const share = (divisor: number, max = Infinity): number =>
     Math.min(Math.floor(limit / divisor), max)
   const logFiles = share(8, Math.ceil(logMax / logFileSize))
+  const allowanceFiles = share(32, LOG_ALLOWANCE_FACTOR * logFiles)
   const shares = {
     engineFiles: share(8, Math.max(ENGINE_FILES_BASE, Math.floor(memory / MEMORY_PER_ENGINE_FILE))),
     httpConnections: share(32, 256),
     peerConnections: share(8, 4096),
     pendingConnections: share(16, 1024),
   }
-  const fixed = PROCESS_FILES + ENGINE_EXTRA_FILES + LOG_EXTRA_FILES + logFiles
+  const fixed = PROCESS_FILES + ENGINE_EXTRA_FILES + LOG_EXTRA_FILES + logFiles + allowanceFiles
   const reserved = Object.values(shares).reduce((sum, count) => sum + count, fixed)
   return {
     ...shares,
     limit,
     logMax: Math.min(logMax, logFiles * logFileSize),
+    logAllowance: Math.min(LOG_ALLOWANCE_FACTOR * logMax, allowanceFiles * logFileSize),
     clientConnections: limit - reserved,
   }
 }

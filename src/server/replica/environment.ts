@@ -2,7 +2,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
-import type { NodeId, ShardId } from '../../base/ids.ts'
+import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { AssertionError } from '../../base/assert.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
@@ -16,6 +16,22 @@ import type { ExportSearches } from './export-searches.ts'
 import type { ReplicaEvent } from './replica-event.ts'
 import type { WatchedShards } from './watched-shards.ts'
 
+/** The progress of a follower that is catching up by snapshot. */
+export interface SnapshotProgress {
+  /** The bytes of the snapshot that have been sent. */
+  readonly sentBytes: number
+  /** The estimated size of the snapshot; at least `sentBytes`. */
+  readonly totalBytes: number
+}
+
+export interface OutgoingSnapshots {
+  /** Whether a follower is receiving a snapshot, or the entries that were written meanwhile. */
+  hasCatchUp(shard: ShardId): boolean
+  progressOf(shard: ShardId, to: ReplicaId): SnapshotProgress | undefined
+  /** Why the follower cannot get the snapshot that it is offered; empty if nothing prevents it. */
+  refusalOf(shard: ShardId, to: ReplicaId): string
+}
+
 export interface ReplicaEnvironment {
   readonly self: NodeId
   readonly engine: Engine
@@ -28,6 +44,9 @@ export interface ReplicaEnvironment {
   readonly newestEvaluation: number
   readonly conditions: NodeConditions
   readonly logTruncator: Pick<LogTruncator, 'durablyApplied'>
+  /** Slows writes while a snapshot transfer holds back too much of the node's log. */
+  readonly transferLog: { admits(bytes: number): boolean }
+  readonly snapshots: OutgoingSnapshots
   readonly watched: WatchedShards
   readonly exportSearches: ExportSearches
   readonly commitBacklog: CommitBacklog

@@ -23,6 +23,7 @@ import {
 } from '../../shard/descriptor.ts'
 import { changeProblem, logChange, type MembershipChange } from '../../shard/membership.ts'
 import { internalCall } from '../calls/calls.ts'
+import type { SnapshotProgress } from './environment.ts'
 import type { LeaderRaft, ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
 
@@ -48,6 +49,11 @@ export interface ReconfigurableGroup {
   isLive(nodeId: NodeId): boolean
   /** Whether the node is live and eligible for leadership. */
   mayLead(nodeId: NodeId): boolean
+  /** Whether a follower is catching up by a streamed snapshot. */
+  hasCatchUp?(): boolean
+  snapshotProgress?(replica: ReplicaId): SnapshotProgress | undefined
+  /** Why the replica cannot get the snapshot that it needs; empty if nothing prevents it. */
+  snapshotRefusal?(replica: ReplicaId): string
   /** Schedules a turn of the Raft driver. */
   wake(): void
   /** Proposes the command that finalizes the membership of this epoch. */
@@ -120,6 +126,9 @@ export class MemberChanges {
     }
     if (forBalance && this.isPinned)
       return pending('an administrator has placed the leader on this node')
+    // The next leader would have to send the snapshot from its beginning.
+    if (forBalance && this.group.hasCatchUp?.() === true)
+      return pending('a replica is catching up by snapshot')
     const target = descriptor.replicas.find(({ replica }) => replica === id)
     if (target?.role !== 'voter')
       return pending(`replica ${id} is not a voter, or is being removed`)
@@ -145,11 +154,15 @@ export class MemberChanges {
     const counts = { entries: progress.match, entriesTotal: end }
     if (caughtUpPolls >= CAUGHT_UP_POLLS)
       return { notLeader: false, done: true, note: '', ...counts }
-    const note =
-      progress.state === 'snapshot'
-        ? 'the replica is receiving a snapshot'
-        : 'the replica is catching up'
-    return { ...pending(note), ...counts }
+    if (progress.state !== 'snapshot')
+      return { ...pending('the replica is catching up'), ...counts }
+    const refusal = this.group.snapshotRefusal?.(id) ?? ''
+    if (refusal !== '') return pending(refusal)
+    const note = 'the replica is receiving a snapshot'
+    const transfer = this.group.snapshotProgress?.(id)
+    if (transfer === undefined) return { ...pending(note), ...counts }
+    const { sentBytes, totalBytes } = transfer
+    return { ...pending(note), transferring: true, entries: sentBytes, entriesTotal: totalBytes }
   }
 
   /** The part of the swap that can be proposed now, or the reason why none can. */
@@ -228,6 +241,9 @@ export function reconfigurableShard(
     nodeOf: (id) => replica.nodeOf(id),
     isLive: (node) => environment.conditions.isLive(node),
     mayLead: (node) => environment.conditions.mayLead(node),
+    hasCatchUp: () => environment.snapshots.hasCatchUp(shard),
+    snapshotProgress: (id) => environment.snapshots.progressOf(shard, id),
+    snapshotRefusal: (id) => environment.snapshots.refusalOf(shard, id),
     wake: () => environment.wake(shard),
     finalize: ({ config, range }, onDone) => {
       proposals.submit(internalCall({ kind: 'settle', config }, range, onDone))

@@ -46,6 +46,12 @@ const UNCOMMITTED_LIMIT_REACHED = rejected(
   },
 )
 
+const WRITES_SLOWED = rejected(
+  'OVERLOADED',
+  'writes are slowed until a replica has caught up by snapshot; try again',
+  { retryAfterMs: 100 },
+)
+
 const NEEDS_NEWER_VERSION = rejected(
   'UNIMPLEMENTED',
   'this request needs a newer cluster version: "kvctl cluster show" lists the nodes that must be upgraded',
@@ -133,7 +139,7 @@ export class Proposals {
    */
   submit(call: CommandCall, canPiggyback = false): void {
     const { command } = call
-    const rejection = this.rejectionOf(call)
+    const rejection = this.rejectionOf(call) ?? this.slowdownOf(call)
     if (rejection !== undefined) {
       this.drop(call, rejection)
       return
@@ -308,6 +314,13 @@ export class Proposals {
     const maybeLogged = mustLog || this.hasCopyOf(command)
     // The disk reserve exists to complete commands that may already be logged.
     return maybeLogged && !conditions.isDiskNearlyOut ? undefined : { ...rejection, maybeLogged }
+  }
+
+  /** Writes are slowed while a snapshot transfer holds back too much of the node's log. */
+  private slowdownOf({ command, bytes, mustLog }: CommandCall): CallRejection | undefined {
+    // Only the log can tell the outcome of a command that may be in it already.
+    if (mustLog || (command.kind !== 'import' && !isRecorded(command))) return undefined
+    return this.replica.environment.transferLog.admits(bytes.length) ? undefined : WRITES_SLOWED
   }
 
   private dropQueued(call: CommandCall, outcome: CallRejection): void {

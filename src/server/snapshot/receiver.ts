@@ -45,7 +45,9 @@ import {
   type IncomingOptions,
   type Offer,
 } from './incoming.ts'
-import { discardSegment } from './segment-garbage.ts'
+import { noRoomText, type DiskRoom } from './disk-room.ts'
+import { discardSegment, type RangesDeleted } from './segment-garbage.ts'
+import { snapshotBytes } from './snapshot-size.ts'
 
 /** The placement group stores no rows in a segment. */
 const NO_SEGMENT = segment(0)
@@ -64,6 +66,11 @@ const STAGED_MAX_MS = 30_000
  * offer.
  */
 const BUSY_RETRY_MAX_MS = 60_000
+
+/** The snapshot does not fit on this node's disk. */
+class NoRoom extends Error {
+  override readonly name = 'NoRoom'
+}
 
 interface Staged {
   readonly segment: Segment
@@ -88,6 +95,8 @@ export interface SnapshotReceiverOptions extends IncomingOptions {
   readonly random: Random
   readonly meters: Pick<Meters, 'snapshots' | 'snapshotBytes'>
   readonly transport: Pick<Transport, 'fetchSnapshot'>
+  readonly room: DiskRoom
+  readonly deleted: RangesDeleted
   readonly newSegment: () => Segment
   /** Passes the message, with the fetched snapshot, to the Raft core. */
   readonly step: (shard: ShardId, message: Message) => void
@@ -99,8 +108,8 @@ export class SnapshotReceiver {
   private readonly incoming = new Map<ShardId, IncomingSnapshot>()
   private readonly staged = new Map<ShardId, Staged>()
   private readonly partials = new Map<ShardId, PartialTransfer>()
-  /** The segments of snapshots that are neither installed nor discarded. */
-  private readonly segments = new Set<Segment>()
+  /** The segments of snapshots that are neither installed nor discarded, with their bytes. */
+  private readonly segments = new Map<Segment, number>()
 
   constructor(options: SnapshotReceiverOptions) {
     this.options = options
@@ -166,13 +175,14 @@ export class SnapshotReceiver {
     assert(meta !== undefined, () => `the staged meta row of shard ${shard} is missing`)
     const old = await engine.get(metaKey(shard))
     const batch = new WriteBatch().put(metaKey(shard), meta).delete(stagedMetaKey(shard))
-    if (old !== undefined && shard !== PLACEMENT_SHARD) {
-      for (const { gte, lt } of replicaRanges(decodeMeta(old))) {
-        if (!keepGarbageLists || gte[0] !== TABLE.garbage) batch.deleteRange(gte, lt)
-      }
-    }
+    const replaced = old === undefined || shard === PLACEMENT_SHARD ? undefined : decodeMeta(old)
+    const ranges = (replaced === undefined ? [] : replicaRanges(replaced)).filter(
+      ({ gte }) => !keepGarbageLists || gte[0] !== TABLE.garbage,
+    )
+    for (const { gte, lt } of ranges) batch.deleteRange(gte, lt)
     await engine.write(batch)
     await engine.flush()
+    this.options.deleted(ranges, snapshotBytes(replaced?.usage.values() ?? []))
     this.staged.delete(shard)
     return meta
   }
@@ -192,9 +202,10 @@ export class SnapshotReceiver {
     this.segments.delete(installed)
   }
 
-  private discard(garbage: Segment): Promise<void> {
+  private async discard(garbage: Segment): Promise<void> {
+    const bytes = this.segments.get(garbage) ?? 0
     this.segments.delete(garbage)
-    return discardSegment(this.options.engine, garbage)
+    this.options.deleted(await discardSegment(this.options.engine, garbage), bytes)
   }
 
   private async run(incoming: IncomingSnapshot): Promise<void> {
@@ -272,11 +283,17 @@ export class SnapshotReceiver {
   ) {
     const { from, replica } = incoming.offer
     const { shard } = replica
-    const { index, firstChunk } = source.header
+    const { room } = this.options
+    const { index, firstChunk, meta } = source.header
+    const earlierBytes = this.segments.get(targetSegment) ?? 0
     let chunks = firstChunk
     let bytes = 0
     try {
+      const expectedBytes = snapshotBytes(decodeMeta(meta).usage.values()) - earlierBytes
+      this.reserveRoom(shard, expectedBytes)
       for await (const chunk of incoming.read(source.chunks)) {
+        if (chunk.length === 0) continue
+        if (room.isExhaustedBy(earlierBytes + bytes)) throw new NoRoom('the disk is nearly full')
         const batch = new WriteBatch()
         for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment)) {
           batch.put(key, value)
@@ -286,14 +303,26 @@ export class SnapshotReceiver {
         bytes += chunk.length
         this.options.meters.snapshotBytes.received += chunk.length
         chunks++
+        this.segments.set(targetSegment, earlierBytes + bytes)
+        room.reserve(shard, expectedBytes - bytes)
       }
     } catch (error) {
-      if (chunks === 0 || error instanceof MalformedBytes) {
+      if (chunks === 0 || error instanceof MalformedBytes || error instanceof NoRoom) {
         await this.discard(targetSegment)
       } else this.keepPartial(shard, { from, index, segment: targetSegment, chunks })
       throw error
+    } finally {
+      room.reserve(shard, 0)
     }
     return bytes
+  }
+
+  /** The sender has checked the room too, but another transfer may have started since. */
+  private reserveRoom(shard: ShardId, bytes: number): void {
+    const { room } = this.options
+    const roomBytes = room.bytesFor(shard)
+    if (bytes > roomBytes) throw new NoRoom(noRoomText(bytes, roomBytes))
+    room.reserve(shard, bytes)
   }
 
   private keepPartial(shard: ShardId, partial: PartialTransfer): void {
@@ -318,7 +347,7 @@ export class SnapshotReceiver {
     if (header.firstChunk === 0) {
       await this.discardPartial(shard)
       const fresh = this.options.newSegment()
-      this.segments.add(fresh)
+      this.segments.set(fresh, 0)
       return fresh
     }
     const matches = partial?.index === header.index && partial.chunks === header.firstChunk
@@ -348,7 +377,7 @@ export class SnapshotReceiver {
   }
 
   private async receive(incoming: IncomingSnapshot): Promise<Snapshot> {
-    const { engine, transport, log } = this.options
+    const { engine, transport, room, log } = this.options
     const { from, replica } = incoming.offer
     const { shard } = replica
     const partial = this.partials.get(shard)
@@ -357,6 +386,7 @@ export class SnapshotReceiver {
       shard,
       replica: replica.id,
       resume: canResume ? { index: partial.index, chunks: partial.chunks } : undefined,
+      roomBytes: room.bytesFor(shard),
     })
     try {
       const source = await incoming.unlessAbandoned(opening)

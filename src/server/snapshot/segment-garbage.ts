@@ -4,14 +4,21 @@
  * references is therefore garbage as a whole, and one seek per segment is enough to find it.
  */
 import { segment, type Segment } from '../../base/ids.ts'
-import { SEGMENT_BYTES, SEGMENT_OFFSET, TABLE } from '../../shard/rows/keys.ts'
+import { SEGMENT_BYTES, SEGMENT_OFFSET, TABLE, type KeyBounds } from '../../shard/rows/keys.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 
+/** Reports that these ranges, with about `bytes` of rows, have been deleted. */
+export type RangesDeleted = (ranges: readonly KeyBounds[], bytes: number) => void
+
 /** Deletes all rows of segments that are not in `live`. Returns the greatest segment found. */
-export async function sweepSegments(engine: Engine, live: ReadonlySet<Segment>): Promise<number> {
+export async function sweepSegments(
+  engine: Engine,
+  live: ReadonlySet<Segment>,
+  deleted: RangesDeleted,
+): Promise<number> {
   let greatest = 0
-  const batch = new WriteBatch()
+  const ranges: KeyBounds[] = []
   for (const table of Object.values(TABLE)) {
     if (table === TABLE.meta) continue
     let gte = bound(table, 0)
@@ -22,20 +29,28 @@ export async function sweepSegments(engine: Engine, live: ReadonlySet<Segment>):
       const found = row.key.readUInt32BE(SEGMENT_OFFSET)
       greatest = Math.max(greatest, found)
       gte = bound(table, found + 1)
-      if (!live.has(segment(found))) batch.deleteRange(bound(table, found), gte)
+      if (!live.has(segment(found))) ranges.push({ gte: bound(table, found), lt: gte })
     }
   }
-  if (batch.size > 0) await engine.write(batch)
+  if (ranges.length > 0) await deleteRanges(engine, ranges)
+  // Their size is unknown: the engine's estimates omit large values.
+  deleted(ranges, Infinity)
   return greatest
 }
 
-/** Deletes all rows of one segment. */
-export async function discardSegment(engine: Engine, garbage: Segment): Promise<void> {
+/** Deletes all rows of one segment, and returns their ranges. */
+export async function discardSegment(engine: Engine, garbage: Segment): Promise<KeyBounds[]> {
+  const ranges = Object.values(TABLE)
+    .filter((table) => table !== TABLE.meta)
+    .map((table) => ({ gte: bound(table, garbage), lt: bound(table, garbage + 1) }))
+  await deleteRanges(engine, ranges)
+  return ranges
+}
+
+function deleteRanges(engine: Engine, ranges: readonly KeyBounds[]): Promise<void> {
   const batch = new WriteBatch()
-  for (const table of Object.values(TABLE)) {
-    if (table !== TABLE.meta) batch.deleteRange(bound(table, garbage), bound(table, garbage + 1))
-  }
-  await engine.write(batch)
+  for (const { gte, lt } of ranges) batch.deleteRange(gte, lt)
+  return engine.write(batch)
 }
 
 function bound(table: number, from: number): Buffer {

@@ -10,6 +10,9 @@
  *
  * When a stream breaks, its engine snapshot is retained for a while. If the log still reaches back
  * to that index, the next offer resumes the transfer.
+ *
+ * A snapshot that is larger than the follower's free disk space is not sent. The offer then times
+ * out, which paces the attempts.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -20,7 +23,11 @@ import type { Snapshot } from '../../raft/index.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import { ByteRateLimiter } from './byte-rate-limiter.ts'
-import { SnapshotThrottle } from './snapshot-throttle.ts'
+import { followerKey, type CatchUp, type CatchUps } from './catch-ups.ts'
+import { noRoomText } from './disk-room.ts'
+import { snapshotBytes } from './snapshot-size.ts'
+import { operationCount, SnapshotThrottle } from './snapshot-throttle.ts'
+import type { OutgoingSnapshots, SnapshotProgress } from '../replica/environment.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../peers/peers.ts'
@@ -46,6 +53,11 @@ const RETAIN_MS = 30_000
  * stays valid.
  */
 const RETRY_AFTER_MS = 500
+/**
+ * A chunk is paced in steps of at most this long, in seconds. Each step counts as progress, so a
+ * transfer does not time out at a low rate.
+ */
+const PACE_STEP_SECONDS = 0.25
 
 interface Offer {
   readonly shard: ShardId
@@ -60,6 +72,8 @@ interface Offer {
   transfer: SnapshotTransfer | undefined
   /** Whether the transfer has ended, successfully or not. */
   isFinished: boolean
+  /** Why the follower's latest request was refused; empty = it was not. */
+  refusal: string
 }
 
 /** An interrupted transfer that can be resumed. */
@@ -75,19 +89,22 @@ export interface SnapshotSenderOptions {
   readonly peers: Pick<Peers, 'isLive'>
   readonly clock: Clock
   readonly scheduler: Scheduler
-  readonly meters: Pick<Meters, 'snapshots' | 'snapshotBytes'>
+  readonly meters: Meters
+  readonly catchUps: CatchUps
   /** Maximum number of concurrent transfers. */
   readonly concurrentMax: number
   /** Combined rate limit of all transfers; 0 = unlimited. */
   readonly bytesPerSecond: number
-  /** The maximum event loop lag since the last call, in milliseconds. */
-  readonly lateMs: () => number
+  /** Subscribes to the event loop lag of every tick, in milliseconds. */
+  readonly onLag: (listener: (lagMs: number) => void) => void
+  /** The least fraction of the rate that the throttle must leave, because the log is filling up. */
+  readonly shareMin: () => number
   readonly replica: (shard: ShardId) => KvReplica | undefined
   /** The index of the oldest entry in this node's Raft log of the shard. */
   readonly firstIndexOf: (shard: ShardId) => number
 }
 
-export class SnapshotSender {
+export class SnapshotSender implements OutgoingSnapshots {
   private readonly options: SnapshotSenderOptions
   private readonly offers = new Map<string, Offer>()
   private readonly retained = new Map<string, RetainedTransfer>()
@@ -96,12 +113,43 @@ export class SnapshotSender {
    * replaced.
    */
   private readonly sending = new Set<Offer>()
+  /** Monotonic time at which each open transfer took its engine snapshot, in milliseconds. */
+  private readonly openedMs = new Map<SnapshotTransfer, number>()
   private readonly rate: ByteRateLimiter
   private readonly throttle = new SnapshotThrottle()
 
   constructor(options: SnapshotSenderOptions) {
     this.options = options
     this.rate = new ByteRateLimiter(options.clock, options.scheduler, options.bytesPerSecond)
+    options.onLag((lagMs) => this.throttle.recordLag(lagMs))
+  }
+
+  /** When the oldest open transfer started, in monotonic milliseconds; Infinity = none is open. */
+  get oldestTransferMs(): number {
+    return Math.min(...this.openedMs.values())
+  }
+
+  hasCatchUp(shard: ShardId): boolean {
+    return this.options.catchUps.all.some((catchUp) => catchUp.shard === shard)
+  }
+
+  /** Undefined unless the follower is reading a snapshot. `tick` ends a transfer that stalls. */
+  progressOf(shard: ShardId, to: ReplicaId): SnapshotProgress | undefined {
+    const isTheirs = (each: Offer | CatchUp): boolean => each.shard === shard && each.to === to
+    const isReading = [...this.sending].some((offer) => isTheirs(offer) && offer.started)
+    return isReading ? this.options.catchUps.all.find(isTheirs) : undefined
+  }
+
+  refusalOf(shard: ShardId, to: ReplicaId): string {
+    return this.offers.get(followerKey(shard, to))?.refusal ?? ''
+  }
+
+  /** Ends the catch-up and its transfer, so that the follower starts over with a newer snapshot. */
+  abort({ shard, to }: CatchUp): void {
+    this.options.catchUps.end({ shard, to })
+    for (const offer of this.sending)
+      if (offer.shard === shard && offer.to === to) void this.finish(offer, false)
+    this.dropRetained(followerKey(shard, to))
   }
 
   /**
@@ -119,28 +167,23 @@ export class SnapshotSender {
     const sinceMs = this.options.clock.monotonicMs()
     const state = { fetching: false, started: false, transfer: undefined, isFinished: false }
     const term = this.options.driver.replica(shard)?.raft.term
-    this.offers.set(offerKey(shard, to), { shard, to, term, sinceMs, ...state })
-  }
-
-  /** Whether the follower is reading a snapshot. `tick` ends a transfer that stalls. */
-  isSending(shard: ShardId, to: ReplicaId): boolean {
-    return [...this.sending].some((offer) => {
-      return offer.shard === shard && offer.to === to && offer.started
-    })
+    this.offers.set(followerKey(shard, to), { shard, to, term, sinceMs, refusal: '', ...state })
   }
 
   /** Handles a follower's request for the snapshot that it was offered. */
-  async send({ shard, replica: to, resume }: SnapshotRequest): Promise<SnapshotSource> {
-    const { clock } = this.options
-    const offer = this.offers.get(offerKey(shard, to))
-    if (offer === undefined || offer.fetching || this.isDeposed(offer)) {
+  async send(request: SnapshotRequest): Promise<SnapshotSource> {
+    const { clock, catchUps, meters } = this.options
+    const { shard, replica: to, resume } = request
+    const offer = this.offers.get(followerKey(shard, to))
+    const machine = this.options.replica(shard)?.machine
+    if (machine === undefined || offer === undefined || !this.isOpen(offer)) {
       throw new RingKvError(
         'NOT_LEADER',
         `no snapshot of shard ${shard} is offered to replica ${to}`,
       )
     }
     offer.sinceMs = clock.monotonicMs()
-    if ((this.options.replica(shard)?.machine.inherits.length ?? 0) > 0) {
+    if (machine.inherits.length > 0) {
       const message = `shard ${shard} was just created by a split and is still copying its garbage lists`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
@@ -149,24 +192,32 @@ export class SnapshotSender {
       const message = `${this.sending.size} snapshots are already being sent`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
+    const resumed = this.resumable(offer, resume)
+    const firstChunk = resumed === undefined ? 0 : resume!.chunks
+    const totalBytes = snapshotBytes(machine.usage())
+    this.checkRoom(offer, totalBytes - (resumed?.offsetOf(firstChunk) ?? 0), request)
+    this.retained.delete(followerKey(shard, to))
     offer.fetching = true
     this.sending.add(offer)
+    // A new transfer has at least the entries that are applied now.
+    const index = resumed?.index ?? machine.appliedIndex
+    const recordSent = catchUps.begin({ shard, to, index, totalBytes })
     try {
-      const resumed = this.takeRetained(offer, resume)
       const transfer = resumed ?? (await this.createTransfer(shard))
       if (offer.isFinished) {
-        await transfer.close()
+        await this.close(transfer)
         throw new RingKvError('NOT_LEADER', `the snapshot offer for shard ${shard} has expired`)
       }
       offer.transfer = transfer
       return transfer.streamFrom(
-        resumed === undefined ? 0 : resume!.chunks,
-        async (bytes) => {
+        firstChunk,
+        async (from, end) => {
           offer.started = true
-          // While transfers are throttled, each byte is charged at a multiple.
-          await this.rate.take(bytes / this.throttle.shareOf(this.isRepair(shard)))
+          const bytes = await this.pace(shard, end - from)
           offer.sinceMs = clock.monotonicMs()
-          this.options.meters.snapshotBytes.sent += bytes
+          meters.snapshotBytes.sent += bytes
+          recordSent(from + bytes)
+          return from + bytes
         },
         (complete) => this.finish(offer, complete),
       )
@@ -181,9 +232,10 @@ export class SnapshotSender {
    * stalled.
    */
   tick(): void {
-    const { clock, driver, lateMs } = this.options
+    const { clock, driver, meters, catchUps } = this.options
     const now = clock.monotonicMs()
-    this.throttle.update(lateMs(), driver.takeSlowness())
+    this.throttle.update(operationCount(meters), driver.takeSlowness())
+    catchUps.tick()
     for (const offer of this.offers.values()) {
       if (!offer.fetching && now - offer.sinceMs > START_TIMEOUT_MS) this.report(offer, false)
     }
@@ -195,6 +247,29 @@ export class SnapshotSender {
     }
     for (const [key, { sinceMs }] of this.retained)
       if (now - sinceMs > RETAIN_MS) this.dropRetained(key)
+  }
+
+  /** Whether the offer awaits its request. The follower may have acknowledged an earlier one since. */
+  private isOpen(offer: Offer): boolean {
+    const progress = this.options.driver.replica(offer.shard)?.raft.progress.get(offer.to)
+    return !offer.fetching && !this.isDeposed(offer) && progress?.state === 'snapshot'
+  }
+
+  /** @throws RingKvError DISK_FULL */
+  private checkRoom(offer: Offer, bytes: number, { roomBytes = Infinity }: SnapshotRequest): void {
+    offer.refusal = bytes > roomBytes ? noRoomText(bytes, roomBytes) : ''
+    if (offer.refusal !== '') throw new RingKvError('DISK_FULL', offer.refusal)
+  }
+
+  /** Waits until some of `bytes` may be sent, and returns how many. */
+  private async pace(shard: ShardId, bytes: number): Promise<number> {
+    const { bytesPerSecond, shareMin } = this.options
+    if (bytesPerSecond === 0) return bytes
+    const share = Math.max(shareMin(), this.throttle.shareOf(this.isRepair(shard)))
+    const step = Math.min(bytes, Math.ceil(bytesPerSecond * share * PACE_STEP_SECONDS))
+    // While transfers are throttled, each byte is charged at a multiple.
+    await this.rate.take(step / share)
+    return step
   }
 
   private abortDeposedTransfers(): void {
@@ -223,33 +298,41 @@ export class SnapshotSender {
   }
 
   private async createTransfer(shard: ShardId): Promise<SnapshotTransfer> {
-    const { engine, driver } = this.options
+    const { engine, driver, clock } = this.options
     await driver.pump.caughtUp()
-    return SnapshotTransfer.of(engine.snapshot(), shard)
+    const nowMs = clock.monotonicMs()
+    const transfer = await SnapshotTransfer.of(engine.snapshot(), shard)
+    this.openedMs.set(transfer, nowMs)
+    return transfer
+  }
+
+  private close(transfer: SnapshotTransfer): Promise<void> {
+    this.openedMs.delete(transfer)
+    return transfer.close()
   }
 
   /**
    * The retained transfer, if the follower wants to resume it and the log still reaches back to its
-   * index.
+   * index. Any other is dropped.
    */
-  private takeRetained(
+  private resumable(
     { shard, to }: Offer,
     resume: SnapshotRequest['resume'],
   ): SnapshotTransfer | undefined {
-    const key = offerKey(shard, to)
+    const key = followerKey(shard, to)
     const transfer = this.retained.get(key)?.transfer
     const canResume =
       resume !== undefined &&
       transfer?.index === resume.index &&
-      transfer.canResumeAt(resume.chunks) &&
+      transfer.offsetOf(resume.chunks) !== undefined &&
       transfer.index + 1 >= this.options.firstIndexOf(shard)
-    if (canResume) this.retained.delete(key)
-    else this.dropRetained(key)
+    if (!canResume) this.dropRetained(key)
     return canResume ? transfer : undefined
   }
 
   private dropRetained(key: string): void {
-    void this.retained.get(key)?.transfer.close()
+    const transfer = this.retained.get(key)?.transfer
+    if (transfer !== undefined) void this.close(transfer)
     this.retained.delete(key)
   }
 
@@ -262,16 +345,16 @@ export class SnapshotSender {
     const { transfer } = offer
     if (transfer === undefined) return
     if (complete || this.isDeposed(offer)) {
-      await transfer.close()
+      await this.close(transfer)
       return
     }
-    const key = offerKey(offer.shard, offer.to)
+    const key = followerKey(offer.shard, offer.to)
     this.dropRetained(key)
     this.retained.set(key, { transfer, sinceMs: this.options.clock.monotonicMs() })
   }
 
   private report(offer: Offer, complete: boolean): void {
-    const key = offerKey(offer.shard, offer.to)
+    const key = followerKey(offer.shard, offer.to)
     // This node may have made a newer offer since, which reports its own result.
     if (this.offers.get(key) !== offer) return
     this.offers.delete(key)
@@ -281,7 +364,3 @@ export class SnapshotSender {
 }
 
 const NO_DATA = new Uint8Array()
-
-function offerKey(shard: ShardId, to: ReplicaId): string {
-  return `${shard}/${to}`
-}

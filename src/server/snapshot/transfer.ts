@@ -1,6 +1,6 @@
 /**
  * Streams a replica's state from one engine snapshot, chunk by chunk. It records the start key of
- * each chunk, so that an interrupted transfer can resume at any chunk boundary while the engine
+ * its latest chunks, so that an interrupted transfer can resume at one of them while the engine
  * snapshot is retained.
  */
 import { assert } from '../../base/assert.ts'
@@ -8,19 +8,35 @@ import { RingKvError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
 import { withCleanup } from '../../base/iterators.ts'
 import type { SnapshotHeader, SnapshotSource } from '../../net/peer/transport.ts'
-import { metaKey, type KeyBounds } from '../../shard/rows/keys.ts'
+import { metaKey, TABLE, type KeyBounds } from '../../shard/rows/keys.ts'
 import { decodeMeta } from '../../shard/state/meta-row.ts'
 import { encodeChunk, replicaRanges } from '../../shard/snapshot.ts'
-import { scanPages, type EngineSnapshot, type Row, type ScanRange } from '../../storage/engine.ts'
+import { rangeAfter, reachedEnd, type EngineSnapshot } from '../../storage/engine.ts'
+import { rowLimitAfter } from './page-limit.ts'
 
-const CHUNK_ROWS = 512
-const CHUNK_BYTES = 1 << 20
+const CHUNK = { limit: 512, maxBytes: 1 << 20 }
+/** Maximum number of rows per round trip to the engine's threads. */
+const ROWS_PER_TRIP = 128
+/** Number of chunks at which a transfer can resume: more than the network can have in flight. */
+export const STARTS_KEPT = 2048
+const KEEPALIVE = new Uint8Array()
 
-/** The start of a chunk: the index of a key range, and a key in it. */
+/** The start of a chunk. It determines the chunk, so that all streams cut at the same rows. */
 interface ChunkStart {
+  /** The index of a key range. */
   readonly range: number
   readonly gte: Buffer
+  /** Maximum number of rows in the chunk. */
+  readonly limit: number
+  /** Bytes of the earlier chunks. */
+  readonly offset: number
 }
+
+/**
+ * Waits until the snapshot may be sent from the byte offset `from` up to some offset not beyond
+ * `to`, and returns that offset.
+ */
+type Pace = (from: number, to: number) => Promise<number>
 
 export class SnapshotTransfer {
   /** The index of the last entry whose effects are in the snapshot. */
@@ -28,7 +44,8 @@ export class SnapshotTransfer {
   private readonly snapshot: EngineSnapshot
   private readonly header: Omit<SnapshotHeader, 'firstChunk'>
   private readonly ranges: readonly KeyBounds[]
-  private readonly starts: ChunkStart[]
+  /** By chunk number. */
+  private readonly starts = new Map<number, ChunkStart>()
   private isClosed = false
 
   /** Takes ownership of the engine snapshot; `close` releases it. */
@@ -45,21 +62,21 @@ export class SnapshotTransfer {
     this.index = index
     this.header = { index, term, confState, meta }
     this.ranges = replicaRanges(decoded)
-    this.starts = [{ range: 0, gte: this.ranges[0]!.gte }]
+    this.starts.set(0, this.startOf(0, 0)!)
   }
 
-  /** Whether a follower that has the first `chunks` chunks can resume from there. */
-  canResumeAt(chunks: number): boolean {
-    return chunks < this.starts.length
+  /** The bytes of the first `chunks` chunks; undefined if the transfer cannot resume after them. */
+  offsetOf(chunks: number): number | undefined {
+    return this.starts.get(chunks)?.offset
   }
 
   /**
-   * Streams all chunks starting at `first`. `pace` is awaited before each chunk is sent, and
-   * `ended` is called once.
+   * Streams all chunks starting at `first`, with keepalives while `pace` holds one back. `ended` is
+   * called once.
    */
   streamFrom(
     first: number,
-    pace: (bytes: number) => Promise<void>,
+    pace: Pace,
     ended: (complete: boolean) => Promise<void>,
   ): SnapshotSource {
     const header = { ...this.header, firstChunk: first }
@@ -75,28 +92,39 @@ export class SnapshotTransfer {
    * A follower may request more after its transfer was aborted. That must not count as an engine
    * failure.
    */
-  iterate(range: ScanRange): Promise<Row[]> {
-    if (!this.isClosed) return this.snapshot.iterate(range)
-    return Promise.reject(new RingKvError('NOT_LEADER', 'the snapshot transfer was aborted'))
+  private checkOpen(): void {
+    if (this.isClosed) throw new RingKvError('NOT_LEADER', 'the snapshot transfer was aborted')
   }
 
-  private async *chunks(
-    first: number,
-    pace: (bytes: number) => Promise<void>,
-  ): AsyncGenerator<Uint8Array> {
+  /** The start of a key range; undefined after the last one. */
+  private startOf(range: number, offset: number): ChunkStart | undefined {
+    const gte = this.ranges[range]?.gte
+    return gte && { range, gte, offset, limit: gte[0] === TABLE.large ? 1 : CHUNK.limit }
+  }
+
+  private async *chunks(first: number, pace: Pace): AsyncGenerator<Uint8Array> {
     let count = first
-    const start = this.starts[first]!
-    for (let range = start.range; range < this.ranges.length; range++) {
-      const { gte, lt } = this.ranges[range]!
-      const bounds = { gte: range === start.range ? start.gte : gte, lt }
-      const limits = { limit: CHUNK_ROWS, maxBytes: CHUNK_BYTES }
-      for await (const rows of scanPages(this, { ...bounds, ...limits })) {
-        const { key } = rows[rows.length - 1]!
-        this.starts[++count] = { range, gte: Buffer.concat([key, Buffer.alloc(1)]) }
-        const chunk = encodeChunk(rows)
-        await pace(chunk.length)
-        yield chunk
+    for (let start = this.starts.get(first); start !== undefined;) {
+      this.checkOpen()
+      const { range, gte, limit, offset: from } = start
+      const page = { ...CHUNK, gte, lt: this.ranges[range]!.lt, limit }
+      const rows = await this.snapshot.iterate({ ...page, rowsPerTrip: ROWS_PER_TRIP })
+      if (rows.length === 0) {
+        start = this.startOf(range + 1, from)
+        continue
       }
+      const chunk = encodeChunk(rows)
+      const offset = from + chunk.length
+      const rest = rangeAfter(page, rows.at(-1)!)
+      const next = { range, gte: rest.gte, limit: rowLimitAfter(rows, CHUNK), offset }
+      this.starts.set(++count, next)
+      this.starts.delete(count - STARTS_KEPT)
+      start = reachedEnd(page, rows) ? this.startOf(range + 1, offset) : next
+      for (let paced = from; (paced = await pace(paced, offset)) < offset;) {
+        this.checkOpen()
+        yield KEEPALIVE
+      }
+      yield chunk
     }
   }
 }

@@ -53,7 +53,7 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { TableReader } from '../multiraft/table-reader.ts'
 import type { ReplicaEnvironment } from '../replica/environment.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
-import { sweepSegments } from '../snapshot/segment-garbage.ts'
+import { sweepSegments, type RangesDeleted } from '../snapshot/segment-garbage.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import { EarlyMessages } from './early-messages.ts'
 import { convertToReplacement } from './replacement-rows.ts'
@@ -83,6 +83,7 @@ export interface ReplicaLifecycleOptions extends RaftCoreOptions {
   readonly raftLog: RaftLog
   readonly driver: RaftDriver
   readonly cluster: ClusterState
+  readonly deleted: RangesDeleted
   readonly log: NodeLog
   readonly fatal: (error: unknown) => void
 }
@@ -144,13 +145,13 @@ export class ReplicaLifecycle {
 
   /** Restores every replica that has a `meta` row in the engine. */
   async restore(metas: readonly Buffer[]): Promise<void> {
-    const { engine } = this.options
+    const { engine, deleted } = this.options
     const stored = metas.map((meta) => {
       const { segment: segmentId, descriptor } = decodeMeta(meta)
       return { segmentId, descriptor, meta }
     })
     const live = new Set(stored.map(({ segmentId }) => segmentId))
-    this.nextSegment = Math.max(...live, await sweepSegments(engine, live)) + 1
+    this.nextSegment = Math.max(...live, await sweepSegments(engine, live, deleted)) + 1
     // Sorted in key order, so that each table is read in one sequential scan.
     stored.sort((a, b) => a.segmentId - b.segmentId || a.descriptor.shard - b.descriptor.shard)
     const tables = ShardMachine.loadTables().map((bounds) => new TableReader(engine, bounds))

@@ -22,12 +22,15 @@ import { PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { NodeLog } from '../../base/node-log.ts'
+import type { RangesDeleted } from '../snapshot/segment-garbage.ts'
+import { snapshotBytes } from '../snapshot/snapshot-size.ts'
 import type { Replicas } from './replicas.ts'
 
 export interface ReplicaRemovalOptions {
   readonly engine: Engine
   readonly raftLog: RaftLog
   readonly driver: RaftDriver
+  readonly deleted: RangesDeleted
   readonly log: NodeLog
 }
 
@@ -73,8 +76,10 @@ export class ReplicaRemoval {
     const row = decodeMeta(meta)
     const { shard } = row.descriptor
     const batch = new WriteBatch().delete(metaKey(shard)).delete(stagedMetaKey(shard))
-    for (const { gte, lt } of replicaRanges(row)) batch.deleteRange(gte, lt)
+    const ranges = replicaRanges(row)
+    for (const { gte, lt } of ranges) batch.deleteRange(gte, lt)
     await this.options.engine.write(batch)
+    this.options.deleted(ranges, snapshotBytes(row.usage.values()))
   }
 
   async deletePlacementRows(): Promise<void> {

@@ -11,7 +11,6 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
-import type { MembersRequest, MembersResponse } from '../../net/peer/transport.ts'
 import { featuresAt } from '../../base/release.ts'
 import { silentTrace } from '../../base/trace.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
@@ -19,11 +18,12 @@ import type { RaftEnvelope } from '../../net/peer/transport.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
-import { rangeContains, type Descriptor } from '../../shard/descriptor.ts'
+import { rangeContains, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import { metaBounds } from '../../shard/rows/keys.ts'
 import { HeadCacheBudget } from '../../shard/state/head-cache-budget.ts'
 import { scanPages, type Row } from '../../storage/engine.ts'
+import { LOG_ALLOWANCE_FACTOR } from '../context/environment.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
@@ -42,8 +42,12 @@ import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
 import { ExportSearches } from '../replica/export-searches.ts'
 import { WatchedShards } from '../replica/watched-shards.ts'
+import { CatchUps } from '../snapshot/catch-ups.ts'
+import { DiskRoom } from '../snapshot/disk-room.ts'
 import { SnapshotReceiver } from '../snapshot/receiver.ts'
 import { SnapshotSender } from '../snapshot/sender.ts'
+import { TransferLog } from '../snapshot/transfer-log.ts'
+import { DeletedRanges } from './deleted-ranges.ts'
 import { ReplicaLifecycle, type ReplicaLifecycleOptions } from './replica-lifecycle.ts'
 import { MapReconciler } from './map-reconciler.ts'
 import { PlacementLifecycle, type PlacementLifecycleOptions } from './placement-lifecycle.ts'
@@ -69,6 +73,8 @@ export class Store extends Replicas implements ReplicaOwner {
   private readonly keyIndex: KeyIndex
   private readonly caches: HeadCacheBudget
   private readonly logTruncator: LogTruncator
+  private readonly transferLog: TransferLog
+  private readonly deletedRanges: DeletedRanges
   private readonly receiver: SnapshotReceiver
   private readonly watched = new WatchedShards()
   private closed = false
@@ -78,9 +84,9 @@ export class Store extends Replicas implements ReplicaOwner {
   private restored = false
 
   constructor(context: NodeContext, dependencies: StoreDependencies) {
-    const { self, config, cluster, engine, keyIndex, transport, eventLoopLag, meters } = context
+    const { self, config, cluster, engine, keyIndex, transport, meters } = context
     const { identity, clock: monotonic, scheduler, random, raftLog } = context.environment
-    const { release, fatal } = context.environment
+    const { release, resources, fatal } = context.environment
     const { peers, driver, conditions, emit, propose } = dependencies
     super(driver)
     const options: Store['options'] = {
@@ -89,12 +95,29 @@ export class Store extends Replicas implements ReplicaOwner {
       trace: silentTrace,
       log: context.environment.log,
       placementChanged: (delta) => cluster.apply(delta),
+      deleted: (ranges, bytes) => this.deletedRanges.add(ranges, bytes),
     }
     this.options = options
     this.keyIndex = keyIndex
     this.caches = new HeadCacheBudget(config.cacheHeads)
     this.logTruncator = new LogTruncator(raftLog)
+    const catchUps = new CatchUps(monotonic, (shard) => driver.replica(shard)?.raft)
+    this.snapshots = this.createSender(context, peers, catchUps)
+    this.transferLog = this.createTransferLog(context, catchUps)
+    this.deletedRanges = new DeletedRanges({
+      ...{ engine, fatal, clock: monotonic },
+      oldestTransferMs: () => this.snapshots.oldestTransferMs,
+    })
     this.receiver = new SnapshotReceiver({
+      room: new DiskRoom({
+        freeBytes: () => resources().diskFreeBytes,
+        reserveBytes: config.diskReserve,
+        isLearner: (shard) => {
+          const descriptor = cluster.view.descriptorOf(shard)
+          return descriptor !== undefined && replicaOn(descriptor, self)?.role === 'learner'
+        },
+      }),
+      deleted: options.deleted,
       ...{ engine, keyIndex, scheduler, transport, meters },
       clock: monotonic,
       random: random.fork(),
@@ -107,6 +130,8 @@ export class Store extends Replicas implements ReplicaOwner {
       ...{ self, engine, keyIndex, monotonic, conditions, fatal, clock: peers.clock, emit, meters },
       ...{
         logTruncator: this.logTruncator,
+        transferLog: this.transferLog,
+        snapshots: this.snapshots,
         watched: this.watched,
         exportSearches: new ExportSearches(),
         commitBacklog: this.commitBacklog,
@@ -122,19 +147,39 @@ export class Store extends Replicas implements ReplicaOwner {
     this.removal = new ReplicaRemoval(options, this)
     this.lifecycle = new ReplicaLifecycle(options, this, environment, this.caches, this.removal)
     this.placementLifecycle = new PlacementLifecycle(options, this, this.logTruncator, this.removal)
-    this.snapshots = new SnapshotSender({
-      ...{ self, driver, peers, scheduler, meters },
-      // Rows are sent as they are stored, so this is the raw engine.
-      engine: context.environment.engine,
-      clock: monotonic,
+    const { clock } = peers
+    this.reconciler = new MapReconciler(context, { store: this, driver, clock, propose })
+  }
+
+  private createSender(
+    { self, config, environment, eventLoopLag, meters }: NodeContext,
+    peers: StoreDependencies['peers'],
+    catchUps: CatchUps,
+  ): SnapshotSender {
+    // Rows are sent as they are stored, so this is the raw engine.
+    const { engine, clock, scheduler, raftLog } = environment
+    return new SnapshotSender({
+      ...{ self, peers, engine, clock, scheduler, meters, catchUps },
+      onLag: (listener) => eventLoopLag.onTick(listener),
+      driver: this.options.driver,
       concurrentMax: config.snapshotConcurrent,
       bytesPerSecond: config.snapshotRate,
-      lateMs: () => eventLoopLag.takeMax(),
+      shareMin: () => this.transferLog.pressure,
       replica: (shard) => this.replica(shard),
       firstIndexOf: (shard) => raftLog.shard(shard).firstIndex(),
     })
-    const { clock } = peers
-    this.reconciler = new MapReconciler(context, { store: this, driver, clock, propose })
+  }
+
+  private createTransferLog({ config, environment }: NodeContext, catchUps: CatchUps): TransferLog {
+    const { raftLog, clock, resources, log, logAllowance } = environment
+    return new TransferLog({
+      ...{ raftLog, clock, catchUps, log },
+      truncator: this.logTruncator,
+      allowanceBytes: logAllowance ?? LOG_ALLOWANCE_FACTOR * config.logMax,
+      spareBytes: () => resources().diskFreeBytes - config.diskReserve,
+      bytesPerSecond: config.snapshotRate,
+      abort: (catchUp) => this.snapshots.abort(catchUp),
+    })
   }
 
   /** Whether `start` has restored all replicas. */
@@ -168,16 +213,8 @@ export class Store extends Replicas implements ReplicaOwner {
   everySecond(): void {
     this.snapshots.tick()
     this.reconciler.tick()
-    this.logTruncator.enforceBudget()
-  }
-
-  /** Also tells placement whether a snapshot is making progress, so that it waits for it. */
-  override changeMembers(request: MembersRequest): MembersResponse {
-    const response = super.changeMembers(request)
-    const { shard, step } = request
-    return step.kind === 'catch-up' && this.snapshots.isSending(shard, step.replica)
-      ? { ...response, transferring: true }
-      : response
+    this.transferLog.tick()
+    this.deletedRanges.tick()
   }
 
   /** Cluster time has become known, so replicas may serve. */

@@ -3,11 +3,14 @@ import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
 import { withCleanup } from '../../../src/base/iterators.ts'
 import {
+  decodeSnapshotRequest,
+  encodeSnapshotRequest,
   receiveSnapshot,
   sendSnapshot,
   type SnapshotServerCall,
 } from '../../../src/net/peer/snapshot-stream.ts'
 import type { SnapshotSource } from '../../../src/net/peer/transport.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 
 /** A stream on which a header has arrived, and nothing follows. */
@@ -43,5 +46,42 @@ describe('a snapshot stream', () => {
     const call = Object.assign(new PassThrough(), { cancelled: true })
     await sendSnapshot(call as unknown as SnapshotServerCall, { header, chunks })
     assert.deepEqual(ends, [false])
+  })
+
+  it('outlasts its stall timeout on keepalives, which the receiver does not see', async () => {
+    const { header } = (await stalled()).source
+    const time = new FakeTime()
+    async function* rows(): AsyncGenerator<Uint8Array> {
+      for (let count = 0; count < 5; count++) {
+        await new Promise<void>((resolve) => void time.after(20_000, resolve))
+        yield count < 4 ? new Uint8Array() : Buffer.of(7)
+      }
+    }
+    const call = new PassThrough({
+      objectMode: true,
+      transform: (message, _, done) => done(null, new wire.SnapshotChunk(message)),
+    })
+    Object.assign(call, { cancel: () => call.destroy() })
+    const received: Uint8Array[] = []
+    const receive = async () => {
+      for await (const chunk of (await receiveSnapshot(call as never, time)).chunks)
+        received.push(chunk)
+    }
+    const done = Promise.all([sendSnapshot(call as never, { header, chunks: rows() }), receive()])
+    for (let step = 0; step < 12; step++) {
+      await new Promise((resolve) => setImmediate(resolve))
+      await time.pass(10_000)
+    }
+    await done
+    assert.deepEqual(received, [Buffer.of(7)])
+  })
+
+  it('is requested with the room on the disk, where none differs from unknown', () => {
+    const sent = (roomBytes?: number) => {
+      const request: any = { shard: 1, replica: 1, resume: undefined, roomBytes }
+      const bytes = wire.SnapshotRequest.encode(encodeSnapshotRequest('c', 1, 2, request)).finish()
+      return decodeSnapshotRequest(wire.SnapshotRequest.decode(bytes)).roomBytes
+    }
+    assert.deepEqual([sent(), sent(0), sent(2 ** 40)], [undefined, 1, 2 ** 40])
   })
 })

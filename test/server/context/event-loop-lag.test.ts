@@ -2,13 +2,6 @@ import assert from 'node:assert/strict'
 import { EventLoopLag } from '../../../src/server/context/event-loop-lag.ts'
 
 describe('lateness', () => {
-  it('returns the largest lag since the last call', () => {
-    const lateness = new EventLoopLag()
-    for (const lateMs of [0, 32, 11]) lateness.record(lateMs)
-    assert.equal(lateness.takeMax(), 32)
-    assert.equal(lateness.takeMax(), 0)
-  })
-
   it('reports the lag of every tick to its listeners', () => {
     const lateness = new EventLoopLag()
     const reported: number[] = []

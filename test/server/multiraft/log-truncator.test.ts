@@ -60,24 +60,61 @@ describe('the log truncator', () => {
       pinsOldest,
     })
     raftLog.largestLogs.returns(Array.from({ length: 21 }, (_, i) => retainer(i + 1, i + 1 >= 17)))
-    truncator.enforceBudget()
+    truncator.enforceBudget(new Map())
     assert.deepEqual(compacted(), [], 'it is within its budget')
     overBudget = 1
-    truncator.enforceBudget()
+    truncator.enforceBudget(new Map())
     assert.deepEqual(
       compacted().map(([shard]) => shard),
       [17, 18, 19, 20, 1, 2, 3, 4],
     )
     assert.ok(compacted().every(([, index]) => index === 100))
     overBudget = 0
-    truncator.enforceBudget()
+    truncator.enforceBudget(new Map())
     overBudget = 1
-    truncator.enforceBudget()
+    truncator.enforceBudget(new Map())
     assert.deepEqual(
       compacted()
         .slice(8)
         .map(([shard]) => shard),
       [5, 6, 7, 8, 9, 10, 11, 12],
     )
+  })
+
+  describe('over budget during a snapshot transfer', () => {
+    const NEEDED = new Map([[shardId(1), 70]])
+    const pinning = (...shards: number[]) => {
+      raftLog.compact.resetHistory()
+      const logs = [1, 2, 3].map((shard) => {
+        return { shard: shardId(shard), liveBytes: 1, pinsOldest: shards.includes(shard) }
+      })
+      raftLog.largestLogs.returns(logs)
+    }
+
+    beforeEach(() => {
+      for (const shard of [1, 2, 3]) durable(shard, 100, 100, 0)
+      overBudget = 1
+    })
+
+    it('keeps the entries after the snapshot, and spares other shards while that frees nothing', () => {
+      pinning(1, 2)
+      assert.deepEqual(truncator.enforceBudget(NEEDED), [1])
+      assert.deepEqual(compacted(), [[1, 70]])
+    })
+
+    it('truncates only the shards that pin the oldest file', () => {
+      pinning(2)
+      assert.deepEqual(truncator.enforceBudget(NEEDED), [])
+      assert.deepEqual(compacted(), [
+        [1, 70],
+        [2, 100],
+      ])
+    })
+
+    it('does not truncate beyond the durably applied index for a newer snapshot', () => {
+      pinning(1)
+      truncator.enforceBudget(new Map([[shardId(1), 150]]))
+      assert.deepEqual(compacted(), [[1, 100]])
+    })
   })
 })

@@ -25,11 +25,12 @@ describe('the plan of open files', () => {
         const {
           limit: planned,
           logMax,
+          logAllowance,
           ...shares
         } = planOpenFiles(limit, { ...DEFAULTS, logFileSize })
         assert(planned <= limit)
         const total = Object.values(shares).reduce((sum, count) => sum + count)
-        assert(total + logMax / logFileSize < limit - 32)
+        assert(total + (logMax + logAllowance) / logFileSize < limit - 32)
         assert(shares.clientConnections >= 32)
       }),
       { seed: 11, examples: [[OPEN_FILES_MIN, 16]] },
@@ -37,8 +38,8 @@ describe('the plan of open files', () => {
   })
 
   it('takes nothing from storage under an ordinary limit', () => {
-    const { engineFiles, logMax } = planOpenFiles(4096, DEFAULTS)
-    assert.deepEqual([engineFiles, logMax], [512, DEFAULTS.logMax])
+    const { engineFiles, logMax, logAllowance } = planOpenFiles(4096, DEFAULTS)
+    assert.deepEqual([engineFiles, logMax, logAllowance], [512, DEFAULTS.logMax, 8192 * MIB])
   })
 
   it('lets the engine open more tables with more memory', () => {

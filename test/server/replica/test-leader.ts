@@ -178,6 +178,8 @@ export class TestReplicaContext implements ReplicaContext {
       newestEvaluation: EVALUATION_VERSION,
       conditions: this.conditions,
       logTruncator: { durablyApplied: () => undefined },
+      transferLog: { admits: () => true },
+      snapshots: { hasCatchUp: () => false, progressOf: () => undefined, refusalOf: () => '' },
       watched: new WatchedShards(),
       exportSearches: new ExportSearches(),
       commitBacklog: new CommitBacklog(),

@@ -10,6 +10,7 @@ import {
   decodePlacementRow,
   encodePlacementRow,
 } from '../../../src/server/control/placement-row.ts'
+import { DiskRoom } from '../../../src/server/snapshot/disk-room.ts'
 import { SnapshotReceiver } from '../../../src/server/snapshot/receiver.ts'
 import { metaKey, stagedMetaKey } from '../../../src/shard/rows/keys.ts'
 import { MemoryStore } from '../../storage/memory/memory-engine.ts'
@@ -48,6 +49,8 @@ async function stateAfterStart({ state, staged, mark }: DiskState): Promise<numb
     random: new SeededRandom(1),
     meters: new Meters(),
     transport: { fetchSnapshot: () => assert.fail('nothing is fetched at startup') },
+    room: new DiskRoom({ freeBytes: () => 0, reserveBytes: 0, isLearner: () => false }),
+    deleted: () => undefined,
     isUnresponsive: () => false,
     newSegment: () => segment(1),
     step: () => assert.fail('the Raft core does not exist yet'),

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
-import { nodeId, replicaId } from '../../../src/base/ids.ts'
+import sinon from 'sinon'
+import { nodeId, replicaId, segment } from '../../../src/base/ids.ts'
 import { Meters } from '../../../src/metrics/meters.ts'
+import { CatchUps } from '../../../src/server/snapshot/catch-ups.ts'
 import type { SnapshotSenderOptions } from '../../../src/server/snapshot/sender.ts'
 import { SnapshotSender } from '../../../src/server/snapshot/sender.ts'
 import { metaKey, type KeyBounds } from '../../../src/shard/rows/keys.ts'
-import { replicaRanges } from '../../../src/shard/snapshot.ts'
+import { decodeChunk, replicaRanges } from '../../../src/shard/snapshot.ts'
 import { decodeMeta } from '../../../src/shard/state/meta-row.ts'
 import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
@@ -17,18 +19,23 @@ const FOLLOWER = replicaId(2)
  * A sender that has offered a snapshot to a follower, and the results that it reports to the Raft
  * core.
  */
-async function offering() {
+async function offering({ bytesPerSecond = 0, values = [1] } = {}) {
   const { engine: rows, machine } = new TestReplica()
   const engine = new MemoryStore().open()
   const meta = rows.get(metaKey(SHARD))!
   const [{ gte }] = replicaRanges(decodeMeta(meta)) as [KeyBounds]
-  await engine.write(new WriteBatch().put(metaKey(SHARD), meta).put(gte, Buffer.of(1)))
+  const batch = new WriteBatch().put(metaKey(SHARD), meta)
+  for (const [i, bytes] of values.entries())
+    batch.put(Buffer.concat([gte, Buffer.from(String(i).padStart(8))]), Buffer.alloc(bytes))
+  await engine.write(batch)
   const time = new RigTime()
   const clock = new NodeTime(time)
   const reports: boolean[] = []
   const node = {
     isLeader: true,
     term: 1,
+    lastIndex: 100,
+    progress: new Map([[FOLLOWER, { state: 'snapshot', match: 0 }]]),
     reportSnapshot: (_: unknown, complete: boolean) => reports.push(complete),
   }
   const driver = {
@@ -39,9 +46,11 @@ async function offering() {
   }
   const replica = { machine, nodeOf: () => nodeId(2), descriptor: machine.descriptor }
   const sender = new SnapshotSender({
-    ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1, bytesPerSecond: 0 },
+    ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1, bytesPerSecond },
     peers: { isLive: () => true },
-    lateMs: () => 0,
+    onLag: () => undefined,
+    shareMin: () => 0,
+    catchUps: new CatchUps(clock, () => node as never),
     meters: new Meters(),
     firstIndexOf: () => 1,
     driver: driver as unknown as SnapshotSenderOptions['driver'],
@@ -54,7 +63,7 @@ async function offering() {
       sender.tick()
     }
   }
-  return { sender, node, reports, passSeconds }
+  return { sender, node, reports, passSeconds, machine }
 }
 
 const request = { shard: SHARD, replica: FOLLOWER, resume: undefined }
@@ -108,5 +117,83 @@ describe('a snapshot that was offered', () => {
     assert.deepEqual(reports, [])
     await passSeconds(3)
     assert.deepEqual(reports, [false])
+  })
+
+  it('is not sent once the follower has acknowledged an earlier one', async () => {
+    const { sender, node } = await offering()
+    node.progress.get(FOLLOWER)!.state = 'replicate'
+    await assert.rejects(sender.send(request), { code: 'NOT_LEADER' })
+  })
+
+  it('is refused, and holds nothing, while it exceeds the room of the follower', async () => {
+    const { sender, machine } = await offering()
+    sinon
+      .stub(machine, 'usage')
+      .returns([{ keys: 0, bytes: 2 ** 21, historyBytes: 2 ** 20 }] as never)
+    const refused = sender.send({ ...request, roomBytes: 3 * 2 ** 20 - 1 })
+    await assert.rejects(refused, { code: 'DISK_FULL' })
+    assert.match(sender.refusalOf(SHARD, FOLLOWER), /needs 3 MiB, .* room for 2 MiB/)
+    assert.deepEqual([sender.hasCatchUp(SHARD), sender.oldestTransferMs], [false, Infinity])
+    await sender.send({ ...request, roomBytes: 3 * 2 ** 20 })
+    assert.equal(sender.refusalOf(SHARD, FOLLOWER), '')
+  })
+
+  it('sends keepalives and does not time out while one chunk takes minutes', async () => {
+    const { sender, reports, passSeconds } = await offering({
+      bytesPerSecond: 100,
+      values: [12_000],
+    })
+    const { chunks } = await sender.send(request)
+    const sizes: number[] = []
+    const read = async () => {
+      for await (const { length } of chunks) sizes.push(length)
+    }
+    void read()
+    for (let second = 0; second < 100; second++) {
+      const before = sizes.length
+      await passSeconds(1)
+      assert(sizes.length > before)
+    }
+    assert.deepEqual([reports, Math.max(...sizes)], [[], 0])
+    await passSeconds(25)
+    assert.deepEqual([reports, sizes.filter((size) => size > 0).length], [[true], 1])
+  })
+
+  it('resumes at any chunk with the same chunks, whatever the sizes of its rows', async () => {
+    const values = [...Array(600).fill(1), ...Array(9).fill(400_000), ...Array(600).fill(10)]
+    const { sender } = await offering({ values })
+    const keysFrom = async (resume: any, count = Infinity) => {
+      sender.offered(SHARD, FOLLOWER)
+      const { header, chunks } = await sender.send({ ...request, resume })
+      assert.equal(header.firstChunk, resume?.chunks ?? 0)
+      const keys: string[][] = []
+      for await (const chunk of chunks) {
+        const rows = decodeChunk(Buffer.from(chunk), segment(1))
+        if (keys.push(rows.map(({ key }) => key.toString('hex'))) === count) break
+      }
+      return { index: header.index, keys }
+    }
+    const { index, keys: whole } = await keysFrom(undefined)
+    assert.deepEqual([new Set(whole.flat()).size, whole.flat().length], [1209, 1209])
+    for (let chunks = 1; chunks < whole.length; chunks++) {
+      await keysFrom(undefined, chunks + 1)
+      assert.deepEqual((await keysFrom({ index, chunks })).keys, whole.slice(chunks))
+    }
+  })
+
+  it('keeps its catch-up until the follower has the log, or has stalled for a minute', async () => {
+    for (const catchesUp of [true, false]) {
+      const { sender, node, passSeconds } = await offering()
+      for await (const chunk of (await sender.send(request)).chunks) assert(chunk.length > 0)
+      const progress = node.progress.get(FOLLOWER)!
+      for (let step = 0; step < 4; step++) {
+        progress.match += 10
+        await passSeconds(50)
+        assert(sender.hasCatchUp(SHARD))
+      }
+      if (catchesUp) progress.match = node.lastIndex
+      await passSeconds(catchesUp ? 1 : 12)
+      assert(!sender.hasCatchUp(SHARD))
+    }
   })
 })

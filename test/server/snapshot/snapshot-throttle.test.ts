@@ -1,16 +1,31 @@
 import assert from 'node:assert/strict'
 import { SnapshotThrottle } from '../../../src/server/snapshot/snapshot-throttle.ts'
 
-const QUIET = [5, 1] as const
-const LATE = [30, 1] as const
-const SLOW = [5, 4] as const
+/** One second: the lags of its ticks, the slowness of the disk, and the operations served. */
+type Second = readonly [readonly number[], number, number]
+
+const QUIET: Second = [[5, 5], 1, 1000]
+const LATE: Second = [[30, 5, 30], 1, 1000]
+const SLOW: Second = [[5, 5], 4, 1000]
 
 describe('the snapshot throttle', () => {
-  const after = (...seconds: (readonly [number, number])[]): SnapshotThrottle => {
+  const after = (...seconds: Second[]): SnapshotThrottle => {
     const throttle = new SnapshotThrottle()
-    for (const second of seconds) throttle.update(...second)
+    let operations = 0
+    for (const [lags, slowness, served] of seconds) {
+      for (const lag of lags) throttle.recordLag(lag)
+      throttle.update((operations += served), slowness)
+    }
     return throttle
   }
+
+  it('ignores a single pause per second', () => {
+    assert.equal(after([[5, 300], 1, 1000], [[300, 5], 1, 1000]).shareOf(false), 1)
+  })
+
+  it('gives the full rate to an idle node at once, however slow it is', () => {
+    assert.equal(after(LATE, LATE, LATE, [[30, 30, 30], 10, 5]).shareOf(false), 1)
+  })
 
   it('halves the rate in each second with event loop lag or a slow disk', () => {
     assert.equal(after(QUIET).shareOf(false), 1)
@@ -27,7 +42,6 @@ describe('the snapshot throttle', () => {
   it('restores the rate gradually', () => {
     const throttle = after(LATE, QUIET)
     assert.ok(throttle.shareOf(false) > 0.5 && throttle.shareOf(false) < 0.6)
-    for (let i = 0; i < 10; i++) throttle.update(...QUIET)
-    assert.equal(throttle.shareOf(false), 1)
+    assert.equal(after(LATE, ...Array<Second>(11).fill(QUIET)).shareOf(false), 1)
   })
 })
