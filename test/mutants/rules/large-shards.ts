@@ -1,0 +1,85 @@
+/** Long snapshot transfers and replica checks finish, within bounds on the log and the disk. */
+import type { MutantGroup } from '../mutant.ts'
+
+const SENDER = 'test/server/snapshot/sender.test.ts'
+const TRANSFER_LOG = 'test/server/snapshot/transfer-log.test.ts'
+const TRUNCATOR = 'test/server/multiraft/log-truncator.test.ts'
+const RESUME = 'test/cluster/replica-check-resume.test.ts'
+
+export const LARGE_SHARDS: MutantGroup = {
+  title: 'Large shards',
+  mutants: [
+    {
+      name: 'log-truncated-during-transfer',
+      rule: 'the entries after a snapshot in transfer are kept beyond the budget of the log',
+      where: 'src/server/multiraft/log-truncator.ts',
+      find: 'of neededAfter) this.truncate(shard, index)',
+      put: 'of neededAfter) this.truncate(shard, index + Infinity)',
+      caughtBy: { tests: [TRUNCATOR] },
+    },
+    {
+      name: 'log-truncated-to-snapshot-index',
+      rule: 'a transfer never lets the log be truncated beyond the durably applied index',
+      where: 'src/server/multiraft/log-truncator.ts',
+      find: 'Math.min(index, limit))',
+      put: 'limit === Infinity ? index : limit)',
+      caughtBy: { tests: [TRUNCATOR] },
+    },
+    {
+      name: 'writes-outrun-transfer',
+      rule: 'writes are slowed so that a transfer ends within the allowance of the log',
+      where: 'src/server/replica/proposals.ts',
+      find: ' ?? this.slowdownOf(call)',
+      put: '',
+      caughtBy: { tests: ['test/cluster/long-transfers.test.ts'] },
+    },
+    {
+      name: 'transfer-log-unbounded',
+      rule: 'a transfer is aborted when the log has used up its allowance',
+      where: 'src/server/snapshot/transfer-log.ts',
+      find: '      abort(catchUp)\n',
+      put: '      void abort\n',
+      caughtBy: { tests: [TRANSFER_LOG] },
+    },
+    {
+      name: 'stalled-follower-holds-log',
+      rule: 'the log is not kept for a follower that makes no progress',
+      where: 'src/server/snapshot/catch-ups.ts',
+      find: 'return nowMs - catchUp.progressMs <= STALL_TIMEOUT_MS',
+      put: 'return true',
+      caughtBy: { tests: [SENDER] },
+    },
+    {
+      name: 'snapshot-exceeds-free-space',
+      rule: 'a snapshot that does not fit on the disk of the follower is not sent',
+      where: 'src/server/snapshot/sender.ts',
+      find: 'bytes > roomBytes ?',
+      put: 'bytes < 0 ?',
+      caughtBy: { tests: [SENDER] },
+    },
+    {
+      name: 'resumed-transfer-skips-rows',
+      rule: 'a transfer resumes at the first row that the follower lacks',
+      where: 'src/server/snapshot/transfer.ts',
+      find: 'this.starts.set(++count, next)',
+      put: 'this.starts.set(Math.max(1, count++), next)',
+      caughtBy: { tests: [SENDER] },
+    },
+    {
+      name: 'resumed-check-forgets-differences',
+      rule: 'a resumed replica check keeps the differences that earlier leaders found',
+      where: 'src/server/check/shard-check.ts',
+      find: '    this.differences.push(...report.differences)\n',
+      put: '',
+      caughtBy: { tests: [RESUME] },
+    },
+    {
+      name: 'resumed-check-skips-new-voter',
+      rule: 'a replica check starts over if the voters have changed',
+      where: 'src/server/check/shard-check.ts',
+      find: ' || voters.join() !== this.voters.join()',
+      put: '',
+      caughtBy: { tests: [RESUME] },
+    },
+  ],
+}
