@@ -17,6 +17,7 @@ import { CONNECTION_LIMITS } from './connection-limits.ts'
 import { PROCESS_GROUP } from './process.ts'
 import { KEY_INDEX } from './key-index.ts'
 import { KEYSPACES } from './keyspaces.ts'
+import { LARGE_SHARDS } from './large-shards.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
 import { LIST_DELTAS_GROUP } from './list-deltas.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
@@ -69,6 +70,7 @@ export const GROUPS: readonly MutantGroup[] = [
   FAILURE_DOMAINS,
   ROLLING_GROUP,
   REPLICA_CHECKS,
+  LARGE_SHARDS,
   CERTIFICATES_GROUP,
   VERSIONS,
   ACCESS_GROUP,
