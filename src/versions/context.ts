@@ -37,20 +37,40 @@ export const CONTEXT_OF_NOTHING: Context = {
 /** Scratch buffer, reused for every context. */
 const scratch = new ByteWriter(1024)
 
+/**
+ * The plain context that was last encoded in full. Nearly every read and write needs one that
+ * differs only in its timestamp and checksum.
+ */
+let template: { readonly incarnation: string; readonly bytes: Buffer } | undefined
+
 /** Encodes the context for a reader of `key`. The caller owns the returned buffer. */
 export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context): Buffer {
   const { incarnation, timestamp: at, clock } = context
   const plain = isPlainClock(clock, at, incarnation)
+  let bytes: Buffer
+  if (plain && context.isAbsent !== true) {
+    if (template?.incarnation !== incarnation) {
+      template = { incarnation, bytes: Buffer.from(encodeFields(context, plain)) }
+    }
+    bytes = Buffer.from(template.bytes)
+    bytes.writeUInt32BE(Math.floor(at / 2 ** 32), 1)
+    bytes.writeUInt32BE(at % 2 ** 32, 5)
+  } else bytes = encodeFields(context, plain)
+  const end = bytes.length - CHECKSUM_BYTES
+  bytes.writeUInt32BE(checksum(keyspace, key, bytes, end), end)
+  return bytes
+}
+
+/** Leaves the checksum 0. */
+function encodeFields(context: Context, plain: boolean): Buffer {
+  const { incarnation, timestamp: at, clock, isAbsent } = context
   scratch
     .reset()
-    .u8((plain ? FORMAT_PLAIN : FORMAT_ANY) | (context.isAbsent ? FLAG_ABSENT : 0))
+    .u8((plain ? FORMAT_PLAIN : FORMAT_ANY) | (isAbsent ? FLAG_ABSENT : 0))
     .u64be(at)
     .utf8(incarnation)
   if (!plain) writeClock(scratch, clock, incarnation)
-  const end = scratch.size
-  const bytes = scratch.u32be(0).finish()
-  bytes.writeUInt32BE(checksum(keyspace, key, bytes, end), end)
-  return bytes
+  return scratch.u32be(0).finish()
 }
 
 /**
