@@ -44,6 +44,25 @@ describe('a context', () => {
     )
   })
 
+  it('round-trips in the short format, whichever contexts were encoded before and after it', () => {
+    const aPlain = fc
+      .tuple(fc.constantFrom('a', 'other'), arbitraryTimestamp, fc.boolean())
+      .map(([incarnation, at, isAbsent]): Context => {
+        const context = { incarnation, timestamp: at, clock: clockOf({ [`@${incarnation}`]: at }) }
+        return isAbsent ? { ...context, isAbsent } : context
+      })
+    holds(
+      fc.property(fc.array(aPlain), (contexts) => {
+        const encoded = contexts.map((context) => encodeContext(KEYSPACE, KEY, context))
+        assertSame(
+          encoded.map((bytes) => decodeContext(KEYSPACE, KEY, bytes)),
+          contexts,
+        )
+      }),
+      100,
+    )
+  })
+
   it('uses the short format for a key that only the store has written', () => {
     const bytes = encodeContext(KEYSPACE, KEY, plain)
     assert.equal(bytes.length, 1 + 8 + 1 + 32 + 4)
