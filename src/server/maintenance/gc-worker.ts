@@ -14,6 +14,7 @@
 import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
+import { SHARDS_PER_SLICE, runSliced, type Sliced } from '../../base/sliced.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Sweep } from '../../shard/state/garbage.ts'
 import { partOfGarbageList } from '../../shard/state/garbage-lists.ts'
@@ -51,6 +52,7 @@ export class GcWorker {
   private readonly rate: ByteRateLimiter
   /** The replicas that may have garbage. */
   private readonly replicas = new Set<KvReplica>()
+  private advancing = false
   private sweeping = false
   private closed = false
 
@@ -74,12 +76,13 @@ export class GcWorker {
 
   /** Call once a second. */
   tick(): void {
-    for (const replica of this.replicas) {
-      if (!this.isCurrent(replica) || !replica.machine.hasExpiringState)
-        this.replicas.delete(replica)
-      else if (replica.serving) this.points.advance(replica)
+    if (this.advancing) return
+    this.advancing = true
+    const sweep = (): void => {
+      this.advancing = false
+      if (!this.sweeping && !this.closed) void this.sweepAll()
     }
-    if (!this.sweeping) void this.sweepAll()
+    runSliced(this.options.scheduler, this.advanceAll(), sweep, this.options.fatal)
   }
 
   close(): void {
@@ -90,16 +93,29 @@ export class GcWorker {
     return this.options.replicaOf(replica.shard) === replica
   }
 
+  private *advanceAll(): Sliced<void> {
+    let visited = 0
+    for (const replica of [...this.replicas]) {
+      if (++visited % SHARDS_PER_SLICE === 0) yield
+      if (this.closed) return
+      if (!this.isCurrent(replica) || !replica.machine.hasExpiringState)
+        this.replicas.delete(replica)
+      else if (replica.serving) this.points.advance(replica)
+    }
+  }
+
   private async sweepAll(): Promise<void> {
     this.sweeping = true
     try {
+      let visited = 0
       for (const replica of [...this.replicas]) {
+        if (++visited % SHARDS_PER_SLICE === 0) await this.yieldToEventLoop()
+        if (this.closed) return
         const { garbage, inherits } = replica.machine
         if (inherits.length > 0 && this.isCurrent(replica)) await this.copyParentLists(replica)
         const sweep = this.isCurrent(replica) ? garbage.begin() : undefined
         if (sweep === undefined) continue
         await this.sweep(replica, sweep)
-        if (this.closed) return
       }
     } catch (error) {
       // The engine rejects reads during shutdown.
@@ -161,7 +177,7 @@ export class GcWorker {
     markDirty(shard)
   }
 
-  /** Yields to the event loop, so that requests are served between two lists. */
+  /** Yields to the event loop, so that requests are served meanwhile. */
   private yieldToEventLoop(): Promise<void> {
     return new Promise((resolve) => this.options.scheduler.endOfTurn(resolve))
   }

@@ -8,6 +8,7 @@
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { SHARDS_PER_SLICE } from '../../base/sliced.ts'
 import { SuspendDetector } from '../../base/suspend-detector.ts'
 import {
   RejectedByPeer,
@@ -161,17 +162,24 @@ export class StatusReporter {
     const omitsShards = isGuess && this.reported.size > SHARDS_PER_GUESS_MAX
     // Changes must arrive in order, so a report that could overtake another one carries none.
     const hasShards = !omitsShards && !isProbe && !this.inFlight.has(target)
-    const report: StatusReport = {
-      ...options.describe(),
-      shards: hasShards ? this.shardReports() : [],
-      full: this.needsFullReport && hasShards,
-    }
+    const full = this.needsFullReport && hasShards
+    const due = hasShards ? this.dueReplicas() : []
+    const shards = this.shardReports(due.slice(0, SHARDS_PER_SLICE), full)
     void options.sizes.measureNext()
     if (hasShards) {
       this.needsFullReport = this.isUrgent = false
       this.inFlight.add(target)
     }
     this.schedule(INTERVAL_MS)
+    for (let from = SHARDS_PER_SLICE; from < due.length; from += SHARDS_PER_SLICE) {
+      await new Promise<void>((resolve) => options.scheduler.endOfTurn(resolve))
+      if (this.closed) return
+      // A replica may have been removed or replaced since the last turn.
+      const slice = due.slice(from, from + SHARDS_PER_SLICE)
+      const current = slice.flatMap(({ shard }) => options.replicaOf(shard) ?? [])
+      shards.push(...this.shardReports(current, full))
+    }
+    const report: StatusReport = { ...options.describe(), shards, full }
     const sentAtMs = this.elapsedMs()
     let response: StatusReportResponse | undefined
     try {
@@ -246,15 +254,12 @@ export class StatusReporter {
     return this.options.clock.monotonicMs() + this.suspends.missedMs
   }
 
-  /**
-   * Builds the reports on the shards that have changed, or on all shards if a full report is due.
-   */
-  private shardReports(): ShardReport[] {
-    const { replicas, replicaOf, changedReplicas, sizes, loads } = this.options
+  /** The replicas that may have changed, or all of them if a full report is due. */
+  private dueReplicas(): KvReplica[] {
+    const { replicas, replicaOf, changedReplicas, sizes, loads, now } = this.options
     const changed = changedReplicas()
     if (this.needsFullReport) this.reported.clear()
     const resized = sizes.takeChanged()
-    const shards: ShardReport[] = []
     const active = new Set(this.needsFullReport ? replicas() : changed)
     // A shard that had load is measured again, because its load may have stopped.
     for (const shard of loads.busy) {
@@ -262,8 +267,15 @@ export class StatusReporter {
       if (replica !== undefined) active.add(replica)
     }
     for (const replica of active) if (replica.serving) sizes.enqueue(replica)
+    return [...new Set([...active, ...resized, ...this.takeExpired(now())])]
+  }
+
+  /** Builds the reports on these replicas. Unless `full`, it omits those that are unchanged. */
+  private shardReports(replicas: readonly KvReplica[], full: boolean): ShardReport[] {
+    const { sizes, loads } = this.options
     const now = this.options.now()
-    for (const replica of new Set([...active, ...resized, ...this.takeExpired(now)])) {
+    const shards: ShardReport[] = []
+    for (const replica of replicas) {
       const { shard, descriptor, raft } = replica
       const leading = replica.serving
       const { config, range } = descriptor.epoch
@@ -277,7 +289,7 @@ export class StatusReporter {
       )
       const size = `${approximateBytes} ${byteMiddle} ${load} ${loadMiddle}`
       const summary = `${leading} ${raft.term} ${config}.${range} ${size} ${counts.join(' ')}`
-      if (this.reported.get(shard) === summary) continue
+      if (!full && this.reported.get(shard) === summary) continue
       this.reported.set(shard, summary)
       shards.push({
         shard,

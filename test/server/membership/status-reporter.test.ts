@@ -142,6 +142,16 @@ describe('the status reporter', () => {
     )
   })
 
+  it('builds a report on many shards over several turns, without those removed meanwhile', async () => {
+    shown = Array.from({ length: 1200 }, (_, shard) => ({ shard, serving: true, term: 1, keys: 0 }))
+    heartbeats.start()
+    assert.equal(sent.length, 0)
+    shown.pop()
+    await time.pass(100)
+    assert.deepEqual(reported(), [shown.map(({ shard }) => shard)])
+    assert.equal(sent[0]!.heartbeat.full, true)
+  })
+
   it('passes on a rejection by placement, or by a node of another cluster', async () => {
     response = () =>
       Promise.resolve({
