@@ -1,6 +1,7 @@
 /**
  * Benchmarks placement at its design scale. A node joins a cluster of 999 nodes with 100,000
  * shards. It prints the cost and quality of the rebalancing plan, and exits with 1 above a limit.
+ * With `--growth` it then simulates clusters that gain data and nodes.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -34,13 +35,17 @@ import {
   SHARDS,
 } from './lib/large-placement.ts'
 import { parseFlags } from './lib/flags.ts'
+import { growthTargets } from './lib/placement-growth.ts'
 import { checkTargets } from './lib/report.ts'
 import { sum } from './lib/statistics.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
-const { rounds: RUNS } = parseFlags('placement', { rounds: [5, 'runs, of which the best counts'] })
+const { rounds: RUNS, growth } = parseFlags('placement', {
+  rounds: [5, 'runs, of which the best counts'],
+  growth: [false, 'also simulate clusters that grow to 1 TiB per node and to 1,000 nodes'],
+})
 const MIB = 1024 * 1024
 
 /** Cumulative CPU time in milliseconds. Wall-clock time is unreliable on a busy machine. */
@@ -96,7 +101,8 @@ const hosts = new ReplicaHosts(
   REPLICAS,
   enforcedRule(machine.view, REPLICAS),
 )
-const input = { shards, running: [], hosts, replicas: REPLICAS, observed: reports }
+const { scatterWidth } = machine.view.settings
+const input = { shards, running: [], hosts, replicas: REPLICAS, observed: reports, scatterWidth }
 // Repeats the slices and takes the minimum of each, to filter out noise from other processes.
 const plans = Array.from({ length: RUNS }, () => {
   const balancing = new BalanceScheduler()
@@ -245,3 +251,4 @@ checkTargets(
   ['shard map on a gateway, MiB', mapMiB(), '≤', 16],
   ['status reports, cores', statusReportShare(), '≤', 0.3],
 )
+if (growth) checkTargets(...growthTargets())

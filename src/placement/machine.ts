@@ -12,6 +12,7 @@ import { assert, unreachable } from '../base/assert.ts'
 import { MalformedBytes } from '../base/bytes.ts'
 import type { KeyspaceId, NodeId, Timestamp } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
+import { initialCopysets, initialPlacement } from './balance/initial-placement.ts'
 import { changeAccess } from './commands/apply-access.ts'
 import { applyBackupCommand } from './commands/apply-backups.ts'
 import { isBackupCommand } from './commands/backup-command.ts'
@@ -278,7 +279,9 @@ export class PlacementMachine {
       case 'rest-node':
         return evictLeaders(state, command)
       case 'create-initial-shards':
-        return createInitialShards(state, state.cluster)
+        return createInitialShards(state, state.cluster, initialPlacement)
+      case 'create-initial-copysets':
+        return createInitialShards(state, state.cluster, initialCopysets)
       case 'create-keyspace':
         return createKeyspace(state, command)
       case 'alter-keyspace':

@@ -169,7 +169,7 @@ const anyBackupCommand = fc.oneof(
 
 export const anyCommand = fc.oneof(
   fc.constant(bootstrapCommand),
-  fc.constant({ kind: 'create-initial-shards' }),
+  fc.constantFrom({ kind: 'create-initial-shards' }, { kind: 'create-initial-copysets' }),
   fc
     .record({
       identity: fc.constantFrom('a', 'b', 'c', 'd'),

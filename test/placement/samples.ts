@@ -35,7 +35,7 @@ export const planOf = (
   nodes: readonly PlacementNode[],
   replicas: number,
   takes?: (node: NodeId) => boolean,
-): readonly ReplicaMove[] => runToCompletion(planSlices(shards, nodes, replicas, takes))
+): readonly ReplicaMove[] => runToCompletion(planSlices(shards, nodes, replicas, { takes }))
 
 /** The layout after the replicas of node `gone` are rebuilt elsewhere, the way repair does it. */
 export function repaired(

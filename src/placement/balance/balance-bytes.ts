@@ -5,6 +5,7 @@
  * justify a move, however uneven the ratio.
  */
 import type { Layout } from './layout.ts'
+import type { PeerCounts } from './peer-counts.ts'
 import type { Slices } from './slices.ts'
 
 /** A node counts as balanced while it exceeds its share by less than this many bytes. */
@@ -13,6 +14,8 @@ const WORTH_MOVING_BYTES = 256 * 1024 * 1024
 const USEFUL_SHARE = 0.75
 /** Maximum number of the receiver's replicas that are considered for a swap. */
 const PARTNERS_MAX = 64
+/** Number of the emptiest nodes that are considered as receivers besides the peers of peers. */
+const EMPTIEST_MAX = 8
 
 /** @param sizes replica size of each shard in bytes, in layout order */
 export function* balanceBytes(
@@ -86,6 +89,7 @@ class ByteExchange {
     const underloaded = Array.from(this.nodeBytes.keys())
       .filter((other) => this.excess(other) < 0)
       .sort((a, b) => this.excess(a) - this.excess(b) || a - b)
+    if (layout.peers !== undefined) yield* this.offloadToPeers(node, own, underloaded, layout.peers)
     for (const shard of own) {
       for (const receiver of underloaded) {
         if (this.excess(node) <= 0) return
@@ -94,6 +98,38 @@ class ByteExchange {
         if (this.tryMove(shard, node, receiver)) break
       }
     }
+  }
+
+  /** Tries the moves in the order of the new peers that they create, fewest first. */
+  private *offloadToPeers(
+    node: number,
+    own: readonly number[],
+    underloaded: readonly number[],
+    peers: PeerCounts,
+  ): Slices<void> {
+    const { layout } = this
+    const near = new Set(own.flatMap((shard) => layout.members[shard]!))
+    const receivers = underloaded.filter((other, rank) => {
+      return rank < EMPTIEST_MAX || [...near].some((peer) => peers.arePeers(peer, other))
+    })
+    while (this.excess(node) > 0) {
+      const options: { shard: number; receiver: number; cost: number }[] = []
+      for (const shard of own) {
+        layout.effort.add(PARTNERS_MAX * receivers.length)
+        if (layout.effort.isSpent()) yield
+        for (const receiver of receivers) {
+          if (this.excess(receiver) >= 0 || !this.fits(shard, node, receiver)) continue
+          options.push({ shard, receiver, cost: this.scatterCost(shard, node, receiver) })
+        }
+      }
+      options.sort((a, b) => a.cost - b.cost)
+      if (!options.some(({ shard, receiver }) => this.tryMove(shard, node, receiver))) return
+    }
+  }
+
+  private scatterCost(shard: number, from: number, to: number): number {
+    const members = this.layout.members[shard]!
+    return this.layout.peers?.costOfReplacing(members, members.indexOf(from), to) ?? 0
   }
 
   /** Bytes by which the node exceeds its share; negative if it is below. */
@@ -115,10 +151,12 @@ class ByteExchange {
       this.move(shard, node, receiver)
       return true
     }
-    const partner = this.shardsOf[receiver]!.slice(0, PARTNERS_MAX).find((other) => {
-      const difference = size - this.sizes[other]!
-      return difference > 0 && difference <= gap && this.fits(other, receiver, node)
-    })
+    const [partner] = this.shardsOf[receiver]!.slice(0, PARTNERS_MAX)
+      .filter((other) => {
+        const difference = size - this.sizes[other]!
+        return difference > 0 && difference <= gap && this.fits(other, receiver, node)
+      })
+      .sort((a, b) => this.scatterCost(a, receiver, node) - this.scatterCost(b, receiver, node))
     if (partner === undefined) return false
     this.move(shard, node, receiver)
     this.move(partner, receiver, node)
@@ -128,7 +166,7 @@ class ByteExchange {
   private fits(shard: number, from: number, to: number): boolean {
     const members = this.layout.members[shard]!
     const position = members.indexOf(from)
-    if (position < 0 || !this.layout.acceptsReplicas(to)) return false
+    if (position < 0 || !this.layout.canReceive(shard, to)) return false
     return this.layout.domains.allows(members, position, to)
   }
 

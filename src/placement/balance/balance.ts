@@ -78,6 +78,7 @@ function* fill(
       if (!layout.hasCapacity(node)) return
       layout.effort.add(STEPS_PER_MEMBER)
       if (layout.effort.isSpent()) yield
+      if (!layout.canReceive(shard, node)) continue
       const position = donorPosition(layout, shard, node, donates)
       if (position >= 0) layout.replace(shard, position, node)
     }

@@ -78,6 +78,15 @@ export class FailureDomains {
     return true
   }
 
+  /** All nodes, in an order in which those of each domain are adjacent. */
+  inDomainOrder(): number[] {
+    const differ = (a: number, b: number): number => {
+      const numbers = this.domains.find((level) => level[a] !== level[b])
+      return numbers === undefined ? a - b : numbers[a]! - numbers[b]!
+    }
+    return Array.from(this.capacities.keys()).sort(differ)
+  }
+
   /** Each node's target replica count for `shards` shards. Targets may be fractional. */
   targets(shards: number, replicas: number): Float64Array {
     const targets = new Float64Array(this.capacities.length)

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import { balance } from './balance.ts'
+import { copysetsOf } from './copysets.ts'
 import type { DomainRule } from './domain-rule.ts'
 import type { PlacementNode } from './failure-domains.ts'
 import { Layout } from './layout.ts'
@@ -39,6 +40,33 @@ export function initialPlacement(
     for (let count = 0; count < wanted; count++) layout.add(shard, layout.choose(shard)!)
   }
   runToCompletion(balance(layout))
+  leadersFirst(layout)
+  return layout.members.map((chosen) => chosen.map((node) => ring.nodes[node]!.id))
+}
+
+/**
+ * Like `initialPlacement`, but with few distinct replica sets (copysets.ts). Adjacent ranges get
+ * different sets, so that a parallel scan uses many nodes.
+ */
+export function initialCopysets(
+  starts: readonly number[],
+  nodes: readonly PlacementNode[],
+  replicas: number,
+  rule?: DomainRule,
+): readonly (readonly NodeId[])[] {
+  const ring = new Ring(nodes)
+  const members = starts.map(() => [])
+  const layout = new Layout(ring, starts, members, replicas, TOLERANCE, () => true, rule)
+  const wanted = rule?.spread(nodes.map(({ id }) => id)) ?? Math.min(replicas, nodes.length)
+  const placeable = Math.round(layout.targets.reduce((sum, target) => sum + target, 0))
+  // Without the rule, the limits of the levels can contradict each other and must be relaxed.
+  if (placeable !== wanted * starts.length) return initialPlacement(starts, nodes, replicas, rule)
+  copysetsOf(layout.domains, layout.targets, starts.length)
+    .flatMap((set) => Array.from({ length: set.shards }, (_, turn) => ({ set, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .forEach(({ set }, shard) => {
+      for (const node of set.nodes) layout.add(shard, node)
+    })
   leadersFirst(layout)
   return layout.members.map((chosen) => chosen.map((node) => ring.nodes[node]!.id))
 }

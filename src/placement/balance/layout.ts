@@ -9,10 +9,12 @@
  * existing replica moves only if a node deviates from its target by more than the tolerance. The
  * gap between the two bounds is the hysteresis that makes balancing converge.
  */
+import type { DiskSpace } from './disk-space.ts'
 import type { DomainRule } from './domain-rule.ts'
 import { FailureDomains } from './failure-domains.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Ring } from '../map/ring.ts'
+import type { PeerCounts } from './peer-counts.ts'
 import { WorkBudget } from './slices.ts'
 
 /** Targets are sums of fractions. A target this close to an integer is treated as that integer. */
@@ -31,6 +33,10 @@ export class Layout {
   readonly starts: readonly number[]
   /** Whether the node accepts new replicas. A node that does not may still give replicas away. */
   readonly acceptsReplicas: (node: number) => boolean
+  /** Undefined = every replica fits on every node. */
+  space: DiskSpace | undefined
+  /** Undefined = moves are chosen without regard to the scatter width. */
+  peers: PeerCounts | undefined
   private readonly fill: Int32Array
   private readonly high: Int32Array
   private readonly low: Int32Array
@@ -89,6 +95,16 @@ export class Layout {
     return this.loads[node]! < this.low[node]! && this.acceptsReplicas(node)
   }
 
+  /** The number of replicas that the node must give away to be within bounds. */
+  overload(node: number): number {
+    return Math.max(0, this.loads[node]! - this.high[node]!)
+  }
+
+  /** Whether the node accepts replicas, and has the disk space for this one. */
+  canReceive(shard: number, node: number): boolean {
+    return this.acceptsReplicas(node) && this.space?.fits(shard, node) !== false
+  }
+
   /** Whether the node's replica count stays within bounds after changing by `change`. */
   staysInBalance(node: number, change: -1 | 1): boolean {
     const load = this.loads[node]! + change
@@ -144,7 +160,7 @@ export class Layout {
       if (visited[node] === walk) continue
       visited[node] = walk
       unvisited--
-      if (loads[node]! >= fill[node]! || !this.acceptsReplicas(node)) continue
+      if (loads[node]! >= fill[node]! || !this.canReceive(shard, node)) continue
       if (this.domains.allows(members, position, node, levels)) {
         return node
       }
@@ -159,6 +175,8 @@ export class Layout {
 
   replace(shard: number, position: number, node: number): void {
     const members = this.members[shard]!
+    this.space?.move(shard, members[position]!, node)
+    this.peers?.replace(members, position, node)
     this.loads[members[position]!]!--
     members[position] = node
     this.replaced++

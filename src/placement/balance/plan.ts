@@ -9,11 +9,15 @@
 import { assert } from '../../base/assert.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { balanceBytes } from './balance-bytes.ts'
+import { balanceAmongPeers } from './balance-peers.ts'
 import { balance } from './balance.ts'
+import { DiskSpace } from './disk-space.ts'
 import type { DomainRule } from './domain-rule.ts'
 import type { PlacementNode } from './failure-domains.ts'
 import { Layout } from './layout.ts'
 import { Ring } from '../map/ring.ts'
+import { PeerCounts } from './peer-counts.ts'
+import { narrowed } from './narrow.ts'
 import type { Slices } from './slices.ts'
 
 /** Allowed deviation from a node's target, as a fraction. Nothing moves within it. */
@@ -36,20 +40,31 @@ export interface ReplicaMove {
   readonly to: NodeId
 }
 
+export interface PlanOptions {
+  /** Whether a node accepts new replicas. */
+  readonly takes?: (node: NodeId) => boolean
+  /** The bytes that a node can receive. */
+  readonly freeBytes?: (node: NodeId) => number
+  /** The failure-domain rule, if it is enforced. */
+  readonly rule?: DomainRule | undefined
+  /** The bound on the scatter width; 0 = none. With one, moves prefer existing peers. */
+  readonly scatterWidth?: number
+  /** The number of moves up to which the plan is extended only to meet that bound; default 0. */
+  readonly regroupingMoves?: number
+}
+
 /**
  * Computes the moves, sorted by shard id. The moves of one shard are ordered so that each satisfies
  * the failure-domain limits.
  * @param nodes the nodes eligible to hold replicas; at least one
- * @param takes whether a node accepts new replicas
- * @param rule the failure-domain rule, if it is enforced
  */
 export function* planSlices(
   shards: readonly PlanShard[],
   nodes: readonly PlacementNode[],
   replicas: number,
-  takes: (node: NodeId) => boolean = () => true,
-  rule?: DomainRule,
+  options: PlanOptions = {},
 ): Slices<readonly ReplicaMove[]> {
+  const { takes = () => true, freeBytes = () => Infinity, rule, scatterWidth = 0 } = options
   const ring = new Ring(nodes)
   yield
   const indexOf = new Map(ring.nodes.map(({ id }, index) => [id, index]))
@@ -60,16 +75,30 @@ export function* planSlices(
     members.push(holders.map((node) => indexOf.get(node)!))
   }
   const starts = ordered.map(({ start }) => start)
-  yield
-  const layout = new Layout(ring, starts, members, replicas, TOLERANCE, takes, rule)
-  yield
-  yield* balance(layout)
   const sizes = ordered.map(({ bytes }) => bytes)
-  yield* balanceBytes(layout, sizes, TOLERANCE)
+  const free = ring.nodes.map(({ id }) => freeBytes(id))
+  function* balanced(from: number[][]): Slices<Layout> {
+    yield
+    const layout = new Layout(ring, starts, from, replicas, TOLERANCE, takes, rule)
+    layout.space = new DiskSpace(sizes, free)
+    yield
+    if (scatterWidth > 0) {
+      layout.peers = yield* peersOf(layout)
+      yield* balanceAmongPeers(layout, layout.peers)
+    }
+    yield* balance(layout)
+    yield* balanceBytes(layout, sizes, TOLERANCE)
+    return layout
+  }
+  const movesMax = scatterWidth === 0 ? 0 : (options.regroupingMoves ?? 0)
+  const original = movesMax === 0 ? [] : members.map((holders) => [...holders])
+  const layout = yield* balanced(members)
+  const goal = { original, sizes, free, scatterWidth, movesMax, balanced }
+  const final = movesMax === 0 ? layout.members : yield* narrowed(layout, goal)
   const moves: ReplicaMove[] = []
   for (const [position, shard] of ordered.entries()) {
     if (position % SHARDS_PER_SLICE === 0) yield
-    const after = layout.members[position]!
+    const after = final[position]!
     if (after.every((node, at) => ring.nodes[node]!.id === shard.nodes[at])) continue
     const before = shard.nodes.map((node) => indexOf.get(node)!)
     for (const [from, to] of pairs(before, after, layout)) {
@@ -77,6 +106,15 @@ export function* planSlices(
     }
   }
   return moves.sort((a, b) => a.shard - b.shard)
+}
+
+function* peersOf({ loads, members }: Layout): Slices<PeerCounts> {
+  const peers = new PeerCounts(loads.length)
+  for (const [shard, nodes] of members.entries()) {
+    if (shard % SHARDS_PER_SLICE === 0) yield
+    peers.addShard(nodes)
+  }
+  return peers
 }
 
 /**

@@ -8,12 +8,13 @@ import { newKeyspace } from './apply-keyspaces.ts'
 import { initialVotersOf, initialGroup } from '../state/initial-group.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import { mayHoldReplicas, profileOf } from '../state/nodes.ts'
-import { initialPlacement } from '../balance/initial-placement.ts'
+import type { initialPlacement } from '../balance/initial-placement.ts'
 import type { Settings } from '../state/settings.ts'
 import {
   DEFAULT_SETTINGS,
   lifetimeProblem,
   settingsProblem,
+  splitSizeProblem,
   versionOfSetting,
 } from '../state/settings.ts'
 import type { ClusterRecord, Outcome, PlacementState } from '../state/placement-state.ts'
@@ -46,11 +47,15 @@ export function bootstrap(state: PlacementState, command: Command<'bootstrap'>):
 }
 
 /**
- * Divides the ring into equal ranges and places each by consistent hashing over the registered
- * nodes, so that every placement replica computes the same shards. A shard's first replica is its
- * intended leader.
+ * Divides the ring into equal ranges and places them on the registered nodes. A shard's first
+ * replica is its intended leader.
+ * @param place deterministic, so that every placement replica computes the same shards
  */
-export function createInitialShards(state: PlacementState, cluster: ClusterRecord): Outcome {
+export function createInitialShards(
+  state: PlacementState,
+  cluster: ClusterRecord,
+  place: typeof initialPlacement,
+): Outcome {
   const { view } = state
   if (view.shards.size > 0) {
     const [first] = view.shards.descriptors()
@@ -65,7 +70,7 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
     Math.floor((index * TOKEN_END) / initialShards),
   )
   const rule = enforcedRule(view, cluster.replicas)
-  const placement = initialPlacement(starts, nodes, cluster.replicas, rule)
+  const placement = place(starts, nodes, cluster.replicas, rule)
   const first = state.next.shard
   const descriptors = placement.map((preferred, index): Descriptor => ({
     shard: shardId(first + index),
@@ -93,7 +98,7 @@ export function setSettings(state: PlacementState, command: Command<'set-setting
   const problem = settingsProblem(command.changes)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   const settings: Settings = { ...state.view.settings, ...command.changes }
-  const conflict = lifetimeProblem(settings, state.view.keyspaces())
+  const conflict = lifetimeProblem(settings, state.view.keyspaces()) ?? splitSizeProblem(settings)
   if (conflict !== undefined) return reject('INVALID_ARGUMENT', conflict)
   const names = Object.keys(settings) as (keyof Settings)[]
   return names.every((name) => settings[name] === state.view.settings[name])

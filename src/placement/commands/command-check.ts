@@ -63,6 +63,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         windowProblem('leader eviction', command.forMs)
       )
     case 'create-initial-shards':
+    case 'create-initial-copysets':
       return undefined
     case 'create-keyspace':
       return timeProblem(command.at)

@@ -94,6 +94,8 @@ export type PlacementCommand =
       readonly forMs: number
     }
   | { readonly kind: 'create-initial-shards' }
+  /** Like `create-initial-shards`, but with few distinct replica sets. */
+  | { readonly kind: 'create-initial-copysets' }
   | ({ readonly kind: 'create-keyspace'; readonly at: Timestamp } & KeyspaceSpec)
   | {
       /** Changes the options that are not undefined. The partition rule is immutable. */

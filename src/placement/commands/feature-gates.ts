@@ -42,6 +42,7 @@ const SINCE = {
   'change-access': 2,
   'bind-operation-ids': 4,
   'set-replicas': 5,
+  'create-initial-copysets': 9,
 } as const
 
 /** The cluster version from which placement members store the fingerprint of a revocation. */
@@ -58,6 +59,12 @@ export const RESERVATIONS_SINCE = 7
 
 /** The cluster version from which placement members store the problem that a backup reports. */
 export const BACKUP_PROBLEMS_SINCE = 8
+
+/** The cluster version from which the split size grows. Older nodes cannot handle large shards. */
+export const LARGE_SHARDS_SINCE = 9
+
+/** The cluster version from which placement bounds the scatter width. */
+export const COPYSETS_SINCE = 9
 
 export type CommandKind = keyof typeof SINCE
 

@@ -4,9 +4,10 @@
  * and recomputed once it has been executed. This converges, because a plan moves nothing that is
  * within tolerance.
  */
-import type { NodeId, Timestamp } from '../../base/ids.ts'
+import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator } from '../state/operator.ts'
+import { PeerCounts } from '../balance/peer-counts.ts'
 import type { PlanShard, ReplicaMove } from '../balance/plan.ts'
 import { planSlices } from '../balance/plan.ts'
 import type { Slices } from '../balance/slices.ts'
@@ -30,6 +31,9 @@ export interface BalanceInput {
   readonly hosts: ReplicaHosts
   readonly replicas: number
   readonly observed: Observations['shards']
+  /** See `PlanOptions`. */
+  readonly scatterWidth: number
+  readonly regroupingMoves?: number
   /** Version of the shard map. */
   readonly version: number
   readonly now: Timestamp
@@ -59,6 +63,13 @@ export class BalanceScheduler {
   /** Replaces the remaining moves with this subset. */
   retain(moves: readonly ReplicaMove[]): void {
     this.movesLeft = moves
+  }
+
+  /** Drops the current plan, so that the next one is due at once. */
+  discard(): void {
+    this.work = undefined
+    this.movesLeft = []
+    this.hostsFingerprint = ''
   }
 
   /**
@@ -110,14 +121,17 @@ export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[
   const shards = (yield* planShards(input)).filter(({ nodes }) => {
     return nodes.length === count && isWellPlaced(nodes, hosts)
   })
-  const moves = yield* planSlices(
-    shards,
-    list,
-    replicas,
-    (node) => hosts.acceptsReplicas(node),
+  const areAllLive = list.every(({ id }) => hosts.isLive(id))
+  const moves = yield* planSlices(shards, list, replicas, {
+    takes: (node) => hosts.acceptsReplicas(node),
+    freeBytes: (node) => hosts.freeBytes(node),
     rule,
-  )
-  if (list.every(({ id }) => hosts.isLive(id))) return moves
+    scatterWidth: input.scatterWidth,
+    // Regrouping moves most shards, so it waits until all of them can take part.
+    regroupingMoves:
+      areAllLive && shards.length === input.shards.size ? (input.regroupingMoves ?? 0) : 0,
+  })
+  if (areAllLive) return moves
   const waiting = moves.filter(({ shard, from }) => {
     const descriptor = input.shards.byShard(shard)
     return descriptor !== undefined && awaitedVoters(descriptor, from, hosts).length > 0
@@ -125,6 +139,28 @@ export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[
   // The moves of a shard depend on each other, so they are left out together.
   const held = new Set(waiting.map(({ shard }) => shard))
   return moves.filter(({ shard }) => !held.has(shard))
+}
+
+/** The average number of peers per host, before and after the moves. */
+export function* scatterWidths(
+  input: BalanceInput,
+  moves: readonly ReplicaMove[],
+): Slices<{ readonly before: number; readonly after: number }> {
+  const { hosts } = input
+  const movesOf = new Map<ShardId, ReplicaMove[]>()
+  for (const move of moves) movesOf.set(move.shard, [...(movesOf.get(move.shard) ?? []), move])
+  const [before, after] = [new PeerCounts(hosts.list.length), new PeerCounts(hosts.list.length)]
+  const indexesOf = (nodes: readonly NodeId[]): number[] =>
+    nodes.map((node) => hosts.indexOf(node)).filter((index) => index !== undefined)
+  for (const [position, { shard, nodes }] of (yield* planShards(input)).entries()) {
+    if (position % SHARDS_PER_SLICE === 0) yield
+    const moved = nodes.map((node) => {
+      return movesOf.get(shard)?.find(({ from }) => from === node)?.to ?? node
+    })
+    before.addShard(indexesOf(nodes))
+    after.addShard(indexesOf(moved))
+  }
+  return { before: before.scatterWidth, after: after.scatterWidth }
 }
 
 /**

@@ -29,6 +29,19 @@ export interface NodeReport {
    * under leader eviction.
    */
   readonly shouldNotLead: boolean
+  /** Free disk space above the reserve, in bytes; undefined if unknown. */
+  readonly freeBytes?: number | undefined
+}
+
+/** The value of `NodeReport.freeBytes` for a status report. */
+export function freeBytesOf(report: {
+  readonly diskFreeBytes: number
+  readonly diskTotalBytes: number
+  readonly diskReserveBytes: number
+}): number | undefined {
+  const { diskFreeBytes, diskTotalBytes, diskReserveBytes } = report
+  // A node that has just started has not measured its disk yet.
+  return diskTotalBytes > 0 ? Math.max(0, diskFreeBytes - diskReserveBytes) : undefined
 }
 
 /** A maintenance window, which suspends replica repair during planned work. */

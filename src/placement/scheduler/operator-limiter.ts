@@ -4,7 +4,7 @@
  * only a few at a time.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import { isMoreUrgent, currentStep, type Operator, type OperatorReason } from '../state/operator.ts'
+import { isCopying, isMoreUrgent, type Operator, type OperatorReason } from '../state/operator.ts'
 import type { Observations } from './observations.ts'
 
 export interface OperatorLimits {
@@ -39,9 +39,7 @@ export class OperatorLimiter {
     for (const operator of operators) {
       if (operator.state !== 'running') continue
       const { action, shard } = operator
-      const step = currentStep(operator)
-      const isCopying = step === 'add-learner' || step === 'catch-up'
-      this.reserve(shard, action.kind === 'replace' && isCopying ? action.add : 0)
+      this.reserve(shard, action.kind === 'replace' && isCopying(operator) ? action.add : 0)
     }
   }
 

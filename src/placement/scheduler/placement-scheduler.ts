@@ -7,9 +7,10 @@
  * All state here is soft. A new leader starts empty and reaches the same decisions, except that it
  * may retry a failed operator slightly sooner.
  */
-import type { Timestamp } from '../../base/ids.ts'
+import type { ShardId, Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from '../commands/command.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
+import { scatterBound } from '../state/scatter-width.ts'
 import { countsAsLive } from '../state/live-voters.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator, OperatorReason } from '../state/operator.ts'
@@ -20,27 +21,16 @@ import { Backoff } from './backoff.ts'
 import { BalanceScheduler } from './balance-scheduler.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
 import type { Observations } from './observations.ts'
-import type { OperatorLimits } from './operator-limiter.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
 import { Round } from './round.ts'
-import type { SplitLimits } from './split-checker.ts'
-import { DEFAULT_SPLIT_LIMITS, SplitChecker } from './split-checker.ts'
-import { scanShards } from './scan-shards.ts'
+import { SplitChecker, type SplitInput } from './split-checker.ts'
+import { FixBacklog } from './fix-backlog.ts'
+import { neededFixes, scanShards } from './scan-shards.ts'
 import { TargetSelector } from './target-selector.ts'
 import { requestedWork } from './task-progress.ts'
-import { scheduleFix } from './schedule-fix.ts'
+import { scheduleFix, type FixContext } from './schedule-fix.ts'
 import type { Waiting } from './waiting.ts'
 import { cancellationReason } from './cancellation.ts'
-
-export interface SchedulerOptions {
-  readonly operatorLimits: OperatorLimits
-  readonly splits: SplitLimits
-}
-
-export const DEFAULT_SCHEDULER_OPTIONS: SchedulerOptions = Object.freeze({
-  operatorLimits: DEFAULT_OPERATOR_LIMITS,
-  splits: DEFAULT_SPLIT_LIMITS,
-})
 
 export interface SchedulerInput {
   readonly view: ClusterView
@@ -50,6 +40,8 @@ export interface SchedulerInput {
   readonly operators: readonly Operator[]
   readonly observations: Observations
   readonly tasks: readonly Task[]
+  /** How the cluster was bootstrapped; undefined = shards are not split for its growth. */
+  readonly origin?: SplitInput['origin']
   readonly now: Timestamp
 }
 
@@ -63,17 +55,15 @@ export interface ScheduleResult {
   readonly waiting: readonly Waiting[]
   /** Total number of blocked shards in a queue. */
   readonly waitingCount: (reason: OperatorReason) => number
+  /** Whether some shards were left for later rounds to examine. */
+  readonly isPartial: boolean
 }
 
 export class PlacementScheduler {
-  private readonly options: SchedulerOptions
   private readonly backoff = new Backoff()
   private readonly balancer = new BalanceScheduler()
   private readonly splitChecker = new SplitChecker()
-
-  constructor(options: SchedulerOptions = DEFAULT_SCHEDULER_OPTIONS) {
-    this.options = options
-  }
+  private readonly backlog = new FixBacklog()
 
   /** Records that the state machine rejected a proposed operator, so that the shard backs off. */
   rejected(operator: Pick<Operator, 'shard' | 'reason'>, now: Timestamp, why: string): void {
@@ -97,12 +87,17 @@ export class PlacementScheduler {
     const hosts = new ReplicaHosts(nodes, observations, replicas, enforcedRule(view, replicas))
     const running = operators.filter(({ state }) => state === 'running')
     this.backoff.observe(operators)
-    const { fixes, loads } = scanShards(shards, hosts, replicas, observations.broken)
-    const limiter = new OperatorLimiter(this.options.operatorLimits, running, observations.shards)
-    const targets = new TargetSelector(hosts, loads, shards.size, replicas, (node) => {
+    const { irregular, loads } = scanShards(shards, hosts, observations.broken)
+    const limiter = new OperatorLimiter(DEFAULT_OPERATOR_LIMITS, running, observations.shards)
+    const targets = new TargetSelector(hosts, loads.slice(), shards.size, replicas, (node) => {
       return limiter.mayReceive(node)
     })
-    for (const operator of running) targets.projectOperator(operator, shards)
+    const scatterWidth = scatterBound(view, hosts.list.length, replicas)
+    if (scatterWidth > 0) targets.preferPeersIn(shards)
+    const bytesOf = (shard: ShardId): number => observations.shards.get(shard)?.bytes ?? 0
+    for (const operator of running) {
+      targets.projectOperator(operator, shards, bytesOf(operator.shard))
+    }
     const round = new Round({
       now,
       shards,
@@ -110,6 +105,7 @@ export class PlacementScheduler {
       limiter,
       targets,
       backoff: this.backoff,
+      bytesOf,
     })
     const haveAllReported = nodes.every((node) => {
       return !countsAsLive(node) || observations.nodes.has(node.id)
@@ -126,11 +122,7 @@ export class PlacementScheduler {
       if (reason !== undefined) round.cancel(operator, reason)
     }
     const context = { round, hosts, nodes, replicas, observations }
-    for (const reason of ['repair', 'vacate', 'domains'] as const) {
-      for (const fix of fixes) {
-        if (fix.reason === reason) scheduleFix(fix, shards.byShard(fix.shard)!, context)
-      }
-    }
+    const isPartial = this.scheduleFixes(irregular, loads, context)
     const isIdle = round.commands.length === 0 && running.every(({ reason }) => !isUrgent(reason))
     const requested = requestedWork(input.tasks, shards)
     for (const { shard, from, to } of requested.moves) {
@@ -139,22 +131,54 @@ export class PlacementScheduler {
     for (const { shard, token } of requested.splits) {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
-    if (view.settings.balance === 1) {
+    // Halfway through a plan the nodes are out of balance, and correcting that would void its moves.
+    if (input.tasks.some(isRunningPlan)) this.balancer.discard()
+    else if (view.settings.balance === 1) {
       const version = view.version
       const observed = observations.shards
       this.balancer.replanIfDue(
-        { shards, running, hosts, replicas, observed, version, now },
+        { shards, running, hosts, replicas, observed, scatterWidth, version, now },
         isIdle,
       )
       this.balancer.retain(this.balancer.moves.filter((move) => scheduleMove(round, move, shards)))
     }
-    this.splitChecker.propose(round, observations, this.options.splits)
+    const { origin } = input
+    this.splitChecker.propose(round, { view, observations, nodes: hosts.list.length, origin })
     return {
       commands: round.commands,
       waiting: round.waiting,
       waitingCount: (reason) => round.waitingCount(reason),
+      isPartial,
     }
   }
+
+  /** Runs the replica checker's queues. Returns whether some shards were not examined. */
+  private scheduleFixes(
+    irregular: readonly number[],
+    loads: Int32Array,
+    context: FixContext,
+  ): boolean {
+    const { round, hosts, replicas, observations } = context
+    const { shards } = round.context
+    const input = { shards, hosts, broken: observations.broken }
+    const slice = this.backlog.slice(irregular, input)
+    const descriptors = slice.examined.map((slot) => shards.descriptorAt(slot))
+    const fixes = neededFixes(descriptors, hosts, replicas, observations.broken, loads)
+    const waits = new Map<ShardId, Waiting | undefined>()
+    for (const reason of ['repair', 'vacate', 'domains'] as const) {
+      for (const fix of fixes) {
+        if (fix.reason !== reason) continue
+        scheduleFix(fix, shards.byShard(fix.shard)!, context)
+        waits.set(fix.shard, round.lastWait?.shard === fix.shard ? round.lastWait : undefined)
+      }
+    }
+    this.backlog.finish(slice, waits, round, input)
+    return slice.deferred.length > 0
+  }
+}
+
+function isRunningPlan({ state, request }: Task): boolean {
+  return state === 'running' && request.kind === 'move' && request.plan !== ''
 }
 
 function isUrgent(reason: OperatorReason): boolean {

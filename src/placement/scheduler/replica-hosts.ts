@@ -79,6 +79,11 @@ export class ReplicaHosts {
     return this.indexes.has(node) && this.isLive(node) && !isFull
   }
 
+  /** The bytes that the node can receive; `Infinity` if it has not reported its disk. */
+  freeBytes(node: NodeId): number {
+    return this.observations.nodes.get(node)?.freeBytes ?? Infinity
+  }
+
   /** Whether the node is a member in an active maintenance window, and so is expected to return. */
   isInMaintenance(node: NodeId, now: Timestamp): boolean {
     const record = this.records.get(node)

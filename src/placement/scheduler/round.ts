@@ -19,8 +19,8 @@ import { waitingFor } from './waiting.ts'
 /** Maximum number of blocked shards listed per queue. The rest are only counted. */
 const NAMED_MAX = 100
 /**
- * Timeout of operators other than repairs and drains: one hour. The scheduler retries them
- * afterwards.
+ * Timeout of operators other than repairs and drains: one hour, or longer while a transfer makes
+ * progress. The scheduler retries them afterwards.
  */
 const TIMEOUT_MS = 3_600_000
 
@@ -34,6 +34,8 @@ export interface RoundContext {
   readonly limiter: OperatorLimiter
   readonly targets: TargetSelector
   readonly backoff: Backoff
+  /** The size of a replica of the shard, in bytes; 0 if unknown. */
+  readonly bytesOf: (shard: ShardId) => number
 }
 
 export class Round {
@@ -43,6 +45,8 @@ export class Round {
   readonly waiting: Waiting[] = []
   /** Shards that a queue has claimed. Lower-priority queues skip them. */
   readonly claimed = new Set<ShardId>()
+  /** The latest reason to wait, whether or not it is listed. */
+  lastWait: Waiting | undefined
   private readonly waitingCounts = new Map<OperatorReason, number>()
 
   constructor(context: RoundContext) {
@@ -56,7 +60,8 @@ export class Round {
   wait(reason: OperatorReason, shard: ShardId, code: WaitingCode, detail = ''): void {
     const count = this.waitingCount(reason) + 1
     this.waitingCounts.set(reason, count)
-    if (count <= NAMED_MAX) this.waiting.push({ reason, shard, code, detail })
+    this.lastWait = { reason, shard, code, detail }
+    if (count <= NAMED_MAX) this.waiting.push(this.lastWait)
   }
 
   /**
@@ -85,10 +90,19 @@ export class Round {
 
   /** Proposes an operator on a claimed shard. */
   propose(reason: OperatorReason, shard: ShardId, request: OperatorRequest): void {
-    const { now, limiter, targets } = this.context
-    const receiver = request.kind === 'replace' ? request.add : 0
-    limiter.reserve(shard, receiver)
-    if (receiver !== 0) targets.reserve(receiver)
+    const { now, limiter, targets, shards, bytesOf } = this.context
+    const replicas = shards.byShard(shard)?.replicas ?? []
+    limiter.reserve(shard, request.kind === 'replace' ? request.add : 0)
+    if (request.kind === 'split') for (const { node } of replicas) targets.reserve(node)
+    else if (request.add !== 0) {
+      const staying = replicas.filter(({ replica }) => replica !== request.remove)
+      targets.reserve(request.add)
+      targets.reserveCopy(
+        request.add,
+        bytesOf(shard),
+        staying.map(({ node }) => node),
+      )
+    }
     const hasNoTimeout = reason === 'repair' || reason === 'vacate'
     const timeoutMs = hasNoTimeout ? 0 : TIMEOUT_MS
     this.commands.push({ kind: 'operator-add', at: now, shard, request, reason, timeoutMs })
@@ -104,9 +118,9 @@ export class Round {
     const leaving = replicas.find(({ node }) => node === from)
     if (from !== 0 && leaving?.role !== 'voter') return false
     if (replicaOn(descriptor, to) !== undefined) return false
-    const { limiter, targets } = this.context
+    const { limiter, targets, bytesOf } = this.context
     const staying = replicas.filter(({ node }) => node !== from).map(({ node }) => node)
-    const obstacle = targets.obstacle(staying, to)
+    const obstacle = targets.obstacle(staying, to, bytesOf(shard))
     // A blocked balance move is dropped and replanned. A requested move waits, so that the
     // administrator can see and remove the obstacle.
     if (obstacle !== undefined && reason === 'balance') return false

@@ -1,7 +1,7 @@
 /**
- * Scans the whole shard map once, to find the shards that need a fix and to count the replicas per
- * host. The scan runs every second over up to 100,000 shards, so it allocates nothing for a healthy
- * shard.
+ * Scans the whole shard map once, to find the shards that may need a fix and to count the replicas
+ * per host. The scan runs every second over up to 100,000 shards, so it allocates nothing for a
+ * healthy shard.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -11,8 +11,8 @@ import { neededFix, type ReplicaFix } from './replica-checker.ts'
 import type { Observations } from './observations.ts'
 
 export interface ShardScan {
-  /** Sorted by the number of live voters beyond the quorum, fewest first, then by shard id. */
-  readonly fixes: readonly ReplicaFix[]
+  /** The slots of the shards that the replica checker must examine. */
+  readonly irregular: readonly number[]
   /** Replica count per host, in the order of `ReplicaHosts.list`. */
   readonly loads: Int32Array
 }
@@ -20,11 +20,10 @@ export interface ShardScan {
 export function scanShards(
   shards: ShardMap,
   hosts: ReplicaHosts,
-  replicas: number,
   broken: Observations['broken'],
 ): ShardScan {
   const loads = new Int32Array(hosts.list.length)
-  const candidates: Descriptor[] = []
+  const irregular: number[] = []
   const hostIndexes: number[] = []
   for (const slot of shards.slots()) {
     const count = shards.replicaCountAt(slot)
@@ -41,16 +40,14 @@ export function scanShards(
       isCrowded(hosts, hostIndexes) ||
       hasBrokenReplica(broken, shards.shardAt(slot))
     ) {
-      candidates.push(shards.descriptorAt(slot))
+      irregular.push(slot)
     }
   }
-  const fixes = neededFixes(candidates, hosts, replicas, broken, loads)
-  const spare = ({ live, majority }: ReplicaFix): number => live - majority
-  fixes.sort((a, b) => spare(a) - spare(b) || a.shard - b.shard)
-  return { fixes, loads }
+  return { irregular, loads }
 }
 
-function neededFixes(
+/** The fixes, sorted by the number of live voters beyond the quorum, fewest first, then by id. */
+export function neededFixes(
   descriptors: readonly Descriptor[],
   hosts: ReplicaHosts,
   replicas: number,
@@ -71,7 +68,8 @@ function neededFixes(
     const hostIndex = fix.leaving && hosts.indexOf(fix.leaving.node)
     if (hostIndex !== undefined) staying[hostIndex]!--
   }
-  return fixes
+  const spare = ({ live, majority }: ReplicaFix): number => live - majority
+  return fixes.sort((a, b) => spare(a) - spare(b) || a.shard - b.shard)
 }
 
 /** Whether replicas on these hosts violate a failure-domain limit. */

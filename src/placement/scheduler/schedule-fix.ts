@@ -64,7 +64,7 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     round.wait(reason, shard, 'SHARED_DOMAIN', label)
     return
   }
-  const { limiter, targets } = round.context
+  const { limiter, targets, bytesOf } = round.context
   if (!limiter.maySend(shard)) {
     round.wait(reason, shard, 'THROTTLED')
     return
@@ -73,7 +73,7 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     const present = places.map(({ node }) => node)
     const staying = present.filter((node) => node !== leaving?.node)
     const policy = { strict: reason === 'domains', preferWaiting: reason !== 'repair' }
-    return targets.choose(staying, present, policy)
+    return targets.choose(staying, present, { ...policy, bytes: bytesOf(shard) })
   }
   const target = targetBeside(descriptor.replicas)
   const running = round.context.running.get(shard)
@@ -83,7 +83,7 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
   } else if (target.kind === 'busy') round.wait(reason, shard, 'THROTTLED')
   else if (
     running !== undefined &&
-    targetBeside(descriptor.replicas.filter(({ role }) => role !== 'learner')).kind !== 'none'
+    isAvailable(targetBeside(descriptor.replicas.filter(({ role }) => role !== 'learner')))
   ) {
     // The running operator's learner occupies the only available node, and may be waiting for the
     // very node that is lost.
@@ -91,7 +91,12 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
   } else if (isDroppable) {
     // Once the broken replica is removed, its node can accept a new one.
     removeOnly(fix, context)
-  } else round.wait(reason, shard, 'NO_TARGET', target.domain)
+  } else if (target.kind === 'no-space') round.wait(reason, shard, 'NO_SPACE', `${target.node}`)
+  else round.wait(reason, shard, 'NO_TARGET', target.domain)
+}
+
+function isAvailable({ kind }: Target): boolean {
+  return kind === 'node' || kind === 'busy'
 }
 
 /**

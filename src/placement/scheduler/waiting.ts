@@ -10,6 +10,8 @@ export type WaitingCode =
   | 'THROTTLED'
   /** No node can accept the replica. Detail: the failure domain that lacks one. */
   | 'NO_TARGET'
+  /** The replica does not fit on the disk of its target. Detail: the node's id. */
+  | 'NO_SPACE'
   /** The failure-domain rule forbids every free node. Detail: the label, such as `host`. */
   | 'SHARED_DOMAIN'
   /** Another operator is running on the shard. Detail: its id. */

@@ -76,7 +76,7 @@ export interface Operator {
   readonly note: string
   readonly createdAt: Timestamp
   readonly changedAt: Timestamp
-  /** When the operator as a whole times out; 0 = never. */
+  /** When the operator times out, unless its new replica is still making progress; 0 = never. */
   readonly deadline: Timestamp
 }
 
@@ -106,6 +106,12 @@ export function operatorSteps(action: OperatorAction | OperatorRequest): readonl
 /** The current step of a running operator; undefined if it has ended. */
 export function currentStep({ action, state, step }: Operator): OperatorStep | undefined {
   return state === 'running' ? operatorSteps(action)[step] : undefined
+}
+
+/** Whether the operator's new replica has yet to receive its data. */
+export function isCopying(operator: Operator): boolean {
+  const step = currentStep(operator)
+  return step === 'add-learner' || step === 'catch-up'
 }
 
 /**

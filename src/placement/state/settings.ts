@@ -4,7 +4,15 @@
  * configuration. A change is validated and applied as a whole.
  */
 import { describeValue } from '../../base/describe-value.ts'
-import { DOMAIN_RULE_SINCE, RESERVATIONS_SINCE } from '../commands/feature-gates.ts'
+import {
+  COPYSETS_SINCE,
+  DOMAIN_RULE_SINCE,
+  LARGE_SHARDS_SINCE,
+  RESERVATIONS_SINCE,
+} from '../commands/feature-gates.ts'
+
+const MIB = 2 ** 20
+const GIB = 2 ** 30
 
 export interface Settings {
   /** Maximum key size, in bytes. */
@@ -44,6 +52,26 @@ export interface Settings {
    * reservations are disabled. Requires cluster version 7.
    */
   readonly reservationMaxMs: number
+  /**
+   * The size in bytes above which a shard splits while its nodes have fewer than 16 replicas each.
+   * The split size doubles with every four more. Requires cluster version 9.
+   */
+  readonly splitMinBytes: number
+  /**
+   * The largest split size, in bytes. Set it to `splitMinBytes` for a fixed split size. Requires
+   * cluster version 9.
+   */
+  readonly splitMaxBytes: number
+  /**
+   * A shard splits for load only while its nodes have fewer replicas than this; 0 = never. Requires
+   * cluster version 9.
+   */
+  readonly loadSplitReplicas: number
+  /**
+   * The number of other nodes with which a node should share shards at most, on average; 0 = no
+   * bound. Failure domains and balance come first. Requires cluster version 9.
+   */
+  readonly scatterWidth: number
 }
 
 export const DEFAULT_SETTINGS: Settings = Object.freeze({
@@ -59,6 +87,10 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   balance: 1,
   allowSharedDomains: 0,
   reservationMaxMs: 5000,
+  splitMinBytes: 256 * MIB,
+  splitMaxBytes: 16 * GIB,
+  loadSplitReplicas: 40,
+  scatterWidth: 6,
 })
 
 /** The supported minimum and maximum of each setting. */
@@ -76,6 +108,11 @@ const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest:
   balance: [0, 1],
   allowSharedDomains: [0, 1],
   reservationMaxMs: [0, 60_000],
+  // Leaders do not look for the split point of a smaller shard.
+  splitMinBytes: [64 * MIB, 16 * GIB],
+  splitMaxBytes: [64 * MIB, 16 * GIB],
+  loadSplitReplicas: [0, 4096],
+  scatterWidth: [0, 1024],
 }
 
 /**
@@ -109,10 +146,21 @@ export function lifetimeProblem(
   )
 }
 
+/** Checks that the bounds of the split size are in order. Returns the error message if not. */
+export function splitSizeProblem({ splitMinBytes, splitMaxBytes }: Settings): string | undefined {
+  return splitMinBytes > splitMaxBytes
+    ? `splitMinBytes ${splitMinBytes} exceeds splitMaxBytes ${splitMaxBytes}: change both together`
+    : undefined
+}
+
 /** The cluster version that introduced each setting that the first release lacks. */
 const SINCE: ReadonlyMap<string, number> = new Map<keyof Settings, number>([
   ['allowSharedDomains', DOMAIN_RULE_SINCE],
   ['reservationMaxMs', RESERVATIONS_SINCE],
+  ['splitMinBytes', LARGE_SHARDS_SINCE],
+  ['splitMaxBytes', LARGE_SHARDS_SINCE],
+  ['loadSplitReplicas', LARGE_SHARDS_SINCE],
+  ['scatterWidth', COPYSETS_SINCE],
 ])
 
 /** The cluster version from which a setting can be changed. */

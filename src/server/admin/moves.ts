@@ -26,6 +26,7 @@ import { taskInfo } from './tasks.ts'
  */
 const TRANSFER_TIMEOUT_MS = 5_000
 const POLL_INTERVAL_MS = 100
+const MIB = 2 ** 20
 
 /**
  * Starts a move task, or returns the identical one that is running. `plan` makes it a dry run, and
@@ -71,13 +72,20 @@ function destinationProblem(
 ): string | undefined {
   const rule = enforcedRule(view, replicationFactor)
   const hosts = new ReplicaHosts(view.nodes(), observations, replicationFactor, rule)
-  const { loads } = scanShards(view.shards, hosts, replicationFactor, observations.broken)
+  const { loads } = scanShards(view.shards, hosts, observations.broken)
   const targets = new TargetSelector(hosts, loads, view.shards.size, replicationFactor, () => true)
   const remainingNodes = members
     .map(({ node }) => node)
     .filter((node) => node !== from && node !== to)
-  const obstacle = targets.obstacle(remainingNodes, to)
+  // The free space of a node that is already receiving the replica says nothing about it.
+  const isUnderWay = members.some(({ node }) => node === to)
+  const bytes = isUnderWay ? 0 : (observations.shards.get(shard)?.bytes ?? 0)
+  const obstacle = targets.obstacle(remainingNodes, to, bytes)
   if (obstacle === undefined) return undefined
+  if (obstacle.code === 'NO_SPACE') {
+    const free = Math.floor(hosts.freeBytes(to) / MIB)
+    return `shard ${shard} needs about ${Math.ceil(bytes / MIB)} MiB, but node ${to} has ${free} MiB free above its reserve`
+  }
   if (obstacle.code === 'SHARED_DOMAIN') {
     const label = obstacle.detail
     return `shard ${shard} has another replica in the same failure domain: choose a node in another ${label}`

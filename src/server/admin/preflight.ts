@@ -9,6 +9,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { moveSeconds } from '../../placement/scheduler/move-time.ts'
 import {
   brokenReplicas,
+  freeBytesOf,
   NOTHING_OBSERVED,
   type Observations,
 } from '../../placement/scheduler/observations.ts'
@@ -21,6 +22,7 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 import { shardsText } from '../../placement/state/shard-name.ts'
 import { awaitedTargets, awaitedVoters } from '../../placement/scheduler/awaited-nodes.ts'
+import { nextVoters } from '../../placement/scheduler/domain-report.ts'
 import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
 import { enforcedRule } from '../../placement/state/enforced-rule.ts'
 
@@ -29,6 +31,8 @@ export interface PlanningInput extends RemovalInput {
   readonly snapshotRate: number
   /** Unlike `view`, this already counts a node as suspect if it is unresponsive from here. */
   readonly hosts: ReplicaHosts
+  /** The node of the shard's leader; 0 = unknown. */
+  readonly leaderOf: (shard: ShardId) => NodeId | 0
 }
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
@@ -49,7 +53,8 @@ export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
     return hasJustFailed ? { ...record, liveness: 'suspect' } : record
   })
   const hosts = new ReplicaHosts(records, observations, replicas, enforcedRule(view, replicas))
-  return { view, replicas, observations, snapshotRate, hosts }
+  const leaderOf = (shard: ShardId): NodeId | 0 => node.requests.router.leaderOf(shard)?.node ?? 0
+  return { view, replicas, observations, snapshotRate, hosts, leaderOf }
 }
 
 /** @throws RingKvError NOT_FOUND */
@@ -71,7 +76,8 @@ type Move = Omit<TaskMove, 'to'> & { readonly to: NodeId | 0 }
 
 /**
  * The estimated size and duration of these moves, and the shards' fault tolerance while they run.
- * Moves that must wait for an unresponsive node get a warning instead of a duration.
+ * Moves that must wait for an unresponsive node or for disk space get a warning instead of a
+ * duration.
  */
 export function estimateMoves(
   moves: readonly Move[],
@@ -88,10 +94,11 @@ export function estimateMoves(
   })
   const failures = faultTolerance(changes, (id) => hosts.isLive(id))
   const receivers = hosts.list.filter(({ id }) => hosts.acceptsReplicas(id)).length
-  const delays = delayWarnings(moves, input)
+  const delays = [...delayWarnings(moves, input), ...spaceWarnings(planned, input)]
+  const sent = planned.map((move) => ({ ...move, sender: input.leaderOf(move.shard) }))
   return {
     moves: planned,
-    seconds: delays.length > 0 ? 0 : moveSeconds(planned, receivers, snapshotRate),
+    seconds: delays.length > 0 ? 0 : moveSeconds(sent, receivers, snapshotRate),
     warnings: [...delays, ...warnings],
     bytes: planned.reduce((sum, { bytes }) => sum + bytes, 0),
     failuresBefore: failures.before,
@@ -121,6 +128,28 @@ function delayWarnings(moves: readonly Move[], { view, hosts }: PlanningInput): 
   if (delayed.size === 0) return []
   const shards = shardsText([...delayed])
   return [`${silentText([...awaited])}, so ${shards} must wait and the duration is unknown`]
+}
+
+/** Warns of the replicas without a destination that are too large for every permitted node. */
+function spaceWarnings(
+  moves: readonly (Move & { readonly bytes: number })[],
+  { view, hosts }: PlanningInput,
+): string[] {
+  const open = hosts.list.map(({ id }) => id).filter((id) => hosts.acceptsReplicas(id))
+  const leastFree = Math.min(...open.map((id) => hosts.freeBytes(id)))
+  const tooLarge = moves.filter(({ shard, from, to, bytes }) => {
+    const descriptor = to === 0 && bytes > leastFree ? view.descriptorOf(shard) : undefined
+    if (descriptor === undefined) return false
+    const voters = nextVoters(descriptor)
+    const staying = voters.filter((id) => id !== from)
+    const permitted = open.filter((id) => {
+      return !voters.includes(id) && hosts.rule?.conflict(staying, id) === undefined
+    })
+    return permitted.length > 0 && permitted.every((id) => hosts.freeBytes(id) < bytes)
+  })
+  if (tooLarge.length === 0) return []
+  const shards = shardsText([...new Set(tooLarge.map(({ shard }) => shard))])
+  return [`no node has enough free disk space, so ${shards} must wait and the duration is unknown`]
 }
 
 /** For example `nodes 2, 3 are not responding`. */
@@ -165,8 +194,9 @@ function observationsOf(reports: ClusterReports, view: ClusterView): Observation
       }),
     ),
     nodes: new Map(
-      reports.nodes.map(({ node, healthFlags }) => {
-        return [node, { disk: healthFlags.diskFull ? 'full' : 'good', shouldNotLead: false }]
+      reports.nodes.map((report) => {
+        const disk = report.healthFlags.diskFull ? 'full' : 'good'
+        return [report.node, { disk, shouldNotLead: false, freeBytes: freeBytesOf(report) }]
       }),
     ),
   }

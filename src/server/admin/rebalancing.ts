@@ -1,10 +1,13 @@
 /**
  * The RPC behind `kvctl rebalance`: an administrator reviews a plan, then applies exactly that
  * plan. A plan's id is a hash of its moves (plan-id.ts), so any node can recompute the plan when it
- * is applied. A different id means that the cluster has changed.
+ * is applied. A different id means that the cluster has changed. A plan that regroups shards also
+ * depends on the size of every shard, so the node that showed it accepts it while only sizes differ.
  */
 import type { wire } from '../../net/wire/protobuf.ts'
-import { balanceMoves } from '../../placement/scheduler/balance-scheduler.ts'
+import type { Slices } from '../../placement/balance/slices.ts'
+import { balanceMoves, scatterWidths } from '../../placement/scheduler/balance-scheduler.ts'
+import { scatterBound } from '../../placement/state/scatter-width.ts'
 import { planDifference, planId } from '../../placement/scheduler/plan-id.ts'
 import { TASK_MOVES_MAX, type TaskMove } from '../../placement/state/task.ts'
 import type { PlacementWork } from '../../placement/scheduler/placement-work.ts'
@@ -14,12 +17,21 @@ import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 import { replicasOn } from '../../placement/scheduler/task-progress.ts'
 
-/** Number of recent plans that are cached, only to show how a newer plan differs. */
+/** Number of recent plans that are cached. */
 const RECENT_PLANS_MAX = 16
+
+interface Plan {
+  readonly moves: readonly TaskMove[]
+  /** Undefined if the scatter width is not bounded. */
+  readonly peers: Pick<wire.PlannedTask.$Properties, 'peersBefore' | 'peersAfter'> | undefined
+  readonly warnings: readonly string[]
+  /** The `layoutOf` from which it was computed. */
+  readonly layout: string
+}
 
 export class Rebalancing {
   private readonly node: Node
-  private readonly recentPlans = new Map<string, readonly TaskMove[]>()
+  private readonly recentPlans = new Map<string, Plan>()
 
   constructor(node: Node) {
     this.node = node
@@ -36,24 +48,26 @@ export class Rebalancing {
     if (earlier?.state === 'running') {
       return { planned: { task: taskInfo(earlier), existed: true, plan: apply } }
     }
-    const moves = await this.plan(input, work)
+    const shown = this.recentPlans.get(apply)
+    const isCurrent = shown?.peers !== undefined && shown.layout === layoutOf(input, work)
+    const current = isCurrent ? shown : await this.plan(input, work)
+    const { moves, peers, warnings } = current
     const plan = moves.length === 0 ? '' : planId(moves)
-    const warnings = outageWarnings(input)
-    const planned = { ...estimateMoves(moves, input, warnings), plan }
+    const outages = outageWarnings(input)
+    const planned = { ...estimateMoves(moves, input, [...outages, ...warnings]), ...peers, plan }
     if (apply === '') {
-      this.remember(plan, moves)
+      this.remember(plan, current)
       const why =
-        warnings.length > 0 ? 'no replicas can be moved now' : 'replicas are already balanced'
+        outages.length > 0 ? 'no replicas can be moved now' : 'replicas are already balanced'
       return { planned: { ...planned, nothing: plan === '' ? why : '' } }
     }
     if (plan !== apply) {
       if (earlier?.state === 'done') {
         return { planned: { nothing: `plan ${apply} has already been applied` } }
       }
-      this.remember(plan, moves)
-      const before = this.recentPlans.get(apply)
+      this.remember(plan, current)
       const { gone, added } =
-        before === undefined ? { gone: [], added: [] } : planDifference(before, moves)
+        shown === undefined ? { gone: [], added: [] } : planDifference(shown.moves, moves)
       return { planned, changed: true, gone: [...gone], added: [...added] }
     }
     const at = node.clock.now()
@@ -62,33 +76,64 @@ export class Rebalancing {
     return { planned: { ...planned, task: taskInfo(task), existed: task.createdAt !== at } }
   }
 
-  /** Yields to the event loop between slices, because planning a large cluster takes seconds. */
-  private async plan(
-    { view, replicas, observations, hosts }: PlanningInput,
-    { operators }: PlacementWork,
-  ): Promise<readonly TaskMove[]> {
-    const slices = balanceMoves({
+  private async plan(planning: PlanningInput, work: PlacementWork): Promise<Plan> {
+    const { view, replicas, observations, hosts } = planning
+    const layout = layoutOf(planning, work)
+    const scatterWidth = scatterBound(view, hosts.list.length, replicas)
+    const input = {
       shards: view.shards,
-      running: operators.filter(({ state }) => state === 'running'),
+      running: work.operators.filter(({ state }) => state === 'running'),
       hosts,
       replicas,
       observed: observations.shards,
+      scatterWidth,
+      regroupingMoves: TASK_MOVES_MAX,
       version: view.version,
       now: this.node.clock.peek(),
-    })
+    }
+    const all = await this.resultOf(balanceMoves(input))
+    const moves = all.slice(0, TASK_MOVES_MAX)
+    const left = all.length - moves.length
+    const warnings = left > 0 ? [`${left} more moves do not fit in one plan; plan again later`] : []
+    if (scatterWidth === 0) return { moves, peers: undefined, warnings, layout }
+    const { before, after } = await this.resultOf(scatterWidths(input, moves))
+    if (after > scatterWidth) {
+      const why =
+        moves.length > 0
+          ? 'plan again after this plan is done'
+          : 'lowering it needs all nodes up and free disk space, and failure domains and balance come first'
+      warnings.push(`the peers per node stay above scatterWidth, which is ${scatterWidth}: ${why}`)
+    }
+    return { moves, peers: { peersBefore: before, peersAfter: after }, warnings, layout }
+  }
+
+  /** Yields to the event loop between slices, because planning a large cluster takes seconds. */
+  private async resultOf<Result>(slices: Slices<Result>): Promise<Result> {
     for (;;) {
       const step = slices.next()
-      if (step.done === true) return step.value.slice(0, TASK_MOVES_MAX)
+      if (step.done === true) return step.value
       await new Promise<void>((resolve) => this.node.environment.scheduler.after(0, resolve))
     }
   }
 
-  private remember(plan: string, moves: readonly TaskMove[]): void {
-    this.recentPlans.delete(plan)
-    this.recentPlans.set(plan, moves)
+  private remember(id: string, plan: Plan): void {
+    if (id === '') return
+    this.recentPlans.delete(id)
+    this.recentPlans.set(id, plan)
     const [oldest] = this.recentPlans.keys()
     if (this.recentPlans.size > RECENT_PLANS_MAX) this.recentPlans.delete(oldest!)
   }
+}
+
+/** A string that changes with every input of a plan other than sizes and free space. */
+function layoutOf({ view, hosts }: PlanningInput, { operators }: PlacementWork): string {
+  const { shards, settings } = view
+  // Epochs only grow.
+  let epochs = 0
+  for (const { epoch } of shards.descriptors()) epochs += epoch.config + epoch.range
+  const running = operators.filter(({ state }) => state === 'running').map(({ id }) => id)
+  const labels = JSON.stringify(hosts.list.map((host) => host.labels))
+  return [epochs, settings.scatterWidth, hosts.fingerprint(), labels, ...running].join(' ')
 }
 
 function outageWarnings({ view, hosts }: PlanningInput): string[] {

@@ -10,6 +10,7 @@ import {
   lifetimeProblem,
   settingBounds,
   settingsProblem,
+  splitSizeProblem,
   versionOfSetting,
 } from '../../placement/state/settings.ts'
 import type { Node } from '../node/node.ts'
@@ -36,8 +37,11 @@ export async function changeSettings(
 ): Promise<wire.ChangeSettingsResponse.$Properties> {
   const values = Object.fromEntries(requested.map(({ name, value }) => [name ?? '', value ?? 0]))
   const { settings: before } = node.cluster.view
+  const after = { ...before, ...values }
   const problem =
-    problemOf(values) ?? lifetimeProblem({ ...before, ...values }, node.cluster.view.keyspaces())
+    problemOf(values) ??
+    lifetimeProblem(after, node.cluster.view.keyspaces()) ??
+    splitSizeProblem(after)
   if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
   const needed = Math.max(...Object.keys(values).map(versionOfSetting))
   const gate = versionProblem(needed, node.cluster.view.clusterVersion.number)

@@ -6,6 +6,7 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
+import { scatterBound } from '../../placement/state/scatter-width.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
@@ -18,6 +19,8 @@ export interface ClusterBootstrapOptions {
   readonly version: string
   /** Whether the cluster version has been determined, so that the initial shards may be created. */
   readonly mayCreateShards: (replica: PlacementReplica) => boolean
+  /** Whether a higher cluster version has been proposed but not applied yet. */
+  readonly isRaisingVersion: () => boolean
   readonly log: NodeLog
 }
 
@@ -55,7 +58,12 @@ export class ClusterBootstrap {
     const registered = view.nodes().filter(({ identity }) => identity !== '')
     const { members, mayCreateShards } = this.options
     const isReady = registered.length >= members.length && mayCreateShards(replica)
-    return isReady ? { kind: 'create-initial-shards' } : undefined
+    if (!isReady) return undefined
+    const nodes = view.nodes().length
+    if (scatterBound(view, nodes, cluster.replicas) > 0) return { kind: 'create-initial-copysets' }
+    // The command for copysets passes its feature gate only once the raise has been applied.
+    const mustWait = this.options.isRaisingVersion() && nodes - 1 > view.settings.scatterWidth
+    return mustWait ? undefined : { kind: 'create-initial-shards' }
   }
 
   private bootstrapCommand(): PlacementCommand {

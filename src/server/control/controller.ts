@@ -111,7 +111,7 @@ export class PlacementController {
   private readonly idCutoff: IdCutoff
   private readonly access: AccessReconciler
   private readonly splits: SplitOperators
-  private readonly replacements: ReplaceOperators
+  private replacements: ReplaceOperators
   private scheduling: SchedulingLoop
   private readonly rejectedNodes = new RejectedNodes(({ node, address, reason }, isExpected) => {
     const message = `node ${node} at ${address} is rejected by the cluster: ${reason}`
@@ -128,12 +128,7 @@ export class PlacementController {
     this.idCutoff = new IdCutoff(options.clock)
     this.access = new AccessReconciler(options.clock, options.secrets)
     this.splits = new SplitOperators(options.clock, options.sendSplit)
-    this.replacements = new ReplaceOperators({
-      clock: options.clock,
-      leaderOf: (shard) =>
-        shard === PLACEMENT_SHARD ? options.replica().leaderNode : this.leaders.get(shard)?.leader,
-      sendStep: options.sendMembershipStep,
-    })
+    this.replacements = this.newReplacements()
     this.scheduling = this.newScheduling()
     this.bootstrap = this.newBootstrap()
   }
@@ -375,6 +370,7 @@ export class PlacementController {
     this.registering.clear()
     this.bootstrap = this.newBootstrap()
     this.isProposingQuota = false
+    this.replacements = this.newReplacements()
     this.scheduling = this.newScheduling()
   }
 
@@ -385,6 +381,16 @@ export class PlacementController {
   private newReachability(): Reachability {
     const { monotonic: clock, isConnected, probe } = this.options
     return new Reachability({ clock, isConnected, probe })
+  }
+
+  private newReplacements(): ReplaceOperators {
+    const { clock, replica, sendMembershipStep } = this.options
+    return new ReplaceOperators({
+      clock,
+      leaderOf: (shard) =>
+        shard === PLACEMENT_SHARD ? replica().leaderNode : this.leaders.get(shard)?.leader,
+      sendStep: sendMembershipStep,
+    })
   }
 
   private newScheduling(): SchedulingLoop {
@@ -398,6 +404,7 @@ export class PlacementController {
     const { versions } = this
     return new ClusterBootstrap({
       ...this.options,
+      isRaisingVersion: () => versions.isRaising,
       mayCreateShards: (replica) => {
         const reports = [...this.reports.values()]
         // Let the version reconciler propose the newest version first.

@@ -22,6 +22,7 @@ import {
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { isJointMembership, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { PlacementReplica } from './placement-replica.ts'
+import { TransferProgress } from './transfer-progress.ts'
 
 type ReplaceAction = Extract<Operator['action'], { kind: 'replace' }>
 
@@ -43,6 +44,7 @@ export class ReplaceOperators {
   private readonly options: ReplaceOperatorsOptions
   /** Shards with a request in flight. */
   private readonly inFlight = new Set<ShardId>()
+  private readonly progress = new TransferProgress()
 
   constructor(options: ReplaceOperatorsOptions) {
     this.options = options
@@ -55,7 +57,9 @@ export class ReplaceOperators {
   tick(replica: PlacementReplica): void {
     const { view } = replica.machine
     const operators = replica.machine.operators()
-    const shardsWithOperator = new Set(operators.filter(isRunning).map(({ shard }) => shard))
+    const running = operators.filter(isRunning)
+    const shardsWithOperator = new Set(running.map(({ shard }) => shard))
+    this.progress.track(running, this.options.clock.peek())
     for (const operator of operators) {
       const { action, shard } = operator
       const descriptor = view.descriptorOf(shard)
@@ -78,8 +82,8 @@ export class ReplaceOperators {
     descriptor: Descriptor,
   ): void {
     const next = nextAction(operator, action, descriptor, replica.machine.view)
-    const { deadline, note } = operator
-    const isOverdue = deadline !== 0 && this.options.clock.peek() >= deadline
+    const { note } = operator
+    const isOverdue = this.progress.hasTimedOut(operator, this.options.clock.peek())
     if (isOverdue && next.kind !== 'done' && mayCancel(operator, descriptor)) {
       this.report(replica, operator, { result: 'timed-out', note })
     } else if (next.kind === 'done')
@@ -107,6 +111,7 @@ export class ReplaceOperators {
   ): void {
     const { done, note, entries, entriesTotal } = response
     const progress = { done: entries, total: entriesTotal }
+    this.progress.record(operator, response, this.options.clock.peek())
     if (done) this.report(replica, operator, { result: 'finished', note: '' })
     else if (note !== operator.note || entries !== operator.progress.done) {
       this.report(replica, operator, { result: 'working', note, progress })

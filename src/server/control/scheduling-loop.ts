@@ -13,6 +13,7 @@ import {
 } from '../../placement/scheduler/placement-scheduler.ts'
 import {
   brokenReplicas,
+  freeBytesOf,
   type NodeReport,
   type Observations,
   type ShardReport,
@@ -101,6 +102,7 @@ export class SchedulingLoop {
       operators: machine.operators(),
       observations,
       tasks: machine.tasks(),
+      origin: cluster,
       now,
     })
     for (const command of this.last.commands) {
@@ -139,7 +141,9 @@ export class SchedulingLoop {
     const { last, scheduler, leaderBalancer } = this
     // Work that the failure-domain rule blocks can proceed only after the fingerprint has changed.
     const isDone =
-      last?.commands.length === 0 && last.waiting.every(({ code }) => code === 'SHARED_DOMAIN')
+      last?.commands.length === 0 &&
+      !last.isPartial &&
+      last.waiting.every(({ code }) => code === 'SHARED_DOMAIN')
     const isBalanced = scheduler.isBalanced && leaderBalancer.isBalanced
     if (
       isDone &&
@@ -190,9 +194,14 @@ export class SchedulingLoop {
     const { reports } = this.options
     const maintenance = machine.maintenance(this.options.clock.peek())
     const nodes = new Map<NodeId, NodeReport>()
-    for (const [node, { healthFlags }] of reports.nodes) {
+    for (const [node, report] of reports.nodes) {
+      const { healthFlags } = report
       const disk = healthFlags.diskFull ? 'full' : 'good'
-      nodes.set(node, { disk, shouldNotLead: !isHealthy(healthFlags) })
+      nodes.set(node, {
+        disk,
+        shouldNotLead: !isHealthy(healthFlags),
+        freeBytes: freeBytesOf(report),
+      })
     }
     const alarms = [...reports.nodes].map(([node, reported]) => [node, reported.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)

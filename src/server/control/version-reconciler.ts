@@ -24,6 +24,11 @@ export class VersionReconciler {
     this.release = release
   }
 
+  /** Whether a raise has been proposed but not applied yet. */
+  get isRaising(): boolean {
+    return this.isProposing
+  }
+
   /** Call once a second on the placement leader, with each node's latest report. */
   tick(replica: PlacementReplica, reports: readonly VersionReport[]): void {
     const { view } = replica.machine

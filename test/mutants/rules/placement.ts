@@ -2,6 +2,7 @@
  * Placement decisions: which replicas are removed or repaired, and recovery of the placement group.
  */
 import type { MutantGroup } from '../mutant.ts'
+import { COPYSET_MUTANTS } from './copysets.ts'
 
 const DECIDING = 'test/placement/scheduler/placement-scheduler.test.ts'
 const NODES = 'test/placement/commands/apply-nodes.test.ts'
@@ -58,5 +59,6 @@ export const PLACEMENT: MutantGroup = {
       put: 'next[name] += 0',
       caughtBy: { tests: ['test/placement/state/recovery-epoch.test.ts'] },
     },
+    ...COPYSET_MUTANTS,
   ],
 }

@@ -9,10 +9,7 @@ import { nodeId, replicaId, timestamp } from '../../../src/base/ids.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import type { ScheduleResult } from '../../../src/placement/scheduler/placement-scheduler.ts'
-import {
-  DEFAULT_SCHEDULER_OPTIONS,
-  PlacementScheduler,
-} from '../../../src/placement/scheduler/placement-scheduler.ts'
+import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
 import type { NodeReport, ShardReport } from '../../../src/placement/scheduler/observations.ts'
 import { votersWanted } from '../../../src/placement/state/live-voters.ts'
 import type { Operator, OperatorReason } from '../../../src/placement/state/operator.ts'
@@ -52,10 +49,7 @@ export class Model {
   /** Percentage of catch-ups that fail in each second. */
   failures = 0
   decision: ScheduleResult | undefined
-  private readonly deciding = new PlacementScheduler({
-    ...DEFAULT_SCHEDULER_OPTIONS,
-    splits: { maxBytes: Infinity, maxLoad: Infinity },
-  })
+  private readonly deciding = new PlacementScheduler()
   private readonly random: SeededRandom
   private seconds = 1000
 

@@ -23,9 +23,9 @@ export function addRebalanceCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-The cluster also rebalances gradually on its own, unless the setting "balance" is 0. If the plan
-has changed since it was shown, nothing moves: the command prints the difference and exits with
-code ${EXIT_CONFLICT}. Examples:
+The cluster also rebalances gradually on its own, unless the setting "balance" is 0. Only a plan
+also moves replicas to meet the setting "scatterWidth". If the plan has changed since it was shown,
+nothing moves: the command prints the difference and exits with code ${EXIT_CONFLICT}. Examples:
   kvctl rebalance --plan
   kvctl rebalance --apply 5ad8d0a3e6b0c1f2 --wait`,
     )

@@ -25,6 +25,7 @@ const WAITS = new Map<string, (detail: string) => string>(
     CATCHING_UP: (progress) => withDetail('catching up', progress === '0/0' ? '' : progress),
     THROTTLED: () => 'throttled',
     NO_TARGET: (domain) => withDetail('no target node', domain),
+    NO_SPACE: (node) => `no space on node ${node}`,
     SHARED_DOMAIN: (label) => `no target node in another ${label}`,
     SHARD_BUSY: (id) => (id === '' ? 'busy' : `busy with operator ${id}`),
     NO_QUORUM: () => 'no quorum',

@@ -49,6 +49,7 @@ export function printPlanned(
   }
   if (nothing) {
     output.line(`${output.paint('green', 'OK')} ${nothing}`)
+    printPeers(output, planned)
     printWarnings(output, planned)
     return
   }
@@ -58,10 +59,17 @@ export function printPlanned(
     const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
     output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
   }
+  printPeers(output, planned)
   if (!isDone) printWarnings(output, planned)
   if (plan) output.line(nextText(planned, output))
   else if (task != null)
     output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone, output)}`)
+}
+
+function printPeers(output: Output, { peersBefore, peersAfter, moves }: Planned): void {
+  if (!peersBefore || !peersAfter) return
+  const change = moves?.length ? ` before, ${peersAfter.toFixed(1)} after` : ''
+  output.line(`peers per node: ${peersBefore.toFixed(1)}${change}`)
 }
 
 function printWarnings(output: Output, planned: Planned): void {
@@ -92,11 +100,12 @@ function failuresText(planned: Planned): string {
 
 function plannedData(planned: Planned, isDone: boolean): object {
   const { task, existed, nothing, plan, bytes, moves } = planned
-  const { failuresBefore, failuresDuring, failuresAfter } = planned
+  const { failuresBefore, failuresDuring, failuresAfter, peersBefore, peersAfter } = planned
   return {
     task: task?.id,
     ...{ existed, done: isDone, nothing, plan, bytes, seconds: planned.seconds },
     ...{ failuresBefore, failuresDuring, failuresAfter },
+    ...(peersBefore ? { peersBefore, peersAfter } : {}),
     moves: (moves ?? []).map(MOVES.data),
     warnings: planned.warnings ?? [],
   }

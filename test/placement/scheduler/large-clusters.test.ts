@@ -1,0 +1,194 @@
+import assert from 'node:assert/strict'
+import { nodeId, shardId, timestamp, token } from '../../../src/base/ids.ts'
+import { RELEASE } from '../../../src/base/release.ts'
+import { NOTHING_OBSERVED } from '../../../src/placement/scheduler/observations.ts'
+import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
+import { bootstrapCommand, machineAfter, profile, send } from '../sample-commands.ts'
+
+const MIB = 2 ** 20
+const GIB = 2 ** 30
+
+/** Nodes on three hosts, with automatic balancing off. */
+function cluster(count: number, initialShards: number, version = 9) {
+  const members = Array.from({ length: count }, (_, index) => {
+    return { id: nodeId(index + 1), ...profile(7401 + index), labels: { host: `h${index % 3}` } }
+  })
+  const lives = members.map(({ id }) => ({ node: id, boot: 0 }))
+  return machineAfter([
+    { ...bootstrapCommand, members, replicas: 3, initialShards, settings: { balance: 0 } },
+    { kind: 'set-cluster-version', to: version, software: '0.9.0', held: true, lives },
+    { kind: version < 9 ? 'create-initial-shards' : 'create-initial-copysets' },
+  ])
+}
+
+function decide(machine, observed = {}, scheduler = new PlacementScheduler()) {
+  while (scheduler.plan());
+  return scheduler.schedule({
+    ...{ view: machine.view, replicas: 3, operators: machine.operators(), tasks: machine.tasks() },
+    ...{ observations: { ...NOTHING_OBSERVED, ...observed }, now: timestamp(1e6) },
+  })
+}
+
+const sizes = (machine, bytes: number) =>
+  new Map(
+    [...machine.view.shards.descriptors()].map(({ shard, range }) => {
+      return [shard, { leader: 0, bytes, load: 0, byteMiddle: token(range.start + 1) }]
+    }),
+  )
+const disks = (free: Record<number, number>) =>
+  new Map(Object.entries(free).map(([id, freeBytes]) => [Number(id), { disk: 'good', freeBytes }]))
+const dies = (machine, node: number) =>
+  send(machine, { kind: 'set-node-liveness', node: nodeId(node), from: 'up', to: 'down' })
+const set = (machine, changes) => send(machine, { kind: 'set-settings', changes })
+const targetsOf = ({ commands }) => commands.map(({ request }) => request.add)
+
+describe('the split size', () => {
+  const splits = (machine, bytes: number) =>
+    decide(machine, { shards: sizes(machine, bytes) }).commands.length
+
+  it('doubles with every four replicas per node, counting the splits of the same round', () => {
+    assert.equal(splits(cluster(3, 12), 256 * MIB), 0)
+    assert.equal(splits(cluster(3, 12), 257 * MIB), 4)
+    assert.equal(splits(cluster(3, 24), 2 * GIB), 0)
+    assert.equal(splits(cluster(3, 24), 5 * GIB), 8)
+    assert.equal(splits(cluster(3, 384), 16 * GIB), 0)
+    assert.ok(splits(cluster(3, 384), 17 * GIB) > 0)
+  })
+
+  it('counts the splits that are still running', () => {
+    const machine = cluster(3, 12)
+    for (const command of decide(machine, { shards: sizes(machine, 300 * MIB) }).commands) {
+      assert.equal(send(machine, command).kind, 'operator')
+    }
+    assert.equal(splits(machine, 300 * MIB), 0)
+  })
+
+  it('is 256 MiB below cluster version 9, and has no settings there', () => {
+    const machine = cluster(3, 48, 8)
+    assert.equal(splits(machine, 257 * MIB), 48)
+    for (const name of ['splitMinBytes', 'splitMaxBytes', 'loadSplitReplicas', 'scatterWidth']) {
+      assert.equal(set(machine, { [name]: 1 }).message, `there is no setting ${name}`)
+      assert.ok(!machine.toSnapshot().includes(name))
+    }
+  })
+
+  it('rejects bounds that are out of order', () => {
+    const machine = cluster(3, 12)
+    assert.match(set(machine, { splitMaxBytes: 128 * MIB }).message, /change both together/)
+    assert.equal(machine.view.settings.splitMaxBytes, 16 * GIB)
+    assert.equal(set(machine, { splitMinBytes: 64 * MIB, splitMaxBytes: 64 * MIB }).kind, 'done')
+  })
+})
+
+describe('the target of a repair', () => {
+  it('has the space for the replica, besides those that it is receiving', () => {
+    const machine = cluster(9, 36)
+    dies(machine, 1)
+    const observed = { shards: sizes(machine, 200 * MIB), nodes: disks({ 4: 0, 7: 300 * MIB }) }
+    const first = decide(machine, observed)
+    assert.deepEqual(targetsOf(first), [7])
+    assert.ok(first.waiting.length > 0 && first.waiting.every(({ code }) => code === 'NO_SPACE'))
+    send(machine, first.commands[0])
+    assert.deepEqual(decide(machine, observed).commands, [])
+  })
+
+  it('is a peer of the other replicas while the scatter width is bounded', () => {
+    const targets = (scatterWidth: number) => {
+      const machine = cluster(24, 400)
+      set(machine, { scatterWidth })
+      dies(machine, 1)
+      return targetsOf(decide(machine)).slice(0, 4)
+    }
+    assert.deepEqual(targets(0), [4, 7, 10, 13])
+    // A repair does not wait for a peer that is already receiving two snapshots.
+    assert.deepEqual(targets(6), [4, 4, 7, 7])
+  })
+})
+
+describe('a requested move', () => {
+  function requested(machine, plan: string) {
+    const move = { shard: shardId(1), from: nodeId(1), to: nodeId(4) }
+    const request = { kind: 'move', plan, moves: [move] }
+    assert.equal(send(machine, { kind: 'task-add', at: 1, by: 'ada', request }).kind, 'task')
+  }
+
+  it('waits while the replica does not fit', () => {
+    const machine = cluster(9, 36)
+    requested(machine, '')
+    const shards = sizes(machine, 200 * MIB)
+    const { commands, waiting } = decide(machine, { shards, nodes: disks({ 4: 199 * MIB }) })
+    assert.deepEqual(commands, [])
+    assert.deepEqual(waiting, [{ reason: 'asked', shard: 1, code: 'NO_SPACE', detail: '4' }])
+    assert.deepEqual(targetsOf(decide(machine, { shards, nodes: disks({ 4: 200 * MIB }) })), [4])
+  })
+
+  it('suspends automatic balancing if it belongs to a plan', () => {
+    const reasonsWith = (plan: string) => {
+      const machine = cluster(9, 36)
+      set(machine, { balance: 1 })
+      const joining = { ...profile(7500), identity: 'n', node: 0, boot: { counter: 1, id: 'b' } }
+      const speaks = RELEASE.supported
+      assert.notEqual(
+        send(machine, { kind: 'register-node', at: 1, speaks, ...joining }).kind,
+        'error',
+      )
+      requested(machine, plan)
+      const scheduler = new PlacementScheduler()
+      decide(machine, {}, scheduler)
+      return [...new Set(decide(machine, {}, scheduler).commands.map(({ reason }) => reason))]
+    }
+    assert.deepEqual(reasonsWith(''), ['asked', 'balance'])
+    assert.deepEqual(reasonsWith('5ad8d0a3e6b0c1f2'), ['asked'])
+  })
+})
+
+describe('a round in which a host is down and every repair is blocked', () => {
+  const SHARDS = 3000
+
+  function outage() {
+    const machine = cluster(9, SHARDS)
+    for (const node of [1, 4, 7]) dies(machine, node)
+    return { machine, scheduler: new PlacementScheduler() }
+  }
+
+  it('examines one slice of the shards, and counts all of them as waiting', () => {
+    const { machine, scheduler } = outage()
+    const { shards } = machine.view
+    const descriptorAt = shards.descriptorAt.bind(shards)
+    const examined = new Set<number>()
+    for (let round = 0; round < 6; round++) {
+      const now = new Set<number>()
+      shards.descriptorAt = (slot) => (now.add(slot), descriptorAt(slot))
+      const result = decide(machine, {}, scheduler)
+      assert.ok(now.size <= 1000 && result.isPartial)
+      assert.deepEqual([result.commands, result.waitingCount('repair')], [[], SHARDS])
+      assert.ok(result.waiting.every(({ code }) => code === 'SHARED_DOMAIN'))
+      for (const slot of now) examined.add(slot)
+    }
+    assert.equal(examined.size, SHARDS)
+  })
+
+  it('examines a shard at once when it loses another replica', () => {
+    const { machine, scheduler } = outage()
+    for (let round = 0; round < 5; round++) decide(machine, {}, scheduler)
+    // The blocked shards that were examined last have the longest wait for their turn.
+    const { shards } = machine.view
+    const descriptorAt = shards.descriptorAt.bind(shards)
+    let examined = []
+    shards.descriptorAt = (slot) => (examined.push(slot), descriptorAt(slot))
+    decide(machine, {}, scheduler)
+    const slot = examined.at(-1)
+    const { shard, replicas } = descriptorAt(slot)
+    const { replica } = replicas.find(({ node }) => node % 3 !== 1)
+    examined = []
+    decide(machine, { broken: new Map([[shard, [replica]]]) }, scheduler)
+    assert.ok(examined.includes(slot))
+  })
+
+  it('starts repairs in the round after a node of that host returns', () => {
+    const { machine, scheduler } = outage()
+    for (let round = 0; round < 5; round++) decide(machine, {}, scheduler)
+    send(machine, { kind: 'set-node-liveness', node: nodeId(4), from: 'down', to: 'up' })
+    assert.deepEqual(targetsOf(decide(machine, {}, scheduler)), [4, 4])
+  })
+})
