@@ -1,4 +1,4 @@
-/** The scatter width of new and upgraded clusters, and moves of shards that take long or are large. */
+/** The scatter width of new and upgraded clusters, and moves of large shards. */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
 import { RELEASE } from '../../src/base/release.ts'

@@ -27,8 +27,13 @@ export function* balanceAmongPeers(layout: Layout, peers: PeerCounts): Slices<vo
     .filter((node) => layout.isUnderloaded(node))
     .sort((a, b) => layout.pressure(a) - layout.pressure(b) || a - b)
   if (receivers.length === 0 && !nodes.some((node) => layout.isOverloaded(node))) return
-  const balancer = new PeerBalancer(layout, peers, receivers)
-  yield
+  const shardsOf = nodes.map(() => new Set<number>())
+  for (const [shard, members] of layout.members.entries()) {
+    for (const node of members) shardsOf[node]!.add(shard)
+    layout.effort.add(STEPS_PER_RATING * members.length)
+    if (layout.effort.isSpent()) yield
+  }
+  const balancer = new PeerBalancer(layout, peers, shardsOf, receivers)
   for (const node of receivers) yield* balancer.fill(node)
   for (const node of nodes) yield* balancer.shed(node)
 }
@@ -43,13 +48,15 @@ class PeerBalancer {
    */
   private slack = 0
 
-  constructor(layout: Layout, peers: PeerCounts, receivers: readonly number[]) {
+  constructor(
+    layout: Layout,
+    peers: PeerCounts,
+    shardsOf: Set<number>[],
+    receivers: readonly number[],
+  ) {
     this.layout = layout
     this.peers = peers
-    this.shardsOf = Array.from(layout.loads, () => new Set())
-    layout.members.forEach((members, shard) => {
-      for (const node of members) this.shardsOf[node]!.add(shard)
-    })
+    this.shardsOf = shardsOf
     for (const node of layout.loads.keys()) this.slack -= layout.overload(node)
     for (const node of receivers) {
       this.slack += Math.floor(layout.targets[node]!) - layout.loads[node]!
@@ -130,7 +137,7 @@ class PeerBalancer {
     return best
   }
 
-  /** The cheapest way to give `node` a replica of the shard; undefined if no member can spare it. */
+  /** The cheapest way to give `node` a replica of the shard; undefined if there is none. */
   private offer(shard: number, node: number): Choice | undefined {
     const { layout } = this
     const members = layout.members[shard]!

@@ -9,7 +9,7 @@ export class DiskSpace {
   private readonly gained: Float64Array
 
   /**
-   * @param sizes replica size of each shard, in bytes
+   * @param sizes the space that a new replica of each shard needs, in bytes
    * @param free bytes that each node can receive now
    */
   constructor(sizes: readonly number[], free: readonly number[]) {

@@ -23,8 +23,9 @@ type Members = readonly (readonly number[])[]
 export interface NarrowingGoal {
   /** The members before the plan. */
   readonly original: Members
-  /** Replica size of each shard, and free space of each node, in bytes. */
+  /** In bytes: each shard's size, the space that its copy needs, and each node's free space. */
   readonly sizes: readonly number[]
+  readonly needs: readonly number[]
   readonly free: readonly number[]
   readonly scatterWidth: number
   readonly movesMax: number
@@ -90,11 +91,11 @@ function* stepToward(target: Members, layout: Layout, moves: number): Slices<Mem
  * the largest one besides, which may arrive before another has left.
  */
 function isReachable(members: Members, layout: Layout, goal: NarrowingGoal): boolean {
-  const { original, sizes, free } = goal
+  const { original, needs, free } = goal
   const gained = new Float64Array(free.length)
   const largest = new Float64Array(free.length).fill(-1)
   members.forEach((after, shard) => {
-    const size = sizes[shard]!
+    const size = needs[shard]!
     for (const node of without(original[shard]!, after)) gained[node]! -= size
     for (const node of without(after, original[shard]!)) {
       gained[node]! += size

@@ -31,6 +31,8 @@ export interface PlanShard {
   readonly start: number
   /** Size of one replica, in bytes. */
   readonly bytes: number
+  /** The free space that a new replica needs, if that is more. */
+  readonly copyBytes?: number
   readonly nodes: readonly NodeId[]
 }
 
@@ -76,11 +78,12 @@ export function* planSlices(
   }
   const starts = ordered.map(({ start }) => start)
   const sizes = ordered.map(({ bytes }) => bytes)
+  const needs = ordered.map(({ bytes, copyBytes = bytes }) => copyBytes)
   const free = ring.nodes.map(({ id }) => freeBytes(id))
   function* balanced(from: number[][]): Slices<Layout> {
     yield
     const layout = new Layout(ring, starts, from, replicas, TOLERANCE, takes, rule)
-    layout.space = new DiskSpace(sizes, free)
+    layout.space = new DiskSpace(needs, free)
     yield
     if (scatterWidth > 0) {
       layout.peers = yield* peersOf(layout)
@@ -93,7 +96,7 @@ export function* planSlices(
   const movesMax = scatterWidth === 0 ? 0 : (options.regroupingMoves ?? 0)
   const original = movesMax === 0 ? [] : members.map((holders) => [...holders])
   const layout = yield* balanced(members)
-  const goal = { original, sizes, free, scatterWidth, movesMax, balanced }
+  const goal = { original, sizes, needs, free, scatterWidth, movesMax, balanced }
   const final = movesMax === 0 ? layout.members : yield* narrowed(layout, goal)
   const moves: ReplicaMove[] = []
   for (const [position, shard] of ordered.entries()) {

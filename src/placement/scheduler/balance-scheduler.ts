@@ -12,7 +12,7 @@ import type { PlanShard, ReplicaMove } from '../balance/plan.ts'
 import { planSlices } from '../balance/plan.ts'
 import type { Slices } from '../balance/slices.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
-import type { Observations } from './observations.ts'
+import { copyBytesOf, type Observations } from './observations.ts'
 import { isCrowded } from './scan-shards.ts'
 import { awaitedVoters } from './awaited-nodes.ts'
 
@@ -198,8 +198,9 @@ export function* planShards(
       if (leaving >= 0) nodes.splice(leaving, 1)
       if (action.add !== 0 && !nodes.includes(action.add)) nodes.push(action.add)
     }
-    const bytes = observed.get(shard)?.bytes ?? 0
-    planned.push({ shard, start: shards.startAt(slot), bytes, nodes })
+    const report = observed.get(shard)
+    const [bytes, copyBytes] = [report?.bytes ?? 0, copyBytesOf(report)]
+    planned.push({ shard, start: shards.startAt(slot), bytes, copyBytes, nodes })
   }
   return planned
 }

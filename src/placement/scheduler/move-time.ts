@@ -15,9 +15,9 @@ interface Move {
 }
 
 /**
- * Estimated seconds, assuming no other moves and no overloaded nodes. It is the time of the tightest
- * bottleneck: a sender's rate limit, the snapshot slots of a node, the operator slots of the cluster,
- * or a shard, whose moves run one after another.
+ * Estimated seconds, assuming no other moves and no overloaded nodes. It is the time of the
+ * tightest bottleneck: a sender's rate limit, the snapshot slots of a node, the operator slots of
+ * the cluster, or a shard, whose moves run one after another.
  * @param nodes number of nodes that share the moves without a sender or without a destination
  * @param bytesPerSecond a node's rate limit for sending snapshots; 0 = unlimited
  */

@@ -13,12 +13,19 @@ export interface ShardReport {
   readonly leader: NodeId | 0
   /** Size of one replica, in bytes. */
   readonly bytes: number
+  /** Size of its snapshot, which is uncompressed and includes history; undefined if unknown. */
+  readonly snapshotBytes?: number
   /** Requests per second. */
   readonly load: number
   /** Median token by data size; undefined if unknown, or if all data has one token. */
   readonly byteMiddle: Token | undefined
   /** Median token by requests (see load-middle.ts). */
   readonly loadMiddle: Token | undefined
+}
+
+/** The bytes that a new replica of the shard must receive and have space for; 0 if unknown. */
+export function copyBytesOf(report: ShardReport | undefined): number {
+  return Math.max(report?.bytes ?? 0, report?.snapshotBytes ?? 0)
 }
 
 export interface NodeReport {

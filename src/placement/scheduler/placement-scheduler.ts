@@ -20,7 +20,7 @@ import type { ClusterView } from '../map/cluster-view.ts'
 import { Backoff } from './backoff.ts'
 import { BalanceScheduler } from './balance-scheduler.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
-import type { Observations } from './observations.ts'
+import { copyBytesOf, type Observations } from './observations.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
 import { Round } from './round.ts'
 import { SplitChecker, type SplitInput } from './split-checker.ts'
@@ -94,7 +94,7 @@ export class PlacementScheduler {
     })
     const scatterWidth = scatterBound(view, hosts.list.length, replicas)
     if (scatterWidth > 0) targets.preferPeersIn(shards)
-    const bytesOf = (shard: ShardId): number => observations.shards.get(shard)?.bytes ?? 0
+    const bytesOf = (shard: ShardId): number => copyBytesOf(observations.shards.get(shard))
     for (const operator of running) {
       targets.projectOperator(operator, shards, bytesOf(operator.shard))
     }
@@ -131,7 +131,7 @@ export class PlacementScheduler {
     for (const { shard, token } of requested.splits) {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
-    // Halfway through a plan the nodes are out of balance, and correcting that would void its moves.
+    // Halfway through a plan the nodes are out of balance. Correcting that would void its moves.
     if (input.tasks.some(isRunningPlan)) this.balancer.discard()
     else if (view.settings.balance === 1) {
       const version = view.version

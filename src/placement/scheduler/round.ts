@@ -34,7 +34,7 @@ export interface RoundContext {
   readonly limiter: OperatorLimiter
   readonly targets: TargetSelector
   readonly backoff: Backoff
-  /** The size of a replica of the shard, in bytes; 0 if unknown. */
+  /** The space that a new replica of the shard needs, in bytes; 0 if unknown. */
   readonly bytesOf: (shard: ShardId) => number
 }
 

@@ -49,15 +49,21 @@ export class SplitChecker {
     const isOversized = (shard: ShardId, bytes: number): boolean =>
       bytes > settings.splitMinBytes && bytes > splitBytes(settings, replicasBeside(round, shard))
     const oversized: [ShardId, number][] = []
-    for (const [shard, { bytes }] of shards) {
+    const busy: ShardId[] = []
+    let totalLoad = 0
+    shards.forEach(({ bytes, load }, shard) => {
       if (isOversized(shard, bytes)) oversized.push([shard, bytes])
-    }
+      if (load > HOT_LOAD) busy.push(shard)
+      totalLoad += load
+    })
+    const halfOfNode = totalLoad / Math.max(1, input.observations.nodes.size) / 2
+    const hot = busy.filter((shard) => shards.get(shard)!.load > halfOfNode)
     // Each split may raise the split size of the next, so the largest shards go first.
     for (const [shard, bytes] of oversized.sort(([, a], [, b]) => b - a)) {
       const { byteMiddle, loadMiddle } = shards.get(shard)!
       if (isOversized(shard, bytes)) split(round, shard, byteMiddle ?? loadMiddle)
     }
-    for (const shard of this.hotShards(round.context.now, input.observations)) {
+    for (const shard of this.hotForLong(hot, round.context.now, shards)) {
       const { bytes, loadMiddle } = shards.get(shard)!
       if (round.claimed.has(shard) || isOversized(shard, bytes)) continue
       const isAllowed = replicasBeside(round, shard) < settings.loadSplitReplicas
@@ -68,14 +74,13 @@ export class SplitChecker {
   }
 
   /** The shards that have been hot for long enough, the hottest first. */
-  private hotShards(now: Timestamp, { shards, nodes }: Observations): ShardId[] {
-    const maxLoad = Math.max(HOT_LOAD, halfOfNode(shards, nodes.size))
-    const hotSince = new Map<ShardId, Timestamp>()
-    for (const [shard, { load }] of shards) {
-      if (load > maxLoad) hotSince.set(shard, this.hotSince.get(shard) ?? now)
-    }
-    this.hotSince = hotSince
-    return [...hotSince]
+  private hotForLong(
+    hot: readonly ShardId[],
+    now: Timestamp,
+    shards: Observations['shards'],
+  ): ShardId[] {
+    this.hotSince = new Map(hot.map((shard) => [shard, this.hotSince.get(shard) ?? now]))
+    return [...this.hotSince]
       .filter(([, since]) => now - since >= HOT_FOR_US)
       .map(([shard]) => shard)
       .sort((a, b) => shards.get(b)!.load - shards.get(a)!.load)
@@ -120,11 +125,4 @@ function splitForGrowth(round: Round, { view, nodes, origin }: SplitInput): void
   for (const slot of widest.slice(0, missing)) {
     split(round, shards.shardAt(slot), shards.startAt(slot) + Math.floor(widthAt(slot) / 2))
   }
-}
-
-/** Half of the average load per node, in requests per second. */
-function halfOfNode(shards: Observations['shards'], nodes: number): number {
-  let all = 0
-  for (const { load } of shards.values()) all += load
-  return all / Math.max(1, nodes) / 2
 }

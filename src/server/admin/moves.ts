@@ -3,6 +3,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { TRANSFER_BEGUN, type MembersResponse } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { copyBytesOf } from '../../placement/scheduler/observations.ts'
 import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
 import type { RemovalInput } from '../../placement/scheduler/removal.ts'
 import { scanShards } from '../../placement/scheduler/scan-shards.ts'
@@ -79,7 +80,7 @@ function destinationProblem(
     .filter((node) => node !== from && node !== to)
   // The free space of a node that is already receiving the replica says nothing about it.
   const isUnderWay = members.some(({ node }) => node === to)
-  const bytes = isUnderWay ? 0 : (observations.shards.get(shard)?.bytes ?? 0)
+  const bytes = isUnderWay ? 0 : copyBytesOf(observations.shards.get(shard))
   const obstacle = targets.obstacle(remainingNodes, to, bytes)
   if (obstacle === undefined) return undefined
   if (obstacle.code === 'NO_SPACE') {

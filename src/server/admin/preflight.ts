@@ -9,6 +9,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { moveSeconds } from '../../placement/scheduler/move-time.ts'
 import {
   brokenReplicas,
+  copyBytesOf,
   freeBytesOf,
   NOTHING_OBSERVED,
   type Observations,
@@ -19,6 +20,7 @@ import { faultTolerance } from '../../placement/balance/fault-tolerance.ts'
 import type { TaskMove } from '../../placement/state/task.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
+import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
 import type { Node } from '../node/node.ts'
 import { shardsText } from '../../placement/state/shard-name.ts'
 import { awaitedTargets, awaitedVoters } from '../../placement/scheduler/awaited-nodes.ts'
@@ -86,7 +88,7 @@ export function estimateMoves(
 ): wire.PlannedTask.$Properties {
   const { view, observations, snapshotRate, hosts } = input
   const planned = moves.map(({ shard, from, to }) => {
-    return { shard, from, to, bytes: observations.shards.get(shard)?.bytes ?? 0 }
+    return { shard, from, to, bytes: copyBytesOf(observations.shards.get(shard)) }
   })
   const changes = moves.flatMap(({ shard, from }) => {
     const descriptor = view.descriptorOf(shard)
@@ -188,9 +190,12 @@ function observationsOf(reports: ClusterReports, view: ClusterView): Observation
       reports.nodes.map(({ node, alarms }) => [node, alarms]),
     ),
     shards: new Map(
-      reports.shards.map(({ shard, approximateBytes: bytes }) => {
+      reports.shards.map(({ shard, approximateBytes: bytes, usage }) => {
         const unknown = { byteMiddle: undefined, loadMiddle: undefined }
-        return [shard, { leader: 0, bytes, load: 0, ...unknown }]
+        return [
+          shard,
+          { leader: 0, bytes, snapshotBytes: snapshotBytes(usage), load: 0, ...unknown },
+        ]
       }),
     ),
     nodes: new Map(

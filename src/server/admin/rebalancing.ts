@@ -2,7 +2,7 @@
  * The RPC behind `kvctl rebalance`: an administrator reviews a plan, then applies exactly that
  * plan. A plan's id is a hash of its moves (plan-id.ts), so any node can recompute the plan when it
  * is applied. A different id means that the cluster has changed. A plan that regroups shards also
- * depends on the size of every shard, so the node that showed it accepts it while only sizes differ.
+ * depends on every shard's size, so the node that showed it accepts it while only sizes differ.
  */
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Slices } from '../../placement/balance/slices.ts'

@@ -21,6 +21,7 @@ import {
 import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
+import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { isHealthy } from '../peers/peer-health.ts'
 import { LeaderBalancer, type SendMembershipStep } from './leader-balancer.ts'
@@ -47,10 +48,10 @@ export interface Reports {
 }
 
 /**
- * A shard leader's report of its load and its candidate split points: the tokens that halve its
- * bytes (`byteMiddle`) and its load (`loadMiddle`).
+ * A shard leader's report of its usage, its load and its candidate split points: the tokens that
+ * halve its bytes (`byteMiddle`) and its load (`loadMiddle`).
  */
-export type ShardLoadReport = Pick<WireShardReport, 'byteMiddle' | 'load' | 'loadMiddle'>
+export type ShardLoadReport = Pick<WireShardReport, 'byteMiddle' | 'load' | 'loadMiddle' | 'usage'>
 
 export interface SchedulingLoopOptions {
   readonly clock: HybridClock
@@ -180,6 +181,7 @@ export class SchedulingLoop {
       shards.set(shard, {
         leader,
         bytes,
+        snapshotBytes: snapshotBytes(reported?.usage ?? []),
         load: reported?.load ?? 0,
         byteMiddle: splitTokenOf(reported?.byteMiddle),
         loadMiddle: splitTokenOf(reported?.loadMiddle),

@@ -9,11 +9,16 @@ import type { Operator } from '../../placement/state/operator.ts'
 
 /** Time without progress after which an operator past its deadline ends, in microseconds. */
 const STALL_US = 600_000_000
+/** A snapshot that has started over more often than this no longer counts as progress. */
+const RESTARTS_MAX = 10
 
 interface Progress {
   at: Timestamp
   /** The fewest log entries that the replica has lacked since its last snapshot. */
   lag: number
+  /** The bytes of the snapshot that had been sent at the last response. */
+  sent: number
+  restarts: number
 }
 
 export class TransferProgress {
@@ -25,7 +30,8 @@ export class TransferProgress {
     const ids = new Set(running.map(({ id }) => id))
     for (const id of this.progress.keys()) if (!ids.has(id)) this.progress.delete(id)
     for (const id of ids) {
-      if (!this.progress.has(id)) this.progress.set(id, { at: now, lag: Infinity })
+      if (!this.progress.has(id))
+        this.progress.set(id, { at: now, lag: Infinity, sent: 0, restarts: 0 })
     }
   }
 
@@ -34,10 +40,15 @@ export class TransferProgress {
     const progress = this.progress.get(id)
     if (progress === undefined) return
     const { done, transferring = false, entries, entriesTotal } = response
-    const lag = transferring || entries === 0 ? Infinity : entriesTotal - entries
-    if (!done && !transferring && lag >= progress.lag) return
-    progress.at = now
-    progress.lag = lag
+    if (transferring) {
+      if (entries < progress.sent) progress.restarts++
+      if (entries > progress.sent && progress.restarts <= RESTARTS_MAX) progress.at = now
+      progress.sent = entries
+      progress.lag = Infinity
+    } else if (done || (entries > 0 && entriesTotal - entries < progress.lag)) {
+      progress.at = now
+      progress.lag = entriesTotal - entries
+    }
   }
 
   hasTimedOut({ id, createdAt, deadline }: Operator, now: Timestamp): boolean {

@@ -41,8 +41,8 @@ export const COPYSET_MUTANTS: readonly Mutant[] = [
     name: 'flowing-transfer-times-out',
     rule: 'a move does not time out while its snapshot makes progress',
     where: 'src/server/control/transfer-progress.ts',
-    find: '!done && !transferring && lag',
-    put: '!done && lag',
+    find: 'progress.restarts <= RESTARTS_MAX',
+    put: 'progress.restarts > RESTARTS_MAX',
     caughtBy: { tests: ['test/server/control/transfer-progress.test.ts'] },
   },
 ]

@@ -32,7 +32,7 @@ function decide(machine, observed = {}, scheduler = new PlacementScheduler()) {
 const sizes = (machine, bytes: number) =>
   new Map(
     [...machine.view.shards.descriptors()].map(({ shard, range }) => {
-      return [shard, { leader: 0, bytes, load: 0, byteMiddle: token(range.start + 1) }]
+      return [shard, { leader: 0, bytes, load: 0, byteMiddle: token(Number(range.start) + 1) }]
     }),
   )
 const disks = (free: Record<number, number>) =>

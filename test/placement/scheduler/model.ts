@@ -103,7 +103,7 @@ export class Model {
   turn(): void {
     this.seconds++
     while (this.deciding.plan());
-    this.decision = this.deciding.schedule({
+    const decision = this.deciding.schedule({
       view: this.machine.view,
       replicas: this.machine.cluster!.replicas,
       operators: this.machine.operators(),
@@ -118,6 +118,9 @@ export class Model {
       tasks: this.machine.tasks(),
       now: this.now,
     })
+    // The model reports no split points, so its large shards wait for a split forever.
+    const waiting = decision.waiting.filter(({ reason }) => reason !== 'size')
+    this.decision = { ...decision, waiting }
     for (const command of this.decision.commands) this.send(command)
     const shards = this.running.map(({ shard }) => shard)
     assert.equal(new Set(shards).size, shards.length, 'one operator on a shard')

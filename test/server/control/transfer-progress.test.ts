@@ -26,13 +26,18 @@ describe('the timeout of a replica replacement', () => {
 
   it('is ten minutes after a snapshot has stalled', () => {
     assert.equal(
-      timeoutWith((minute) => ({ transferring: minute <= 200 })),
+      timeoutWith((minute) => ({ transferring: true, entries: Math.min(minute, 200) })),
       210,
     )
   })
 
+  it('ends a snapshot that keeps starting over', () => {
+    const restarting = (minute) => ({ transferring: true, entries: minute % 20 })
+    assert.equal(timeoutWith(restarting), 11 * 20 - 1 + 10)
+  })
+
   it('waits for a replica that gains on the log, but not for one that falls behind', () => {
-    const lagging = (lagAt) => (minute) => {
+    const lagging = (lagAt: (minute: number) => number) => (minute: number) => {
       return { entries: 1000 + minute, entriesTotal: 1000 + minute + lagAt(minute) }
     }
     assert.equal(timeoutWith(lagging((minute) => 1000 - minute)), undefined)
@@ -40,7 +45,8 @@ describe('the timeout of a replica replacement', () => {
   })
 
   it('leaves time for the swap after a late catch-up', () => {
-    const late = (minute) => ({ transferring: minute < 90, done: minute === 95 })
+    const late = (minute) =>
+      minute < 90 ? { transferring: true, entries: minute } : { done: minute === 95 }
     assert.equal(timeoutWith(late), 105)
   })
 

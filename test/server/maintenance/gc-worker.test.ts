@@ -6,19 +6,24 @@ describe('the MVCC garbage collection worker', () => {
   it('visits one slice of the replicas per turn, and starts no second pass meanwhile', async () => {
     const turns = []
     const visits = { advanced: 0, swept: 0 }
-    const garbage = { dues: () => (visits.advanced++, []), begin: () => void visits.swept++ }
+    const garbage = {
+      dues: () => (visits.advanced++, []),
+      begin: () => {
+        visits.swept++
+      },
+    }
     const machine = { hasExpiringState: true, inherits: [], countsDue: () => [], garbage }
     const replicas = Array.from({ length: 3 * SHARDS_PER_SLICE }, (_, shard) => {
       return { shard, serving: true, machine }
     })
     const worker = new GcWorker({
-      clock: { peek: () => 0 },
+      clock: { peek: () => 0 } as never,
       monotonic: { wallMicros: () => 0, monotonicMs: () => 0 },
       scheduler: { endOfTurn: (run) => turns.push(run) },
       replicaOf: (shard) => replicas[shard],
       fatal: assert.ifError,
     })
-    for (const replica of replicas) worker.track(replica)
+    for (const replica of replicas) worker.track(replica as never)
     worker.tick()
     worker.tick()
     assert.ok(visits.advanced + visits.swept <= SHARDS_PER_SLICE)
