@@ -47,7 +47,7 @@ import {
 } from './incoming.ts'
 import { noRoomText, type DiskRoom } from './disk-room.ts'
 import { discardSegment, type RangesDeleted } from './segment-garbage.ts'
-import { snapshotBytes } from './snapshot-size.ts'
+import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
 
 /** The placement group stores no rows in a segment. */
 const NO_SEGMENT = segment(0)

@@ -23,7 +23,7 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import type { RangesDeleted } from '../snapshot/segment-garbage.ts'
-import { snapshotBytes } from '../snapshot/snapshot-size.ts'
+import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
 import type { Replicas } from './replicas.ts'
 
 export interface ReplicaRemovalOptions {
