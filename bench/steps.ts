@@ -20,13 +20,13 @@ const IN_FLIGHT = 16
 const KEYS = 1_000
 /** Matches the batching delay of engine writes, so that every shard's write is counted. */
 const PERIOD_MS = 2_000
-/** With many shards, few commands share an entry, and the cost of entries and heartbeats shows. */
-const CASES: readonly (readonly [Workload, shards?: number])[] = [
-  ['put'],
-  ['get'],
-  ['txn'],
-  ['txn2'],
-  ['put', 384],
+const CASES: readonly { workload: Workload; shards?: number; warmUpMs?: number }[] = [
+  { workload: 'put' },
+  { workload: 'get' },
+  { workload: 'txn' },
+  { workload: 'txn2' },
+  // Few commands share an entry here, so the cost of entries, ticks and heartbeats shows.
+  { workload: 'put', shards: 384, warmUpMs: 300 },
 ]
 const SOURCES = new URL('../src/', import.meta.url).href
 
@@ -53,9 +53,9 @@ function stepsOf({ ranges }: Profiler.FunctionCoverage): number {
 }
 
 const counted: Record<string, number> = {}
-for (const [workload, shards] of CASES) {
+for (const { workload, shards, warmUpMs = PERIOD_MS } of CASES) {
   const { pass } = await startSimulatedLoad(workload, IN_FLIGHT, KEYS, shards)
-  await pass(PERIOD_MS)
+  await pass(warmUpMs)
   await takeSteps()
   const { done } = await pass(PERIOD_MS)
   const name = shards === undefined ? workload : `${workload}, ${shards} shards`
