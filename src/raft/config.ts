@@ -53,6 +53,12 @@ export interface RaftConfig {
    */
   readonly lazyCommitNotice: boolean
   /**
+   * A heartbeat response triggers an empty append only if the peer lacks an entry from before the
+   * previous round. A response does not wait for the disk, so under load it overtakes the
+   * acknowledgments of newer entries. The loss of a last append is repaired one round later.
+   */
+  readonly lazyProbes: boolean
+  /**
    * Heartbeats and their responses are not emitted as messages, and ticks start no rounds: the
    * caller starts the rounds of all its groups together and sends them in columnar form
    * (coalesced-heartbeats.ts). All replicas of a group must use the same value.

@@ -161,12 +161,18 @@ function resumeReplication(state: RaftState, peer: Progress, index: number): voi
 export function handleHeartbeatResponse(state: RaftState, peer: Progress, round: number): void {
   peer.recentlyActive = true
   peer.resume()
-  // An append or its response may have been lost: send another append.
-  if (peer.match < state.log.lastIndex || peer.state === 'probe') sendAppend(state, peer, true)
+  if (needsAppend(state, peer)) sendAppend(state, peer, true)
   if (round > peer.ackedRound) {
     peer.ackedRound = round
     updateAckedRound(state)
   }
+}
+
+/** Whether the peer has unsent entries, or an append or its response may have been lost. */
+function needsAppend(state: RaftState, peer: Progress): boolean {
+  const { lastIndex } = state.log
+  if (peer.state === 'probe' || peer.next <= lastIndex) return true
+  return peer.match < lastIndex && (!state.config.lazyProbes || peer.match < state.overdueIndex)
 }
 
 function handleSnapshotStatus(state: RaftState, peer: Progress, failed: boolean): void {

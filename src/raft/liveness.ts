@@ -12,6 +12,8 @@ import type { RaftState } from './state.ts'
 /** Starts a heartbeat round at `state.nowMs`. */
 export function beginRound(state: RaftState): void {
   const round = state.rounds.begin(state.nowMs)
+  state.overdueIndex = state.lastIndexAtRound
+  state.lastIndexAtRound = state.log.lastIndex
   const own = state.ownProgress
   if (own !== undefined) own.ackedRound = round
   if (!state.config.coalescedHeartbeats) broadcastHeartbeat(state, round)

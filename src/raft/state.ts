@@ -86,6 +86,10 @@ export class RaftState {
    * the caller.
    */
   roundQueued = false
+  /** The log's last index at the start of the latest heartbeat round. */
+  lastIndexAtRound = 0
+  /** The same for the round before. A peer that lacks this entry may have lost an append. */
+  overdueIndex = 0
 
   // Bound once, so that quorum arithmetic allocates no closures.
   private readonly matchOf = (id: ReplicaId): number => this.progress.get(id)?.match ?? 0

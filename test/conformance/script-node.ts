@@ -63,6 +63,7 @@ export class ScriptNode {
         maxCommittedBytesPerReady: options.maxCommittedBytesPerReady,
         stepDownOnRemoval: options.stepDownOnRemoval,
         lazyCommitNotice: false,
+        lazyProbes: false,
         coalescedHeartbeats: false,
         compareCommits: false,
         // The scripts show etcd's messages, in which a vote request does not wait for the disk.

@@ -64,6 +64,44 @@ describe('raft log replication', () => {
       ])
     })
 
+    describe('with lazyProbes', () => {
+      let leader: TestReplica
+      const respond = () => spans(leader.receive('MsgHeartbeatResp', 2))
+      const round = () => {
+        leader.node.beginRound(0)
+        leader.drain()
+      }
+
+      beforeEach(() => {
+        leader = new TestReplica({ config: { lazyProbes: true, maxInflightMessages: 2 } })
+        leader.lead(2)
+        leader.receive('MsgAppResp', 2, { index: 1 })
+        round()
+        leader.node.propose(Buffer.from('a'))
+        leader.drain()
+      })
+
+      it('probes for an unacknowledged entry from the second round after it', () => {
+        round()
+        assert.deepEqual(respond(), [])
+        round()
+        assert.deepEqual(respond(), [[2, 2, 0]])
+        leader.receive('MsgAppResp', 2, { index: 2 })
+        assert.deepEqual(respond(), [])
+      })
+
+      it('probes at once when the peer responds again after missing rounds', () => {
+        for (let i = 0; i < 5; i++) round()
+        assert.deepEqual(respond(), [[2, 2, 0]])
+      })
+
+      it('probes at once if a full window holds entries back', () => {
+        for (const data of 'bc') leader.node.propose(Buffer.from(data))
+        round()
+        assert.deepEqual(respond(), [[2, 3, 0]])
+      })
+    })
+
     it('ignores a stale rejection while probing', () => {
       const leader = new TestReplica({ entries: log(1, 1, 1), term: 1 })
       leader.lead(2)

@@ -69,6 +69,7 @@ export class SimGroup implements SimObserver {
       readMode: lease ? 'lease' : 'read-index',
       asyncStorageWrites: true,
       lazyCommitNotice: this.chance(0.5),
+      lazyProbes: seed % 2 === 0,
       coalescedHeartbeats: this.chance(0.5),
       maxMessageBytes: this.chance(0.5) ? 60 : 1 << 20,
       maxInflightMessages: this.chance(0.5) ? 2 : 100,

@@ -38,6 +38,7 @@ export function testConfig(id: number, overrides: Partial<RaftConfig> = {}): Raf
     maxCommittedBytesPerReady: Infinity,
     stepDownOnRemoval: true,
     lazyCommitNotice: false,
+    lazyProbes: false,
     coalescedHeartbeats: false,
     compareCommits: true,
     shortCampaigns: 0,

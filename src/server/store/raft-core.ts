@@ -42,6 +42,7 @@ export function newRaftCore(
       maxUncommittedBytes: config.raftMaxUncommitted,
       maxCommittedBytesPerReady: config.raftMaxInflight,
       lazyCommitNotice: true,
+      lazyProbes: true,
       coalescedHeartbeats: true,
       stepDownOnRemoval: true,
       compareCommits: true,

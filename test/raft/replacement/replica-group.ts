@@ -169,6 +169,7 @@ export class ReplicaGroup {
         readMode: 'lease',
         asyncStorageWrites: true,
         lazyCommitNotice: true,
+        lazyProbes: true,
         shortCampaigns: 4,
         disableConfChangeValidation: this.broken === 'change-upon-change',
         random: this.random.fork(),
