@@ -270,6 +270,37 @@ describe('a replica of a shard', () => {
     assert.equal(summary(waiting), 'open')
   })
 
+  describe('given a forget', () => {
+    const forget = (sequence: number) => submit({ kind: 'forget', ids: [id(sequence)] })
+
+    it('adds it to the next entry, and does not count it as backlog until then', async () => {
+      const { lastIndex } = leader.raft
+      const forgets = [forget(1), forget(2)]
+      await cluster.time.pass(400)
+      assert.equal(node.node.store.commitBacklog.length, 0)
+      assert.equal(await done(submit(putOf(3, 'k'))), 'written')
+      assert.deepEqual(forgets.map(summary), ['done', 'done'])
+      assert.equal(leader.raft.lastIndex, lastIndex + 1)
+    })
+
+    it('logs it after half a second, even if it was hibernating and more keep arriving', async () => {
+      await startCluster({ raftHibernateAfter: '100ms' })
+      await cluster.time.until(() => node.node.driver.awakeCount === 1, 'sleep', 120_000)
+      const first = forget(1)
+      await cluster.time.pass(450)
+      const second = forget(2)
+      assert.equal(summary(first), 'open')
+      await cluster.time.pass(150)
+      assert.deepEqual([first, second].map(summary), ['done', 'done'])
+    })
+
+    it('rejects it when it hands over its leadership, so that the gateway sends it on', async () => {
+      const call = forget(1)
+      leader.raft.transferLeader(others()[0]!.node.store.replica(leader.shard)!.id)
+      assert.equal(await done(call), 'NOT_LEADER')
+    })
+  })
+
   describe('with a locked key', () => {
     let preparedAt: number
 
