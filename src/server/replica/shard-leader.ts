@@ -14,6 +14,7 @@ import type { ReleasedLocks } from '../../shard/evaluation/entry-context.ts'
 import type { Batch } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
+import { DeferredForgets } from './deferred-forgets.ts'
 import type { KeyRef } from './hot-keys.ts'
 import { isCommitOrAbort } from './projected-locks.ts'
 import { leadershipLost, notLeader, rangeChanged, type ReplicaContext } from './replica-context.ts'
@@ -30,6 +31,7 @@ export class ShardLeader {
   readonly term: number
   private readonly replica: ReplicaContext
   private readonly proposals: Proposals
+  private readonly forgets: DeferredForgets
   private readonly lockWaiters: LockWaiters
   private readonly reads: LeaderReads
   private readonly watches: ShardWatches
@@ -54,6 +56,7 @@ export class ShardLeader {
     this.proposals = new Proposals(replica, ({ command }) => {
       if (command.kind === 'prepare') this.lockWaiters.released(command.id)
     })
+    this.forgets = new DeferredForgets(this.proposals)
     this.lockWaiters = new LockWaiters(
       retry,
       (command) => this.proposals.hasCopyOf(command),
@@ -88,6 +91,12 @@ export class ShardLeader {
     this.recordRequest()
     if (call.command.kind === 'split') {
       this.split.request(call, call.command)
+      return
+    }
+    if (call.command.kind === 'forget') {
+      this.forgets.add(call, this.replica.environment.monotonic.monotonicMs())
+      // A hibernating replica would get no ticks.
+      this.wake()
       return
     }
     // A command never bypasses a wait queue, even if the key is unlocked right now. Otherwise
@@ -125,7 +134,9 @@ export class ShardLeader {
     if (!this.serving) return
     this.isHeldBack = this.replica.environment.conditions.isResuming()
     if (this.isHeldBack) return
-    this.proposals.closeBatch()
+    const { forgets, proposals } = this
+    if (!forgets.isEmpty && !proposals.isEmpty && proposals.mayPropose) forgets.submit()
+    proposals.closeBatch()
     this.reads.closeRound()
   }
 
@@ -161,6 +172,7 @@ export class ShardLeader {
     if (!this.serving) return
     const rejection = rangeChanged(this.replica)
     this.proposals.rejectOpen(rejection)
+    this.forgets.rejectAll(rejection)
     this.lockWaiters.rejectAll(rejection)
     this.reservations?.rejectAll(rejection)
     this.split.rejectAll(rejection)
@@ -189,6 +201,7 @@ export class ShardLeader {
     if (this.reservations?.isEmpty === true) this.reservations = undefined
     this.reservations?.tick()
     if (!this.split.isIdle) this.split.tryPropose()
+    this.forgets.tick(nowMs)
     // Commands also accumulate during a leadership transfer, which may have failed.
     this.proposals.expedite()
     this.members.tick()
@@ -204,6 +217,7 @@ export class ShardLeader {
       this.serving &&
       machine.locks.isEmpty &&
       this.proposals.isIdle &&
+      this.forgets.isEmpty &&
       this.lockWaiters.isEmpty &&
       this.reservations === undefined &&
       this.reads.isIdle &&
@@ -218,6 +232,7 @@ export class ShardLeader {
     const rejection = leadershipLost(this.replica)
     this.hasEnded = true
     this.proposals.end(rejection)
+    this.forgets.rejectAll(rejection)
     this.lockWaiters.rejectAll(rejection)
     this.reservations?.rejectAll(rejection)
     this.reads.rejectAll(rejection)
@@ -258,8 +273,8 @@ export class ShardLeader {
   }
 
   /**
-   * Whether a commit, abort or forget can piggyback on the next entry instead of paying for its
-   * own. The client has its response before the locks are released, and commands for the same keys
+   * Whether a commit or abort can piggyback on the next entry instead of paying for its own. The
+   * client has its response before the locks are released, and commands for the same keys
    * can follow the commit within one entry. So it is urgent only if a read, a watch or a split is
    * waiting for it. The next tick flushes it at the latest, since a shard with locks does not
    * hibernate. Likewise, the fence of a commit that a reservation has rejected should not delay the
@@ -267,7 +282,7 @@ export class ShardLeader {
    */
   private canPiggyback({ command }: CommandCall): boolean {
     if (command.kind === 'resolve') return this.reservations?.isEmpty === false
-    if (!isCommitOrAbort(command) && command.kind !== 'forget') return false
+    if (!isCommitOrAbort(command)) return false
     const isAwaited = this.reads.hasLockWaiters || !this.watches.isEmpty || !this.split.isIdle
     return !isAwaited && !this.replica.machine.locks.isEmpty
   }
