@@ -169,7 +169,6 @@ export class ReplicaGroup {
         readMode: 'lease',
         asyncStorageWrites: true,
         lazyCommitNotice: true,
-        lazyProbes: true,
         shortCampaigns: 4,
         disableConfChangeValidation: this.broken === 'change-upon-change',
         random: this.random.fork(),
