@@ -29,7 +29,7 @@ export interface System {
 }
 
 export interface LoadableSystem extends System {
-  /** Writes the keys of the `partitioned` variant. From then on, a read that finds nothing fails. */
+  /** Writes the keys of the `partitioned` variant. Afterward, a read that finds nothing fails. */
   readonly load: (keys: number) => Promise<void>
 }
 

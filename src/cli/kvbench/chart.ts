@@ -124,7 +124,7 @@ export function roundTicks(values: readonly number[]): number[] {
 
 function lineOf(points: readonly (Point | undefined)[], color: string): string {
   const line = points.map((point, at) => point && `${points[at - 1] ? 'L' : 'M'}${point.join(' ')}`)
-  // A dot is a line of length 0 with round ends. Without one, a point between two gaps would vanish.
+  // A dot is a line of length 0 with round ends. It shows a point between two gaps.
   const dots = points.map((point) => point && `M${point.join(' ')}h0`)
   const dotWidth = points.length > FEW_POINTS ? 2.5 : 4
   return `<g stroke="${color}" fill="none" stroke-linecap="round" stroke-linejoin="round"><path d="${line.join('')}" stroke-width="1.5"/><path d="${dots.join('')}" stroke-width="${dotWidth}"/></g>`

@@ -6,9 +6,10 @@ import {
   build,
   decodeFromCompressedBase64,
   encodeIntoCompressedBase64,
+  JsHistogram,
   type Histogram,
-  type JsHistogram,
 } from 'hdr-histogram-js'
+import { assert } from '../../base/assert.ts'
 
 /** Latencies are capped at ten minutes. */
 const MICROS_MAX = 600_000_000
@@ -36,10 +37,10 @@ export function inNanoseconds(micros: Histogram): Histogram {
     numberOfSignificantValueDigits: 3,
     useWebAssembly: false,
   })
-  const source = micros as JsHistogram
-  for (let index = 0, left = source.totalCount; left > 0; index++) {
-    const count = source.getCountAtIndex(index)
-    if (count > 0) nanos.recordValueWithCount(source.valueFromIndex(index) * 1000, count)
+  assert(micros instanceof JsHistogram, 'a WebAssembly histogram has no access to its counts')
+  for (let index = 0, left = micros.totalCount; left > 0; index++) {
+    const count = micros.getCountAtIndex(index)
+    if (count > 0) nanos.recordValueWithCount(micros.valueFromIndex(index) * 1000, count)
     left -= count
   }
   return nanos

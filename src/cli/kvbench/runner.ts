@@ -35,7 +35,7 @@ const FILL_IN_FLIGHT = 512
 const FILL_BYTES = 4 * 2 ** 20
 const TOO_SLOW = 'the cluster or this worker cannot keep up: lower --rate or raise --workers'
 const NO_CONTEXT = new Uint8Array()
-/** How often the end of an interval is checked for while no operation completes, in milliseconds. */
+/** Milliseconds between checks for the end of an interval while no operation completes. */
 const INTERVAL_CHECK_MS = 100
 
 /** The load of one client. */
