@@ -1,7 +1,7 @@
 /**
- * Error codes. Every failure that crosses a public boundary (gRPC, SDK, CLI) has one of the codes
+ * Error codes. Every failure that crosses a public boundary (gRPC, HTTP, SDK, CLI) has one of the codes
  * in `ERROR_TABLE`. The table is the single source for the generated error reference
- * (docs/reference/errors.md), for the gRPC status of a response, and for the clients' decision
+ * (docs/reference/errors.md), for the status of a response, and for the clients' decision
  * whether to retry.
  *
  * `retry` is the recommended reaction:
@@ -18,6 +18,11 @@ interface ErrorRow {
   readonly wire: number
   /** gRPC status code of a unary response. */
   readonly grpc: number
+  /**
+   * Status of an HTTP response. Proxies and libraries retry 429 and 502 to 504 on their own, so
+   * those are only for a request that had no effect.
+   */
+  readonly http: number
   /** Whether and how the failed request may be retried. */
   readonly retry: RetryAdvice
   /** kvctl's exit code: 1 failed, 2 usage, 3 not found, 4 conflict, 5 unavailable. */
@@ -44,6 +49,7 @@ export const ERROR_TABLE = {
   NOT_LEADER: row(
     1,
     UNAVAILABLE,
+    503,
     'route',
     5,
     'the replica that received the request is not the leader of its shard',
@@ -51,14 +57,16 @@ export const ERROR_TABLE = {
   STALE_EPOCH: row(
     2,
     UNAVAILABLE,
+    503,
     'route',
     5,
     'the shard was split or its replicas changed after the request was routed',
   ),
-  LOCKED: row(3, ABORTED, 'same-id', 5, 'a prepared transaction holds a lock on the key'),
+  LOCKED: row(3, ABORTED, 503, 'same-id', 5, 'a prepared transaction holds a lock on the key'),
   CONFLICT: row(
     4,
     ABORTED,
+    409,
     'no',
     4,
     'the write conflicts with the current version of the key, or an administrative request ' +
@@ -67,6 +75,7 @@ export const ERROR_TABLE = {
   RETRY: row(
     5,
     ABORTED,
+    409,
     'new-id',
     5,
     'the transaction was aborted by a conflict with a concurrent one and had no effect',
@@ -74,6 +83,7 @@ export const ERROR_TABLE = {
   ALREADY_ANSWERED: row(
     6,
     FAILED_PRECONDITION,
+    409,
     'no',
     1,
     'the client has already acknowledged the outcome of this operation id, which cannot be reused',
@@ -81,6 +91,7 @@ export const ERROR_TABLE = {
   OUTCOME_EXPIRED: row(
     7,
     FAILED_PRECONDITION,
+    410,
     'no',
     1,
     'the operation id has expired: it can no longer take effect, and the outcome of an earlier ' +
@@ -89,6 +100,7 @@ export const ERROR_TABLE = {
   OUTCOME_UNKNOWN: row(
     8,
     UNAVAILABLE,
+    500,
     'resolve',
     5,
     'no response arrived in time, so the write may or may not have taken effect: resolve its ' +
@@ -97,6 +109,7 @@ export const ERROR_TABLE = {
   TXN_TOO_LARGE: row(
     9,
     INVALID_ARGUMENT,
+    413,
     'no',
     2,
     'the transaction or range deletion exceeds a size limit: split it into smaller ones',
@@ -104,6 +117,7 @@ export const ERROR_TABLE = {
   VALUE_TOO_LARGE: row(
     10,
     INVALID_ARGUMENT,
+    413,
     'no',
     2,
     'the encoded value exceeds the maximum value size',
@@ -111,6 +125,7 @@ export const ERROR_TABLE = {
   KEY_INVALID: row(
     11,
     INVALID_ARGUMENT,
+    400,
     'no',
     2,
     'a key is empty or longer than the keyBytes limit',
@@ -118,14 +133,23 @@ export const ERROR_TABLE = {
   TYPE_MISMATCH: row(
     12,
     FAILED_PRECONDITION,
+    409,
     'no',
     1,
     'the stored value does not have the type that the operation requires',
   ),
-  OVERFLOW: row(13, OUT_OF_RANGE, 'no', 1, 'the result does not fit in a signed 64-bit integer'),
+  OVERFLOW: row(
+    13,
+    OUT_OF_RANGE,
+    409,
+    'no',
+    1,
+    'the result does not fit in a signed 64-bit integer',
+  ),
   SNAPSHOT_TOO_OLD: row(
     14,
     OUT_OF_RANGE,
+    410,
     'no',
     1,
     'the history at the requested timestamp is no longer available: use a newer timestamp',
@@ -133,6 +157,7 @@ export const ERROR_TABLE = {
   OVERLOADED: row(
     15,
     RESOURCE_EXHAUSTED,
+    429,
     'same-id',
     5,
     'the request was rejected because of overload or a resource limit: retry with backoff',
@@ -140,6 +165,7 @@ export const ERROR_TABLE = {
   DISK_FULL: row(
     16,
     RESOURCE_EXHAUSTED,
+    507,
     'no',
     5,
     'the write was rejected because disks are nearly full, and had no effect: free space or add nodes',
@@ -147,6 +173,7 @@ export const ERROR_TABLE = {
   NO_QUORUM: row(
     17,
     UNAVAILABLE,
+    503,
     'same-id',
     5,
     'the shard has no reachable leader: an election is in progress, or a majority of its ' +
@@ -155,6 +182,7 @@ export const ERROR_TABLE = {
   DEADLINE: row(
     18,
     DEADLINE_EXCEEDED,
+    503,
     'same-id',
     5,
     'the deadline passed and the request had no effect',
@@ -162,6 +190,7 @@ export const ERROR_TABLE = {
   UNAUTHENTICATED: row(
     19,
     UNAUTHENTICATED,
+    401,
     'no',
     1,
     'the credentials are missing, invalid or expired',
@@ -169,6 +198,7 @@ export const ERROR_TABLE = {
   PERMISSION_DENIED: row(
     20,
     PERMISSION_DENIED,
+    403,
     'no',
     1,
     'the user does not have the permission that the request requires',
@@ -176,21 +206,24 @@ export const ERROR_TABLE = {
   INVALID_ARGUMENT: row(
     21,
     INVALID_ARGUMENT,
+    400,
     'no',
     2,
     'the request is malformed or has an invalid argument',
   ),
-  KEYSPACE_UNKNOWN: row(22, NOT_FOUND, 'no', 3, 'the keyspace does not exist'),
+  KEYSPACE_UNKNOWN: row(22, NOT_FOUND, 404, 'no', 3, 'the keyspace does not exist'),
   NOT_FOUND: row(
     23,
     NOT_FOUND,
+    404,
     'no',
     3,
-    'the named resource (such as a node, shard, task, user or role) does not exist',
+    'the named resource (such as a key, node, shard, task, user or role) does not exist',
   ),
   ALREADY_EXISTS: row(
     24,
     ALREADY_EXISTS,
+    409,
     'no',
     4,
     'the resource to be created (such as a keyspace, user or role) already exists',
@@ -198,6 +231,7 @@ export const ERROR_TABLE = {
   CLOCK_AHEAD: row(
     25,
     INVALID_ARGUMENT,
+    400,
     'no',
     1,
     'a timestamp in the request is too far ahead of cluster time: check the clock of the client',
@@ -205,6 +239,7 @@ export const ERROR_TABLE = {
   QUOTA_EXCEEDED: row(
     26,
     RESOURCE_EXHAUSTED,
+    507,
     'no',
     1,
     'the keyspace has exceeded its quota: delete data or raise the quota',
@@ -212,14 +247,16 @@ export const ERROR_TABLE = {
   UNIMPLEMENTED: row(
     27,
     UNIMPLEMENTED,
+    501,
     'no',
     1,
     'the server or the cluster version does not support the request: upgrade the cluster',
   ),
-  SHUTTING_DOWN: row(28, UNAVAILABLE, 'route', 5, 'the node is shutting down'),
+  SHUTTING_DOWN: row(28, UNAVAILABLE, 503, 'route', 5, 'the node is shutting down'),
   ANSWER_TOO_LARGE: row(
     30,
     RESOURCE_EXHAUSTED,
+    413,
     'no',
     2,
     'the response would exceed the size limit, and the request had no effect: request less data ' +
@@ -228,6 +265,7 @@ export const ERROR_TABLE = {
   WRONG_CLUSTER: row(
     31,
     FAILED_PRECONDITION,
+    400,
     'no',
     1,
     'the node belongs to a different cluster than the client expects; the request had no effect',
@@ -235,21 +273,30 @@ export const ERROR_TABLE = {
   PATCH_FAILED: row(
     32,
     FAILED_PRECONDITION,
+    409,
     'no',
     4,
     'a test of the patch failed, or one of its paths does not exist; the document is unchanged',
   ),
-  INTERNAL: row(29, INTERNAL, 'no', 1, 'an unexpected error occurred in the server: see its log'),
+  INTERNAL: row(
+    29,
+    INTERNAL,
+    500,
+    'no',
+    1,
+    'an unexpected error occurred in the server: see its log',
+  ),
 } as const satisfies Record<string, ErrorRow>
 
 function row(
   wire: number,
   grpc: number,
+  http: number,
   retry: RetryAdvice,
   exit: ErrorRow['exit'],
   meaning: string,
 ): ErrorRow {
-  return { wire, grpc, retry, exit, meaning }
+  return { wire, grpc, http, retry, exit, meaning }
 }
 
 /** Identifies the kind of a `RingKvError`. Codes are stable across releases. */

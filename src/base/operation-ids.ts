@@ -14,7 +14,7 @@ import { timestamp, type OperationId } from './ids.ts'
 import { IdSeries } from './id-series.ts'
 
 /** The default and maximum lifetime of an id, in microseconds. */
-const EXPIRY_MICROS = 60_000_000
+export const EXPIRY_MICROS = 60_000_000
 export const EXPIRY_MICROS_MAX = 600_000_000
 /**
  * Microseconds by which an id outlives its call's deadline, so that its outcome can still be

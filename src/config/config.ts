@@ -91,6 +91,11 @@ const shape = {
       'The address on which metrics and health checks are served over HTTP. Disabled by default.',
     value: 'HOST:PORT',
   }),
+  api: setting(z.union([address, z.literal('')], 'expected HOST:PORT').default(''), {
+    description:
+      'The address on which the HTTP API serves data, with the same TLS and permissions as gRPC. Disabled by default.',
+    value: 'HOST:PORT',
+  }),
   metricsKeyspaceNames: setting(yesOrNo.default(false), {
     description:
       'Label metrics with the names of keyspaces instead of their ids, although anybody who can reach the HTTP port can read them. An insecure node always does.',
@@ -385,6 +390,8 @@ export const configSchema = z
       for (const key of missing) issue(key, 'must be given: TLS needs tlsCa, tlsCert and tlsKey')
     } else if (!isLoopback(config.listen)) {
       issue('listen', `plaintext is served on loopback addresses only, not on ${config.listen}`)
+    } else if (config.api !== '' && !isLoopback(config.api)) {
+      issue('api', `plaintext is served on loopback addresses only, not on ${config.api}`)
     }
   })
   .transform((config) => {

@@ -55,6 +55,16 @@ const REQUESTS = [
     'Size of the encoded requests and responses that this node has exchanged with clients.',
     by('direction', ({ meters }) => meters.clientBytes),
   ),
+  counter(
+    'ringkv_http_responses_total',
+    'Responses of the HTTP API, by the class of their status, such as 4xx.',
+    by('status', ({ meters }) => meters.httpResponses),
+  ),
+  gauge(
+    'ringkv_http_connections',
+    'Number of open connections to the HTTP API.',
+    ({ meters }) => meters.httpConnections,
+  ),
   gauge('ringkv_sessions', 'Number of open client sessions.', ({ node }) => node.sessions),
   gauge('ringkv_watches', 'Number of open client watches.', ({ node }) => node.watches),
   gauge(

@@ -21,6 +21,7 @@ const REJECTION_REASONS = [
   'WORK_BOUND',
 ] as const
 const SHARD_COUNTS = ['1', '2', '3-4', '5-8', '9+'] as const
+const STATUS_CLASSES = ['2xx', '3xx', '4xx', '5xx'] as const
 const DIRECTIONS = ['sent', 'received'] as const
 
 function recordOf<Key extends string, Value>(
@@ -41,6 +42,8 @@ export function totalOf(counts: Readonly<Record<string, number>>): number {
 export class Meters {
   readonly requests = new RequestMeters()
   readonly clientBytes = counters(DIRECTIONS)
+  readonly httpResponses = counters(STATUS_CLASSES)
+  httpConnections = 0
   slowRequests = 0
   /** One command of each Raft entry is measured. */
   readonly writeStages = recordOf(WRITE_STAGES, () => new Histogram())
@@ -60,6 +63,10 @@ export class Meters {
   /** Point reads that were served from memory, and those that needed the engine. */
   readonly cacheReads = counters(['hit', 'miss'])
   failedLogins = 0
+
+  httpResponded(status: number): void {
+    this.httpResponses[STATUS_CLASSES[Math.floor(status / 100) - 2]!]++
+  }
 
   transactionStarted(shards: number): void {
     const bucket = Math.min(Math.ceil(Math.log2(Math.max(1, shards))), SHARD_COUNTS.length - 1)

@@ -6,7 +6,7 @@ import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js'
 import type { RingKvError } from '../../base/errors.ts'
 import type { CertificateId } from '../../security/certificate-id.ts'
 import { expiryOf, peerNameOf } from '../../security/subject.ts'
-import { verifiedPeerOf } from './verified-peer.ts'
+import { verifiedPeerOf, type VerifiedPeer } from './verified-peer.ts'
 
 export interface CallerCredentials {
   /** The name in the client certificate, if a trusted CA has signed it; otherwise undefined. */
@@ -48,14 +48,20 @@ const BEARER_TOKEN = /^bearer +(.*)/i
 export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'>
 
 export function credentialsOf(call: Call): CallerCredentials {
-  const peer = verifiedPeerOf(call)
   const [authorization = ''] = call.metadata.get(AUTHORIZATION)
-  const text = String(authorization)
+  return credentialsFrom(verifiedPeerOf(call), String(authorization))
+}
+
+/** @param authorization the value of the header of that name; empty = none */
+export function credentialsFrom(
+  peer: VerifiedPeer | undefined,
+  authorization: string,
+): CallerCredentials {
   return {
     certificate: peerNameOf(peer?.certificate),
     untilMs: peer === undefined ? 0 : expiryOf(peer.certificate),
     certificateId: peer?.id,
-    token: BEARER_TOKEN.exec(text)?.[1] ?? '',
+    token: BEARER_TOKEN.exec(authorization)?.[1] ?? '',
   }
 }
 

@@ -8,7 +8,7 @@
  * cannot starve Raft or placement traffic. Without TLS, nodes and clients cannot be distinguished.
  */
 import type { ServerHttp2Session } from 'node:http2'
-import type { Socket } from 'node:net'
+import type { Server as NetServer, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Server, ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
@@ -54,7 +54,7 @@ type Stage = 'handshake' | 'client' | 'node'
 export class ConnectionGuard {
   private readonly options: ConnectionGuardOptions
   private readonly counts = new Map<string, number>()
-  /** The stage of each connection, by remote address and port. */
+  /** The stage of each connection, by its `socketName`. */
   private readonly connections = new Map<string, Stage>()
   private readonly unfinished: EvictingBudget<Receiving>
   /** Calls without a complete message that are new or have received data since the last check. */
@@ -101,23 +101,38 @@ export class ConnectionGuard {
   /** Call this once the server is listening. */
   watch(server: Server): void {
     for (const listener of http2ServersOf(server)) {
-      listener.on('connection', (socket: Socket) => this.connected(socket))
-      listener.on('secureConnection', (socket: TLSSocket) => {
-        // The TLS handshake also accepts untrusted certificates, whose contents mean nothing.
-        if (!socket.authorized) return
-        const { revocations } = this.options
-        const certificate = socket.getPeerCertificate()
-        // A connection with a revoked certificate counts as a client, and gets an error at its
-        // first call.
-        if (revocations.has(certificate)) return
-        revocations.watch(socket)
-        if (isNodeCertificate(certificate)) this.move(socket, 'node')
-      })
-      listener.on('tlsClientError', (error: Error, { remoteAddress = '' }: TLSSocket) => {
-        this.options.log({ kind: 'handshake-failed', peer: remoteAddress, reason: error.message })
-      })
+      this.watchSockets(listener)
       listener.on('session', (session: ServerHttp2Session) => this.onSession(session))
     }
+  }
+
+  /** Counts the connections of a server. Unless it serves gRPC, it must call `admitClient`. */
+  watchSockets(listener: NetServer): void {
+    listener.on('connection', (socket: Socket) => this.connected(socket))
+    listener.on('secureConnection', (socket: TLSSocket) => {
+      // The TLS handshake also accepts untrusted certificates, whose contents mean nothing.
+      if (!socket.authorized) return
+      const { revocations } = this.options
+      const certificate = socket.getPeerCertificate()
+      // A connection with a revoked certificate counts as a client, and gets an error at its
+      // first call.
+      if (revocations.has(certificate)) return
+      revocations.watch(socket)
+      if (isNodeCertificate(certificate)) this.move(socket, 'node')
+    })
+    listener.on('tlsClientError', (error: Error, { remoteAddress = '' }: TLSSocket) => {
+      this.options.log({ kind: 'handshake-failed', peer: remoteAddress, reason: error.message })
+    })
+  }
+
+  /**
+   * Ends the handshake of a connection. Returns false if its address has too many, and the caller
+   * must close it.
+   */
+  admitClient(socket: Socket): boolean {
+    if (this.connections.get(socketName(socket)) !== 'handshake') return true
+    this.move(socket, 'client')
+    return this.isWithinLimit(socket.remoteAddress ?? '', 'client')
   }
 
   private connected(socket: Socket): void {
@@ -129,9 +144,9 @@ export class ConnectionGuard {
       this.count(address, this.connections.get(name)!, -1)
       this.connections.delete(name)
     })
+    if (this.isWithinLimit(address, 'handshake')) return
     // Deferred: grpc-js is about to set up the connection, and fails on a closed socket.
-    const close = () => this.options.scheduler.endOfTurn(() => socket.destroy())
-    this.checkCount(address, 'handshake', close)
+    this.options.scheduler.endOfTurn(() => socket.destroy())
   }
 
   private onSession(session: ServerHttp2Session): void {
@@ -140,9 +155,7 @@ export class ConnectionGuard {
     session.once('close', () => timer.cancel())
     session.once('remoteSettings', () => {
       timer.cancel()
-      if (this.connections.get(socketName(socket)) !== 'handshake') return
-      this.move(socket, 'client')
-      this.checkCount(socket.remoteAddress ?? '', 'client', () => session.destroy())
+      if (!this.admitClient(socket)) session.destroy()
     })
   }
 
@@ -156,17 +169,17 @@ export class ConnectionGuard {
     this.connections.set(name, to)
   }
 
-  private checkCount(address: string, stage: Stage, close: () => void): void {
+  private isWithinLimit(address: string, stage: Stage): boolean {
     const { limits, log, scheduler } = this.options
     const count = this.counts.get(`${stage} ${address}`) ?? 0
-    if (count <= limits.perAddress) return
+    if (count <= limits.perAddress) return true
     if (!this.isLogged) {
       // Rate-limited, so that clients cannot flood the log.
       this.isLogged = true
       scheduler.after(LOG_EVERY_MS, () => (this.isLogged = false))
       log({ kind: 'too-many-connections', peer: address })
     }
-    close()
+    return false
   }
 
   private count(address: string, stage: Stage, by: number): void {

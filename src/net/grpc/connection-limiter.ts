@@ -5,7 +5,7 @@
  * are full.
  */
 import type { ServerHttp2Session } from 'node:http2'
-import type { Socket } from 'node:net'
+import type { Server as NetServer, Socket } from 'node:net'
 import type { Server, ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -71,11 +71,24 @@ export class ConnectionLimiter {
   /** Call this once the server is listening. */
   watch(server: Server): void {
     for (const listener of http2ServersOf(server)) {
-      // Prepended, because without TLS the library's own listener emits `session` synchronously.
-      listener.prependListener('connection', (socket: Socket) => this.connected(socket))
+      this.watchSockets(listener)
       listener.on('session', (session: ServerHttp2Session) => this.onSession(session))
-      listener.on('error', this.options.acceptFailed)
     }
+  }
+
+  /** Counts the connections of a server. Unless it serves gRPC, it must call `admitClient`. */
+  watchSockets(listener: NetServer): void {
+    // Prepended, because without TLS the library's own listener emits `session` synchronously.
+    listener.prependListener('connection', (socket: Socket) => this.connected(socket))
+    listener.on('error', this.options.acceptFailed)
+  }
+
+  /** Returns whether the connection has a client slot now. If not, the caller must close it. */
+  admitClient(socket: Socket): boolean {
+    const connection = this.byName.get(socketName(socket))
+    if (connection !== undefined && this.slots.admitClient(connection)) return true
+    this.options.rejected()
+    return false
   }
 
   private connected(socket: Socket): void {
@@ -130,9 +143,9 @@ export class ConnectionLimiter {
   }
 }
 
-/** The remote address and port. */
-export function socketName({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress}:${remotePort}`
+/** Identifies a connection. A client may use one of its ports for several ports of this node. */
+export function socketName({ remoteAddress, remotePort, localPort }: Socket): string {
+  return `${remoteAddress}:${remotePort} ${localPort}`
 }
 
 function pathsOf(service: Readonly<Record<string, { readonly path: string }>>): Set<string> {

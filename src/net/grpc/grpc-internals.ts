@@ -4,10 +4,17 @@
  * A client needs them to close a connection whose peer is no longer trusted. The tests in
  * test/net/grpc and test/net/peer/node-certificates.test.ts fail if these private fields change.
  */
-import { constants, type Http2Server, type Http2Session, type ServerHttp2Stream } from 'node:http2'
+import {
+  constants,
+  type Http2Server,
+  type Http2Session,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { ChannelCredentials, Server, ServerInterceptingCallInterface } from '@grpc/grpc-js'
+import { assert } from '../../base/assert.ts'
 
 /** The receiving side of a server call. */
 export interface Receiving {
@@ -27,9 +34,48 @@ export function http2ServersOf(server: Server): readonly Http2Server[] {
   return [...http2Servers.keys()]
 }
 
-/** A `grpc-timeout` has at most eight digits, so only these units can overflow. */
-const LONG_TIMEOUT = /^(\d{1,8})\s*([HMS])/
-const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000 }
+const TIMEOUT = /^(\d{1,8})\s*([HMSmun])/
+const UNIT_MS: Readonly<Record<string, number>> = {
+  H: 3_600_000,
+  M: 60_000,
+  S: 1000,
+  m: 1,
+  u: 1e-3,
+  n: 1e-6,
+}
+
+/** The timeout of a call, in milliseconds; undefined if it has none, or an invalid one. */
+export function grpcTimeoutMs(headers: IncomingHttpHeaders): number | undefined {
+  const match = TIMEOUT.exec(String(headers['grpc-timeout']))
+  return match === null ? undefined : Number(match[1]) * UNIT_MS[match[2]!]!
+}
+
+/** Passes each new stream to `intercept`. grpc-js sees it only when `serve` is called. */
+export function interceptStreams(
+  server: Server,
+  intercept: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, serve: () => void) => void,
+): void {
+  for (const listener of http2ServersOf(server)) {
+    const own = listener.listeners('stream') as ((...event: unknown[]) => void)[]
+    assert(own.length === 1, 'only grpc-js may listen for streams yet')
+    listener.removeAllListeners('stream').on('stream', (stream, headers) => {
+      intercept(stream, headers, () => own[0]!(stream, headers))
+    })
+  }
+}
+
+/**
+ * Stops or resumes reading from a connection. An HTTP/2 session reads directly from the handle of
+ * its socket, and has no public way to pause.
+ */
+export function setReading(session: Http2Session, isReading: boolean): void {
+  if (session.destroyed) return
+  const { _handle: handle } = session.socket as {
+    _handle?: Record<'readStart' | 'readStop', () => void> | null
+  }
+  if (isReading) handle?.readStart()
+  else handle?.readStop()
+}
 
 /**
  * grpc-js keeps 31 bits of a deadline's milliseconds, so one beyond 24 days wraps around and may
@@ -38,9 +84,7 @@ const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 
 export function acceptLongDeadlines(server: Server): void {
   for (const listener of http2ServersOf(server)) {
     listener.prependListener('stream', (_stream, headers) => {
-      const match = LONG_TIMEOUT.exec(String(headers['grpc-timeout']))
-      const isLong = match !== null && Number(match[1]) * UNIT_MS[match[2]!]! >= 2 ** 31
-      if (isLong) delete headers['grpc-timeout']
+      if ((grpcTimeoutMs(headers) ?? 0) >= 2 ** 31) delete headers['grpc-timeout']
     })
   }
 }

@@ -10,7 +10,12 @@ import { contextOptionsOf, type TlsMaterial, type TrustedOnly } from '../../secu
 import { watchSecured } from './grpc-internals.ts'
 import { REVOKED, type Revocations } from './revocations.ts'
 
-const HANDSHAKE_TIMEOUT_MS = 5_000
+/** A client without a trusted certificate connects as unauthenticated; see verified-peer.ts. */
+export const SERVER_HANDSHAKE = {
+  requestCert: true,
+  rejectUnauthorized: false,
+  handshakeTimeout: 5_000,
+}
 /** Explicit, because the default of Node.js depends on `NODE_TLS_REJECT_UNAUTHORIZED`. */
 const VERIFY_SERVER = { rejectUnauthorized: true }
 
@@ -79,9 +84,7 @@ function hostNamed(name: string): string {
 /** Server credentials that can be rotated. New connections use the latest material. */
 export class TlsServerCredentials extends ServerCredentials {
   constructor(material: TlsMaterial) {
-    // A client without a trusted certificate connects as unauthenticated; see verified-peer.ts.
-    const handshake = { requestCert: true, rejectUnauthorized: false }
-    super({ ...handshake, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, contextOptionsOf(material))
+    super({ ...SERVER_HANDSHAKE }, contextOptionsOf(material))
   }
 
   renew(material: TlsMaterial): void {

@@ -28,7 +28,8 @@ export function verifiedPeerOf(call: object): VerifiedPeer | undefined {
   return PEERS.get(session)
 }
 
-function verifiedPeerOn(socket: TLSSocket): VerifiedPeer | undefined {
+/** Undefined without a trusted certificate. */
+export function verifiedPeerOn(socket: TLSSocket): VerifiedPeer | undefined {
   if (!socket.authorized) return undefined
   const certificate = socket.getPeerCertificate()
   const id = idOfPeer(certificate)

@@ -32,7 +32,7 @@ export interface KvServiceOptions extends SessionServerOptions {
   readonly clock: Clock
 }
 
-type RequestBody = NonNullable<wire.Request['body']>
+export type RequestBody = NonNullable<wire.Request['body']>
 type ResponseBody = Exclude<NonNullable<wire.Response['body']>, 'error'>
 type UnaryCall = ServerUnaryCall<unknown, unknown>
 type ScanCall = ServerWritableStream<wire.ScanRequest, EncodedResponse>
@@ -46,45 +46,61 @@ const ONLY_ID = 1
  */
 const TIMEOUT_MS_MIN = 0.5
 
+type Bodies = readonly [request: RequestBody, response: ResponseBody]
+
+const WRITE_METHODS = Object.fromEntries(
+  WRITE_KINDS.map((kind): [string, Bodies] => [
+    kind[0]!.toUpperCase() + kind.slice(1),
+    [kind, 'written'],
+  ]),
+) as Record<Capitalize<WriteKind>, Bodies>
+
+/** For each unary method, the fields of `Request` and `Response` that its messages stand for. */
+export const UNARY_METHODS = {
+  ...WRITE_METHODS,
+  Get: ['get', 'get'],
+  BatchGet: ['batchGet', 'batchGet'],
+  ScanPage: ['scan', 'scan'],
+  ListLength: ['listLength', 'listRange'],
+  ListRange: ['listRange', 'listRange'],
+  ListWait: ['listWait', 'listWait'],
+  DeleteRange: ['deleteRange', 'rangeDeleted'],
+  BatchPut: ['batchPut', 'batchPut'],
+  Transact: ['transact', 'transact'],
+  Begin: ['begin', 'begin'],
+  Commit: ['commit', 'transact'],
+  Resolve: ['resolve', 'resolve'],
+  Reserve: ['reserve', 'reserve'],
+  RenewReservation: ['renew', 'reservation'],
+  ReleaseReservation: ['release', 'reservation'],
+  Conflicts: ['conflicts', 'conflicts'],
+  History: ['history', 'history'],
+} as const satisfies Record<string, Bodies>
+
 /** The implementation to add to a server together with `KV_SERVICE`. */
 export function kvService(
   handler: SessionHandler,
   options: KvServiceOptions,
 ): Handlers<typeof KV_SERVICE> {
-  const unary = (request: RequestBody, response: ResponseBody) => {
+  const unary = ([request, response]: Bodies) => {
     return (call: UnaryCall, callback: sendUnaryData<unknown>) => {
       new UnaryRequester(call, response, callback).start(handler, request, options)
     }
   }
-  const methodOf = (kind: WriteKind) => kind[0]!.toUpperCase() + kind.slice(1)
-  const writes = WRITE_KINDS.map((kind) => [methodOf(kind), unary(kind, 'written')])
+  const methods = Object.entries(UNARY_METHODS).map(([name, bodies]) => [name, unary(bodies)])
   return {
     Session: (call: ServerDuplexStream<Buffer, Buffer>) => serveSession(call, handler, options),
-    Get: unary('get', 'get'),
-    BatchGet: unary('batchGet', 'batchGet'),
-    ScanPage: unary('scan', 'scan'),
     Scan: (call: ScanCall) => new StreamRequester(call, scanStep).start(handler, options),
     Watch: (call: WatchCall) => new StreamRequester(call, watchStep).start(handler, options),
-    ...(Object.fromEntries(writes) as Record<Capitalize<WriteKind>, ReturnType<typeof unary>>),
-    ListLength: unary('listLength', 'listRange'),
-    ListRange: unary('listRange', 'listRange'),
-    ListWait: unary('listWait', 'listWait'),
-    DeleteRange: unary('deleteRange', 'rangeDeleted'),
-    BatchPut: unary('batchPut', 'batchPut'),
-    Transact: unary('transact', 'transact'),
-    Begin: unary('begin', 'begin'),
-    Commit: unary('commit', 'transact'),
-    Resolve: unary('resolve', 'resolve'),
-    Reserve: unary('reserve', 'reserve'),
-    RenewReservation: unary('renew', 'reservation'),
-    ReleaseReservation: unary('release', 'reservation'),
-    Conflicts: unary('conflicts', 'conflicts'),
-    History: unary('history', 'history'),
+    ...(Object.fromEntries(methods) as Record<
+      keyof typeof UNARY_METHODS,
+      ReturnType<typeof unary>
+    >),
   }
 }
 
 /** The request that a session would have carried. */
-function requestOf(body: RequestBody, message: unknown, timeoutMs: number): wire.Request {
+export function requestOf(body: RequestBody, message: unknown, timeoutMs: number): wire.Request {
   const request = new wire.Request({ id: ONLY_ID, timeoutMs })
   Object.assign(request, { [body]: message, body })
   return request

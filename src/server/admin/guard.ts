@@ -18,6 +18,7 @@ import { ADMIN_PERMISSIONS } from '../access/admin-permissions.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { Node } from '../node/node.ts'
 import { auditEntryOf, type Audit } from './audit.ts'
+import { auditLogin } from './audit-login.ts'
 import { AuditSampler } from './audit-sampler.ts'
 import { idOfInvitation } from './invitation-id.ts'
 
@@ -98,7 +99,10 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
 
   /** Audits the RPCs that are open to unauthenticated callers. */
   function auditOpenCall(call: Call, code: 'ok' | ErrorCode): void {
-    if (name === 'Login') auditLogin(call, code)
+    if (name === 'Login') {
+      const { user } = call.request as wire.LoginRequest
+      auditLogin(audit, access.denials, { user, address: call.getPeer(), code })
+    }
     if (name === 'TakeInvitation') auditInvitation(call, code)
   }
 
@@ -108,19 +112,6 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     const target = { invitation: idOfInvitation(secretHash) }
     if (code === 'ok') audit?.write({ ...entry, subject: '', target, outcome: code })
     else access.denials.notify({ ...entry, user: '', code, reason: 'the join token is invalid' })
-  }
-
-  /**
-   * Failed logins are logged as denials, which are rate-limited, because any caller can cause many.
-   */
-  function auditLogin(call: Call, code: 'ok' | ErrorCode): void {
-    const { user = '' } = call.request as wire.LoginRequest.$Properties
-    const entry = { address: call.getPeer(), action: name }
-    if (code === 'ok') audit?.write({ ...entry, subject: user ?? '', outcome: code })
-    else if (code === 'OVERLOADED') {
-      // Cheap to cause. Without the claimed name, the audit log aggregates them by address.
-      access.denials.notify({ ...entry, user: '', code, reason: 'the login was rate-limited' })
-    } else access.denials.notify({ ...entry, user: user ?? '', code, reason: 'the login failed' })
   }
 }
 

@@ -3,6 +3,7 @@
  * transaction runner coordinates multi-shard work, and the router delivers each request to its
  * shard's leader, locally or by forwarding it to a peer.
  */
+import type { Meters } from '../../metrics/meters.ts'
 import { SlowRequests } from '../../metrics/slow-requests.ts'
 import type { ClientTraffic } from '../../net/session/client-traffic.ts'
 import { AccessControl } from '../access/access-control.ts'
@@ -36,6 +37,7 @@ export class RequestPath {
   readonly slow: SlowRequests
   /** Where the network layer counts what the gateway does not see. */
   readonly traffic: ClientTraffic
+  readonly meters: Meters
 
   constructor(context: NodeContext, peers: Peers, store: Store) {
     const { self, config, environment, cluster, transport, meters } = context
@@ -43,6 +45,7 @@ export class RequestPath {
     const { time } = peers
     const slowMs = config.slowRequest === 0 ? Infinity : config.slowRequest
     this.slow = new SlowRequests((fields) => log('warn', 'slow request', fields))
+    this.meters = meters
     this.traffic = {
       bytes: meters.clientBytes,
       rejected: (body, code) =>

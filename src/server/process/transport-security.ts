@@ -13,6 +13,7 @@ import { RevokedSet } from '../../security/certificate-id.ts'
 import { readNodeCredentials } from '../../security/credentials.ts'
 import { checkHandshake } from '../../security/handshake.ts'
 import { RenewedCredentials, type RenewalOptions } from '../../security/renewal.ts'
+import type { TlsMaterial } from '../../security/tls-options.ts'
 import type { Audit } from '../admin/audit.ts'
 import type { NodeEnvironment, ProcessAlarm } from '../context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
@@ -33,6 +34,8 @@ export interface TransportSecurity {
   readonly revocations: Revocations
   readonly certificates: NodeEnvironment['certificates']
   readonly serverCredentials: ServerCredentials
+  /** Calls `use` with the TLS files, now and after every reload. Without TLS it is never called. */
+  followMaterial(use: (material: TlsMaterial) => void): void
   /**
    * Credentials for dialing a peer. Read this for each connection, because a reload replaces them.
    */
@@ -63,6 +66,7 @@ export async function openTransportSecurity(
       certificates: undefined,
       serverCredentials,
       dialCredentials,
+      followMaterial: () => undefined,
       ...noCertificates,
     }
   }
@@ -70,12 +74,14 @@ export async function openTransportSecurity(
     const target = { tlsCa, tlsCert, tlsKey, ...detail }
     audit?.write({ subject: 'node', address: '', action: 'renew certificate', target, outcome })
   }
+  const followers: ((material: TlsMaterial) => void)[] = []
   const renewed = await renewedCredentials({
     files: { ca: tlsCa, certificate: tlsCert, key: tlsKey },
     read: (files) => readNodeCredentials(files, nowMs(), [hostOfAddress(advertise)]),
     verify: (read) => checkHandshake(read, 'node', `the certificate ${tlsCert}`),
     onRenewed: (next) => {
       serverCredentials.renew(next)
+      for (const use of followers) use(next)
       dialCredentials = peerCredentials(next, revocations)
       log('info', 'new connections use the new certificate', { expires: next.expires })
       record('ok', { expires: next.expires })
@@ -110,6 +116,10 @@ export async function openTransportSecurity(
       },
     },
     serverCredentials,
+    followMaterial: (use) => {
+      followers.push(use)
+      use(renewed.current)
+    },
     get dialCredentials() {
       return dialCredentials
     },

@@ -1,0 +1,173 @@
+/**
+ * Admission control for calls that carry one request: unary gRPC and HTTP. Unlike the SDK, their
+ * clients do not hold back, and receiving such a call costs about as much as executing it.
+ *
+ * Calls start in order of arrival, a limited number in each event-loop turn, so that Raft runs in
+ * between. The others wait here and not in socket buffers, where their delay could not be measured.
+ * The queue absorbs a burst. Once it is both long and slow, new calls are refused before any work
+ * is done for them.
+ */
+import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
+import { rejectionError, type RingKvError } from '../../base/errors.ts'
+
+export interface WaitingCall {
+  /** How long its client waits for the response, in milliseconds. */
+  readonly timeoutMs: number
+  /** Bytes of its message that have arrived and are not read yet. */
+  bufferedBytes(): number
+  /** Runs the call, which must call `finished` exactly once. Must not throw. */
+  start(finished: () => void, waitedMs: number): void
+  /** Responds with `overloaded()`. Must not throw. */
+  refuse(): void
+}
+
+export interface AdmissionOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly scheduler: Scheduler
+  /** The memory for running calls, and the same again for waiting ones, in bytes. */
+  readonly bytesMax: number
+}
+
+const STARTS_PER_TURN = 128
+/**
+ * This many commands share one Raft round, so running more calls only adds latency. A queue of up
+ * to this length is no overload either: clients with a fixed concurrency cause it.
+ */
+const CONCURRENCY = 1024
+/**
+ * A call counts against `CONCURRENCY` for one to two times this many milliseconds. One that takes
+ * longer waits for a lock or a leader, and must not keep out the calls for other shards.
+ */
+const GENERATION_MS = 1000
+/** A long queue refuses new calls once its oldest has waited this many milliseconds. */
+const DELAY_MS_MAX = 250
+/** The share of its timeout for which a call may wait. The rest is for its execution. */
+const TIMEOUT_SHARE = 0.5
+/** Estimated memory of a call's stream and library objects, in bytes. */
+const CALL_BYTES = 8192
+/** How often a queue is checked while no call finishes, in milliseconds. */
+const RECHECK_MS = 20
+const RETRY_AFTER_MS = 250
+
+export function overloaded(): RingKvError {
+  const message = 'this node receives more requests than it can serve in time: retry with backoff'
+  return rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
+}
+
+interface Queued {
+  readonly call: WaitingCall
+  readonly sinceMs: number
+}
+
+/** The running calls that started in one interval of `GENERATION_MS`. */
+interface Generation {
+  readonly number: number
+  running: number
+}
+
+export class Admission {
+  private readonly options: AdmissionOptions
+  /** The limit on running calls, and on waiting ones. */
+  private readonly callsMax: number
+  private readonly queue: Queued[] = []
+  private running = 0
+  private current: Generation = { number: 0, running: 0 }
+  private previous: Generation | undefined
+  private startedInTurn = 0
+  private isTurnScheduled = false
+  private recheck: Timer | undefined
+
+  constructor(options: AdmissionOptions) {
+    this.options = options
+    this.callsMax = Math.max(CONCURRENCY, Math.floor(options.bytesMax / CALL_BYTES))
+  }
+
+  /** The number of calls that have not started yet. */
+  get waiting(): number {
+    return this.queue.length
+  }
+
+  /** Starts or refuses the call, now or later. */
+  submit(call: WaitingCall): void {
+    const { queue } = this
+    const nowMs = this.options.clock.monotonicMs()
+    if (queue.length === 0 && this.mayStart(nowMs)) {
+      this.start(call, 0)
+      return
+    }
+    const delayMs = nowMs - (queue[0]?.sinceMs ?? nowMs)
+    const isStanding = queue.length >= CONCURRENCY && delayMs >= DELAY_MS_MAX
+    if (isStanding || isTooLate(call, delayMs) || queue.length >= this.callsMax) call.refuse()
+    else {
+      queue.push({ call, sinceMs: nowMs })
+      this.scheduleTurn()
+    }
+  }
+
+  private mayStart(nowMs: number): boolean {
+    const number = Math.floor(nowMs / GENERATION_MS)
+    if (number !== this.current.number) {
+      this.previous = number === this.current.number + 1 ? this.current : undefined
+      this.current = { number, running: 0 }
+    }
+    const recent = this.current.running + (this.previous?.running ?? 0)
+    const hasRoom = recent < CONCURRENCY && this.running < this.callsMax
+    return hasRoom && this.startedInTurn < STARTS_PER_TURN
+  }
+
+  private start(call: WaitingCall, waitedMs: number): void {
+    const generation = this.current
+    generation.running++
+    this.running++
+    this.startedInTurn++
+    this.scheduleTurn()
+    call.start(() => {
+      generation.running--
+      this.running--
+      if (this.queue.length > 0) this.scheduleTurn()
+    }, waitedMs)
+  }
+
+  private scheduleTurn(): void {
+    if (this.isTurnScheduled) return
+    this.isTurnScheduled = true
+    this.options.scheduler.endOfTurn(this.endTurn)
+  }
+
+  private readonly endTurn = (): void => {
+    this.isTurnScheduled = false
+    this.startedInTurn = 0
+    if (this.queue.length === 0) return
+    this.startWaiting()
+    this.limitBufferedBytes()
+    if (this.queue.length === 0 || this.startedInTurn > 0) return
+    this.recheck ??= this.options.scheduler.after(RECHECK_MS, () => {
+      this.recheck = undefined
+      this.scheduleTurn()
+    })
+  }
+
+  private startWaiting(): void {
+    const nowMs = this.options.clock.monotonicMs()
+    let taken = 0
+    for (const { call, sinceMs } of this.queue) {
+      if (isTooLate(call, nowMs - sinceMs)) call.refuse()
+      else if (this.mayStart(nowMs)) this.start(call, nowMs - sinceMs)
+      else break
+      if (++taken === CONCURRENCY) break
+    }
+    this.queue.splice(0, taken)
+  }
+
+  /** Refuses the newest calls, whose messages do not fit beside those of the older ones. */
+  private limitBufferedBytes(): void {
+    let bytes = 0
+    const { bytesMax } = this.options
+    const first = this.queue.findIndex(({ call }) => (bytes += call.bufferedBytes()) > bytesMax)
+    if (first >= 0) for (const { call } of this.queue.splice(first)) call.refuse()
+  }
+}
+
+function isTooLate({ timeoutMs }: WaitingCall, waitedMs: number): boolean {
+  return waitedMs > timeoutMs * TIMEOUT_SHARE
+}

@@ -1,0 +1,80 @@
+/** Reads the body of a request, within limits on its size, its memory and its pauses. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { RingKvError } from '../../base/errors.ts'
+import { tooManyOpen } from '../../net/session/open-requests.ts'
+import type { ApiOptions } from './options.ts'
+import { badRequest, httpError } from './replies.ts'
+
+/** A body of up to this many bytes takes no more memory than its connection does anyway. */
+const UNRESERVED_BYTES = 16 << 10
+/** The rest of the body will not be read to its end, so the connection cannot be used again. */
+const CLOSE = { connection: 'close' }
+
+export function hasBody({ headers }: IncomingMessage): boolean {
+  return headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > 0
+}
+
+/** @throws RingKvError VALUE_TOO_LARGE, OVERLOADED, INVALID_ARGUMENT */
+export async function readBody(
+  request: IncomingMessage,
+  response: ServerResponse,
+  bytesMax: number,
+  { uploads, scheduler, timeouts }: ApiOptions,
+): Promise<Buffer> {
+  const declared = Number(request.headers['content-length'] ?? 0)
+  if (declared > bytesMax) throw tooLarge(bytesMax)
+  let reserved = 0
+  const reserve = (bytes: number): boolean => {
+    if (bytes <= Math.max(reserved, UNRESERVED_BYTES)) return true
+    if (!uploads.take(bytes - reserved)) return false
+    reserved = bytes
+    return true
+  }
+  if (!reserve(declared)) throw tooManyOpen()
+  if (request.headers.expect !== undefined) response.writeContinue()
+  // One growing buffer, because a list of many tiny chunks would take far more than its bytes.
+  let body: Buffer = Buffer.allocUnsafe(declared)
+  let size = 0
+  let detach = (): void => undefined
+  try {
+    await new Promise<void>((resolve, reject) => {
+      const message = `no part of the body has arrived for ${timeouts.bodySilenceMs / 1000} s`
+      const awaitMore = () =>
+        scheduler.after(timeouts.bodySilenceMs, () => reject(badRequest(408, message, CLOSE)))
+      let silence = awaitMore()
+      const received = (chunk: Buffer): void => {
+        const needed = size + chunk.length
+        if (needed > body.length) {
+          const capacity = Math.min(bytesMax, Math.max(needed, 2 * size))
+          if (needed > bytesMax || !reserve(capacity)) {
+            detach()
+            reject(needed > bytesMax ? tooLarge(bytesMax) : tooManyOpen())
+            return
+          }
+          body = Buffer.concat([body.subarray(0, size)], capacity)
+        }
+        size += chunk.copy(body, size)
+        if (size === declared) return
+        silence.cancel()
+        silence = awaitMore()
+      }
+      const closed = (): void => reject(badRequest(400, 'the connection ended within the body'))
+      detach = () => {
+        silence.cancel()
+        request.off('data', received).off('close', closed)
+      }
+      request.on('data', received).on('end', resolve).on('close', closed)
+      if (request.destroyed) closed()
+    })
+    return body.subarray(0, size)
+  } finally {
+    detach()
+    uploads.release(reserved)
+  }
+}
+
+function tooLarge(bytesMax: number): RingKvError {
+  if (bytesMax === 0) return badRequest(400, 'this request takes no body', CLOSE)
+  const message = `the body is larger than the limit of ${bytesMax} bytes`
+  return httpError('VALUE_TOO_LARGE', message, { headers: CLOSE })
+}

@@ -1,0 +1,67 @@
+/** What the HTTP API needs from its node and process. */
+import type { Server, Socket } from 'node:net'
+import type { ByteBudget } from '../../base/byte-budget.ts'
+import type { Clock, Scheduler } from '../../base/clock.ts'
+import type { EvictingBudget } from '../../base/evicting-budget.ts'
+import type { Meters } from '../../metrics/meters.ts'
+import type { NetLog } from '../../net/grpc/net-log.ts'
+import type { Admission } from '../../net/session/admission.ts'
+import type { ClientTraffic } from '../../net/session/client-traffic.ts'
+import type { OpenRequests, Reader } from '../../net/session/open-requests.ts'
+import type { RequestHandler } from '../../net/session/request-handler.ts'
+import type { TlsMaterial } from '../../security/tls-options.ts'
+import type { AccessControl } from '../access/access-control.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+
+/** A limit on connections that the API shares with gRPC. */
+interface ConnectionLimit {
+  watchSockets(server: Server): void
+  admitClient(socket: Socket): boolean
+}
+
+/** In milliseconds. */
+export interface ApiTimeouts {
+  /** Of a request that specifies none. */
+  readonly requestMs: number
+  /** For a client that does not read its response or its events. */
+  readonly slowReaderMs: number
+  readonly headersMs: number
+  /** For a body of which nothing more arrives. */
+  readonly bodySilenceMs: number
+  /** Between the comments that keep the connection of a watch open. */
+  readonly commentMs: number
+}
+
+export const FIXED_TIMEOUTS = { headersMs: 10_000, bodySilenceMs: 30_000, commentMs: 15_000 }
+
+export interface ApiOptions {
+  readonly gateway: RequestHandler
+  readonly access: AccessControl
+  readonly cluster: ClusterState
+  /** Checks a password, and records the attempt in the audit log. */
+  readonly login: (
+    user: string,
+    password: string,
+    peer: string,
+  ) => ReturnType<AccessControl['login']>
+  /** Calls `use` with the TLS files, now and after every reload. Undefined = plaintext. */
+  readonly followTls: ((use: (material: TlsMaterial) => void) => void) | undefined
+  /** The host names, besides `localhost`, under which an insecure node may be addressed. */
+  readonly ownNames: readonly string[]
+  /** Cluster time; 0 = not known yet. */
+  readonly clockReading: () => number
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly timeouts: ApiTimeouts
+  readonly log: NetLog
+  readonly meters: Meters
+  readonly traffic: ClientTraffic
+  readonly connectionLimits: readonly ConnectionLimit[]
+  readonly admission: Admission
+  readonly load: OpenRequests
+  /** For the requests of all clients. */
+  readonly budget: ByteBudget
+  /** For bodies that are still arriving, so that slow ones cannot exhaust `budget`. */
+  readonly uploads: ByteBudget
+  readonly unsentResponses: EvictingBudget<Reader>
+}

@@ -1,0 +1,204 @@
+/** The routes that read: one key, a page of keys, and the history and conflicts of a key. */
+import { z } from 'zod'
+import { keyOfBytes, keyText } from '../../base/ids.ts'
+import { DOCUMENTS_VERSION } from '../../net/wire/document-codec.ts'
+import { wire } from '../../net/wire/protobuf.ts'
+import { invalid } from '../../net/wire/request-context.ts'
+import { jsonText, RawJson } from './json-writer.ts'
+import { bodyOfValue, BYTES_TYPE, NOTATION_TYPE, TEXT_TYPE } from './media-types.ts'
+import { bytesOfBase64, opaqueText } from './notation.ts'
+import { ifMatchOf, isNotModified, preconditionFailed } from './preconditions.ts'
+import {
+  httpError,
+  JSON_TYPE,
+  jsonReply,
+  problemReply,
+  type Headers,
+  type Reply,
+} from './replies.ts'
+import {
+  conflictsQuery,
+  getQuery,
+  historyQuery,
+  rawJson,
+  scanQuery,
+  value,
+} from './request-schemas.ts'
+import * as responses from './response-schemas.ts'
+import { conflictLogOf, rowOf } from './results.ts'
+import { KEY_PATH, KEYSPACE_PATH, type ApiRequest, type Content, type Route } from './route.ts'
+import { bytesOfParameter } from './target.ts'
+
+type GetQuery = z.infer<typeof getQuery>
+type ScanQuery = z.infer<typeof scanQuery>
+
+const PAGE_ROWS_DEFAULT = 100
+/** A response of the gateway has about 1 MiB at most. A page ends with the one that reaches this. */
+const PAGE_BYTES = 4 << 20
+
+const CONSISTENCY = {
+  strict: wire.Consistency.CONSISTENCY_STRICT,
+  snapshot: wire.Consistency.CONSISTENCY_SNAPSHOT,
+  stale: wire.Consistency.CONSISTENCY_STALE,
+}
+
+export const VALUE_CONTENT: Content = {
+  [JSON_TYPE]: rawJson('A document.'),
+  [TEXT_TYPE]: z.string().describe('A string.'),
+  [BYTES_TYPE]: z.string().meta({ format: 'binary', description: 'Bytes.' }),
+  [NOTATION_TYPE]: value,
+}
+
+export const getRoute: Route<GetQuery> = {
+  method: 'GET',
+  path: `${KEYSPACE_PATH}/keys${KEY_PATH}`,
+  name: 'get',
+  summary: 'Returns the value of a key.',
+  kind: 'get',
+  query: getQuery,
+  headers: ['if-match', 'if-none-match'],
+  response: VALUE_CONTENT,
+  responseHeaders: ['etag', 'ringkv-context', 'ringkv-timestamp', 'ringkv-expiry'],
+  handle: get,
+}
+
+export const headRoute: Route<GetQuery> = {
+  ...getRoute,
+  method: 'HEAD',
+  name: 'head',
+  summary: 'Returns the headers of a get.',
+  response: {},
+}
+
+export const scanRoute: Route<ScanQuery> = {
+  method: 'GET',
+  path: `${KEYSPACE_PATH}/scan`,
+  name: 'scan',
+  summary: 'Returns a page of keys, in key order.',
+  kind: 'scan',
+  query: scanQuery,
+  headers: [],
+  response: { [JSON_TYPE]: responses.page },
+  handle: scan,
+}
+
+export const historyRoute: Route<z.infer<typeof historyQuery>> = {
+  method: 'GET',
+  path: `${KEYSPACE_PATH}/history${KEY_PATH}`,
+  name: 'history',
+  summary: 'Returns the retained versions of a key.',
+  kind: 'history',
+  query: historyQuery,
+  headers: [],
+  response: { [JSON_TYPE]: responses.history },
+  handle: ({ exchange, keyspace, key, query: { limit = 0, at = 0 } }) =>
+    exchange.ask('history', { keyspace, key, limit, at }, ({ history }) =>
+      jsonReply({ rows: (history!.rows ?? []).map(rowOf), complete: history!.complete === true }),
+    ),
+}
+
+export const conflictsRoute: Route<z.infer<typeof conflictsQuery>> = {
+  method: 'GET',
+  path: `${KEYSPACE_PATH}/conflicts${KEY_PATH}`,
+  name: 'conflicts',
+  summary: 'Returns the recent conflicts of a key.',
+  kind: 'conflicts',
+  query: conflictsQuery,
+  headers: [],
+  response: { [JSON_TYPE]: responses.conflictLog },
+  handle: ({ exchange, keyspace, key, query: { limit = 0, at = 0 } }) =>
+    exchange.ask('conflicts', { keyspace, key, limit, at }, ({ conflicts }) =>
+      jsonReply(conflictLogOf(conflicts!)),
+    ),
+}
+
+function readOptionsOf({
+  at = 0,
+  consistency = 'strict',
+  maxStalenessMs = 0,
+  minTimestamp = 0,
+}: GetQuery) {
+  if (maxStalenessMs !== 0 && consistency !== 'stale')
+    throw invalid('maxStalenessMs needs consistency=stale')
+  if (minTimestamp !== 0 && at !== 0) throw invalid('send at or minTimestamp, not both')
+  return { at, consistency: CONSISTENCY[consistency], maxStalenessMs, floor: minTimestamp }
+}
+
+function get({
+  exchange,
+  keyspace,
+  key,
+  query,
+  headers: given,
+}: ApiRequest<GetQuery>): Promise<Reply> {
+  const required = ifMatchOf(given)
+  const contextIfMissing = exchange.options.cluster.view.clusterVersion.number >= DOCUMENTS_VERSION
+  return exchange.ask(
+    'get',
+    { keyspace, key, contextIfMissing, ...readOptionsOf(query) },
+    (response) => {
+      const row = response.get!.row!
+      const context = opaqueText(row.context)
+      const headers: Headers = context === undefined ? {} : { 'ringkv-context': context }
+      if (!row.value) {
+        const message = `key "${keyText(keyOfBytes(key))}" not found`
+        return problemReply(httpError('NOT_FOUND', message, { headers }))
+      }
+      if (required !== undefined && required.kind !== 'exists') {
+        const matches = required.kind === 'version' && required.context.equals(row.context!)
+        if (!matches) return problemReply(preconditionFailed(required))
+      }
+      headers['etag'] = `"${context!}"`
+      headers['ringkv-timestamp'] = row.timestamp!
+      if (row.expiry) headers['ringkv-expiry'] = row.expiry
+      if (isNotModified(given, context!)) return { status: 304, headers }
+      const { type, body } = bodyOfValue(row.value)
+      headers['content-type'] = type
+      return { status: 200, headers, body }
+    },
+  )
+}
+
+/** The gateway may return fewer rows than it is asked for, so a page can take several requests. */
+async function scan({ exchange, keyspace, query }: ApiRequest<ScanQuery>): Promise<Reply> {
+  const { limit = PAGE_ROWS_DEFAULT, reverse = false, keysOnly = false } = query
+  const range = {
+    ...{ keyspace, reverse, keysOnly, keyOrder: true, ...readOptionsOf(query) },
+    prefix: bytesOfParameter(query.prefix),
+    start: bytesOfParameter(query.start),
+    end: bytesOfParameter(query.end),
+    after: bytesOfParameter(query.after),
+    partitionOf: bytesOfParameter(query.partitionOf),
+  }
+  const rows: RawJson[] = []
+  let cursor = bytesOfBase64(query.cursor ?? '', 'cursor')
+  // A range with many deleted keys could otherwise time out at every attempt.
+  const lastRequestMs = exchange.leftMs / 2
+  for (let total = 0; ;) {
+    let bytes = 0
+    const readAt = await exchange.ask(
+      'scan',
+      { ...range, cursor, limit: limit - rows.length },
+      (response) => {
+        const page = response.scan!
+        for (const row of page.rows ?? []) {
+          const text = jsonText(rowOf(keysOnly ? { ...row, value: null } : row))
+          rows.push(new RawJson(text))
+          bytes += text.length
+        }
+        cursor = Buffer.from(page.cursor ?? [])
+        return page.readAt ?? 0
+      },
+    )
+    total += bytes
+    const wantsMore = cursor.length > 0 && rows.length < limit && total < PAGE_BYTES
+    if (
+      wantsMore &&
+      exchange.connected &&
+      exchange.leftMs > lastRequestMs &&
+      exchange.reserve(bytes)
+    )
+      continue
+    return jsonReply({ rows, cursor: opaqueText(cursor) ?? null, readAt })
+  }
+}

@@ -1,0 +1,247 @@
+/** The schemas of query parameters and request bodies. Their descriptions go into the OpenAPI file. */
+import { z } from 'zod'
+import { describeTyped } from '../../base/describe-value.ts'
+import { WRITE_TIMEOUT_MS_MAX } from '../../base/operation-ids.ts'
+import { truncated } from '../../base/text.ts'
+import { SCAN_ROWS_MAX } from '../../net/wire/read-codec.ts'
+import { invalid } from '../../net/wire/request-context.ts'
+import type { RawJson } from './json-writer.ts'
+
+/** A hundred years, so that an expiry in microseconds stays an exact number. */
+const TTL_MS_MAX = 100 * 365 * 86_400_000
+const UINT32_MAX = 2 ** 32 - 1
+
+/** JSON that is passed on as text. */
+export const rawJson = (description: string) =>
+  z.custom<RawJson>((given) => given !== undefined, 'is required').describe(description)
+
+export const value = rawJson(
+  'A string, an integer, {"int": digits} or {"bytes": base64}; an array of those, which is a list; or a document, as {"json": …}. In a request, any other JSON is a document too.',
+)
+export const key = z
+  .union(
+    [z.string(), z.strictObject({ bytes: z.string() })],
+    'expected a string or {"bytes": base64}',
+  )
+  .describe('A key: its text, or {"bytes": base64} if it is not UTF-8.')
+export const timestamp = z.int().min(0).describe('Microseconds since 1970.')
+export const context = z
+  .string()
+  .min(1)
+  .describe('The opaque causal context of a version, in base64url.')
+export const operationId = z.string().describe('An operation id: CLIENT.SEQUENCE.EXPIRY.')
+export const policy = z.enum(['auto', 'lww', 'abort', 'text'])
+
+const ttlMs = z.int().min(1).max(TTL_MS_MAX).describe('The time to live, in milliseconds.')
+const actor = z.string().min(1).describe('The name that is recorded as the author.')
+const keyspace = z.string().min(1).describe('Default: the keyspace of the URL.')
+
+// ---- query parameters ---------------------------------------------------------------------------
+
+/** The text of these parameters holds one byte in each character. */
+export const KEY_PARAMETERS: ReadonlySet<string> = new Set([
+  'key',
+  'prefix',
+  'start',
+  'end',
+  'after',
+  'partitionOf',
+])
+
+const digits = (schema: z.ZodNumber) =>
+  z.preprocess((text) => (/^\d{1,16}$/.test(String(text)) ? Number(text) : text), schema).optional()
+const flag = (description: string) =>
+  z
+    .preprocess(
+      (text) => (text === 'true' || text === 'false' ? text === 'true' : text),
+      z.boolean('expected true or false').describe(description),
+    )
+    .optional()
+const text = (description: string, lengthMin = 0) =>
+  z.string().min(lengthMin).describe(description).optional()
+const limit = (most: number, description: string) =>
+  digits(z.int().min(1).max(most).describe(description))
+
+export const plainQuery = z.strictObject({
+  timeoutMs: limit(
+    WRITE_TIMEOUT_MS_MAX,
+    "The time limit, in milliseconds. Default: the node's requestTimeout.",
+  ),
+})
+
+export const keyQuery = plainQuery.extend({
+  key: text('The key, instead of the rest of the path.', 1),
+})
+
+const readParameters = {
+  at: digits(z.int().min(1).describe('Read as of this timestamp.')),
+  consistency: z.enum(['strict', 'snapshot', 'stale']).describe('Default: strict.').optional(),
+  maxStalenessMs: limit(
+    UINT32_MAX,
+    'For a stale read: the maximum age of the data. Default: 10000.',
+  ),
+  minTimestamp: digits(
+    timestamp.describe('Read a snapshot that includes the write with this timestamp.'),
+  ),
+}
+
+const rangeParameters = {
+  prefix: text('Only keys with this prefix.'),
+  start: text('Only keys from this one on.'),
+  end: text('Only keys below this one.'),
+  partitionOf: text('Only the partition of this key.', 1),
+}
+
+export const getQuery = keyQuery.extend(readParameters)
+export const writeQuery = keyQuery.extend({ actor: actor.optional() })
+export const putQuery = writeQuery.extend({ ttlMs: digits(ttlMs) })
+
+export const scanQuery = plainQuery.extend({
+  ...rangeParameters,
+  after: text('Only keys that the scan visits after this one.', 1),
+  reverse: flag('Descending key order.'),
+  keysOnly: flag('Omit the values.'),
+  limit: limit(SCAN_ROWS_MAX, 'The maximum number of rows. Default: 100.'),
+  cursor: text('From the previous page. Repeat the range and the order of that page.'),
+  ...readParameters,
+})
+
+export const historyQuery = keyQuery.extend({
+  limit: limit(100, 'The maximum number of versions. Default: 20.'),
+  at: digits(z.int().min(1).describe('Only versions at or below this timestamp.')),
+})
+
+export const conflictsQuery = keyQuery.extend({
+  limit: limit(1000, 'The maximum number of conflicts. Default: 20.'),
+  at: digits(z.int().min(1).describe('Only the conflict with this timestamp, with whole values.')),
+})
+
+export const watchQuery = plainQuery.extend({
+  key: text('Only this key.', 1),
+  ...rangeParameters,
+  from: digits(z.int().min(1).describe('Start after this timestamp. Default: now.')),
+  token: text('Resume after the event with this id.', 1),
+  progressIntervalMs: digits(
+    z
+      .int()
+      .min(1000)
+      .max(30_000)
+      .describe('How often idle shards advance `resolved`. Default: 30000.'),
+  ),
+})
+
+// ---- bodies -------------------------------------------------------------------------------------
+
+const onConflict = policy.describe('Default: the policy of the keyspace.').optional()
+const merge = z
+  .record(z.string(), z.string())
+  .describe('For a document: merge rules by JSON Pointer, such as {"/visits": "counter"}.')
+  .optional()
+
+export const mergeBody = z.strictObject({
+  context,
+  value,
+  onConflict,
+  merge,
+  ttlMs: ttlMs.optional(),
+})
+
+const target = { key, keyspace: keyspace.optional() }
+const overwrite = { ...target, context: context.optional(), onConflict }
+const omitValue = z.boolean().describe('Do not return the new value.').optional()
+const position = z.int32().describe('From 0; a negative position counts from the end.').optional()
+
+export const operation = z.discriminatedUnion('op', [
+  z.strictObject({ op: z.literal('get'), ...target }),
+  z.strictObject({
+    op: z.literal('put'),
+    ...overwrite,
+    value,
+    merge,
+    ttlMs: ttlMs.optional(),
+    ifAbsent: z.boolean().optional(),
+  }),
+  z.strictObject({ op: z.literal('delete'), ...overwrite }),
+  z.strictObject({
+    op: z.literal('increment'),
+    ...target,
+    by: rawJson('An integer, or {"int": digits}.'),
+    ttlMs: ttlMs.optional(),
+  }),
+  z.strictObject({
+    op: z.enum(['append', 'prepend', 'remove']),
+    ...target,
+    elements: rawJson('An array of strings, integers, {"int": digits} and {"bytes": base64}.'),
+    omitValue,
+  }),
+  z.strictObject({
+    op: z.literal('pop'),
+    ...target,
+    count: z.int().min(1).max(UINT32_MAX).optional(),
+    from: z.enum(['front', 'back']).optional(),
+  }),
+  z.strictObject({ op: z.literal('length'), ...target }),
+  z.strictObject({ op: z.literal('range'), ...target, start: position, end: position }),
+  z.strictObject({
+    op: z.enum(['patch', 'mergePatch']),
+    ...target,
+    patch: rawJson(
+      'A JSON Patch (RFC 6902) for patch, and a JSON Merge Patch (RFC 7396) for mergePatch.',
+    ),
+    omitValue,
+  }),
+])
+
+export const condition = z
+  .strictObject({
+    ...target,
+    exists: z.boolean().optional(),
+    value: value.optional(),
+    timestamp: timestamp.optional(),
+    is: z.enum(['=', '!=', '<', '>']).describe('For a value or timestamp. Default: =.').optional(),
+  })
+  .refine(
+    (given) =>
+      [given.exists, given.value, given.timestamp].filter((it) => it !== undefined).length === 1,
+    'expected exactly one of exists, value and timestamp',
+  )
+  .describe(
+    'A condition on the newest version of a key: exactly one of exists, value and timestamp.',
+  )
+
+export const transactionBody = z.strictObject({
+  if: z.array(condition).optional(),
+  then: z.array(operation).describe('Runs if every condition is true.'),
+  else: z.array(operation).optional(),
+  lock: z
+    .boolean()
+    .describe('Reserve the keys first, if they span shards. Set it after RETRY.')
+    .optional(),
+  contexts: z.boolean().describe('Return the context of the last write of each key.').optional(),
+  actor: actor.optional(),
+})
+
+export const resolveBody = z.strictObject({
+  operation: operationId,
+  keys: z
+    .array(z.union([key, z.strictObject(target)]))
+    .describe('Every key that the operation names.'),
+})
+
+export const loginBody = z.strictObject({ user: z.string(), password: z.string() })
+
+/**
+ * @param what names the input in the error, such as "the query"
+ * @throws RingKvError INVALID_ARGUMENT, with the first problem
+ */
+export function validated<Output>(schema: z.ZodType<Output>, input: unknown, what: string): Output {
+  const result = schema.safeParse(input)
+  if (result.success) return result.data
+  const { issues } = result.error
+  // A misspelled name also makes a required one missing.
+  const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0]!
+  const place =
+    issue.path.length === 0 ? what : `${truncated(z.core.toDotPath(issue.path), 100)} in ${what}`
+  if (issue.code !== 'unrecognized_keys') throw invalid(`${place}: ${issue.message}`)
+  throw invalid(`${place}: ${describeTyped(issue.keys[0])} is not known`)
+}

@@ -1,0 +1,112 @@
+/** Sends the response to one request, whole or as a stream, and drops a client that does not read it. */
+import type { ServerResponse } from 'node:http'
+import type { FastifyReply } from 'fastify'
+import type { Reader } from '../../net/session/open-requests.ts'
+import { hasBody } from './body.ts'
+import type { ApiOptions } from './options.ts'
+import { COMMON_HEADERS, type Headers, type Reply } from './replies.ts'
+
+/**
+ * How long the input of a connection is discarded before it is closed, in milliseconds. Closing it
+ * with unread input would reset it, and the client might lose the response.
+ */
+export const LINGER_MS = 2_000
+
+export class Responder implements Reader {
+  private readonly options: ApiOptions
+  private readonly reply: FastifyReply
+  private readonly response: ServerResponse
+  private readonly isStopping: () => boolean
+
+  constructor(options: ApiOptions, reply: FastifyReply, isStopping: () => boolean) {
+    this.options = options
+    this.reply = reply
+    this.response = reply.raw
+    this.isStopping = isStopping
+  }
+
+  private get isGone(): boolean {
+    return this.response.req.socket.destroyed || this.response.writableEnded
+  }
+
+  send({ status, headers: own, body }: Reply): void {
+    const { response } = this
+    if (response.headersSent) this.cutOff()
+    if (this.isGone) return
+    const headers = this.begin(status, own)
+    this.options.traffic.bytes.sent += body?.length ?? 0
+    const closes = headers['connection'] === 'close' || !response.shouldKeepAlive
+    if (body !== undefined && closes && !response.req.complete && hasBody(response.req)) {
+      this.sendAndLinger(status, headers, body)
+      return
+    }
+    void this.reply.code(status).headers(headers).send(body)
+    if (response.socket?.writableLength) void this.awaitReader('finish')
+  }
+
+  /** Starts a response of unknown length, with status 200. */
+  open(headers: Headers): void {
+    this.reply.hijack()
+    if (!this.isGone) this.response.writeHead(200, this.begin(200, headers))
+  }
+
+  /** Resolves when the client can take more, or is gone. */
+  async write(text: string): Promise<void> {
+    if (this.isGone) return
+    const bytes = Buffer.from(text)
+    this.options.traffic.bytes.sent += bytes.length
+    if (!this.response.write(bytes)) await this.awaitReader('drain')
+  }
+
+  /** Writes text that may be left out, unless earlier text is still unsent. */
+  writeIfIdle(text: string): void {
+    if (!this.isGone && this.response.writableLength === 0) this.response.write(text)
+  }
+
+  close(): void {
+    if (this.isGone) return
+    this.response.end()
+    void this.awaitReader('finish')
+  }
+
+  cutOff(): void {
+    this.response.req.socket.destroy()
+  }
+
+  private begin(status: number, own: Headers): Headers {
+    const { meters, clockReading } = this.options
+    meters.httpResponded(status)
+    const headers: Headers = { ...COMMON_HEADERS, ...own }
+    const time = clockReading()
+    if (time !== 0) headers['ringkv-time'] = time
+    if (this.isStopping()) headers['connection'] = 'close'
+    return headers
+  }
+
+  private sendAndLinger(status: number, headers: Headers, body: Buffer): void {
+    const { response } = this
+    this.reply.hijack()
+    response.writeHead(status, { ...headers, 'content-length': body.length }).write(body)
+    const timer = this.options.scheduler.after(LINGER_MS, () => response.end())
+    response.once('close', () => timer.cancel())
+    response.req.once('end', () => response.end()).resume()
+  }
+
+  /** Accounts for the unsent bytes until the event. The timeout of a socket restarts with progress. */
+  private awaitReader(event: 'drain' | 'finish'): Promise<void> {
+    const { response } = this
+    const { unsentResponses, timeouts } = this.options
+    return new Promise((resolve) => {
+      const expired = (): void => this.cutOff()
+      const done = (): void => {
+        response.off(event, done).off('close', done).off('timeout', expired)
+        // After `finish`, the server has set the timeout for an idle connection.
+        if (event === 'drain') response.setTimeout(0)
+        unsentResponses.setUsage(this, 0)
+        resolve()
+      }
+      response.on(event, done).on('close', done).setTimeout(timeouts.slowReaderMs, expired)
+      unsentResponses.setUsage(this, response.writableLength)
+    })
+  }
+}

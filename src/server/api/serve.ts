@@ -1,0 +1,201 @@
+/**
+ * The steps of every request. The cheap ones come first: a request is admitted, its caller is
+ * authenticated and its memory is reserved before its body is read.
+ */
+import type { IncomingMessage } from 'node:http'
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import { FatalError, rejectionError, RingKvError } from '../../base/errors.ts'
+import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
+import { overloaded } from '../../net/session/admission.ts'
+import { REQUEST_BYTES, tooManyOpen } from '../../net/session/open-requests.ts'
+import { asRingKvError } from '../../net/wire/error-codec.ts'
+import { invalid } from '../../net/wire/request-context.ts'
+import { hasBody, readBody } from './body.ts'
+import { authenticate, checkHeaders, checkNotFromPage } from './checks.ts'
+import type { Connection, Connections } from './connections.ts'
+import { Exchange } from './exchange.ts'
+import { mediaTypeOf } from './media-types.ts'
+import type { ApiOptions } from './options.ts'
+import type { Pacer } from './pacer.ts'
+import { problemReply, type Reply } from './replies.ts'
+import { validated } from './request-schemas.ts'
+import { Responder } from './responder.ts'
+import { KEY_PATH, type Route } from './route.ts'
+import { bytesOfParameter, percentDecoded, queryOf, utf8Of } from './target.ts'
+
+/** The limit on the body of a request that needs no credentials, in bytes. */
+const ANONYMOUS_BYTES_MAX = 8 << 10
+const NO_BYTES = Buffer.alloc(0)
+
+/** What all requests of a server share. */
+export interface Serving {
+  readonly options: ApiOptions
+  readonly connections: Connections
+  readonly pacer: Pacer
+  readonly isStopping: () => boolean
+}
+
+/** The parts of the path, still percent-encoded. */
+interface PathParameters {
+  readonly keyspace?: string
+  readonly '*'?: string
+}
+
+/** One request, from its headers to its response. */
+export class Call {
+  private readonly serving: Serving
+  private readonly route: Route
+  private readonly request: FastifyRequest
+  private readonly reply: FastifyReply
+  private readonly connection: Connection
+  private readonly exchange: Exchange
+  private readonly responder: Responder
+  /** Returns the request's place to admission control. */
+  private finished: (() => void) | undefined = undefined
+
+  constructor(serving: Serving, route: Route, request: FastifyRequest, reply: FastifyReply) {
+    const { options, connections, pacer, isStopping } = serving
+    const { socket } = request.raw
+    this.serving = serving
+    this.route = route
+    this.request = request
+    this.reply = reply
+    this.connection = connections.of(socket)
+    this.exchange = new Exchange(options, pacer, socket, this.connection.peer)
+    this.responder = new Responder(options, reply, isStopping)
+  }
+
+  /** Rejects only with a `FatalError`. */
+  async serve(): Promise<void> {
+    try {
+      const reply = await this.execute().catch((error: unknown) => this.replyTo(error))
+      if (reply !== undefined) this.responder.send(reply)
+    } catch (error) {
+      this.report(error)
+      this.responder.cutOff()
+    } finally {
+      this.detach()
+      this.exchange.end()
+    }
+  }
+
+  private async execute(): Promise<Reply | undefined> {
+    const { route, exchange, responder } = this
+    const { options, connections } = this.serving
+    const { raw, originalUrl } = this.request
+    const { headers } = raw
+    await connections.awaitTurn(this.connection, this.reply.raw)
+    const query = validated(route.query, queryOf(originalUrl), 'the query')
+    const timeoutMs = query.timeoutMs ?? options.timeouts.requestMs
+    const waitedMs = await this.admit(raw, timeoutMs)
+    if (waitedMs === undefined) throw overloaded()
+    if (!exchange.connected) return undefined
+    this.checkCaller()
+    checkHeaders(headers, route.headers)
+    const { keyspace, key } = targetOf(route, this.request.params as PathParameters, query.key)
+    const type =
+      route.body === undefined ? '' : mediaTypeOf(headers['content-type'], Object.keys(route.body))
+    const body = hasBody(raw)
+      ? await readBody(raw, this.reply.raw, bodyBytesMax(route), options)
+      : NO_BYTES
+    options.traffic.bytes.received += originalUrl.length + body.length
+    if (!exchange.reserve(REQUEST_BYTES + originalUrl.length + body.length)) throw tooManyOpen()
+    exchange.setTimeout(timeoutMs - waitedMs)
+    await exchange.turnFor(body.length)
+    return route.handle({
+      exchange,
+      responder,
+      keyspace,
+      key,
+      query,
+      headers,
+      type,
+      body,
+      detach: this.detach,
+    })
+  }
+
+  /** Resolves with the milliseconds that the request has waited, or undefined if it is refused. */
+  private admit(raw: IncomingMessage, timeoutMs: number): Promise<number | undefined> {
+    const { admission, load } = this.serving.options
+    return new Promise((resolve) => {
+      admission.submit({
+        timeoutMs,
+        bufferedBytes: () => raw.readableLength,
+        refuse: () => resolve(undefined),
+        start: (finished, waitedMs) => {
+          this.finished = finished
+          load.begun()
+          resolve(waitedMs)
+        },
+      })
+    })
+  }
+
+  private readonly detach = (): void => {
+    if (this.finished === undefined) return
+    this.finished()
+    this.finished = undefined
+    this.serving.options.load.done()
+  }
+
+  /** The gateway checks the permissions on keys, and reports its denials in the same way. */
+  private checkCaller(): void {
+    const { route, exchange, connection } = this
+    const { options } = this.serving
+    const { headers } = this.request.raw
+    try {
+      if (options.access.isSecure && route.kind !== undefined) {
+        exchange.identity = authenticate(headers, connection.certificate, options)
+      }
+      checkNotFromPage(headers, exchange.identity, options)
+    } catch (error) {
+      if (error instanceof RingKvError && error.code !== 'NO_QUORUM') {
+        options.access.denials.notify({
+          user: exchange.identity?.user ?? '',
+          address: connection.peer,
+          action: `kv.${route.kind ?? route.name}`,
+          code: error.code,
+          reason: error.message,
+        })
+      }
+      throw error
+    }
+  }
+
+  private replyTo(error: unknown): Reply {
+    const { route, exchange } = this
+    if (!(error instanceof RingKvError)) this.report(error)
+    const known = asRingKvError(error)
+    if (!exchange.hasAsked && route.kind !== undefined)
+      this.serving.options.traffic.rejected(route.kind, known.code)
+    return (route.replyTo ?? problemReply)(known)
+  }
+
+  private report(error: unknown): void {
+    if (error instanceof FatalError) throw error
+    this.serving.options.log({ kind: 'handler-failed', where: `HTTP ${this.route.name}`, error })
+  }
+}
+
+function bodyBytesMax({ body, kind }: Route): number {
+  if (body === undefined) return 0
+  return kind === undefined ? ANONYMOUS_BYTES_MAX : REQUEST_BYTES_MAX
+}
+
+/** @throws RingKvError INVALID_ARGUMENT, KEY_INVALID */
+function targetOf(
+  route: Route,
+  parameters: PathParameters,
+  keyInQuery: string | undefined,
+): { keyspace: string; key: Buffer } {
+  const { keyspace: name, '*': rest = '' } = parameters
+  if (name === '') throw invalid('the URL names no keyspace: the default one is "default"')
+  const keyspace = utf8Of(bytesOfParameter(percentDecoded(name ?? ''))!, 'the keyspace')
+  if (!route.path.endsWith(KEY_PATH)) return { keyspace, key: NO_BYTES }
+  if (rest !== '' && keyInQuery !== undefined)
+    throw invalid('the URL has a key in its path and in its query')
+  const key = keyInQuery ?? percentDecoded(rest)
+  if (key === '') throw rejectionError('KEY_INVALID', 'the URL names no key')
+  return { keyspace, key: bytesOfParameter(key)! }
+}
