@@ -99,7 +99,8 @@ const LAYERS = {
     ],
     backup: ['cluster', 'routing'],
     admin: ['access', 'backup', 'diagnostics', 'node', 'peers'],
-    process: ['admin', 'context', 'membership', 'node', 'store'],
+    api: ['access', 'cluster'],
+    process: ['admin', 'api', 'context', 'membership', 'node', 'store'],
   },
   'server/gateway': {
     shared: [],

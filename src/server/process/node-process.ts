@@ -7,7 +7,6 @@ import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
 import { logVerbosity, setLogVerbosity, type Server, type ServerCredentials } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
-import { ByteBudget } from '../../base/byte-budget.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import { nodeId } from '../../base/ids.ts'
@@ -17,24 +16,18 @@ import type { Config, NodeConfig } from '../../config/config.ts'
 import { partsOf } from '../../config/memory.ts'
 import { IsolatingServer } from '../../net/grpc/isolating-server.ts'
 import { monitorConnections } from '../../net/grpc/keepalive.ts'
-import { acceptLongDeadlines } from '../../net/grpc/grpc-internals.ts'
 import type { NetEvent, NetLog } from '../../net/grpc/net-log.ts'
 import { addHealthAndReflection } from '../../net/grpc/server-extras.ts'
-import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
 import { takeInvitation } from '../../net/peer/invitation-client.ts'
 import { requestJoin } from '../../net/peer/join-client.ts'
 import { joinListener } from '../../net/peer/join-listener.ts'
 import { GrpcTransport } from '../../net/peer/grpc-transport.ts'
-import { kvService } from '../../net/session/kv-service.ts'
-import { OpenRequests } from '../../net/session/open-requests.ts'
 import { systemSecrets } from '../../security/secrets.ts'
 import { openDataDirectory, type DataDirectory } from '../../storage/data-directory.ts'
 import { type FileSystem } from '../../storage/file-system.ts'
 import { nodeFileSystem } from '../../storage/node-files.ts'
 import { RaftLog } from '../../storage/raft-log.ts'
 import { openRocksEngine } from '../../storage/rocks-engine.ts'
-import type { Audit } from '../admin/audit.ts'
-import { adminService } from '../admin/admin-service.ts'
 import { joinCluster } from '../membership/join.ts'
 import type { NodeEnvironment } from '../context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
@@ -42,7 +35,8 @@ import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
 import { cpuProfile } from './cpu-profile.ts'
 import { DescriptorShortage, type FileDescriptors } from './descriptor-shortage.ts'
-import { clientLimitsOf, type ClientLimits } from './client-limits.ts'
+import { clientLimitsOf } from './client-limits.ts'
+import { ClientServices } from './client-services.ts'
 import { startHttp, type HttpServer, type HttpSources } from './http.ts'
 import { acceptInvitation, needsInvitation } from './invitation.ts'
 import { openTransportSecurity, type TransportSecurity } from './transport-security.ts'
@@ -282,34 +276,32 @@ async function createAndStartNode(
   node.requests.access.denials.listen(({ user: subject, address, action, reason: target }) => {
     auditLog?.audit.denied({ subject, address, action, target })
   })
-  const load = new OpenRequests()
-  const budget = new ByteBudget(config.requestsMax)
+  const clients = new ClientServices(node, server, {
+    limits: clientLimits,
+    security,
+    audit: auditLog?.audit,
+    log: (event) => logNetEvent(log, event),
+  })
   const caches = { limitTo: (share: number) => node.limitCachesTo(share) }
-  resources.watch(new MemoryLimiter(config.memory, [caches], [budget]), (isUnderPressure) =>
+  resources.watch(new MemoryLimiter(config.memory, [caches], [clients.budget]), (isUnderPressure) =>
     logMemory(log, isUnderPressure, config.memory, resources.latest.memoryBytes),
   )
-  addClientServices(server, node, {
-    ...{ load, budget, audit: auditLog?.audit },
-    ...clientLimits,
-  })
   const health = addHealthAndReflection(server)
   await bind(server, config.listen, security.serverCredentials)
-  acceptLongDeadlines(server)
-  clientLimits.guard.watch(server)
-  clientLimits.limiter.watch(server)
-  clientLimits.windows.watch(server)
+  clients.applyLimits()
   monitorConnections(server)
   const counters = () => ({
     logLinesDropped: processLog.droppedLines,
     auditLinesDropped: auditLog?.audit.droppedLines ?? 0,
     connectionsRejected: shortage.rejectedConnections,
   })
-  const http = await startServing(node, server, { security, descriptors, counters })
+  const http = await startServing(node, clients, { security, descriptors, counters })
   const readiness = watchReadiness(node, (isReady) => health.setServing(isReady))
   const tableCheck = watchTables(directory, config, plan, log)
   log('info', 'node started', {
     listen: config.listen,
     http: config.http,
+    api: config.api,
     heapLimit: getHeapStatistics().heap_size_limit,
     openFilesLimit: plan.limit,
     clientConnectionsMax: plan.clientConnections,
@@ -320,16 +312,14 @@ async function createAndStartNode(
     health.setServing(false)
     await node.prepareShutdown(
       config.stopGrace,
-      () => load.count,
-      // The server accepts no new connections or calls; calls in flight can finish.
-      () => server.tryShutdown(() => undefined),
+      () => clients.openRequests,
+      () => clients.stopListening(),
     )
     resources.close()
     await http?.close()
     await node.stop()
     node.disconnect()
-    server.forceShutdown()
-    clientLimits.windows.close()
+    await clients.close()
     security.close()
     await revoked.close()
     await directory.close()
@@ -411,42 +401,21 @@ function systemEnvironment(
   }
 }
 
-/** The limits and counters that all client requests share. */
-interface ClientLoad extends Pick<ClientLimits, 'limits' | 'unsentResponses'> {
-  readonly audit: Audit | undefined
-  readonly load: OpenRequests
-  readonly budget: ByteBudget
-}
-
-function addClientServices(server: Server, node: Node, { audit, ...clients }: ClientLoad): void {
-  const { environment } = node
-  const time = { clock: systemClock, scheduler: systemScheduler }
-  const kv = kvService(node.requests.gateway, {
-    ...time,
-    clockReading: () => node.peers.clockReading,
-    log: (event) => logNetEvent(environment.log, event),
-    identify: node.requests.access.isSecure ? node.requests.access.identify : undefined,
-    traffic: node.requests.traffic,
-    ...clients,
-  })
-  server.addService(KV_SERVICE, kv)
-  server.addService(ADMIN_SERVICE, adminService(node, { ...time, audit }))
-}
-
 /** Starts the HTTP endpoint first, so that probes report "not ready" while the node starts. */
 async function startServing(
   node: Node,
-  server: Server,
+  clients: ClientServices,
   sources: HttpSources,
 ): Promise<HttpServer | undefined> {
   const { http: listen } = node.config
   let http: HttpServer | undefined
   try {
     http = listen === '' ? undefined : await startHttp(listen, node, sources)
+    await clients.startApi()
     await node.start()
     return http
   } catch (error) {
-    server.forceShutdown()
+    await clients.close()
     node.disconnect()
     await http?.close()
     throw error
