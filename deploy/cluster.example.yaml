@@ -11,7 +11,7 @@ cluster:
   # replicas: 3                # replicas of each shard, on different hosts; see "kvctl cluster replicas"
   # shards: 12                 # initial shards, by default 4 per node; they split as they grow
   # security: secure           # mTLS and an audit log; "insecure" works on loopback addresses only
-  # ports: {grpc: 7400, http: 7500} # further nodes on a host use the following ports
+  # ports: {grpc: 7400, http: 7500} # further nodes on a host use the following ports; api: 7600 adds the HTTP API
   # httpOn: loopback           # "address" exposes the plaintext metrics and health checks to the network
   # user: ringkv               # the system user that runs the nodes; created if missing
 

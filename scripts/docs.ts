@@ -3,6 +3,8 @@
  * and fails if a page is out of date. A missing description fails in both modes.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { openApiDocument } from '../src/server/api/openapi.ts'
+import { ROUTES } from '../src/server/api/routes.ts'
 import { cliPage } from './docs/cli.ts'
 import { configurationPage } from './docs/configuration.ts'
 import { Declarations } from './docs/declarations.ts'
@@ -29,8 +31,13 @@ for (const [name, build] of Object.entries(PAGES)) {
   const page = new PageBuilder()
   await build(page)
   if (page.problems.length > 0) page.problems.forEach((problem) => fail(`${path}: ${problem}`))
-  else if (!isCheck) writeFileSync(path, page.text())
-  else if (!existsSync(path) || readFileSync(path, 'utf8') !== page.text()) {
+  else write(path, page.text())
+}
+write('docs/reference/openapi.json', `${JSON.stringify(openApiDocument(ROUTES), null, 2)}\n`)
+
+function write(path: string, text: string): void {
+  if (!isCheck) writeFileSync(path, text)
+  else if (!existsSync(path) || readFileSync(path, 'utf8') !== text) {
     fail(`${path} is out of date: run npm run generate`)
   }
 }

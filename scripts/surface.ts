@@ -9,6 +9,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { httpApi } from './surface/http-api.ts'
 import { covers, jsonShapes } from './surface/json-shapes.ts'
 import { codes, commands, configuration, metrics, routes } from './surface/programs.ts'
 import { sdkDeclarations } from './surface/sdk.ts'
@@ -26,6 +27,7 @@ compare('codes', codes())
 compare('configuration', configuration())
 compare('metrics', await metrics())
 compare('routes', routes())
+compare('http-api', httpApi())
 compareProto()
 
 function compare(

@@ -2,7 +2,7 @@
 # Collects facts about a host for "ringkv-deploy check", without changing it. Prints one line per
 # fact: its name, its subject ("-" for the host), and its values.
 #
-#   NODES   PORT:HTTP_PORT of each node
+#   NODES   the ports of each node, separated by ":", the gRPC port first
 #   DATA    the data directories of the nodes
 #   PEERS   HOST:PORT of the nodes on other hosts
 #   WRITES  the number of synchronous writes to time
@@ -46,10 +46,10 @@ listening() {
     awk -v port="$(printf '%04X' "$1")" '$4 == "0A" && $2 ~ ":" port "$" { found = 1 } END { exit !found }'
 }
 for node in $NODES; do
-  for port in "${node%:*}" "${node#*:}"; do
+  for port in $(echo "$node" | tr : ' '); do
     if ! listening "$port"; then
       echo "port $port free"
-    elif systemctl is-active --quiet "ringkv@${node%:*}" 2>/dev/null; then
+    elif systemctl is-active --quiet "ringkv@${node%%:*}" 2>/dev/null; then
       echo "port $port ours"
     else
       echo "port $port taken"

@@ -28,16 +28,17 @@ instead of a timeout from its own gRPC library. The margin is 5% of the remainin
 20 ms and at most 250 ms, but never more than half of the remaining time. If the node is unreachable
 or the deadline is only a few milliseconds, the call can end with \`DEADLINE_EXCEEDED\` and no
 trailer. The outcome of a write is then unknown, and a caller that sent an operation id can resolve
-it. See [gRPC](grpc.md) for the use of the API from other languages.`
+it. See [gRPC](grpc.md) and the [HTTP API](http.md#errors) for the use from other languages.`
 
 export function errorsPage(page: PageBuilder): void {
   const codes = Object.entries(ERROR_TABLE)
     .sort(([one], [other]) => (one < other ? -1 : 1))
-    .map(([name, { wire, grpc, retry, exit, meaning }]) => [
+    .map(([name, { wire, grpc, http, retry, exit, meaning }]) => [
       code(name),
       sentence(page.required(name, meaning)),
       code(retry),
       code(status[grpc]!),
+      String(http),
       String(wire),
       String(exit),
     ])
@@ -45,7 +46,7 @@ export function errorsPage(page: PageBuilder): void {
   page.add(
     '# Errors',
     INTRODUCTION,
-    table(['Code', 'Meaning', 'Retry', 'gRPC status', 'Wire number', 'Exit code'], codes),
+    table(['Code', 'Meaning', 'Retry', 'gRPC status', 'HTTP status', 'Wire number', 'Exit code'], codes),
     '## Retry advice',
     'The SDK retries safe requests by itself until the deadline of the call. See\n' +
       '[transactions](../guide/transactions.md) for retries and unknown outcomes.',

@@ -14,6 +14,8 @@ export interface NodePlan {
   readonly listen: string
   /** The HTTP address for metrics and health checks. */
   readonly http: string
+  /** The address of the HTTP API; undefined = it is off. */
+  readonly api?: string
   readonly data: string
   readonly logFile: string
   /** Path of the audit log. */
@@ -51,6 +53,7 @@ function nodeFlags(plan: NodePlan): string[] {
   return [
     ...['--listen', plan.listen],
     ...['--http', plan.http],
+    ...(plan.api === undefined ? [] : ['--api', plan.api]),
     ...['--data', plan.data],
     ...['--log-file', plan.logFile],
     ...['--audit-file', plan.auditFile],

@@ -11,7 +11,7 @@ import {
   renameSync,
   writeFileSync,
 } from 'node:fs'
-import { createServer } from 'node:net'
+import { createServer, type AddressInfo, type Server } from 'node:net'
 import { join, resolve } from 'node:path'
 import { z } from 'zod'
 import { messageOf } from '../base/message-of.ts'
@@ -25,7 +25,7 @@ export interface DevSettings {
   /** Undefined keeps the size of the existing cluster. */
   readonly nodes: number | undefined
   readonly data: string
-  /** Node N serves gRPC on this port + N, and HTTP 100 ports higher. */
+  /** Node N serves gRPC on this port + N, metrics 100 ports higher, and the HTTP API 200 higher. */
   readonly basePort: number
   /** Undefined selects the default for the number of nodes. */
   readonly shards: number | undefined
@@ -54,6 +54,7 @@ export interface DevPlan {
 
 export const HOST = '127.0.0.1'
 const HTTP_OFFSET = 100
+const API_OFFSET = 200
 const NODES = 3
 const NODES_MAX = 15
 const PORT_MAX = 65_535
@@ -225,6 +226,31 @@ export async function checkPorts({ nodes }: Pick<DevPlan, 'nodes'>, advice: stri
     const problem = await portProblem(address)
     if (problem === undefined) continue
     throw new CliError(EXIT_FAILED, `cannot listen on ${address}: ${problem}; ${advice}`)
+  }
+}
+
+/**
+ * Gives each node an address for the HTTP API. If its usual port is taken, it gets a free one, so
+ * that a cluster which has run without the API still starts.
+ */
+export async function withApi(plan: DevPlan): Promise<DevPlan> {
+  const held: Server[] = []
+  const hold = (port: number): Promise<number> =>
+    new Promise((resolvePort, reject) => {
+      const server = createServer().once('error', reject)
+      held.push(server)
+      server.listen(port, HOST, () => resolvePort((server.address() as AddressInfo).port))
+    })
+  try {
+    const nodes = await Promise.all(
+      plan.nodes.map(async (node) => {
+        const port = await hold(portOf(node.listen) + API_OFFSET).catch(() => hold(0))
+        return { ...node, api: `${HOST}:${port}` }
+      }),
+    )
+    return { ...plan, nodes }
+  } finally {
+    await Promise.all(held.map((server) => new Promise((closed) => server.close(closed))))
   }
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { configOf } from '../../src/deploy/plan/node-files.ts'
 import { withVersion } from '../../src/deploy/topology/edit.ts'
 import { readTopology, TopologyError } from '../../src/deploy/topology/read.ts'
 import { nodesOf } from '../../src/deploy/topology/topology.ts'
@@ -34,6 +35,24 @@ describe('a topology file', () => {
         ['10.0.0.1:7401', 7501],
       ],
     )
+  })
+
+  it('turns on the HTTP API only with a port for it, which must be free', () => {
+    const apisOf = (text: string) => {
+      const topology = readTopology(text, 'cluster.yaml')
+      const configs = nodesOf(topology).map((node) => configOf(topology, node, { how: 'join' }))
+      return configs.map((config) => /^api: (.*)$/m.exec(config)?.[1])
+    }
+    const withPort = (port: number) => SMALL.replace('replicas: 1', `replicas: 1, ports: {api: ${port}}`)
+    assert.deepEqual(apisOf(SMALL), [undefined, undefined])
+    assert.deepEqual(apisOf(withPort(7600)), ['10.0.0.1:7600', '10.0.0.1:7601'])
+    const derived = withPort(7600).replace(LISTED, 'nodes: 2\n    disks: [/data]')
+    assert.deepEqual(apisOf(derived), ['10.0.0.1:7600', '10.0.0.1:7601'])
+    const own = SMALL.replace('- data: /data/2', '- {data: /data/2, api: 8443}')
+    assert.deepEqual(apisOf(own), [undefined, '10.0.0.1:8443'])
+    assert.throws(() => apisOf(withPort(7401)), /7401 is already the api port of \/data\/1/)
+    assert.throws(() => apisOf(withPort(65_535)), /65536 is not a valid port/)
+    assert.throws(() => apisOf(`${SMALL}defaults: {settings: {api: 'a:1'}}`), /is derived/)
   })
 
   it('accepts default and per-node settings', () => {

@@ -1,5 +1,5 @@
 /** Shows the nodes that were derived from the facts of their hosts. */
-import type { Node } from '../../deploy/topology/topology.ts'
+import { apiPortOf, type Node } from '../../deploy/topology/topology.ts'
 import type { Layout } from '../kvctl/output/output.ts'
 import { STEPS, type NumberedStep } from './layouts.ts'
 
@@ -29,6 +29,7 @@ export const STEPS_WITH_NODES: Layout<NumberedStep & { readonly step: { readonly
     name: STEPS.name,
   }
 
-function resourcesOf({ address, http, data, cores, settings }: Node): object {
-  return { address, http, data, cores, memory: settings['memory'] }
+function resourcesOf(node: Node): object {
+  const { address, http, data, cores, settings } = node
+  return { address, http, api: apiPortOf(node), data, cores, memory: settings['memory'] }
 }

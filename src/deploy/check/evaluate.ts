@@ -1,7 +1,7 @@
 /** The preflight rules: evaluates each fact about a host as pass, warn or fail, with a remedy. */
 import { posix } from 'node:path'
 import { cpusIn } from '../topology/cpu-list.ts'
-import type { Host, Node, Topology } from '../topology/topology.ts'
+import { portsOf, type Host, type Node, type Topology } from '../topology/topology.ts'
 import { engineGlibc } from './glibc.ts'
 import type { Facts } from './facts.ts'
 
@@ -138,7 +138,7 @@ function files(facts: Facts): Evaluation {
 
 function nodeChecks(node: Node, facts: Facts, cluster: string): (readonly [string, Evaluation])[] {
   return [
-    ...[node.port, node.http].map((port) => [`port ${port}`, portFree(facts, port)] as const),
+    ...portsOf(node).map((port) => [`port ${port}`, portFree(facts, port)] as const),
     [`data ${node.data}`, leftovers(facts, node.data, cluster)],
     [`disk ${node.data}`, disk(facts, node.data)],
     [`writes ${node.data}`, writes(facts, node.data)],

@@ -2,7 +2,7 @@
 import { systemClock } from '../../base/clock.ts'
 import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
-import { nodesOf, type Host, type Topology } from '../topology/topology.ts'
+import { nodesOf, portsOf, type Host, type Topology } from '../topology/topology.ts'
 import { Facts } from './facts.ts'
 import { evaluateHost, evaluateReachability, type Finding } from './evaluate.ts'
 
@@ -58,7 +58,7 @@ async function factsOf(
 ): Promise<Facts> {
   const peers = nodesOf({ hosts: hosts.filter((other) => other !== host) })
   const variables = {
-    NODES: host.nodes.map(({ port, http }) => `${port}:${http}`).join(' '),
+    NODES: host.nodes.map((node) => portsOf(node).join(':')).join(' '),
     DATA: host.nodes.map(({ data }) => data).join(' '),
     PEERS: peers.map(({ address }) => address).join(' '),
     WRITES: `${writes}`,

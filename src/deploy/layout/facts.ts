@@ -30,13 +30,18 @@ export interface HostFacts {
   readonly installed: readonly Slot[]
   /** The gRPC ports of the configured nodes that have no data. */
   readonly emptyPorts: readonly number[]
-  /** The gRPC and HTTP ports of all configured nodes, of any cluster. */
+  /** The ports of all configured nodes, of any cluster. */
   readonly usedPorts: readonly number[]
   /** The host's copy of the layout record; empty if it has none. */
   readonly record: string
 }
 
-const configSchema = z.object({ clusterId: z.string(), http: z.string(), data: directory })
+const configSchema = z.object({
+  clusterId: z.string(),
+  http: z.string(),
+  api: z.string().optional(),
+  data: directory,
+})
 
 /** @throws Error if the output has no CPUs or no memory, or a configuration cannot be read */
 export function readFacts(text: string, cluster: string): HostFacts {
@@ -57,7 +62,7 @@ export function readFacts(text: string, cluster: string): HostFacts {
     hasIpv6: values('ipv6').length > 0,
     installed: configs.filter(({ clusterId }) => clusterId === cluster).map(({ slot }) => slot),
     emptyPorts: values('empty').map(Number),
-    usedPorts: configs.flatMap(({ slot }) => [slot.port, slot.http]),
+    usedPorts: configs.flatMap(({ slot, apiPorts }) => [slot.port, slot.http, ...apiPorts]),
     record: decoded(values('record')[0]).trimEnd(),
   }
 }
@@ -105,10 +110,17 @@ function grouped(
   return [...groups.values()]
 }
 
-function configIn(port: number, text: string): { clusterId: string; slot: Slot } {
+function configIn(
+  port: number,
+  text: string,
+): { clusterId: string; slot: Slot; apiPorts: number[] } {
   try {
-    const { clusterId, http, data } = configSchema.parse(parse(text))
-    return { clusterId, slot: { port, http: portOf(http), data } }
+    const { clusterId, http, api, data } = configSchema.parse(parse(text))
+    return {
+      clusterId,
+      slot: { port, http: portOf(http), data },
+      apiPorts: api ? [portOf(api)] : [],
+    }
   } catch (error) {
     const message = `/etc/ringkv/${port}.yaml was not written by ringkv-deploy; restore or delete it`
     throw new Error(message, { cause: error })

@@ -7,7 +7,7 @@ import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { bytes, shownBytes } from '../../config/units.ts'
 import type { ClusterPlan } from '../topology/schema.ts'
-import { nodeIn, slotOn, type AutomaticNodes, type Node, type Slot } from '../topology/topology.ts'
+import { nodeIn, portsOf, slotOn, type AutomaticNodes, type Node, type Slot } from '../topology/topology.ts'
 import { cpuListOf, cpusIn } from '../topology/cpu-list.ts'
 import { cpusOf, restricted, type Hardware, type HostFacts } from './facts.ts'
 import type { HostEntry } from './record.ts'
@@ -123,16 +123,17 @@ function wantedCount(
 
 /** Each new node takes the lowest free ports, and the disk with the fewest nodes. */
 function withNewSlots(
-  { cluster, automatic: { disks }, facts }: HostInput,
+  { cluster, automatic: { disks, shared }, facts }: HostInput,
   existing: readonly Slot[],
   count: number,
 ): readonly Slot[] {
   const slots = [...existing]
-  const used = new Set([...(facts?.usedPorts ?? []), ...slots.flatMap((it) => [it.port, it.http])])
+  const portsIn = (slot: Slot): readonly number[] => portsOf(nodeIn(slot, shared))
+  const used = new Set([...(facts?.usedPorts ?? []), ...slots.flatMap(portsIn)])
   for (let index = 0; slots.length < count; index++) {
     const slot = slotOn(emptiestDisk(disks, slots), index, cluster)
-    if (used.has(slot.port) || used.has(slot.http)) continue
-    used.add(slot.port).add(slot.http)
+    if (portsIn(slot).some((port) => used.has(port))) continue
+    for (const port of portsIn(slot)) used.add(port)
     slots.push(slot)
   }
   return slots.sort((a, b) => a.port - b.port)

@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { stringify } from 'yaml'
 import { addressOf } from '../topology/address.ts'
-import { nodesOf, type Node, type Topology } from '../topology/topology.ts'
+import { apiPortOf, nodesOf, type Node, type Topology } from '../topology/topology.ts'
 
 /** Whether a node bootstraps the cluster or joins it. */
 export type StartMode =
@@ -28,6 +28,7 @@ export function configOf(topology: Topology, node: Node, startMode: StartMode): 
   const { cluster } = topology
   const others = nodesOf(topology).filter(({ address }) => address !== node.address)
   const { listen = node.host } = topology.hosts.find(({ address }) => address === node.host)!
+  const api = apiPortOf(node)
   const settings = {
     clusterId: cluster.name,
     ...(startMode.how === 'bootstrap'
@@ -43,6 +44,7 @@ export function configOf(topology: Topology, node: Node, startMode: StartMode): 
     listen: addressOf(listen, node.port),
     ...(listen === node.host ? {} : { advertise: node.address }),
     http: addressOf(cluster.httpOn === 'address' ? listen : '127.0.0.1', node.http),
+    ...(api === undefined ? {} : { api: addressOf(listen, api) }),
     data: node.data,
     labels: node.labels,
     capacity: node.capacity,

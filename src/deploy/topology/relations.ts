@@ -2,7 +2,7 @@
 import { isIPv6, SocketAddress } from 'node:net'
 import { isLoopback } from '../../config/config.ts'
 import { addressOf } from './address.ts'
-import type { Host, Topology } from './topology.ts'
+import { apiPortOf, type Host, type Topology } from './topology.ts'
 
 const PORT_MAX = 65_535
 /** The installation directory on a host. */
@@ -92,15 +92,16 @@ function portProblems({ nodes }: Host, path: readonly PropertyKey[]): readonly P
   const problems: Problem[] = []
   const taken = new Map<number, string>()
   for (const [index, node] of nodes.entries()) {
-    for (const kind of ['port', 'http'] as const) {
-      const port = node[kind]
+    for (const kind of ['port', 'http', 'api'] as const) {
+      const port = kind === 'api' ? apiPortOf(node) : node[kind]
+      if (port === undefined) continue
+      const isValid = port >= 1 && port <= PORT_MAX
       const owner = taken.get(port)
-      taken.set(port, `${kind === 'http' ? 'http port' : 'port'} of ${node.data}`)
-      const message =
-        port > PORT_MAX
-          ? `${port} is not a valid port; set one explicitly`
-          : `${port} is already the ${owner ?? ''}; choose another port`
-      if (owner !== undefined || port > PORT_MAX) {
+      taken.set(port, `${kind === 'port' ? kind : `${kind} port`} of ${node.data}`)
+      const message = !isValid
+        ? `${port} is not a valid port; set one explicitly`
+        : `${port} is already the ${owner ?? ''}; choose another port`
+      if (owner !== undefined || !isValid) {
         problems.push({ path: [...path, 'nodes', index, kind], message })
       }
     }

@@ -12,8 +12,18 @@ import { backupSchema } from './backup-schema.ts'
 
 /** Settings of `kvd` that are derived from the rest of the file and cannot be set directly. */
 const DERIVED: ReadonlySet<string> = new Set([
-  ...['nodeId', 'clusterId', 'members', 'join', 'listen', 'advertise', 'http', 'data', 'labels'],
-  ...['capacity', 'replicas', 'initialShards', 'logFile', 'insecure', 'tlsCa', 'tlsCert', 'tlsKey'],
+  ...['nodeId', 'clusterId', 'members', 'join', 'listen', 'advertise', 'http', 'api', 'data'],
+  ...[
+    'labels',
+    'capacity',
+    'replicas',
+    'initialShards',
+    'logFile',
+    'insecure',
+    'tlsCa',
+    'tlsCert',
+    'tlsKey',
+  ],
 ])
 
 /** The most nodes that are derived for one host. */
@@ -91,6 +101,9 @@ const nodeSchema = z.strictObject(
       .describe(
         "The HTTP port. If not set, `cluster.ports.http` plus the node's index on its host.",
       ),
+    api: port
+      .optional()
+      .describe('The port of the HTTP API. If not set, it follows from `cluster.ports.api`.'),
     capacity: capacity.optional().describe('Overrides the capacity of the host for this node.'),
     cores: cores.optional().describe('Overrides the cores of the host for this node.'),
     settings: checkedSettings
@@ -210,6 +223,11 @@ const clusterSchema = z.strictObject(
       .strictObject({
         grpc: port.default(7400).describe('The gRPC port of the first node of each host.'),
         http: port.default(7500).describe('The HTTP port of the first node of each host.'),
+        api: port
+          .optional()
+          .describe(
+            "Turns on the HTTP API, on the same address as gRPC. A node's port is as far from this one as its gRPC port is from `grpc`.",
+          ),
       })
       .default({ grpc: 7400, http: 7500 }),
     httpOn: oneOf(['loopback', 'address'])

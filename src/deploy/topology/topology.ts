@@ -39,7 +39,7 @@ export interface AutomaticNodes {
   readonly shared: SharedValues
 }
 
-type SharedValues = Pick<Node, 'host' | 'capacity' | 'cores' | 'labels' | 'settings'>
+type SharedValues = Pick<Node, 'host' | 'capacity' | 'cores' | 'labels' | 'settings' | 'apiOffset'>
 
 export interface Node {
   /**
@@ -54,6 +54,11 @@ export interface Node {
   readonly port: number
   /** The HTTP port for metrics and health checks. */
   readonly http: number
+  /**
+   * The port of the HTTP API, less `port`; absent = the API is off. It is not part of the slot, so
+   * that the API can be turned on later.
+   */
+  readonly apiOffset?: number
   readonly data: string
   readonly capacity: number
   /** In the format of systemd's `CPUAffinity`; undefined means all cores. */
@@ -76,6 +81,18 @@ export function nodesOf({ hosts }: Pick<Topology, 'hosts'>): readonly Node[] {
   return hosts.flatMap(({ nodes }) => nodes)
 }
 
+export function apiPortOf({
+  port,
+  apiOffset,
+}: Pick<Node, 'port' | 'apiOffset'>): number | undefined {
+  return apiOffset === undefined ? undefined : port + apiOffset
+}
+
+/** All ports on which a node listens, the gRPC port first. */
+export function portsOf(node: Pick<Node, 'port' | 'http' | 'apiOffset'>): readonly number[] {
+  return [node.port, node.http, apiPortOf(node)].filter((port) => port !== undefined)
+}
+
 /** The slot of the automatic node with this index on its host. */
 export function slotOn(disk: string, index: number, { ports }: ClusterPlan): Slot {
   const port = ports.grpc + index
@@ -90,7 +107,9 @@ export function nodeIn(slot: Slot, values: SharedValues): Node {
 function hostFrom({ cluster, defaults }: TopologyFile, given: TopologyFile['hosts'][number]): Host {
   const { address, listen, names, ssh = address, nodes } = given
   const host = { address, listen, names, ssh }
+  const { grpc, api } = cluster.ports
   const shared: SharedValues = {
+    ...(api === undefined ? {} : { apiOffset: api - grpc }),
     host: address,
     capacity: given.capacity ?? defaults.capacity,
     cores: given.cores ?? defaults.cores,
@@ -108,7 +127,8 @@ function hostFrom({ cluster, defaults }: TopologyFile, given: TopologyFile['host
     const { port = cluster.ports.grpc + index, http = cluster.ports.http + index, data } = node
     const { capacity = shared.capacity, cores = shared.cores } = node
     const settings = { ...shared.settings, ...node.settings }
-    return nodeIn({ port, http, data }, { ...shared, capacity, cores, settings })
+    const ownApi = node.api === undefined ? {} : { apiOffset: node.api - port }
+    return nodeIn({ port, http, data }, { ...shared, ...ownApi, capacity, cores, settings })
   })
   return { ...host, nodes: listed }
 }

@@ -24,6 +24,8 @@ export interface ClusterOptions {
   readonly flags?: readonly string[]
   /** Whether the nodes serve their metrics, at `metricsPorts`. */
   readonly metrics?: boolean
+  /** Whether the nodes serve the HTTP API, at `apiPorts`. */
+  readonly api?: boolean
   /** The `kvd` that all nodes run. Default: the current build. */
   readonly program?: string
   /** Runs each node in its own network namespace, for partitions. See `namespacesAllowed`. */
@@ -126,6 +128,8 @@ export class Cluster {
   readonly nodes: ClusterNode[]
   /** The metrics ports of the initial members, in order; empty without the `metrics` option. */
   readonly metricsPorts: readonly number[]
+  /** As `metricsPorts`, for the `api` option. */
+  readonly apiPorts: readonly number[]
   private readonly clients: RingKvClient[] = []
   private readonly network: Namespaces | undefined
   private readonly tls: CredentialFiles | undefined
@@ -135,9 +139,11 @@ export class Cluster {
   private constructor(
     ports: readonly number[],
     metricsPorts: readonly number[],
+    apiPorts: readonly number[],
     options: ClusterOptions,
   ) {
     this.metricsPorts = metricsPorts
+    this.apiPorts = apiPorts
     this.shards = options.shards ?? 8
     this.tls = options.tls?.client
     this.network = options.namespaces === true ? new Namespaces(ports.length) : undefined
@@ -156,6 +162,7 @@ export class Cluster {
       const http = metricsPorts[index]
       const own = ['--node-id', String(index + 1)]
       if (http !== undefined) own.push('--http', `127.0.0.1:${http}`)
+      if (index < apiPorts.length) own.push('--api', `127.0.0.1:${apiPorts[index]!}`)
       const flags = [...own, ...common]
       return new ClusterNode(index + 1, address, this.directory, flags, this.network, this.tls)
     })
@@ -165,7 +172,8 @@ export class Cluster {
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     const count = options.nodes ?? 3
     const ports = await freePorts(options.metrics === true ? 2 * count : count)
-    const cluster = new Cluster(ports.slice(0, count), ports.slice(count), options)
+    const apiPorts = await freePorts(options.api === true ? count : 0)
+    const cluster = new Cluster(ports.slice(0, count), ports.slice(count), apiPorts, options)
     for (const node of cluster.nodes) node.program = options.program
     try {
       for (const node of cluster.nodes) node.start()

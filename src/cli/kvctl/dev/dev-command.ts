@@ -16,6 +16,7 @@ import {
   createDataDirectory,
   planCluster,
   planJoin,
+  withApi,
   withoutRunning,
   writeEndpoints,
   type DevPlan,
@@ -47,7 +48,7 @@ export function addDevCommand(program: Command, environment: Environment): void 
     .option('--data <directory>', 'directory for data and logs', './data')
     .option(
       '--base-port <port>',
-      'node N listens on this port + N, and serves HTTP 100 ports higher',
+      'node N listens on this port + N, and serves metrics 100 ports higher and the HTTP API 200 higher',
       '7400',
     )
     .option('--shards <count>', 'number of shards of a new cluster (default: 4 per node)')
@@ -73,7 +74,7 @@ export function addDevCommand(program: Command, environment: Environment): void 
       const missing = await withoutRunning(plan)
       createDataDirectory(plan)
       if (plan.tls !== undefined) await ensureCertificates(plan.data)
-      await new DevCluster(missing, outputOf(environment)).run(consolePort)
+      await new DevCluster(await withApi(missing), outputOf(environment)).run(consolePort)
     })
   dev
     .command('join')
@@ -82,12 +83,21 @@ export function addDevCommand(program: Command, environment: Environment): void 
     .action(async (_flags: unknown, command: Command) => {
       const plan = planJoin(command.optsWithGlobals<DevFlags>().data)
       await checkPorts(plan, 'stop the process that uses it')
-      await new DevCluster(plan, outputOf(environment)).run()
+      await new DevCluster(await withApi(plan), outputOf(environment)).run()
     })
 }
 
 function outputOf({ isTerminal, write, isColored }: Environment): Output {
   return new Output('table', isTerminal, write, isColored)
+}
+
+function curlCommands(api: string, tls: DevPlan['tls']): string[] {
+  const curl =
+    tls === undefined
+      ? 'curl'
+      : `curl --cacert ${quotedWord(tls.ca)} --cert ${quotedWord(tls.certificate)} --key ${quotedWord(tls.key)}`
+  const url = `${api}/v1/keyspaces/default/keys/greeting`
+  return [`${curl} -X PUT ${url} -d hello`, `${curl} ${url}`]
 }
 
 class DevCluster {
@@ -179,6 +189,10 @@ class DevCluster {
     for (const { plan: node, id, pid } of this.cluster.nodes) {
       output.line(`  node ${id}  ${node.listen}  http://${node.http}  pid ${pid ?? 0}`)
     }
+    const apis = this.cluster.nodes.map(
+      ({ plan: node }) => `${plan.tls === undefined ? 'http' : 'https'}://${node.api!}`,
+    )
+    output.line(`  HTTP API at ${apis.join(', ')}`)
     output.line(`  data and logs in ${plan.data}`)
     if (plan.tls !== undefined) {
       output.line(`  clients need a certificate; yours is ${plan.tls.certificate}`)
@@ -201,6 +215,7 @@ class DevCluster {
         `export RINGKV_TLS_CA=${quotedWord(ca)} RINGKV_TLS_CERT=${quotedWord(certificate)} RINGKV_TLS_KEY=${quotedWord(key)}`,
       )
     }
+    commands.push(...curlCommands(apis[0]!, tls))
     for (const command of commands) output.line(`  ${output.paint('cyan', command)}`)
     output.line('')
     const isAll = count === plan.endpoints.length

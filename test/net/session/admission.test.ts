@@ -1,0 +1,276 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import {
+  connect,
+  constants,
+  sensitiveHeaders,
+  type ClientHttp2Session,
+  type IncomingHttpHeaders,
+} from 'node:http2'
+import type { Server } from '@grpc/grpc-js'
+import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
+import { Admission } from '../../../src/net/session/admission.ts'
+import { kvService } from '../../../src/net/session/kv-service.ts'
+import type { Requester } from '../../../src/net/session/request-handler.ts'
+import { UnaryGate } from '../../../src/net/session/unary-gate.ts'
+import { ERROR_TRAILER } from '../../../src/net/wire/error-codec.ts'
+import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
+import { listen, newServer, RecordingLog, until } from '../support.ts'
+
+const MIB = 2 ** 20
+
+/** Admission control with a clock and turns that the test drives. */
+function manual(bytesMax = 32 * MIB) {
+  let due: (() => void)[] = []
+  const state = {
+    nowMs: 0,
+    started: [] as number[],
+    refused: [] as number[],
+    finishers: [] as (() => void)[],
+  }
+  const later = (run: () => void) => {
+    due.push(run)
+    return { cancel: () => undefined }
+  }
+  const admission = new Admission({
+    clock: { monotonicMs: () => state.nowMs },
+    scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
+    bytesMax,
+  })
+  let id = 0
+  return Object.assign(state, {
+    admission,
+    submit(count: number, { timeoutMs = 60_000, bytes = 0 } = {}) {
+      for (let i = 0; i < count; i++) {
+        const own = id++
+        admission.submit({
+          timeoutMs,
+          bufferedBytes: () => bytes,
+          refuse: () => state.refused.push(own),
+          start: (finished) => {
+            state.started.push(own)
+            state.finishers.push(finished)
+          },
+        })
+      }
+    },
+    turns(count: number) {
+      for (let i = 0; i < count; i++) {
+        const now = due
+        due = []
+        for (const run of now) run()
+      }
+    },
+    finishAll: () => state.finishers.splice(0).forEach((finish) => finish()),
+  })
+}
+
+describe('admission control', () => {
+  it('absorbs a burst, and starts it in order over several turns', () => {
+    const node = manual()
+    node.submit(3000)
+    for (let before = 0; before < 3000; node.turns(1)) {
+      assert.equal(node.started.length, Math.min(3000, before + 128))
+      before = node.started.length
+      node.finishAll()
+      node.nowMs += 50
+    }
+    assert.deepEqual([node.refused, node.started], [[], Array.from({ length: 3000 }, (_, i) => i)])
+  })
+
+  it('refuses on arrival what exceeds the rate of service, and keeps the delay short', () => {
+    const node = manual()
+    // In each turn of 20 ms, four times as many calls arrive as can start.
+    for (let turn = 0; turn < 200; turn++) {
+      node.submit(512)
+      node.turns(1)
+      node.finishAll()
+      node.nowMs += 20
+    }
+    assert.ok(node.started.length >= 200 * 128)
+    assert.ok(node.admission.waiting <= 4096)
+    assert.equal(node.started.length + node.refused.length + node.admission.waiting, 200 * 512)
+    node.submit(1)
+    const refused = node.refused.length
+    node.turns(100)
+    assert.equal(node.refused.length, refused)
+  })
+
+  it('refuses behind a long queue once it is slow, but not behind a short one', () => {
+    const node = manual()
+    node.submit(1024 + 1000)
+    node.turns(20)
+    node.nowMs += 300
+    node.submit(24)
+    assert.deepEqual([node.started.length, node.refused.length], [1024, 0])
+    node.submit(1)
+    assert.equal(node.refused.length, 1)
+  })
+
+  it('refuses a call that would wait, or has waited, for half of its timeout', () => {
+    const node = manual()
+    node.submit(1024)
+    node.turns(20)
+    node.submit(1, { timeoutMs: 400 })
+    node.nowMs += 100
+    node.submit(1, { timeoutMs: 150 })
+    assert.deepEqual(node.refused, [1025])
+    node.nowMs += 101
+    node.turns(2)
+    assert.deepEqual(node.refused, [1025, 1024])
+  })
+
+  it('lets calls past those that are stuck, as far as its memory allows', () => {
+    const node = manual(2500 * 8192)
+    for (const expected of [1024, 2048, 2500, 2500]) {
+      node.submit(1024)
+      node.turns(20)
+      assert.equal(node.started.length, expected)
+      node.nowMs += 2000
+    }
+  })
+
+  it('refuses the newest waiting calls if their messages exceed its memory', () => {
+    const node = manual(10 * MIB)
+    node.submit(1024)
+    node.turns(20)
+    node.submit(12, { bytes: MIB })
+    node.turns(1)
+    assert.deepEqual(node.refused, [1034, 1035])
+  })
+})
+
+describe('admission control of unary gRPC calls', () => {
+  let server: Server
+  let session: ClientHttp2Session
+  let control: ReturnType<typeof manual>
+  let handled: wire.Request[]
+  let rejected: string[]
+  /** The most calls that have arrived in one turn. */
+  let mostInTurn: number
+  const recorded = new RecordingLog()
+
+  beforeEach(async () => {
+    control = manual()
+    handled = []
+    rejected = []
+    mostInTurn = 0
+    server = newServer()
+    const request = (from: Requester, given: wire.Request) => {
+      handled.push(given)
+      from.respond(given.id, { written: {}, listWait: {} })
+    }
+    const time = { clock: systemClock, scheduler: systemScheduler }
+    const handler = { opened: () => undefined, closed: () => undefined, request }
+    server.addService(
+      KV_SERVICE,
+      kvService(handler, { ...time, clockReading: () => 1, log: recorded.log }),
+    )
+    const address = await listen(server)
+    let inTurn = 0
+    const traffic = {
+      bytes: { received: 0, sent: 0 },
+      rejected: (body: string | undefined, code: string) => {
+        rejected.push(`${body} ${code}`)
+        if (inTurn++ === 0) setImmediate(() => (inTurn = 0))
+        mostInTurn = Math.max(mostInTurn, inTurn)
+      },
+    }
+    new UnaryGate({
+      ...time,
+      admission: control.admission,
+      clusterId: 'c',
+      timeoutMs: 60_000,
+      traffic,
+    }).watch(server)
+    session = connect(`http://${address}`, {
+      peerMaxConcurrentStreams: 10_000,
+      maxSessionMemory: 1000,
+    })
+    await once(session, 'remoteSettings')
+    control.submit(1024)
+    control.turns(20)
+  })
+
+  afterEach(() => {
+    session.destroy()
+    server.forceShutdown()
+    assert.deepEqual(recorded.events, [])
+  })
+
+  function call({ path = KV_SERVICE.Put.path, timeout = '1M', value = 'a' } = {}) {
+    const message = encodeMessage(
+      wire.PutRequest,
+      path === KV_SERVICE.Put.path ? { value: { string: value } } : {},
+    )
+    const prefix = Buffer.alloc(5)
+    prefix.writeUInt32BE(message.length, 1)
+    const stream = session.request({
+      ':method': 'POST',
+      ':path': path,
+      'content-type': 'application/grpc',
+      te: 'trailers',
+      'grpc-timeout': timeout,
+    })
+    stream
+      .on('error', () => undefined)
+      .resume()
+      .end(Buffer.concat([prefix, message]))
+    const ended = new Promise<IncomingHttpHeaders>((resolve) => {
+      stream
+        .on('trailers', resolve)
+        .on('response', (headers) => 'grpc-status' in headers && resolve(headers))
+    })
+    return { stream, ended }
+  }
+
+  it('serves a call that has waited with its whole message and the rest of its timeout', async () => {
+    const value = 'a'.repeat(200_000)
+    const [canceled, served] = [call(), call({ value })]
+    await until(() => control.admission.waiting === 2)
+    canceled.stream.close(constants.NGHTTP2_CANCEL)
+    assert.equal((await call({ path: KV_SERVICE.ListWait.path }).ended)['grpc-status'], '0')
+    control.nowMs += 20_000
+    control.turns(2)
+    assert.equal((await served.ended)['grpc-status'], '0')
+    const { put, timeoutMs } = handled.find(({ put }) => put?.value?.string === value)!
+    assert.ok(put && timeoutMs <= 40_000, `${timeoutMs} ms`)
+  })
+
+  it('refuses with the usual error, whether or not the call has waited', async () => {
+    const waiting = call({ timeout: '100m', value: 'a'.repeat(200_000) })
+    await until(() => control.admission.waiting === 1)
+    control.nowMs += 60
+    const late = await call({ timeout: '100m' }).ended
+    control.turns(2)
+    for (const headers of [late, await waiting.ended]) {
+      const error = wire.Error.decode(Buffer.from(String(headers[ERROR_TRAILER]), 'base64'))
+      assert.deepEqual(
+        [headers['grpc-status'], headers['ringkv-cluster-id'], error.name],
+        ['8', 'c', 'OVERLOADED'],
+      )
+      assert.ok(error.retryAfterMs > 0)
+    }
+    assert.deepEqual([handled, rejected], [[], ['put OVERLOADED', 'put OVERLOADED']])
+    await until(() => waiting.stream.closed)
+  })
+
+  it('takes a flood from one connection over several turns', async () => {
+    control.submit(1024)
+    control.nowMs += 300
+    const padding = { 'x-padding': 'a'.repeat(100), [sensitiveHeaders]: ['x-padding'] }
+    const streams = Array.from({ length: 4000 }, () =>
+      session
+        .request(
+          { ':method': 'POST', ':path': KV_SERVICE.Put.path, ...padding },
+          { endStream: true },
+        )
+        .resume(),
+    )
+    await Promise.all(streams.map((stream) => once(stream, 'response')))
+    assert.equal(rejected.length, 4000)
+    // The last read of a turn has up to 64 KiB.
+    assert.ok(mostInTurn < 2000, `${mostInTurn} calls in one turn`)
+  })
+})
