@@ -46,7 +46,10 @@ export function errorsPage(page: PageBuilder): void {
   page.add(
     '# Errors',
     INTRODUCTION,
-    table(['Code', 'Meaning', 'Retry', 'gRPC status', 'HTTP status', 'Wire number', 'Exit code'], codes),
+    table(
+      ['Code', 'Meaning', 'Retry', 'gRPC status', 'HTTP status', 'Wire number', 'Exit code'],
+      codes,
+    ),
     '## Retry advice',
     'The SDK retries safe requests by itself until the deadline of the call. See\n' +
       '[transactions](../guide/transactions.md) for retries and unknown outcomes.',

@@ -43,7 +43,8 @@ describe('a topology file', () => {
       const configs = nodesOf(topology).map((node) => configOf(topology, node, { how: 'join' }))
       return configs.map((config) => /^api: (.*)$/m.exec(config)?.[1])
     }
-    const withPort = (port: number) => SMALL.replace('replicas: 1', `replicas: 1, ports: {api: ${port}}`)
+    const withPort = (port: number) =>
+      SMALL.replace('replicas: 1', `replicas: 1, ports: {api: ${port}}`)
     assert.deepEqual(apisOf(SMALL), [undefined, undefined])
     assert.deepEqual(apisOf(withPort(7600)), ['10.0.0.1:7600', '10.0.0.1:7601'])
     const derived = withPort(7600).replace(LISTED, 'nodes: 2\n    disks: [/data]')

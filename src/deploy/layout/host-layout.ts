@@ -7,7 +7,14 @@ import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { bytes, shownBytes } from '../../config/units.ts'
 import type { ClusterPlan } from '../topology/schema.ts'
-import { nodeIn, portsOf, slotOn, type AutomaticNodes, type Node, type Slot } from '../topology/topology.ts'
+import {
+  nodeIn,
+  portsOf,
+  slotOn,
+  type AutomaticNodes,
+  type Node,
+  type Slot,
+} from '../topology/topology.ts'
 import { cpuListOf, cpusIn } from '../topology/cpu-list.ts'
 import { cpusOf, restricted, type Hardware, type HostFacts } from './facts.ts'
 import type { HostEntry } from './record.ts'

@@ -12,7 +12,7 @@ export class SecureCluster {
   readonly cluster: Cluster
   /** Further environment variables of every kvctl. */
   variables: Variables = {}
-  private readonly certificates: CertificateSandbox
+  readonly certificates: CertificateSandbox
 
   private constructor(cluster: Cluster, certificates: CertificateSandbox) {
     this.cluster = cluster

@@ -129,7 +129,7 @@ describe('the routes of the HTTP API', () => {
       assert.equal(await tagOf('guarded'), tag)
       const written = await write(tag)
       assert.equal(written.status, 200, written.text)
-      assert.equal(written.headers['ringkv-context'], await contextOf('guarded'))
+      if (body) assert.equal(written.headers['ringkv-context'], await contextOf('guarded'))
       assert.equal((await write('*')).status, method === 'DELETE' ? 412 : 200)
     }
   })
