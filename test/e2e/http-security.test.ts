@@ -36,7 +36,7 @@ describe('the HTTP API of a secure cluster', () => {
     await secure.kvctl(['role', 'add', 'notes'])
     await secure.kvctl(['role', 'grant', 'notes', 'read', 'write', '--prefix', 'note:'])
     await secure.kvctl(
-      ['user', 'add', 'bob', '--role', 'notes', '--password-stdin'],
+      ['user', 'add', 'bob', '--role', 'notes', '--password'],
       `${PASSWORD}\n`,
     )
   })

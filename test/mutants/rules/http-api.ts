@@ -1,0 +1,67 @@
+import type { MutantGroup } from '../mutant.ts'
+
+const ROUTES = { tests: ['test/server/api/routes.test.ts'] }
+const BAD_INPUT = { tests: ['test/server/api/bad-input.test.ts'] }
+const ADMISSION = { tests: ['test/net/session/admission.test.ts'] }
+
+export const HTTP_API: MutantGroup = {
+  title: 'HTTP API and admission control',
+  mutants: [
+    {
+      name: 'if-match-merges',
+      rule: 'a write under If-Match is never merged',
+      where: 'src/server/api/write-routes.ts',
+      find: 'CONFLICT_POLICY_ABORT',
+      put: 'CONFLICT_POLICY_AUTO',
+      caughtBy: ROUTES,
+    },
+    {
+      name: 'if-match-on-expired-value',
+      rule: 'If-Match needs a value that is neither deleted nor expired',
+      where: 'src/server/api/write-routes.ts',
+      find: 'return { compare, then:',
+      put: "return { compare: required.kind === 'version' ? compare.slice(1) : compare, then:",
+      caughtBy: ROUTES,
+    },
+    {
+      name: 'empty-tag-overwrites',
+      rule: 'an empty entity tag does not make a write unconditional',
+      where: 'src/server/api/preconditions.ts',
+      find: 'return context?.length ?',
+      put: 'return context ?',
+      caughtBy: ROUTES,
+    },
+    {
+      name: 'pages-use-insecure-node',
+      rule: 'a web page cannot use the HTTP API of an insecure node',
+      where: 'src/server/api/serve.ts',
+      find: 'checkNotFromPage(headers, exchange.identity, options)',
+      put: '',
+      caughtBy: BAD_INPUT,
+    },
+    {
+      name: 'pipelined-requests-overtake',
+      rule: 'pipelined HTTP requests run in order',
+      where: 'src/server/api/connections.ts',
+      find: 'if (response.socket === null) {',
+      put: 'if (connection.pipelined < 0) {',
+      caughtBy: BAD_INPUT,
+    },
+    {
+      name: 'all-calls-start-in-one-turn',
+      rule: 'a burst of unary calls leaves Raft its turns',
+      where: 'src/net/session/admission.ts',
+      find: 'return hasRoom && this.startedInTurn < STARTS_PER_TURN',
+      put: 'return hasRoom',
+      caughtBy: ADMISSION,
+    },
+    {
+      name: 'flood-read-in-one-turn',
+      rule: 'a flood of refused calls leaves Raft its turns',
+      where: 'src/net/session/unary-gate.ts',
+      find: 'setReading(session, false)',
+      put: '',
+      caughtBy: ADMISSION,
+    },
+  ],
+}
