@@ -72,7 +72,9 @@ function leaderOf(addresses: readonly string[]): Promise<string> {
 }
 
 /** Starts the cluster. Returns undefined if etcd is not installed. */
-export async function startEtcd(): Promise<LoadableSystem | undefined> {
+export async function startEtcd(): Promise<
+  (LoadableSystem & { readonly leader: string }) | undefined
+> {
   const about = spawnSync('etcd', ['--version'], { encoding: 'utf8' })
   if (about.status !== 0) return undefined
   const directory = mkdtempSync(join(tmpdir(), 'ringkv-etcd-'))
@@ -163,6 +165,7 @@ export async function startEtcd(): Promise<LoadableSystem | undefined> {
   }
   return {
     name: 'etcd',
+    leader,
     version: /etcd Version: (\S+)/.exec(about.stdout)?.[1] ?? '',
     pids: processes.map(({ pid }) => pid!),
     begin: (workload, variant = {}) =>

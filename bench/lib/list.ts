@@ -1,5 +1,6 @@
 /** The benchmarks. Each is a program in `bench/`, whose first comment has the details. */
 export const BENCHMARKS = {
+  admission: 'useful rate, memory and elections when unary gRPC or HTTP clients overload nodes',
   backup: 'rate and memory of backup and restore, and their effect on latency',
   bulk: 'scans and gets of more data than the caches hold, and puts of 1 MiB',
   compare: 'throughput and latency beside etcd and Redis, or beside another build',
@@ -9,6 +10,7 @@ export const BENCHMARKS = {
   documents: 'history, CPU time and rates of JSON documents, against their targets',
   failover: 'the outage when a node is killed, paused or isolated',
   grow: 'latency and moved replicas while a cluster grows and shrinks',
+  http: "puts and gets over the HTTP API beside etcd's JSON gateway",
   keys: 'reads, CPU time and memory of a node with millions of small keys',
   'large-shard': 'memory and write latency while a large shard is moved, checked and split',
   'node-cost': 'CPU time per operation in a simulated cluster, without disk or network',

@@ -16,6 +16,7 @@ import { GARBAGE_GROUP } from './garbage.ts'
 import { CONNECTION_LIMITS } from './connection-limits.ts'
 import { PROCESS_GROUP } from './process.ts'
 import { KEY_INDEX } from './key-index.ts'
+import { HTTP_API } from './http-api.ts'
 import { KEYSPACES } from './keyspaces.ts'
 import { LARGE_SHARDS } from './large-shards.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
@@ -82,6 +83,7 @@ export const GROUPS: readonly MutantGroup[] = [
   BACKUP_REPOSITORY,
   DOCUMENT_COPIES,
   CLIENTS,
+  HTTP_API,
 ]
 
 export const WITHOUT_MUTANT: readonly string[] = [
