@@ -35,10 +35,7 @@ describe('the HTTP API of a secure cluster', () => {
     admin = certificateIn(secure.certificates)
     await secure.kvctl(['role', 'add', 'notes'])
     await secure.kvctl(['role', 'grant', 'notes', 'read', 'write', '--prefix', 'note:'])
-    await secure.kvctl(
-      ['user', 'add', 'bob', '--role', 'notes', '--password'],
-      `${PASSWORD}\n`,
-    )
+    await secure.kvctl(['user', 'add', 'bob', '--role', 'notes', '--password'], `${PASSWORD}\n`)
   })
 
   after(async () => {
@@ -75,15 +72,15 @@ describe('the HTTP API of a secure cluster', () => {
     }
   }
 
-  const login = (password: string) =>
-    send('POST /v1/login', {}, JSON.stringify({ user: 'bob', password }))
+  const login = (user: string) =>
+    send('POST /v1/login', {}, JSON.stringify({ user, password: PASSWORD }))
   const asBob = async () => ({
-    authorization: `Bearer ${JSON.parse((await login(PASSWORD)).text).token}`,
+    authorization: `Bearer ${JSON.parse((await login('bob')).text).token}`,
   })
 
   it('accepts a certificate or a token, and no other credentials', async () => {
     assert.equal((await send(`PUT ${BASE}/keys/secret`, admin, 'hidden')).status, 200)
-    assert.equal((await login('wrong')).status, 401)
+    assert.equal((await login('eve')).status, 401)
     const headers = await asBob()
     assert.equal((await send(`PUT ${BASE}/keys/note:1`, { headers }, 'mine')).status, 200)
     const foreign = new CertificateSandbox()
@@ -144,7 +141,7 @@ describe('the HTTP API of a secure cluster', () => {
     )
     for (const entry of [
       'bob Login ok',
-      'bob Login denied',
+      'eve Login denied',
       ' kv.get denied',
       'bob kv.get denied',
     ]) {
