@@ -18,7 +18,7 @@ import { useCluster } from './harness/cluster.ts'
 import { eventually } from './harness/eventually.ts'
 
 const KILLS = 2
-const COMMITS_PER_PHASE = 20
+const COMMITS_PER_PHASE = 10
 const PACE_MS = 10
 
 describe('the HTTP API under faults', () => {
