@@ -182,6 +182,34 @@ describe('web console', () => {
     await assertClean(['dark'])
   })
 
+  it('pages through the keys in key order, and keeps the page when a key is selected', async () => {
+    const keys = Array.from({ length: 205 }, (_, at) => `page:${String(at).padStart(3, '0')}`)
+    for (const key of keys) await kv.put(key, 'x')
+    const button = (name: string) => page.getByRole('button', { name })
+    const assertShown = async (from: number, to: number) => {
+      await see(keys[from]!, '.keys')
+      assert.deepEqual(await rows('Keys').getByRole('link').allInnerTexts(), keys.slice(from, to))
+    }
+    await open('data?prefix=page:')
+    await assertShown(0, 100)
+    assert.ok(await button('Previous').isDisabled())
+    await button('Next').click()
+    await assertShown(100, 200)
+    await button('Next').click()
+    await rows('Keys').getByRole('link', { name: 'page:203' }).click()
+    await see('x', '.value')
+    await page.reload()
+    await assertShown(200, 205)
+    assert.ok(await button('Next').isDisabled())
+    await assertClean(['light'])
+    await button('Previous').click()
+    await assertShown(100, 200)
+    await button('First').click()
+    await assertShown(0, 100)
+    await open('data?prefix=page:&after=q')
+    await see('There are no keys on this page')
+  })
+
   it('shows health, traffic and hot keys', async () => {
     await underLoad(async () => {
       await open('data')

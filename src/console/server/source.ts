@@ -27,7 +27,7 @@ export type AdminReader = Pick<
   | 'rebalance'
 >
 
-export type KeyReader = Pick<RingKvClient, 'get' | 'scan' | 'history' | 'conflicts'>
+export type KeyReader = Pick<RingKvClient, 'get' | 'scan' | 'scanPage' | 'history' | 'conflicts'>
 
 export interface ClusterMap {
   readonly status: wire.StatusResponse

@@ -6,7 +6,8 @@ import type { Handler } from '../http/console-server.ts'
 import { integerParameter, textParameter } from '../http/parameters.ts'
 import type { Source } from '../source.ts'
 import { listConflicts, readConflict } from './conflicts.ts'
-import { listKeys, readKey, readKeyspaces } from './keys.ts'
+import { readKey, readKeyspaces } from './keys.ts'
+import { listKeys } from './listing.ts'
 
 const KEYS_MAX = 1000
 /** Cache lifetime of the list of keyspaces, in milliseconds. */
@@ -21,11 +22,14 @@ export function dataHandlers(source: Source) {
   return {
     keyspaces: () => keyspaces.get(),
     keys: async (query) => {
-      const [prefix, limit] = [
-        keyOf(query, 'prefix'),
-        integerParameter(query, 'limit', 1, KEYS_MAX),
-      ]
-      return { data: await listKeys(await kv(), prefix, limit) }
+      const request = {
+        keyspace: textParameter(query, 'keyspace'),
+        prefix: textParameter(query, 'prefix'),
+        limit: integerParameter(query, 'limit', 1, KEYS_MAX),
+        after: query.get('after') ?? '',
+        before: query.get('before') ?? '',
+      }
+      return { data: await listKeys(await kv(), request) }
     },
     key: async (query) => {
       const key = keyOf(query)
@@ -42,6 +46,6 @@ export function dataHandlers(source: Source) {
   } satisfies { readonly [Name in keyof Routes]?: Handler<Routes[Name]> }
 }
 
-function keyOf(query: URLSearchParams, name = 'key'): KeyRef {
-  return { keyspace: textParameter(query, 'keyspace'), key: textParameter(query, name) }
+function keyOf(query: URLSearchParams): KeyRef {
+  return { keyspace: textParameter(query, 'keyspace'), key: textParameter(query, 'key') }
 }

@@ -1,4 +1,4 @@
-/** The Data page: keyspaces, the keys with a prefix, one key, and hot keys. */
+/** The Data page: keyspaces, one key, and hot keys. */
 import type { Hints } from '../../../base/hints.ts'
 import { keyBytes, keyOfBytes, keyOfName, keyText } from '../../../base/ids.ts'
 import type { Entry, KeyVersion } from '../../../client/index.ts'
@@ -9,14 +9,11 @@ import type * as api from '../../api/data.ts'
 import { allows, namedKeyspaces, readablePrefixes } from '../permissions.ts'
 import { shortened } from '../replies.ts'
 import type { AdminReader, KeyReader } from '../source.ts'
-import { bytesOf, clockEntries, shownValue } from './values.ts'
+import { clockEntries, shownValue } from './values.ts'
 
 /** Characters shown of a value in a list, and of a key's current value. */
-const PREVIEW_LENGTH = 200
+export const PREVIEW_LENGTH = 200
 const VALUE_LENGTH = 16_384
-/** A listing ends early once it has fetched this many bytes of values. */
-const LISTED_BYTES_MAX = 32 * 1024 * 1024
-const LISTING_MS_MAX = 15_000
 const VERSIONS_SHOWN = 20
 const HOT_KEYS_SHOWN = 10
 
@@ -51,35 +48,6 @@ export async function readKeyspaces(
       retentionMs: info.retentionMs ?? 0,
     },
   }))
-}
-
-/** A scan is in token order, so an incomplete listing is a sample, which is then sorted. */
-export async function listKeys(
-  kv: KeyReader,
-  { keyspace, key: prefix }: api.KeyRef,
-  limit: number,
-): Promise<api.KeyList> {
-  const range = prefix === '' ? {} : { prefix: bytesOfName(prefix) }
-  const rows: api.KeyRow[] = []
-  let [bytes, hasMore] = [0, false]
-  // A rare prefix would otherwise scan the whole keyspace.
-  const signal = AbortSignal.timeout(LISTING_MS_MAX)
-  try {
-    for await (const row of kv.scan({ keyspace, ...range, signal, limit: limit + 1 })) {
-      hasMore = rows.length === limit || bytes > LISTED_BYTES_MAX
-      if (hasMore) break
-      bytes += bytesOf(row.value)
-      const value = shownValue(row.value, PREVIEW_LENGTH)
-      rows.push({ key: keyText(keyOfBytes(row.keyBytes)), value, timestamp: row.timestamp })
-    }
-  } catch (error) {
-    if (!signal.aborted) throw error
-  }
-  return {
-    rows: rows.sort((a, b) => (a.key < b.key ? -1 : 1)),
-    hasMore,
-    isTimedOut: signal.aborted,
-  }
 }
 
 export async function readKey(

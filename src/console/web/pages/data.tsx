@@ -1,17 +1,14 @@
 /** The Data page: keyspaces, their keys by prefix, and hot keys. Keys are read only on request. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
 import type { KeyspaceRow } from '../../api/data.ts'
 import { useApi } from '../lib/api.ts'
-import { bytes, count, counted, duration, rate, time } from '../lib/format.ts'
+import { bytes, counted, duration, rate } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { SLOW, type PageProps } from '../lib/page.ts'
 import { Card, Empty, Loaded, Table } from '../parts/basics.tsx'
 import { Icon } from '../parts/icon.tsx'
-import { Preview } from '../parts/value.tsx'
 import { KeyCard } from './key-card.tsx'
-
-const LIMITS = { first: 100, all: 1000 }
+import { Keys } from './key-list.tsx'
 
 export function DataPage({ query, setup, identity }: PageProps): VNode {
   const reply = useApi('keyspaces', {}, SLOW)
@@ -36,6 +33,10 @@ export function DataPage({ query, setup, identity }: PageProps): VNode {
               <Keys
                 key={`${keyspace} ${prefix}`}
                 {...{ keyspace, prefix, readable }}
+                position={{
+                  after: query.get('after') ?? undefined,
+                  before: query.get('before') ?? undefined,
+                }}
                 selected={key}
                 example={setup.commands.put}
               />
@@ -82,120 +83,6 @@ function Keyspaces(props: {
         </a>
       ))}
     </nav>
-  )
-}
-
-function Keys(props: {
-  readonly keyspace: string
-  readonly prefix: string
-  /** Undefined if the keyspace is not listed. */
-  readonly readable: readonly string[] | undefined
-  readonly selected: string | null
-  readonly example: string
-}): VNode {
-  const { keyspace, prefix, readable = [''], selected } = props
-  const [typed, setTyped] = useState(prefix)
-  const [limit, setLimit] = useState(LIMITS.first)
-  const [revision, setRevision] = useState(0)
-  const isDenied = readable.length === 0
-  const reply = useApi(
-    'keys',
-    { keyspace, prefix, limit },
-    { revision, keepsPrevious: true, isPaused: isDenied, isOnce: prefix !== '' },
-  )
-  const search = (event: Event): void => {
-    event.preventDefault()
-    if (typed === prefix) setRevision(revision + 1)
-    else location.assign(linkTo('data', { keyspace, prefix: typed }))
-  }
-  if (isDenied) {
-    return (
-      <Card title="Keys">
-        <Empty icon="lock" title="Not permitted">
-          You may not read the keys of this keyspace.
-        </Empty>
-      </Card>
-    )
-  }
-  return (
-    <Card title="Keys" aside={reply.data && `${count(reply.data.rows.length)} shown`}>
-      <form class="search" onSubmit={search}>
-        <input
-          aria-label="Key prefix"
-          placeholder="Key prefix, such as user:"
-          value={typed}
-          onInput={(event) => setTyped(event.currentTarget.value)}
-        />
-        <button class="button">List</button>
-      </form>
-      {!readable.includes('') && (
-        <p class="note">
-          You may read the keys that start with{' '}
-          {readable.map((each) => (
-            <a class="prefix" href={linkTo('data', { keyspace, prefix: each })}>
-              {each}
-            </a>
-          ))}
-        </p>
-      )}
-      <Loaded reply={reply}>
-        {({ rows, hasMore, isTimedOut }) => (
-          <>
-            {rows.length === 0 ? (
-              !isTimedOut && <NoKeys {...props} />
-            ) : (
-              <Table label="Keys" headings={['Key', 'Value', '>Written']} class="keys">
-                {rows.map(({ key, value, timestamp }) => (
-                  <tr key={key} class={key === selected ? 'selected' : ''}>
-                    <td class="fill">
-                      <a href={linkTo('data', { keyspace, prefix, key })}>
-                        <code>{key}</code>
-                      </a>
-                    </td>
-                    <td class="fill">
-                      <Preview value={value} />
-                    </td>
-                    <td class="number muted">{time(timestamp)}</td>
-                  </tr>
-                ))}
-              </Table>
-            )}
-            {isTimedOut && (
-              <p class="note alarming">
-                The search took too long and was stopped, so keys may be missing. Use kvctl scan for
-                a complete list.
-              </p>
-            )}
-            {hasMore && (
-              <p class="note">
-                There are more keys. Keys are stored in hash order, so these are a sample; a longer
-                prefix narrows it.{' '}
-                {limit < LIMITS.all && (
-                  <button type="button" class="plain link" onClick={() => setLimit(LIMITS.all)}>
-                    Show up to {count(LIMITS.all)}
-                  </button>
-                )}
-              </p>
-            )}
-          </>
-        )}
-      </Loaded>
-    </Card>
-  )
-}
-
-function NoKeys(props: {
-  readonly keyspace: string
-  readonly prefix: string
-  readonly example: string
-}): VNode {
-  const { keyspace, prefix, example } = props
-  if (prefix !== '') return <Empty>No key starts with this prefix.</Empty>
-  const option = keyspace === 'default' ? '' : ` --keyspace ${keyspace}`
-  return (
-    <Empty icon="data" title="No keys yet" command={example + option}>
-      Write the first one in a terminal:
-    </Empty>
   )
 }
 

@@ -1,0 +1,97 @@
+/**
+ * The keys with a prefix, in pages. A page is addressed by a neighboring key and not by a cursor,
+ * so its link does not expire and shows current data.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyOfBytes, keyText } from '../../../base/ids.ts'
+import type { KeyedEntry } from '../../../client/index.ts'
+import type { KeyList, KeyRow } from '../../api/data.ts'
+import type { KeyReader } from '../source.ts'
+import { bytesOfName, PREVIEW_LENGTH } from './keys.ts'
+import { bytesOf, shownValue } from './values.ts'
+
+/** A sample ends early once it has fetched this many bytes of values. */
+const SAMPLE_BYTES_MAX = 32 * 1024 * 1024
+/** Without the key index, a rare prefix would scan the whole keyspace. */
+const LISTING_MS_MAX = 15_000
+
+export interface PageRequest {
+  readonly keyspace: string
+  readonly prefix: string
+  readonly limit: number
+  /** The page follows the key `after`, or precedes the key `before`. Empty = not given. */
+  readonly after: string
+  readonly before: string
+}
+
+interface Range {
+  readonly keyspace: string
+  readonly prefix: Uint8Array
+  readonly signal: AbortSignal
+}
+
+export async function listKeys(
+  kv: KeyReader,
+  request: PageRequest,
+  signal = AbortSignal.timeout(LISTING_MS_MAX),
+): Promise<KeyList> {
+  const { keyspace, prefix, limit, after, before } = request
+  if (after !== '' && before !== '') {
+    throw new RingKvError('INVALID_ARGUMENT', 'specify after or before, not both')
+  }
+  const range = { keyspace, signal, prefix: prefix === '' ? new Uint8Array() : bytesOfName(prefix) }
+  try {
+    return await readPage(kv, range, request)
+  } catch (error) {
+    if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') {
+      return readSample(kv, range, limit)
+    }
+    if (!signal.aborted) throw error
+    return { rows: [], order: 'key', hasEarlier: false, hasMore: false, isTimedOut: true }
+  }
+}
+
+async function readPage(
+  kv: KeyReader,
+  range: Range,
+  { limit, after, before }: PageRequest,
+): Promise<KeyList> {
+  const reverse = before !== ''
+  const neighbor = reverse ? before : after
+  // The extra row shows whether another page exists. A cursor may also lead to an empty one.
+  const page = await kv.scanPage({
+    ...{ ...range, reverse, limit: limit + 1 },
+    after: neighbor === '' ? undefined : bytesOfName(neighbor),
+  })
+  const rows = page.rows.slice(0, limit).map(rowOf)
+  const continues = page.rows.length > limit || page.cursor !== undefined
+  return {
+    rows: reverse ? rows.reverse() : rows,
+    order: 'key',
+    hasEarlier: reverse ? continues : after !== '',
+    hasMore: reverse || continues,
+    isTimedOut: false,
+  }
+}
+
+/** The first keys in ring order, which is all that a cluster below version 9 offers. */
+async function readSample(kv: KeyReader, range: Range, limit: number): Promise<KeyList> {
+  const entries: KeyedEntry[] = []
+  let [bytes, hasMore] = [0, false]
+  try {
+    for await (const entry of kv.scan({ ...range, limit: limit + 1 })) {
+      hasMore = entries.length === limit || bytes > SAMPLE_BYTES_MAX
+      if (hasMore) break
+      bytes += bytesOf(entry.value)
+      entries.push(entry)
+    }
+  } catch (error) {
+    if (!range.signal.aborted) throw error
+  }
+  const rows = entries.sort((a, b) => Buffer.compare(a.keyBytes, b.keyBytes)).map(rowOf)
+  return { rows, order: 'ring', hasEarlier: false, hasMore, isTimedOut: range.signal.aborted }
+}
+
+function rowOf({ keyBytes, value, timestamp }: KeyedEntry): KeyRow {
+  return { key: keyText(keyOfBytes(keyBytes)), value: shownValue(value, PREVIEW_LENGTH), timestamp }
+}

@@ -1,0 +1,172 @@
+/** The keys of a keyspace that have a prefix, a page at a time. */
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import type { KeyList, KeyRow } from '../../api/data.ts'
+import { useApi } from '../lib/api.ts'
+import { count, time } from '../lib/format.ts'
+import { linkTo } from '../lib/location.ts'
+import { Card, Empty, Loaded, Table } from '../parts/basics.tsx'
+import { Preview } from '../parts/value.tsx'
+
+/** Rows of a page, and of the largest sample in ring order. */
+const LIMITS = { page: 100, sample: 1000 }
+
+/** The key that the page follows or precedes. The first page has neither. */
+interface Position {
+  readonly after?: string | undefined
+  readonly before?: string | undefined
+}
+
+interface KeysProps {
+  readonly keyspace: string
+  readonly prefix: string
+  readonly position: Position
+  /** Undefined if the keyspace is not listed. */
+  readonly readable: readonly string[] | undefined
+  readonly selected: string | null
+  readonly example: string
+}
+
+export function Keys(props: KeysProps): VNode {
+  const { keyspace, prefix, position, readable = [''] } = props
+  const [typed, setTyped] = useState(prefix)
+  const [limit, setLimit] = useState(LIMITS.page)
+  const [revision, setRevision] = useState(0)
+  const isDenied = readable.length === 0
+  const isFirst = !position.after && !position.before
+  const reply = useApi(
+    'keys',
+    { keyspace, prefix, limit, ...position },
+    { revision, keepsPrevious: true, isPaused: isDenied, isOnce: prefix !== '' },
+  )
+  const search = (event: Event): void => {
+    event.preventDefault()
+    if (typed === prefix && isFirst) setRevision(revision + 1)
+    else location.assign(linkTo('data', { keyspace, prefix: typed }))
+  }
+  if (isDenied) {
+    return (
+      <Card title="Keys">
+        <Empty icon="lock" title="Not permitted">
+          You may not read the keys of this keyspace.
+        </Empty>
+      </Card>
+    )
+  }
+  return (
+    <Card title="Keys" aside={reply.data && `${count(reply.data.rows.length)} shown`}>
+      <form class="search" onSubmit={search}>
+        <input
+          aria-label="Key prefix"
+          placeholder="Key prefix, such as user:"
+          value={typed}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+        <button class="button">List</button>
+      </form>
+      {!readable.includes('') && (
+        <p class="note">
+          You may read the keys that start with{' '}
+          {readable.map((each) => (
+            <a class="prefix" href={linkTo('data', { keyspace, prefix: each })}>
+              {each}
+            </a>
+          ))}
+        </p>
+      )}
+      <Loaded reply={reply}>
+        {(list) => (
+          <>
+            {list.rows.length > 0 && <Rows key={list.rows[0]!.key} rows={list.rows} {...props} />}
+            {list.rows.length === 0 &&
+              !list.isTimedOut &&
+              (isFirst ? <NoKeys {...props} /> : <Empty>There are no keys on this page.</Empty>)}
+            {list.isTimedOut && (
+              <p class="note alarming">
+                The search took too long and was stopped, so keys may be missing. Use kvctl scan for
+                a complete list.
+              </p>
+            )}
+            {list.order === 'ring' ? (
+              <SampleNote {...list} limit={limit} onLimit={setLimit} />
+            ) : (
+              (!isFirst || list.hasMore) && <Pager list={list} {...props} />
+            )}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+function Rows(props: KeysProps & { readonly rows: readonly KeyRow[] }): VNode {
+  const { keyspace, prefix, position, selected, rows } = props
+  return (
+    <Table label="Keys" headings={['Key', 'Value', '>Written']} class="keys">
+      {rows.map(({ key, value, timestamp }) => (
+        <tr key={key} class={key === selected ? 'selected' : ''}>
+          <td class="fill">
+            <a href={linkTo('data', { keyspace, prefix, ...position, key })}>
+              <code>{key}</code>
+            </a>
+          </td>
+          <td class="fill">
+            <Preview value={value} />
+          </td>
+          <td class="number muted">{time(timestamp)}</td>
+        </tr>
+      ))}
+    </Table>
+  )
+}
+
+function Pager({ keyspace, prefix, list }: KeysProps & { readonly list: KeyList }): VNode {
+  const { rows, hasEarlier, hasMore } = list
+  const isEmpty = rows.length === 0
+  const button = (text: string, isEnabled: boolean, position: Position): VNode => (
+    <button
+      type="button"
+      class="button"
+      disabled={!isEnabled}
+      onClick={() => location.assign(linkTo('data', { keyspace, prefix, ...position }))}
+    >
+      {text}
+    </button>
+  )
+  return (
+    <nav class="pager" aria-label="Pages of keys">
+      {button('First', hasEarlier || isEmpty, {})}
+      {button('Previous', hasEarlier && !isEmpty, { before: rows[0]?.key })}
+      {button('Next', hasMore && !isEmpty, { after: rows.at(-1)?.key })}
+    </nav>
+  )
+}
+
+function SampleNote(props: {
+  readonly hasMore: boolean
+  readonly limit: number
+  readonly onLimit: (limit: number) => void
+}): VNode {
+  const { hasMore, limit, onLimit } = props
+  return (
+    <p class="note">
+      The keys were read in ring order, because key order and paging need cluster version 9.{' '}
+      {hasMore && 'There are more keys, so these are a sample; a longer prefix narrows it. '}
+      {hasMore && limit < LIMITS.sample && (
+        <button type="button" class="plain link" onClick={() => onLimit(LIMITS.sample)}>
+          Show up to {count(LIMITS.sample)}
+        </button>
+      )}
+    </p>
+  )
+}
+
+function NoKeys({ keyspace, prefix, example }: KeysProps): VNode {
+  if (prefix !== '') return <Empty>No key starts with this prefix.</Empty>
+  const option = keyspace === 'default' ? '' : ` --keyspace ${keyspace}`
+  return (
+    <Empty icon="data" title="No keys yet" command={example + option}>
+      Write the first one in a terminal:
+    </Empty>
+  )
+}

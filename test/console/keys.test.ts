@@ -1,0 +1,73 @@
+/** What the console reads about keys, from a simulated cluster through the SDK. */
+import assert from 'node:assert/strict'
+import type { KeyList } from '../../src/console/api/data.ts'
+import { listKeys, type PageRequest } from '../../src/console/server/keys/listing.ts'
+import { releaseAt } from '../cluster/rig/releases.ts'
+import { RigCluster } from '../cluster/rig/rig-cluster.ts'
+import { RigSdk } from '../cluster/rig/rig-sdk.ts'
+
+const NAMES = ['k:\\x00', 'k:1', 'k:A', 'k:a', 'k:é', 'k:\\xff']
+const KEYS = ['k:\x00', 'k:1', 'k:A', 'k:a', 'k:é', Buffer.from('k:\xff', 'latin1')]
+
+const namesOf = ({ rows }: KeyList) => rows.map(({ key }) => key)
+
+async function filled(options = {}) {
+  const cluster = await RigCluster.started({ nodes: 3, ...options })
+  const kv = await new RigSdk(cluster).connect('ada')
+  await cluster.waitFor(Promise.all([...KEYS, 'j', 'l'].map((key) => kv.put(key, 'value'))))
+  const list = (request: Partial<PageRequest>, signal = new AbortController().signal) => {
+    const defaults = { keyspace: 'default', prefix: 'k:', limit: 100, after: '', before: '' }
+    return cluster.waitFor(listKeys(kv, { ...defaults, ...request }, signal))
+  }
+  return { cluster, kv, list }
+}
+
+describe('console: key listing', () => {
+  let rig: Awaited<ReturnType<typeof filled>>
+
+  before(async () => (rig = await filled()))
+
+  for (const limit of [1, 2, 4, 6, 7]) {
+    it(`pages forward and back in key order, ${limit} keys at a time`, async () => {
+      const pages = [await rig.list({ limit })]
+      while (pages.at(-1)!.hasMore) {
+        pages.push(await rig.list({ limit, after: namesOf(pages.at(-1)!).at(-1)! }))
+      }
+      assert.deepEqual(pages.flatMap(namesOf), NAMES)
+      assert.equal(pages.length, Math.ceil(NAMES.length / limit))
+      for (const [at, page] of pages.entries()) {
+        assert.deepEqual([page.order, page.hasEarlier], ['key', at > 0])
+        if (at > 0) {
+          assert.deepEqual(await rig.list({ limit, before: namesOf(page)[0]! }), pages[at - 1])
+        }
+      }
+    })
+  }
+
+  it('lists the whole keyspace for an empty prefix', async () => {
+    assert.deepEqual(namesOf(await rig.list({ prefix: '' })), ['j', ...NAMES, 'l'])
+  })
+
+  it('offers a next page if large values end a page early', async () => {
+    const { cluster, kv, list } = await filled()
+    const keys = [1, 2, 3, 4, 5, 6, 7].map((n) => `large:${n}`)
+    for (const key of keys) await cluster.waitFor(kv.put(key, 'x'.repeat(1_000_000)))
+    const first = await list({ prefix: 'large:' })
+    assert.ok(first.hasMore)
+    const second = await list({ prefix: 'large:', after: namesOf(first).at(-1)! })
+    assert.deepEqual([first, second].flatMap(namesOf), keys)
+  })
+
+  it('reports a search that was stopped, and rejects two positions', async () => {
+    assert.equal((await rig.list({}, AbortSignal.abort())).isTimedOut, true)
+    await assert.rejects(rig.list({ after: 'a', before: 'b' }), { code: 'INVALID_ARGUMENT' })
+    await assert.rejects(rig.list({ keyspace: 'missing' }), { code: 'KEYSPACE_UNKNOWN' })
+  })
+
+  it('falls back to a sorted sample in ring order below cluster version 9', async () => {
+    const { list } = await filled({ release: releaseAt(8) })
+    const [all, sample] = [await list({}), await list({ limit: 4 })]
+    assert.deepEqual([all.order, all.hasMore, namesOf(all)], ['ring', false, NAMES])
+    assert.deepEqual([sample.order, sample.hasMore, sample.rows.length], ['ring', true, 4])
+  })
+})
