@@ -1,6 +1,10 @@
 /** What the console reads about keys, from a simulated cluster through the SDK. */
 import assert from 'node:assert/strict'
+import { Hints } from '../../src/base/hints.ts'
+import { json } from '../../src/client/index.ts'
 import type { KeyList } from '../../src/console/api/data.ts'
+import { changedFields } from '../../src/console/server/keys/changed-fields.ts'
+import { readKey } from '../../src/console/server/keys/keys.ts'
 import { listKeys, type PageRequest } from '../../src/console/server/keys/listing.ts'
 import { releaseAt } from '../cluster/rig/releases.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
@@ -69,5 +73,56 @@ describe('console: key listing', () => {
     const [all, sample] = [await list({}), await list({ limit: 4 })]
     assert.deepEqual([all.order, all.hasMore, namesOf(all)], ['ring', false, NAMES])
     assert.deepEqual([sample.order, sample.hasMore, sample.rows.length], ['ring', true, 4])
+  })
+})
+
+describe('console: documents', () => {
+  it('are shown exactly and as safe JSON, indented only on their own', async () => {
+    const { cluster, kv, list } = await filled()
+    await cluster.waitFor(kv.put('doc', json(19.99)))
+    await cluster.waitFor(kv.put('doc', { id: 2n ** 62n + 1n, text: '\u202e\n' }))
+    const ref = { keyspace: 'default', key: 'doc' }
+    const { current, history } = await cluster.waitFor(readKey(kv, new Hints('kvctl'), ref))
+    const compact = '{"id":4611686018427387905,"text":"\\u202e\\n"}'
+    assert.equal(current!.value.text, '{\n  "id": 4611686018427387905,\n  "text": "\\u202e\\n"\n}')
+    assert.deepEqual(
+      history.map(({ value, changes }) => [value.type, value.text, changes?.fields]),
+      [
+        ['json', compact, [{ path: '', before: '19.99', after: compact }]],
+        ['json', '19.99', undefined],
+      ],
+    )
+    assert.deepEqual((await list({ prefix: 'doc' })).rows[0]!.value, history[0]!.value)
+  })
+
+  const cases: [title: string, before: string, after: string, changes: string[]][] = [
+    ['nothing for equal documents', '{"a":[1,{"b":null}]}', '{"a":[1,{"b":null}]}', []],
+    ['nothing for equal scalars', 'true', 'true', []],
+    ['a nested field', '{"a":[1,{"b/c":1}]}', '{"a":[1,{"b/c":2}]}', ['/a/1/b~1c 1 2']],
+    ['null apart from absent', '{"a":null}', '{"b":null}', ['/a null -', '/b - null']],
+    ['only an inserted element', '[1,2,3]', '[1,9,2,3]', ['/1 - 9']],
+    ['only a removed element', '[{"a":1},{"a":2}]', '[{"a":2}]', ['/0 {"a":1} -']],
+    ['a change of type as a whole', '{"a":[1]}', '{"a":{"0":1}}', ['/a [1] {"0":1}']],
+    [
+      'inherited names',
+      '{"__proto__":1}',
+      '{"constructor":2}',
+      ['/__proto__ 1 -', '/constructor - 2'],
+    ],
+  ]
+  for (const [title, before, after, changes] of cases) {
+    it(`have a history that names ${title}`, () => {
+      const { fields } = changedFields(json(JSON.parse(before)), json(JSON.parse(after)))!
+      assert.deepEqual(
+        fields.map((field) => `${field.path} ${field.before ?? '-'} ${field.after ?? '-'}`),
+        changes,
+      )
+    })
+  }
+
+  it('have a history that shortens many and long changes, and skips other types', () => {
+    const { fields, hasMore } = changedFields(json([]), json(Array(9).fill('x'.repeat(999))))!
+    assert.deepEqual([fields.length, hasMore, fields[0]!.after!.length], [5, true, 81])
+    assert.equal(changedFields('text', {}), null)
   })
 })

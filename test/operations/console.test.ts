@@ -210,6 +210,37 @@ describe('web console', () => {
     await see('There are no keys on this page')
   })
 
+  it('shows a document, the fields that its versions changed, and those that conflict', async () => {
+    const cart = { id: 2n ** 62n + 1n, items: [{ id: 'tea', qty: 1 }], note: 'ring', [HTML]: 1 }
+    await kv.put('cart', cart)
+    const { context } = (await kv.get('cart'))!
+    await kv.put('cart', { ...cart, items: [{ id: 'tea', qty: 2 }], note: undefined, [HTML]: 2 })
+    const mine = { ...cart, items: [{ id: 'tea', qty: 3 }], note: HOSTILE, [HTML]: null }
+    await assert.rejects(kv.put('cart', mine, { context }), isConflict)
+    await open('data?prefix=cart&key=cart')
+    await see('"id": 4611686018427387905', '.value')
+    await see('"items":[{"id":"tea","qty":2}]', '.keys')
+    assert.deepEqual(await page.locator('.changes li').allInnerTexts(), [
+      `/${HTML} 1 → 2`,
+      '/items/0/qty 1 → 2',
+      '/note "ring" → absent',
+    ])
+    await assertClean(['dark'])
+    await page.getByRole('link', { name: 'Conflicts of this key' }).click()
+    const fields = page.getByRole('table', { name: 'Conflicting fields' }).locator('tbody tr')
+    await fields.first().waitFor()
+    assert.deepEqual(await fields.allInnerTexts(), [
+      `/${HTML}\t1\t2\tnull`,
+      '/items/0/qty\t1\t2\t3',
+      `/note\t"ring"\tabsent\t"${HTML}\\u001b[2J\\u202e"`,
+    ])
+    await assertClean(['light'])
+    await kv.put('cart', { ...cart, coupon: 'SPRING' }, { context })
+    await page.reload()
+    await see('Both changes were merged')
+    await see(/"coupon": "SPRING",[^]*"qty": 2/, '.value')
+  })
+
   it('shows health, traffic and hot keys', async () => {
     await underLoad(async () => {
       await open('data')

@@ -58,11 +58,18 @@ export interface Version {
   readonly value: ShownValue
 }
 
+/** The fields in which a document differs from its previous version. */
+export interface FieldChanges {
+  /** The first ones. Values are the beginnings of JSON texts; null = absent. */
+  readonly fields: readonly { path: string; before: string | null; after: string | null }[]
+  readonly hasMore: boolean
+}
+
 export interface KeyDetail {
   /** Null if the key has no value. */
   readonly current: (Version & { readonly clock: readonly ClockEntry[] }) | null
-  /** Newest first. */
-  readonly history: readonly Version[]
+  /** Newest first. `changes` is null unless a version and the next in the list are documents. */
+  readonly history: readonly (Version & { readonly changes: FieldChanges | null })[]
   readonly isHistoryComplete: boolean
   /** The command that prints the whole value. */
   readonly command: string

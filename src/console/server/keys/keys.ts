@@ -9,10 +9,10 @@ import type * as api from '../../api/data.ts'
 import { allows, namedKeyspaces, readablePrefixes } from '../permissions.ts'
 import { shortened } from '../replies.ts'
 import type { AdminReader, KeyReader } from '../source.ts'
-import { clockEntries, shownValue } from './values.ts'
+import { changedFields } from './changed-fields.ts'
+import { clockEntries, previewOf, shownValue } from './values.ts'
 
-/** Characters shown of a value in a list, and of a key's current value. */
-export const PREVIEW_LENGTH = 200
+/** Characters shown of a key's current value. */
 const VALUE_LENGTH = 16_384
 const VERSIONS_SHOWN = 20
 const HOT_KEYS_SHOWN = 10
@@ -60,15 +60,20 @@ export async function readKey(
     kv.history(bytesOfName(key), { keyspace, limit: VERSIONS_SHOWN }),
   ])
   return {
-    current: entry ? { ...versionOf(entry, VALUE_LENGTH), clock: clockOf(entry) } : null,
-    history: versions.map((version) => versionOf(version, PREVIEW_LENGTH)),
+    current: entry
+      ? { ...versionOf(entry, shownValue(entry.value, VALUE_LENGTH)), clock: clockOf(entry) }
+      : null,
+    history: versions.map((version, at) => ({
+      ...versionOf(version, previewOf(version.value)),
+      changes: changedFields(versions[at + 1]?.value, version.value),
+    })),
     isHistoryComplete: complete,
     command: hints.command('get', [key], { keyspace: keyspaceOption(keyspace) }),
   }
 }
 
-function versionOf({ timestamp, author, expiry, value }: KeyVersion, length: number): api.Version {
-  return { timestamp, expiry, author: shortened(author), value: shownValue(value, length) }
+function versionOf({ timestamp, author, expiry }: KeyVersion, value: api.ShownValue): api.Version {
+  return { timestamp, expiry, author: shortened(author), value }
 }
 
 function clockOf({ context }: Entry): api.ClockEntry[] {

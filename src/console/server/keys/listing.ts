@@ -7,8 +7,8 @@ import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { KeyedEntry } from '../../../client/index.ts'
 import type { KeyList, KeyRow } from '../../api/data.ts'
 import type { KeyReader } from '../source.ts'
-import { bytesOfName, PREVIEW_LENGTH } from './keys.ts'
-import { bytesOf, shownValue } from './values.ts'
+import { bytesOfName } from './keys.ts'
+import { bytesOf, previewOf } from './values.ts'
 
 /** A sample ends early once it has fetched this many bytes of values. */
 const SAMPLE_BYTES_MAX = 32 * 1024 * 1024
@@ -93,5 +93,5 @@ async function readSample(kv: KeyReader, range: Range, limit: number): Promise<K
 }
 
 function rowOf({ keyBytes, value, timestamp }: KeyedEntry): KeyRow {
-  return { key: keyText(keyOfBytes(keyBytes)), value: shownValue(value, PREVIEW_LENGTH), timestamp }
+  return { key: keyText(keyOfBytes(keyBytes)), value: previewOf(value), timestamp }
 }

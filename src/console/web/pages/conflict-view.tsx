@@ -66,7 +66,7 @@ export function ConflictView({
 
 function Fields({ fields, moreFields }: ConflictDetail): VNode {
   return (
-    <table class="diff" aria-label="Conflicting fields">
+    <table class="diff fields" aria-label="Conflicting fields">
       <thead>
         <tr>
           <th scope="col">Conflicting field</th>

@@ -1,6 +1,6 @@
 /** One key: its value, vector clock and history. */
 import type { VNode } from 'preact'
-import type { KeyDetail } from '../../api/data.ts'
+import type { FieldChanges, KeyDetail } from '../../api/data.ts'
 import { useApi } from '../lib/api.ts'
 import { bytes, exactTime, time, UNKNOWN } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
@@ -59,17 +59,33 @@ function History({ history, isHistoryComplete }: KeyDetail): VNode {
   return (
     <>
       <Table label="History" headings={['History', 'Author', 'Value']} class="short">
-        {history.map(({ timestamp, author, value }) => (
+        {history.map(({ timestamp, author, value, changes }) => (
           <tr key={timestamp}>
             <td title={`Version ${timestamp}`}>{exactTime(timestamp)}</td>
             <td class="author">{author || UNKNOWN}</td>
             <td class="fill">
               <Preview value={value} />
+              {changes && <Changes {...changes} />}
             </td>
           </tr>
         ))}
       </Table>
       {!isHistoryComplete && <p class="note">Older versions exist; kvctl history lists them.</p>}
     </>
+  )
+}
+
+function Changes({ fields, hasMore }: FieldChanges): VNode {
+  return (
+    <ul class="changes" aria-label="Changed fields">
+      {fields.map(({ path, before, after }) => (
+        <li>
+          <b>{path === '' ? 'the whole document' : path}</b> {before ?? <i>absent</i>} →{' '}
+          {after ?? <i>absent</i>}
+        </li>
+      ))}
+      {fields.length === 0 && <li>no field changed</li>}
+      {hasMore && <li>and more fields</li>}
+    </ul>
   )
 }

@@ -8,9 +8,8 @@ export function Preview({ value: { type, text, isCut } }: { readonly value: Show
   if (type === 'deleted') return <span class="muted">no value</span>
   if (text === '') return <span class="muted">empty {type}</span>
   const prefix = type === 'bytes' ? '0x' : ''
-  const flat = type === 'json' ? text.replace(/\n */g, ' ') : text
   const line =
-    type === 'list' ? `[${text.replaceAll('\n', ', ')}${isCut ? '' : ']'}` : prefix + flat
+    type === 'list' ? `[${text.replaceAll('\n', ', ')}${isCut ? '' : ']'}` : prefix + text
   return <code class="preview">{isCut ? `${line}…` : line}</code>
 }
 
