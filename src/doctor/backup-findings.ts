@@ -12,7 +12,7 @@ export function backupFindings({ backups = [], imports }: Cluster): Finding[] {
   return [...backups.flatMap(findingsOfBackup), ...abandonedRestores(imports)]
 }
 
-function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
+export function findingsOfBackup(info: wire.BackupInfo.$Properties): Finding[] {
   const { name, at, maxAgeMs, backedUpTo, staleAfterMs, now } = info as BackupInfo
   const lapsesAt = at + maxAgeMs * 1000
   const next = 'kvctl backup status'

@@ -51,6 +51,7 @@ describe('web console', () => {
     const basePort = await freeBasePort()
     dev = kvctl(['dev', '--secure', '--base-port', String(basePort)], {
       RINGKV_LABELS: `note=${LABEL}`,
+      RINGKV_SLOW_REQUEST: '1ms',
     })
     browser = await launchBrowser()
     await dev.waitForOutput('ctrl-C')
@@ -255,6 +256,47 @@ describe('web console', () => {
     await assertClean()
   })
 
+  it('says how to take a backup, and then shows its state', async () => {
+    await open('overview')
+    await see('The cluster knows of no backup', '.backups')
+    assert.equal(await paste(await shownCommand(/backup create/)), 0)
+    await see('Current', '.backups')
+    await see(/\(\d+ \w+ ago\)/, '.backups')
+    await assertClean(['light'])
+  })
+
+  it('shows the figures, peers and slow requests of one node', async () => {
+    const id = await eventually('a write is slow', async () => {
+      await kv.put(`${HOSTILE}slow`, MEGABYTE)
+      const { requests } = await admin.listSlowRequests({})
+      return requests.find(({ key }) => Buffer.from(key?.key ?? []).includes('slow'))?.node ?? false
+    })
+    await open('nodes')
+    await page.getByRole('link', { name: `Node ${id}` }).click()
+    await see(endpoints[id - 1]!, '.node-head')
+    await see('note=<img/src/onerror>\\x07', '.node-head')
+    for (const legend of [/Used [1-9]/, /Free [1-9]/, /Median \d/]) await see(legend, '.chart')
+    assert.equal(await page.locator('.chart canvas').count(), 6)
+    await see(`${ESCAPED}slow`, '.slow')
+    const peers = [1, 2, 3].filter((each) => each !== id)
+    for (const [at, text] of (await rows('Peers').allInnerTexts()).sort().entries()) {
+      assert.match(
+        text,
+        new RegExp(`^Node ${peers[at]}\\s+${endpoints[peers[at]! - 1]}\\s+\\w+\\s+12\\s`),
+      )
+    }
+    assert.equal(await paste(await shownCommand(/slow --node/)), 0)
+    await assertClean()
+    await rows('Peers')
+      .getByRole('link', { name: `Node ${peers[0]}` })
+      .click()
+    await see(`Node ${peers[0]}`, '.node-head')
+    await open('nodes?node=99')
+    await see('There is no node 99')
+    await open('nodes?node=x')
+    await see('INVALID_ARGUMENT')
+  })
+
   it('lists the nodes with their figures and hostile labels, and previews a rebalance', async () => {
     await open('nodes')
     await see('3 of 3 nodes up')
@@ -324,7 +366,8 @@ describe('web console', () => {
       await underLoad(() => rows('Hot keys').getByText('hidden').first().waitFor())
       await open('conflicts')
       await see('No recent conflicts')
-      for (const route of ['hotKeys', 'conflictedKeys', 'findings']) {
+      const slow = [1, 2, 3].map((id) => `slowRequests?node=${id}`)
+      for (const route of ['hotKeys', 'conflictedKeys', 'findings', ...slow]) {
         assert.doesNotMatch(await (await fetch(`${url}api/${route}`)).text(), /onerror|example:/)
       }
       assert.deepEqual(problems, [])
@@ -362,6 +405,9 @@ describe('web console', () => {
     await see('no further failure')
     await see(`Node ${id} `, '.findings')
     await assertClean()
+    await open(`nodes?node=${id}`)
+    await see('the node does not report its history')
+    await see(/did not report|Last known state/, '.slow')
     await open('data?key=greeting')
     await see('hello', '.value')
     await open('ring')

@@ -202,6 +202,29 @@ export interface NodeRow {
   readonly isClockWrong: boolean
 }
 
+/** The worst that `kvctl doctor` finds; `pending` = nothing, but no backup has completed. */
+export type BackupState = 'broken' | 'lapsed' | 'stale' | 'aging' | 'pending' | 'current'
+
+export interface Backup {
+  readonly name: string
+  readonly state: BackupState
+  /** The latest moment that can be restored; 0 = none. */
+  readonly backedUpTo: number
+  /** The time since then, by the cluster's clock. */
+  readonly ageSeconds: number
+  /** The cluster keeps all history from `protectedFrom`, until `lapsesAt`. */
+  readonly protectedFrom: number
+  readonly lapsesAt: number
+  /** As reported by the repository's writer; empty = none. */
+  readonly problem: string
+}
+
+export interface Backups {
+  readonly backups: readonly Backup[]
+  /** The command that takes a first backup. */
+  readonly command: string
+}
+
 export interface RebalancePlan {
   /** Why there is nothing to do; empty = there are moves. */
   readonly nothing: string

@@ -1,6 +1,7 @@
 /** The console's HTTP API, `GET api/NAME?PARAMETERS`. It is private to the console. */
 import type * as cluster from './cluster.ts'
 import type * as data from './data.ts'
+import type * as node from './node.ts'
 
 /** A step of the introduction to a local cluster. */
 export interface TourStep {
@@ -39,6 +40,10 @@ export interface Routes {
   readonly ring: cluster.Ring
   readonly shard: cluster.ShardDetail
   readonly nodes: readonly cluster.NodeRow[]
+  readonly node: node.NodeDetail
+  readonly nodeHistory: node.NodeHistory
+  readonly slowRequests: readonly node.SlowRequest[]
+  readonly backups: cluster.Backups
   readonly rebalance: cluster.RebalancePlan
   readonly keyspaces: readonly data.KeyspaceRow[]
   readonly keys: data.KeyList

@@ -22,6 +22,8 @@ export type AdminReader = Pick<
   | 'listHotKeys'
   | 'listConflicts'
   | 'listOperators'
+  | 'listSlowRequests'
+  | 'listBackups'
   | 'showHistory'
   | 'showShard'
   | 'rebalance'
@@ -47,6 +49,8 @@ export interface Source {
   readonly problems: (status: wire.StatusResponse) => readonly string[]
   /** The findings of `kvctl doctor`. */
   readonly diagnose: (map: ClusterMap) => Promise<readonly Finding[]>
+  /** The kinds of the findings of `kvctl doctor` for one backup. */
+  readonly backupFindings: (backup: wire.BackupInfo.$Properties) => readonly string[]
   /** The advice of `kvctl why` for the conflict logged at `at`. */
   readonly conflictWords: (conflict: Conflict, at: number) => ConflictWords
 }

@@ -16,6 +16,7 @@ import { startConsole } from '../../../console/server/start-console.ts'
 import { problemsOf } from '../../../doctor/status-problems.ts'
 import { CliError, EXIT_FAILED } from '../../../base/exit.ts'
 import { consoleAssets } from '../console-assets.ts'
+import { findingsOfBackup } from '../../../doctor/backup-findings.ts'
 import { diagnose } from '../../../doctor/diagnose.ts'
 import type { Finding } from '../../../doctor/finding.ts'
 import { conflictWords } from '../keys/conflict-text.ts'
@@ -57,6 +58,7 @@ export async function launchConsole(options: ConsoleOptions): Promise<ConsoleSer
       const findings = await diagnose(admin, map)
       return findings.slice(0, FINDINGS_SHOWN).map((finding) => shownFinding(finding, hints))
     },
+    backupFindings: (backup) => findingsOfBackup(backup).map(({ kind }) => kind),
     conflictWords: (conflict, at) => conflictWords(conflict, hints, at),
   }
   const server = await startConsole(source, consoleAssets(), port).catch((error: unknown) => {

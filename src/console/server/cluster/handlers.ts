@@ -1,7 +1,7 @@
 /** The routes that describe the cluster. Pages poll them, so they are served from caches. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../../../base/clock.ts'
-import { RING_TOKENS, type Overview } from '../../api/cluster.ts'
+import { RING_TOKENS, type NodeRow, type Overview } from '../../api/cluster.ts'
 import type { Reply, Routes } from '../../api/routes.ts'
 import { Cached } from '../cached.ts'
 import type { Handler } from '../http/console-server.ts'
@@ -11,7 +11,9 @@ import { readHotKeys } from '../keys/keys.ts'
 import { allows } from '../permissions.ts'
 import { mapReply, shortened } from '../replies.ts'
 import type { Source } from '../source.ts'
+import { readBackups } from './backups.ts'
 import { ChangeLog } from './changes.ts'
+import { nodeDetailOf, NodeQueries } from './node.ts'
 import { nodeRowsOf, previewRebalance } from './nodes.ts'
 import { overviewOf, readWork, withChanges } from './overview.ts'
 import { findShard, loadsOf, ringOf, shardDetailOf, type Loads } from './ring.ts'
@@ -53,6 +55,8 @@ export function clusterHandlers(source: Source) {
   const metrics = new Cached(allNodesMs, async () => (await admin.listNodeMetrics()).nodes)
   const hotKeys = new Cached(allNodesMs, () => readHotKeys(admin))
   const conflictedKeys = new Cached(allNodesMs, () => readConflictedKeys(admin))
+  const backups = new Cached(allNodesMs, () => readBackups(source))
+  const nodeQueries = new NodeQueries(admin)
   const findings = new Cached(allNodesMs, async () => {
     const { data, failure } = await snapshot.get()
     if (data === undefined || failure !== undefined) return []
@@ -61,6 +65,8 @@ export function clusterHandlers(source: Source) {
   })
   // A hung node delays the queries that reach every node, so they must not hold up the map.
   const currentLoads = async (): Promise<Loads> => (await loads.soon()) ?? new Map()
+  const nodeRows = async (taken: Snapshot): Promise<NodeRow[]> =>
+    nodeRowsOf(taken, (await metrics.soon()) ?? [])
 
   const overviews = new WeakMap<Snapshot, Overview>()
   /** Visits every shard, so it is computed once for each snapshot and not for each poll. */
@@ -119,8 +125,21 @@ export function clusterHandlers(source: Source) {
         return shardDetailOf(shard, await currentLoads(), shown)
       })
     },
-    nodes: () =>
-      mapReply(snapshot.get(), async (taken) => nodeRowsOf(taken, (await metrics.soon()) ?? [])),
+    nodes: () => mapReply(snapshot.get(), nodeRows),
+    node: (query) => {
+      const id = nodeParameter(query)
+      return mapReply(snapshot.get(), async (taken) => ({
+        ...nodeDetailOf(id, await nodeRows(taken), taken.shards),
+        slowCommand: source.hints.command('slow', [], { node: id, output: 'wide' }),
+      }))
+    },
+    nodeHistory: (query) => nodeQueries.of(nodeParameter(query)).history.get(),
+    slowRequests: (query) => nodeQueries.of(nodeParameter(query)).slowRequests.get(),
+    backups: () => backups.get(),
     rebalance: async () => ({ data: await previewRebalance(source) }),
   } satisfies { readonly [Name in keyof Routes]?: Handler<Routes[Name]> }
+}
+
+function nodeParameter(query: URLSearchParams): number {
+  return integerParameter(query, 'node', 1, 2 ** 32 - 1)
 }

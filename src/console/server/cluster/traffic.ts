@@ -1,59 +1,20 @@
-/** The charts of the Overview page, from the history that the nodes keep. */
-import { systemClock } from '../../../base/clock.ts'
-import type { Series, Traffic } from '../../api/cluster.ts'
+/** The charts of the Overview page. */
+import type { Traffic } from '../../api/cluster.ts'
 import type { AdminReader } from '../source.ts'
+import { HistoryReader } from './history.ts'
 
 const NAMES = ['requests', 'reads', 'writes', 'failures', 'conflicts', 'p50Ms', 'p99Ms'] as const
-const HISTORY_SECONDS = 3600
-/** The newest samples are read again, because a node may have been late with its share. */
-const OVERLAP_SECONDS = 30
 
-/** Reads the whole hour once, and afterwards only what is new. */
 export class TrafficHistory {
-  private readonly admin: Pick<AdminReader, 'showHistory'>
-  /** Values by series name, by time in seconds. */
-  private readonly samples = new Map<number, Map<string, number>>()
-  private readAtMs = -Infinity
+  private readonly history: HistoryReader<(typeof NAMES)[number]>
 
   constructor(admin: Pick<AdminReader, 'showHistory'>) {
-    this.admin = admin
+    this.history = new HistoryReader(admin, NAMES)
   }
 
   async read(): Promise<Traffic> {
-    const nowMs = systemClock.wallMicros() / 1000
-    const elapsed = Math.ceil(Math.max(0, nowMs - this.readAtMs) / 1000)
-    const seconds = Math.min(HISTORY_SECONDS, elapsed + OVERLAP_SECONDS)
-    const { start, stepMs, series, missing } = await this.admin.showHistory({
-      names: [...NAMES],
-      seconds,
-    })
-    this.readAtMs = nowMs
-    for (const { name, values } of series) {
-      for (const [at, value] of (values ?? []).entries()) {
-        const time = start / 1e6 + (at * stepMs) / 1000
-        const sample = this.samples.get(time) ?? new Map<string, number>()
-        // A node that has died since must not take its share out of the earlier samples.
-        const isKept = missing.length > 0 && sample.has(name ?? '')
-        if (Number.isFinite(value) && !isKept) sample.set(name ?? '', value)
-        // The history starts with the first sample, and later gaps stay gaps.
-        if (sample.size > 0 || time > Math.min(...this.samples.keys()))
-          this.samples.set(time, sample)
-      }
-    }
-    const newest = Math.max(...this.samples.keys())
-    for (const time of this.samples.keys()) {
-      if (time <= newest - HISTORY_SECONDS) this.samples.delete(time)
-    }
-    return { ...this.series(), missing: missing.map(({ node }) => node ?? 0) }
-  }
-
-  private series(): Omit<Traffic, 'missing'> {
-    const times = [...this.samples.keys()].sort((a, b) => a - b)
-    const of = (name: (typeof NAMES)[number]): Series =>
-      times.map((time) => this.samples.get(time)!.get(name) ?? null)
-    return {
-      ...{ times, requests: of('requests'), reads: of('reads'), writes: of('writes') },
-      ...{ errors: of('failures'), conflicts: of('conflicts'), p50: of('p50Ms'), p99: of('p99Ms') },
-    }
+    const { series, ...rest } = await this.history.read()
+    const { failures: errors, p50Ms: p50, p99Ms: p99, ...rates } = series
+    return { ...rest, ...rates, errors, p50, p99 }
   }
 }

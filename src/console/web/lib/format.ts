@@ -19,8 +19,8 @@ export function rate(value: number | null | undefined): string {
   return value === null || value === undefined ? UNKNOWN : COMPACT.format(Number(value.toFixed(2)))
 }
 
-export function bytes(value: number | null): string {
-  if (value === null) return UNKNOWN
+export function bytes(value: number | null | undefined): string {
+  if (value === null || value === undefined) return UNKNOWN
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10))
   return `${ROUNDED.format(value / 1024 ** power)} ${units[power]!}`

@@ -6,14 +6,14 @@ import { useApi } from '../lib/api.ts'
 import { bytes, count, counted, duration, latency, rate, UNKNOWN } from '../lib/format.ts'
 import { LIVE, type PageProps } from '../lib/page.ts'
 import { nodeColor } from '../lib/theme.ts'
-import { Badge, Card, Empty, Loaded, Meter, NodeName, Table, type Tone } from '../parts/basics.tsx'
+import { Badge, Card, Empty, Loaded, Meter, Table } from '../parts/basics.tsx'
 import { IconButton } from '../parts/icon.tsx'
+import { ALARMING_SHARE, NodeLink, NodeState } from '../parts/node-state.tsx'
+import { NodePage } from './node.tsx'
 import { Rebalance } from './rebalance.tsx'
 
 /** With more nodes than this, zones start collapsed. */
 const EXPANDED_MAX = 60
-/** A disk or memory that is fuller than this share is shown in red. */
-const ALARMING_SHARE = 0.9
 const HEADINGS = [
   'Node',
   'State',
@@ -25,9 +25,13 @@ const HEADINGS = [
   '>Req/s',
   '>Clock offset',
 ]
-const STATE_TONES: Readonly<Record<string, Tone>> = { up: 'good', down: 'bad', draining: 'info' }
 
-export function NodesPage({ identity }: PageProps): VNode {
+export function NodesPage(props: PageProps): VNode {
+  const node = props.query.get('node')
+  return node === null ? <AllNodes {...props} /> : <NodePage key={node} node={node} {...props} />
+}
+
+function AllNodes({ identity }: PageProps): VNode {
   const reply = useApi('nodes', {}, LIVE)
   return (
     <>
@@ -145,12 +149,12 @@ function Row({ node, most }: { readonly node: NodeRow; readonly most: Most }): V
   return (
     <tr>
       <td>
-        <NodeName id={id} />{' '}
+        <NodeLink id={id} />{' '}
         {node.isPlacementLeader && <Badge tone="neutral">placement leader</Badge>}
         <small>{[node.address, ...node.labels].join(' · ')}</small>
       </td>
       <td>
-        <Badge tone={STATE_TONES[node.state] ?? 'warning'}>{node.state}</Badge>
+        <NodeState state={node.state} />
         <small>{isUp ? `${uptime}${node.version}` : 'not responding'}</small>
       </td>
       <Gauge

@@ -1,28 +1,25 @@
 /** The Overview page. */
 import type { VNode } from 'preact'
-import type { Overview, Series, Traffic, Work } from '../../api/cluster.ts'
+import type { Overview, Traffic, Work } from '../../api/cluster.ts'
 import type { Reply } from '../../api/routes.ts'
 import { useApi } from '../lib/api.ts'
 import { bytes, count, counted, latency, rate } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { LIVE, SLOW, type PageProps } from '../lib/page.ts'
+import { lastMinutes, minutesOf, PERIODS } from '../lib/period.ts'
 import { Events, Moves, TaskProgress } from '../parts/activity.tsx'
 import { Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
 import { Chart } from '../parts/chart.tsx'
+import { FigureRow } from '../parts/figures.tsx'
 import { Tour } from '../parts/tour.tsx'
+import { BackupsCard } from './backups.tsx'
 import { Findings, Health } from './health.tsx'
-
-const PERIODS = [
-  [10, '10 min'],
-  [30, '30 min'],
-  [60, '1 hour'],
-] as const
 
 export function OverviewPage({ query, setup, findings }: PageProps): VNode {
   const overview = useApi('overview', {}, LIVE)
   const traffic = useApi('traffic', {}, SLOW)
   const work = useApi('work', {}, LIVE)
-  const [minutes] = PERIODS.find(([each]) => String(each) === query.get('minutes')) ?? PERIODS[0]
+  const minutes = minutesOf(query)
   const missing = traffic.data?.missing.length ?? 0
   return (
     <>
@@ -52,6 +49,7 @@ export function OverviewPage({ query, setup, findings }: PageProps): VNode {
       <Loaded reply={traffic}>{(data) => <Charts traffic={data} minutes={minutes} />}</Loaded>
       <Tour steps={setup.tour} page="overview" />
       <Activity work={work} />
+      <BackupsCard />
     </>
   )
 }
@@ -91,17 +89,7 @@ function Figures(props: {
     ],
     ['Latency, p99', latency(p99?.at(-1)), `p50 ${latency(p50?.at(-1))}`, false],
   ] as const
-  return (
-    <dl class="figures">
-      {figures.map(([name, value, note, isAlarming]) => (
-        <div class="card">
-          <dt>{name}</dt>
-          <dd class="figure">{value}</dd>
-          <dd class={isAlarming ? 'alarming' : 'muted'}>{note}</dd>
-        </div>
-      ))}
-    </dl>
-  )
+  return <FigureRow figures={figures} />
 }
 
 function Charts({
@@ -111,10 +99,7 @@ function Charts({
   readonly traffic: Traffic
   readonly minutes: number
 }): VNode {
-  const times = traffic.times.filter((each) => each >= traffic.times.at(-1)! - 60 * minutes)
-  const line = (label: string, color: string, values: Series) => {
-    return { label, color, values: values.slice(-times.length) }
-  }
+  const { times, line } = lastMinutes(traffic.times, minutes)
   const { reads, writes, p50, p99, errors, conflicts } = traffic
   return (
     <div class="charts">

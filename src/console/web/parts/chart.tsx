@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
 import type { Series } from '../../api/cluster.ts'
-import { time } from '../lib/format.ts'
+import { bytes, time } from '../lib/format.ts'
 import { themeColor, useTheme } from '../lib/theme.ts'
 import { useWidth } from '../lib/width.ts'
 import { Card } from './basics.tsx'
@@ -25,6 +25,8 @@ interface ChartProps {
 const HEIGHT = 168
 /** The time axis covers at least this many seconds, so that a new cluster's few points fit. */
 const SPAN_MIN = 120
+/** The possible distances between the ticks of an axis of bytes. */
+const BYTE_STEPS = Array.from({ length: 60 }, (_, power) => 2 ** power)
 
 export function Chart(props: ChartProps): VNode {
   const { title, times, lines, format } = props
@@ -82,15 +84,29 @@ function optionsOf(
         incrs: [60, 120, 300, 600, 900, 1800],
         values: (_, ticks) => ticks.map(minutes),
       },
-      { ...axis, size: 58, space: 30, values: (_, ticks) => ticks.map(format) },
+      {
+        ...axis,
+        ...(format === bytes && { incrs: BYTE_STEPS }),
+        size: 58,
+        space: 30,
+        values: (_, ticks) => ticks.map(format),
+      },
     ],
     series: [
       {},
       ...lines.map(({ color }) => {
         const stroke = themeColor(color)
-        return { stroke, fill: `${stroke}1c`, width: 2, points: { show: false } }
+        const points = { show: false, filter: isolatedSamples, size: 5, fill: stroke }
+        return { stroke, fill: `${stroke}1c`, width: 2, points }
       }),
     ],
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] },
   }
+}
+
+/** The indexes of the samples that have no neighbor, which a line would not show. */
+function isolatedSamples({ data }: uPlot, series: number): number[] {
+  const values = Array.from<number | null | undefined>(data[series] ?? [])
+  const has = (at: number): boolean => typeof values[at] === 'number'
+  return [...values.keys()].filter((at) => has(at) && !has(at - 1) && !has(at + 1))
 }
