@@ -60,6 +60,21 @@ describe('a long snapshot transfer', () => {
     cluster.assertHealthy()
   })
 
+  it('slows retries too, which wait in the gateway', async () => {
+    const { cluster, leader, client, meters, move, isMoved } = await loaded(4)
+    const warnings: string[] = []
+    leader.log = (level, message) => void (level === 'warn' && warnings.push(message))
+    await move()
+    await cluster.time.until(() => meters.snapshotBytes.sent > 0, 'a transfer')
+    for (let step = 0; !isMoved(); step++) {
+      assert(step < 300, 'the move does not finish')
+      await cluster.waitFor(client.put('hot', VALUE, { ...client.header(), resent: true }))
+      await cluster.time.pass(100)
+    }
+    assert.match(warnings.join(), /writes are slowed/)
+    assert.doesNotMatch(warnings.join(), /aborted/)
+  })
+
   it('reports its bytes, and keeps leader balancing from interrupting it', async () => {
     const { cluster, shard, leader, replica, source, target, meters, move } = await loaded(2)
     await move()

@@ -316,10 +316,12 @@ export class Proposals {
     return maybeLogged && !conditions.isDiskNearlyOut ? undefined : { ...rejection, maybeLogged }
   }
 
-  /** Writes are slowed while a snapshot transfer holds back too much of the node's log. */
-  private slowdownOf({ command, bytes, mustLog }: CommandCall): CallRejection | undefined {
-    // Only the log can tell the outcome of a command that may be in it already.
-    if (mustLog || (command.kind !== 'import' && !isRecorded(command))) return undefined
+  /**
+   * Writes are slowed while a snapshot transfer holds back too much of the node's log. That includes
+   * retries, which is what every rejected write comes back as.
+   */
+  private slowdownOf({ command, bytes }: CommandCall): CallRejection | undefined {
+    if (command.kind !== 'import' && !isRecorded(command)) return undefined
     return this.replica.environment.transferLog.admits(bytes.length) ? undefined : WRITES_SLOWED
   }
 

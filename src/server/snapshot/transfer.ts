@@ -18,7 +18,7 @@ const CHUNK = { limit: 512, maxBytes: 1 << 20 }
 /** Maximum number of rows per round trip to the engine's threads. */
 const ROWS_PER_TRIP = 128
 /** Number of chunks at which a transfer can resume: more than the network can have in flight. */
-export const STARTS_KEPT = 2048
+const STARTS_KEPT = 2048
 const KEEPALIVE = new Uint8Array()
 
 /** The start of a chunk. It determines the chunk, so that all streams cut at the same rows. */

@@ -23,7 +23,7 @@ import type { ShardMachine } from '../../shard/machine.ts'
 import { metaBounds } from '../../shard/rows/keys.ts'
 import { HeadCacheBudget } from '../../shard/state/head-cache-budget.ts'
 import { scanPages, type Row } from '../../storage/engine.ts'
-import { LOG_ALLOWANCE_FACTOR } from '../context/environment.ts'
+import { LOG_ALLOWANCE_FACTOR, type Resources } from '../context/environment.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
@@ -110,7 +110,7 @@ export class Store extends Replicas implements ReplicaOwner {
     })
     this.receiver = new SnapshotReceiver({
       room: new DiskRoom({
-        freeBytes: () => resources().diskFreeBytes,
+        freeBytes: () => freeBytesOf(resources()),
         reserveBytes: config.diskReserve,
         isLearner: (shard) => {
           const descriptor = cluster.view.descriptorOf(shard)
@@ -176,7 +176,7 @@ export class Store extends Replicas implements ReplicaOwner {
       ...{ raftLog, clock, catchUps, log },
       truncator: this.logTruncator,
       allowanceBytes: logAllowance ?? LOG_ALLOWANCE_FACTOR * config.logMax,
-      spareBytes: () => resources().diskFreeBytes - config.diskReserve,
+      spareBytes: () => freeBytesOf(resources()) - config.diskReserve,
       bytesPerSecond: config.snapshotRate,
       abort: (catchUp) => this.snapshots.abort(catchUp),
     })
@@ -395,4 +395,9 @@ export class Store extends Replicas implements ReplicaOwner {
     if (shard === PLACEMENT_SHARD) return this.placement?.snapshot() ?? 'fetching'
     return this.snapshots.snapshotOf(shard)
   }
+}
+
+/** A file system that reports no size is assumed to have room. */
+function freeBytesOf({ diskFreeBytes, diskTotalBytes }: Resources): number {
+  return diskTotalBytes === 0 ? Number.MAX_SAFE_INTEGER : diskFreeBytes
 }

@@ -34,6 +34,14 @@ export const LARGE_SHARDS: MutantGroup = {
       caughtBy: { tests: ['test/cluster/long-transfers.test.ts'] },
     },
     {
+      name: 'retries-outrun-transfer',
+      rule: 'a retry is slowed like the write that it repeats',
+      where: 'src/server/replica/proposals.ts',
+      find: ' ?? this.slowdownOf(call)',
+      put: ' ?? (call.mustLog ? undefined : this.slowdownOf(call))',
+      caughtBy: { tests: ['test/cluster/long-transfers.test.ts'] },
+    },
+    {
       name: 'transfer-log-unbounded',
       rule: 'a transfer is aborted when the log has used up its allowance',
       where: 'src/server/snapshot/transfer-log.ts',
