@@ -118,9 +118,11 @@ export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[
   const { hosts, replicas } = input
   const { list, rule } = hosts
   const count = Math.min(hosts.wanted, rule?.capacity ?? Infinity)
-  const shards = (yield* planShards(input)).filter(({ nodes }) => {
-    return nodes.length === count && isWellPlaced(nodes, hosts)
-  })
+  const shards: PlanShard[] = []
+  for (const [position, shard] of (yield* planShards(input)).entries()) {
+    if (position % SHARDS_PER_SLICE === SHARDS_PER_SLICE - 1) yield
+    if (shard.nodes.length === count && isWellPlaced(shard.nodes, hosts)) shards.push(shard)
+  }
   const areAllLive = list.every(({ id }) => hosts.isLive(id))
   const moves = yield* planSlices(shards, list, replicas, {
     takes: (node) => hosts.acceptsReplicas(node),

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict'
+import { printPlanned } from '../../src/cli/kvctl/tasks/planned.ts'
+
+function printed(planned, structured = false) {
+  const lines: unknown[] = []
+  const add = (line) => lines.push(line)
+  const output = { structured, line: add, data: add, paint: (_, text) => text }
+  printPlanned(output as never, planned, false, false)
+  return lines
+}
+
+describe('the peers per node in the output of kvctl rebalance', () => {
+  const plan = { moves: [{ shard: 1, from: 1, to: 2 }], peersBefore: 16.92, peersAfter: 5.6 }
+
+  it('are shown before and after the moves, or alone if there are none', () => {
+    assert.equal(printed(plan).at(-1), 'peers per node: 16.9 before, 5.6 after')
+    assert.deepEqual(printed({ nothing: 'balanced', peersBefore: 2, peersAfter: 2 }), [
+      'OK balanced',
+      'peers per node: 2.0',
+    ])
+    assert.match(JSON.stringify(printed(plan, true)), /"peersBefore":16.92,"peersAfter":5.6/)
+  })
+
+  it('are left out if the scatter width is not bounded', () => {
+    for (const structured of [false, true]) {
+      const lines = printed({ ...plan, peersBefore: 0, peersAfter: 0 }, structured)
+      assert.doesNotMatch(JSON.stringify(lines), /peers/)
+    }
+  })
+})
