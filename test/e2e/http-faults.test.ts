@@ -96,6 +96,7 @@ describe('the HTTP API under faults', () => {
         end: performance.now(),
       })
     }
+    const shards = await eventually('the shards are listed', () => cluster.current.shardIds())
     let isRunning = true
     const workers = Promise.all(
       [register, register, register, transact, transact, transact].map(async (step, process) => {
@@ -111,7 +112,7 @@ describe('the HTTP API under faults', () => {
       ])
     }
     try {
-      for (const shard of (await cluster.current.shardIds()).slice(0, KILLS)) {
+      for (const shard of shards.slice(0, KILLS)) {
         await progress()
         await (await cluster.current.leaderOf(shard)).kill()
         await progress()

@@ -15,8 +15,8 @@ export interface WaitingCall {
   readonly timeoutMs: number
   /** Bytes of its message that have arrived and are not read yet. */
   bufferedBytes(): number
-  /** Runs the call, which must call `finished` exactly once. Must not throw. */
-  start(finished: () => void, waitedMs: number): void
+  /** Reads the call's message, and then executes it under `Admission.run`. Must not throw. */
+  start(waitedMs: number): void
   /** Responds with `overloaded()`. Must not throw. */
   refuse(): void
 }
@@ -104,28 +104,40 @@ export class Admission {
     }
   }
 
-  private mayStart(nowMs: number): boolean {
-    const number = Math.floor(nowMs / GENERATION_MS)
-    if (number !== this.current.number) {
-      this.previous = number === this.current.number + 1 ? this.current : undefined
-      this.current = { number, running: 0 }
+  /**
+   * Counts a call as running, until the returned function is called once. This begins only when its
+   * whole message has arrived, so that clients which stall cannot keep out the others.
+   */
+  run(): () => void {
+    this.advance(this.options.clock.monotonicMs())
+    const generation = this.current
+    generation.running++
+    this.running++
+    return () => {
+      generation.running--
+      this.running--
+      if (this.queue.length > 0) this.scheduleTurn()
     }
+  }
+
+  private advance(nowMs: number): void {
+    const number = Math.floor(nowMs / GENERATION_MS)
+    if (number === this.current.number) return
+    this.previous = number === this.current.number + 1 ? this.current : undefined
+    this.current = { number, running: 0 }
+  }
+
+  private mayStart(nowMs: number): boolean {
+    this.advance(nowMs)
     const recent = this.current.running + (this.previous?.running ?? 0)
     const hasRoom = recent < CONCURRENCY && this.running < this.callsMax
     return hasRoom && this.startedInTurn < STARTS_PER_TURN
   }
 
   private start(call: WaitingCall, waitedMs: number): void {
-    const generation = this.current
-    generation.running++
-    this.running++
     this.startedInTurn++
     this.scheduleTurn()
-    call.start(() => {
-      generation.running--
-      this.running--
-      if (this.queue.length > 0) this.scheduleTurn()
-    }, waitedMs)
+    call.start(waitedMs)
   }
 
   private scheduleTurn(): void {

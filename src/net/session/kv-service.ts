@@ -16,6 +16,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/response-size.ts'
 import { encodeError, statusOfError } from '../wire/error-codec.ts'
+import type { Admission } from './admission.ts'
 import { ClientRequest, type RequestOwner } from './client-request.ts'
 import type { ClientTraffic } from './client-traffic.ts'
 import { REQUEST_BYTES, tooManyOpen, type Reader } from './open-requests.ts'
@@ -30,6 +31,8 @@ import { WRITE_KINDS, type WriteKind } from '../wire/operations.ts'
 
 export interface KvServiceOptions extends SessionServerOptions {
   readonly clock: Clock
+  /** Counts the running unary calls. `UnaryGate` decides which ones start. */
+  readonly admission?: Admission
 }
 
 export type RequestBody = NonNullable<wire.Request['body']>
@@ -170,6 +173,7 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
   private hasResponded = false
   private scope: ClientRequest | undefined
   private release: (() => void) | undefined
+  private finished: (() => void) | undefined
   private unsentResponses: KvServiceOptions['unsentResponses']
   private traffic: ClientTraffic | undefined
 
@@ -202,6 +206,7 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
       this.respond(ONLY_ID, { error: encodeError(arrivedTooLate()) })
       return
     }
+    if (body !== 'listWait') this.finished = options.admission?.run()
     const request = requestOf(body, this.call.request, timeoutOf(leftMs))
     this.scope = new ClientRequest(this, options.log, request)
     handle(handler, this, request, this.scope, options.traffic)
@@ -221,6 +226,7 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
     const encoded = encodeResponse(this.expected, response)
     this.hasResponded = true
     this.release?.()
+    this.finished?.()
     if (!(encoded instanceof EncodedResponse)) {
       this.callback(statusOfError(encoded))
       return

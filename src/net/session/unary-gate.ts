@@ -96,16 +96,14 @@ export class UnaryGate {
       timeoutMs: givenMs ?? this.options.timeoutMs,
       bufferedBytes: () => stream.readableLength,
       refuse,
-      start: (finished, waitedMs) => {
+      start: (waitedMs) => {
         // grpc-js would not notice that the stream has already ended.
         if (stream.closed || stream.destroyed || stream.readableEnded) {
           stream.destroy()
-          finished()
           return
         }
         if (givenMs !== undefined && waitedMs >= 1)
           headers['grpc-timeout'] = timeoutText(givenMs - waitedMs)
-        stream.once('close', finished)
         serve()
       },
     })

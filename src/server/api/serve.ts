@@ -50,7 +50,7 @@ export class Call {
   private readonly connection: Connection
   private readonly exchange: Exchange
   private readonly responder: Responder
-  /** Returns the request's place to admission control. */
+  /** Set while the request counts as running. */
   private finished: (() => void) | undefined = undefined
 
   constructor(serving: Serving, route: Route, request: FastifyRequest, reply: FastifyReply) {
@@ -100,6 +100,8 @@ export class Call {
       : NO_BYTES
     options.traffic.bytes.received += originalUrl.length + body.length
     if (!exchange.reserve(REQUEST_BYTES + originalUrl.length + body.length)) throw tooManyOpen()
+    this.finished = options.admission.run()
+    options.load.begun()
     exchange.setTimeout(timeoutMs - waitedMs)
     await exchange.turnFor(body.length)
     return route.handle({
@@ -117,17 +119,13 @@ export class Call {
 
   /** Resolves with the milliseconds that the request has waited, or undefined if it is refused. */
   private admit(raw: IncomingMessage, timeoutMs: number): Promise<number | undefined> {
-    const { admission, load } = this.serving.options
+    const { admission } = this.serving.options
     return new Promise((resolve) => {
       admission.submit({
         timeoutMs,
         bufferedBytes: () => raw.readableLength,
         refuse: () => resolve(undefined),
-        start: (finished, waitedMs) => {
-          this.finished = finished
-          load.begun()
-          resolve(waitedMs)
-        },
+        start: resolve,
       })
     })
   }

@@ -97,7 +97,6 @@ export class ClientServices {
         slowReaderMs: config.slowReaderTimeout,
       },
       connectionLimits: [limits.guard, limits.limiter],
-      admission: this.admission,
       uploads: new ByteBudget(Math.max(config.requestsMax, 2 * REQUEST_BYTES_MAX)),
     })
   }
@@ -115,7 +114,7 @@ export class ClientServices {
   }
 
   private shared() {
-    const { node, load, budget } = this
+    const { node, load, budget, admission } = this
     const { log, limits } = this.options
     const { traffic } = node.requests
     const clockReading = (): number => node.peers.clockReading
@@ -124,6 +123,7 @@ export class ClientServices {
       log,
       load,
       budget,
+      admission,
       traffic,
       clockReading,
       unsentResponses: limits.unsentResponses,

@@ -48,9 +48,9 @@ function manual(bytesMax = 32 * MIB) {
           timeoutMs,
           bufferedBytes: () => bytes,
           refuse: () => state.refused.push(own),
-          start: (finished) => {
+          start: () => {
             state.started.push(own)
-            state.finishers.push(finished)
+            state.finishers.push(admission.run())
           },
         })
       }
@@ -165,7 +165,12 @@ describe('admission control of unary gRPC calls', () => {
     const handler = { opened: () => undefined, closed: () => undefined, request }
     server.addService(
       KV_SERVICE,
-      kvService(handler, { ...time, clockReading: () => 1, log: recorded.log }),
+      kvService(handler, {
+        ...time,
+        admission: control.admission,
+        clockReading: () => 1,
+        log: recorded.log,
+      }),
     )
     const address = await listen(server)
     let inTurn = 0
@@ -254,6 +259,24 @@ describe('admission control of unary gRPC calls', () => {
     }
     assert.deepEqual([handled, rejected], [[], ['put OVERLOADED', 'put OVERLOADED']])
     await until(() => waiting.stream.closed)
+  })
+
+  it('does not count calls whose message never arrives', async () => {
+    control.finishAll()
+    for (let i = 0; i < 1100; i++) {
+      const headers = {
+        ':method': 'POST',
+        ':path': KV_SERVICE.Put.path,
+        'content-type': 'application/grpc',
+      }
+      session.request(headers).on('error', () => undefined)
+    }
+    const { ended } = call()
+    await until(() => {
+      control.turns(1)
+      return handled.length === 1
+    })
+    assert.equal((await ended)['grpc-status'], '0')
   })
 
   it('takes a flood from one connection over several turns', async () => {
