@@ -277,6 +277,8 @@ export class Client implements AsyncDisposable {
    * @throws `SNAPSHOT_TOO_OLD` if the cursor is older than the keyspace's retention. Continue with
    *   `after` instead.
    */
+  scanPage<V = Value>(options?: ScanPageOptions): Promise<ScanPageResult<V>>
+  scanPage(options?: ScanPageOptions): Promise<ScanPageResult>
   async scanPage(options: ScanPageOptions = {}): Promise<ScanPageResult> {
     OPTIONS.scanPage.require(options)
     const { rows, cursor, readAt } = await scanPage(this.core, options)

@@ -22,9 +22,9 @@ export interface ScanPageOptions extends ScanRange {
 }
 
 /** The result of `scanPage`. */
-export interface ScanPageResult {
+export interface ScanPageResult<V = KeyedEntry['value']> {
   /** In key order. There are fewer than `limit` only on the last page, or beyond 4 MiB. */
-  readonly rows: KeyedEntry[]
+  readonly rows: KeyedEntry<V>[]
   /**
    * Continues the scan in the same snapshot, on any client, within the keyspace's retention. Only
    * `undefined` means the end. It is URL-safe, and contains a key of the range unencrypted.
