@@ -128,7 +128,13 @@ const LAYERS = {
     restore: ['', 'repository'],
   },
   console: { api: [], server: ['api'], web: ['api'] },
-  client: { wire: [], dispatch: ['wire'], api: ['wire', 'dispatch'], offline: ['wire', 'api'] },
+  client: {
+    wire: [],
+    dispatch: ['wire'],
+    api: ['wire', 'dispatch'],
+    offline: ['wire', 'api'],
+    recipes: ['wire', 'api'],
+  },
 }
 
 /** The path pattern of a layer. */

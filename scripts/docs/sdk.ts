@@ -12,7 +12,15 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   Connecting: ['RingKv'],
   'Reading and writing': ['RingKvClient'],
   Transactions: ['Transaction'],
-  'Error handling': ['RingKvError', 'isConflict', 'isOutcomeUnknown', 'describeConflict'],
+  'Error handling': [
+    'RingKvError',
+    'isConflict',
+    'isOutcomeUnknown',
+    'isLeaseLost',
+    'describeConflict',
+  ],
+  Locks: ['Lock', 'HeldLock', 'Election'],
+  'Work queues': ['WorkQueue', 'Job'],
   'Offline edits': ['OfflineSession'],
   Administration: ['RingKvAdmin'],
 }
@@ -22,6 +30,11 @@ const RECEIVERS: Readonly<Record<string, string>> = {
   RingKvClient: 'kv',
   Transaction: 'tx',
   OfflineSession: 'session',
+  Lock: 'lock',
+  HeldLock: 'held',
+  Election: 'election',
+  WorkQueue: 'queue',
+  Job: 'job',
   RingKvAdmin: 'admin',
   RingKvError: 'error',
 }

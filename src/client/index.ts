@@ -125,6 +125,20 @@ export {
   type ConflictSide,
   type LoggedConflict,
 } from './wire/conflicts.ts'
+export { Lock, type LockOptions } from './recipes/lock.ts'
+export type { HeldLock } from './recipes/held-lock.ts'
+export { Election } from './recipes/election.ts'
+export {
+  WorkQueue,
+  type DeadLetter,
+  type EnqueueOptions,
+  type JobCounts,
+  type WorkQueueOptions,
+} from './recipes/work-queue.ts'
+export type { FailOptions, Job } from './recipes/job.ts'
+export type { ProcessOptions } from './recipes/queue-worker.ts'
+export type { SignalOptions, WaitOptions } from './recipes/arguments.ts'
+export { isLeaseLost } from './recipes/lease-lost.ts'
 export type { ConflictHistory, ConflictsOptions } from './api/conflict-history.ts'
 export type { HistoryOptions, KeyHistory, KeyVersion } from './api/history.ts'
 export {

@@ -1,153 +1,307 @@
-/** Runs examples/work-queue.ts, the recipe of docs/guide/queues.md, against a simulated cluster. */
+/** `WorkQueue` against a simulated cluster. */
 import assert from 'node:assert/strict'
-import { runDemo, WorkQueue } from '../../examples/work-queue.ts'
-import { RingKvError } from '../../src/base/errors.ts'
 import { keyspaceId } from '../../src/base/ids.ts'
+import { SeededRandom } from '../../src/base/random.ts'
+import { isLeaseLost, WorkQueue, type WorkQueueOptions } from '../../src/client/index.ts'
+import type { ClientProcess } from '../sim/client-process.ts'
+import { ClientFactory } from '../sim/world.ts'
+import { QueueCost } from './rig/queue-cost.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
-import { RigSdk } from './rig/rig-sdk.ts'
 
-const LEASE_MS = 4_000
+const TIMEOUT_MS = 2_000
+const EMPTY = { waiting: 0, active: 0, dead: 0 }
 
-describe('the work queue recipe', () => {
+describe('a work queue', () => {
   let cluster: RigCluster
-  let sdk: RigSdk
+  let factory: ClientFactory
+  let first: ClientProcess
+  let second: ClientProcess
 
+  const waitFor = <Result>(promise: Promise<Result>) => cluster.waitFor(promise, 120_000)
   const pause = (ms: number) => new Promise<void>((resolve) => void cluster.time.after(ms, resolve))
+  const queueOf = ({ client }: ClientProcess, options: WorkQueueOptions = {}) =>
+    new WorkQueue<unknown>(client, 'mail', { visibilityTimeoutMs: TIMEOUT_MS, ...options })
+  const receive = async (queue: WorkQueue<unknown>) =>
+    (await waitFor(queue.receive({ waitMs: Infinity })))!
+
+  async function deadLettersOf(queue: WorkQueue<unknown>) {
+    const letters = []
+    for await (const letter of queue.deadLetters()) letters.push(letter)
+    return letters
+  }
+
+  /** Lets new workers move the floor and the cursor up to the present. */
+  async function advanceCursor() {
+    for (let round = 0; round < 2; round++) {
+      await cluster.time.pass(1_200)
+      assert.equal(await waitFor(queueOf(second).receive()), undefined)
+    }
+  }
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 39 })
-    sdk = new RigSdk(cluster)
+    cluster = await RigCluster.started({ nodes: 3, seed: 39, settings: { initialShards: 3 } })
+    factory = new ClientFactory(cluster, new SeededRandom(3))
+    first = await waitFor(factory.create('first'))
+    second = await waitFor(factory.create('second'))
   })
 
   afterEach(() => cluster.assertHealthy())
 
+  it('delivers any JSON value in order, and only to the queue of that name', async () => {
+    const payloads = [{ to: 'ada', n: 2n ** 60n }, null, 0, 'text', [1.5], false]
+    const queue = queueOf(first)
+    const ids = await waitFor(Promise.all(payloads.map((payload) => queue.enqueue(payload))))
+    assert.deepEqual(await waitFor(queue.count()), { ...EMPTY, waiting: 6 })
+    for (const name of ['mai', 'mail}#ready#', '{mail}']) {
+      assert.equal(await waitFor(new WorkQueue(first.client, name).receive()), undefined)
+    }
+    const worker = queueOf(second)
+    for (const [index, payload] of payloads.entries()) {
+      const job = (await waitFor(worker.receive()))!
+      assert.deepEqual([job.id, job.payload, job.attempts], [ids[index], payload, 1])
+      await waitFor(job.ack())
+      await assert.rejects(waitFor(job.ack()), isLeaseLost)
+    }
+    assert.deepEqual(await waitFor(queue.count()), EMPTY)
+  })
+
+  it('adds and acknowledges a job only if the transaction commits', async () => {
+    const queue = queueOf(first)
+    const rolledBack = (step: Parameters<typeof first.client.transact>[0]) => {
+      const attempt = first.client.transact(async (tx) => {
+        await step(tx)
+        throw new Error('rolled back')
+      })
+      return assert.rejects(waitFor(attempt), /rolled back/)
+    }
+    await rolledBack((tx) => queue.enqueue('never', { tx }))
+    await waitFor(first.client.transact((tx) => queue.enqueue('once', { tx })))
+    const job = await receive(queue)
+    await rolledBack((tx) => job.ack(tx))
+    assert.deepEqual(await waitFor(queue.count()), { ...EMPTY, active: 1 })
+    await waitFor(first.client.transact((tx) => job.ack(tx)))
+    assert.deepEqual([job.payload, await waitFor(queue.count())], ['once', EMPTY])
+  })
+
+  it('wakes a waiting worker for a new job and at the end of a delay, without polling', async () => {
+    const [queue, worker] = [queueOf(first), queueOf(second)]
+    const { client } = second
+    const scanPage = client.scanPage.bind(client)
+    let surveys = 0
+    client.scanPage = (options) => (surveys++, scanPage(options))
+    const startMs = cluster.time.nowMs
+    await waitFor(queue.enqueue('later', { delayMs: 20_000 }))
+    const waiting = worker.receive({ waitMs: Infinity })
+    await cluster.time.pass(10_000)
+    assert.equal(surveys, 1)
+    await waitFor(queue.enqueue('now'))
+    const job = (await waitFor(waiting))!
+    assert(job.payload === 'now' && cluster.time.nowMs - startMs < 10_300)
+    await waitFor(job.ack())
+    assert.equal((await receive(worker)).payload, 'later')
+    assert(Math.abs(cluster.time.nowMs - startMs - 20_100) < 110)
+    assert(surveys <= 6, `${surveys} surveys`)
+  })
+
   it('gives the job of a stalled worker to another, and commits its effects once', async () => {
-    const said: string[] = []
-    await cluster.waitFor(runDemo(await sdk.connect('demo'), pause, (line) => said.push(line)))
-    assert.deepEqual(said, [
-      'first   takes ada, and stalls',
-      'second  requeues 1 job',
-      'second  takes ada, and finishes: true',
-      'first   resumes, and finishes: false',
-      '        sent 1 time',
+    await waitFor(queueOf(first).enqueue('ada'))
+    const startMs = cluster.time.nowMs
+    const early = await receive(queueOf(first))
+    // The timeout of the worker that took the job applies.
+    const late = await receive(queueOf(second, { visibilityTimeoutMs: 100 }))
+    assert(Math.abs(cluster.time.nowMs - startMs - TIMEOUT_MS - 150) < 150)
+    assert.equal(late.attempts, 2)
+    const send = (job: typeof early) =>
+      first.client.transact(async (tx) => {
+        tx.increment('sent')
+        await job.ack(tx)
+      })
+    for (const call of [
+      () => send(early),
+      () => early.ack(),
+      () => early.extend(),
+      () => early.fail('x'),
+    ]) {
+      await assert.rejects(waitFor(call()), isLeaseLost)
+    }
+    await waitFor(send(late))
+    assert.equal(await waitFor(first.client.getInt('sent')), 1n)
+  })
+
+  it('tells a delivery from a later one of the same job in the same slot', async () => {
+    const queue = queueOf(first, { maxAttempts: Infinity })
+    await waitFor(queue.enqueue('again'))
+    const early = await receive(queue)
+    await waitFor(early.fail('first', { delayMs: 0 }))
+    for (let attempts = 2; attempts < 20; attempts++) {
+      const job = await receive(queue)
+      assert.equal(job.attempts, attempts)
+      await assert.rejects(waitFor(early.ack()), isLeaseLost)
+      await waitFor(job.fail('next', { delayMs: 0 }))
+    }
+  })
+
+  it('makes a dead letter of a job that fails or times out in every attempt', async () => {
+    const queue = queueOf(first, { maxAttempts: 2 })
+    const id = await waitFor(queue.enqueue({ n: 1 }))
+    const job = await receive(queue)
+    Object.assign(job.payload as object, { n: 2 })
+    await waitFor(job.fail(new Error('first')))
+    assert.equal(await waitFor(queue.receive({ waitMs: 800 })), undefined)
+    await waitFor((await receive(queue)).fail(new Error('second \ud800')))
+    const letter = { id, payload: { n: 1 }, attempts: 2, error: 'second \ufffd' }
+    assert.deepEqual(await waitFor(deadLettersOf(queue)), [letter])
+
+    assert.deepEqual(await waitFor(Promise.all([queue.requeue(id), queue.requeue('x')])), [
+      true,
+      false,
     ])
+    assert.deepEqual([(await receive(queue)).attempts, (await receive(queue)).attempts], [1, 2])
+    assert.equal(await waitFor(queue.receive({ waitMs: 2 * TIMEOUT_MS })), undefined)
+    const error = 'the visibility timeout passed'
+    assert.deepEqual(await waitFor(deadLettersOf(queue)), [{ ...letter, error }])
+    assert.equal(await waitFor(queue.discard(id)), true)
+    assert.deepEqual(await waitFor(queue.count()), EMPTY)
   })
 
-  it('leaves a job with its worker for as long as the lease is renewed', async () => {
-    const queue = new WorkQueue(await sdk.connect('worker'), 'q', LEASE_MS)
-    await cluster.waitFor(queue.add('long'))
-    const claim = (await cluster.waitFor(queue.take(1_000)))!
-    for (let round = 0; round < 3; round++) {
-      await cluster.time.pass(LEASE_MS * 0.7)
-      assert.equal(await cluster.waitFor(queue.requeueExpired()), 0)
-      assert.equal(await cluster.waitFor(queue.renew(claim)), true)
+  it('loses no job whose transaction commits after the cursor has passed its time', async () => {
+    const queue = queueOf(first)
+    let attempts = 0
+    const slow = first.client.transact(async (tx) => {
+      await queue.enqueue('slow', { tx })
+      if (++attempts === 1) await pause(3_000)
+    })
+    await advanceCursor()
+    await waitFor(slow)
+    assert.equal((await waitFor(queueOf(second).receive()))?.payload, 'slow')
+  })
+
+  it('loses no job whose request arrives after the cursor has passed its time', async () => {
+    first.time.pause()
+    const delayed = queueOf(first).enqueue('delayed')
+    await advanceCursor()
+    first.time.resume()
+    await waitFor(delayed)
+    assert.equal((await waitFor(queueOf(second).receive()))?.payload, 'delayed')
+  })
+
+  it('loses no job that commits between the scan of a worker and its advance', async () => {
+    await advanceCursor()
+    await cluster.time.pass(1_200)
+    first.time.pause()
+    const delayed = queueOf(first).enqueue('between')
+    await cluster.time.pass(500)
+    const { client } = second
+    const scanPage = client.scanPage.bind(client)
+    client.scanPage = async (options) => {
+      const page = await scanPage(options)
+      first.time.resume()
+      await delayed
+      return page
     }
-    await cluster.time.pass(LEASE_MS + 500)
-    assert.equal(await cluster.waitFor(queue.requeueExpired()), 1)
-    assert.equal(await cluster.waitFor(queue.renew(claim)), false)
+    assert.equal(await waitFor(queueOf(second).receive()), undefined)
+    assert.equal((await waitFor(queueOf(second).receive()))?.payload, 'between')
   })
 
-  it('keeps an expired claim while the list is full, and requeues it once there is room', async () => {
-    const queue = new WorkQueue(await sdk.connect('worker'), 'q', LEASE_MS)
-    const add = (name: string) => cluster.waitFor(queue.add(name.padEnd(400_000)))
-    const take = async () => ((await cluster.waitFor(queue.take(1_000)))!.job as string).trim()
-    await add('a')
-    assert.equal(await take(), 'a')
-    await add('b')
-    await add('c')
-    await cluster.time.pass(LEASE_MS + 500)
-    assert.equal(await cluster.waitFor(queue.requeueExpired()), 0)
-    assert.equal(await take(), 'b')
-    assert.equal(await cluster.waitFor(queue.requeueExpired()), 1)
-    assert.equal(await take(), 'a')
+  it('processes jobs concurrently, extends long ones, and finishes them before it stops', async () => {
+    const queue = queueOf(first)
+    for (const payload of ['long', 'throws', 'acks']) await waitFor(queue.enqueue(payload))
+    const controller = new AbortController()
+    const seen: string[] = []
+    const options = { concurrency: 2, signal: controller.signal }
+    const working = queueOf(second).process(
+      async (job) => {
+        seen.push(`${String(job.payload)} ${job.attempts}`)
+        if (job.payload === 'long') await pause(4 * TIMEOUT_MS)
+        if (job.payload === 'acks') await second.client.transact((tx) => job.ack(tx))
+        if (job.payload === 'throws' && job.attempts === 1) throw new Error('broken')
+      },
+      { ...options, onError: (error) => seen.push((error as Error).message) },
+    )
+    await cluster.time.pass(3 * TIMEOUT_MS)
+    controller.abort()
+    await waitFor(working)
+    assert.deepEqual(seen, ['long 1', 'throws 1', 'broken', 'acks 1', 'throws 2'])
+    assert.deepEqual(await waitFor(queue.count()), EMPTY)
+
+    const closed = assert.rejects(queue.process(assert.fail as never), { code: 'SHUTTING_DOWN' })
+    await cluster.time.pass(100)
+    await first.client.close()
+    await waitFor(closed)
   })
 
-  it('takes no job in a keyspace over its quota, and continues when the quota is raised', async () => {
-    const queue = new WorkQueue(await sdk.connect('worker'), 'q', LEASE_MS)
-    const setQuota = async (quotaBytes: number): Promise<void> => {
-      const { placement } = cluster.node(1).node.membership
-      const unchanged = { policy: undefined, retentionMs: undefined }
-      const keyspace = { name: 'default', id: keyspaceId(0) }
-      await cluster.waitFor(
-        placement.propose({ kind: 'alter-keyspace', ...keyspace, ...unchanged, quotaBytes }),
-      )
-      await cluster.time.pass(10_000)
-    }
-    await cluster.waitFor(queue.add('job'))
-    await setQuota(1)
-    assert.equal((await sdk.errorOf(queue.take(1_000))).code, 'QUOTA_EXCEEDED')
-    await setQuota(1_000)
-    assert.equal((await cluster.waitFor(queue.take(1_000)))?.job, 'job')
-  })
-
-  it('completes every job exactly once while leaders crash and workers die with a job', async () => {
-    const jobs = Array.from({ length: 60 }, (_, i) => `job-${i}`)
-    const kv = await sdk.connect('producer')
-    const queue = new WorkQueue(kv, 'q', LEASE_MS)
-    const takenAtMs = new Map<string, number[]>()
-    const abandoned: string[] = []
-    let isRunning = true
-
-    const produce = async (): Promise<void> => {
-      for (const job of jobs) {
-        await queue.add(job)
-        await pause(200)
+  it('shares a backlog among workers, with few lost claims', async () => {
+    const jobs = 300
+    const queue = queueOf(first)
+    const payloads = Array.from({ length: jobs }, (_, n) => n)
+    await waitFor(
+      first.client.transact((tx) => Promise.all(payloads.map((n) => queue.enqueue(n, { tx })))),
+    )
+    const workers = await waitFor(Promise.all([1, 2, 3, 4].map(() => factory.create())))
+    const done: number[] = []
+    const work = async (own: WorkQueue<unknown>) => {
+      for (let job = await own.receive(); job !== undefined; job = await own.receive()) {
+        await job.ack()
+        done.push(job.payload as number)
       }
     }
-    const reap = async (): Promise<void> => {
-      while (isRunning) {
-        await queue.requeueExpired()
-        await pause(1_000)
-      }
-    }
-    const work = async (name: string, diesAtJob: number): Promise<void> => {
-      const client = await sdk.dial(name)
-      const own = new WorkQueue(client, 'q', LEASE_MS)
-      for (let taken = 0; isRunning;) {
-        const sinceMs = cluster.time.nowMs
-        const claim = await own.take(1_000).catch(unavailable)
-        if (claim === undefined) continue
-        const job = claim.job as string
-        takenAtMs.set(job, [...(takenAtMs.get(job) ?? []), sinceMs, cluster.time.nowMs])
-        if (++taken === diesAtJob) {
-          abandoned.push(job)
-          return client.close()
-        }
-        await pause(100)
-        await own.finish(claim, (tx) => tx.listAppend('done', [job])).catch(unavailable)
-      }
-    }
+    await waitFor(Promise.all(workers.map((worker) => work(queueOf(worker)))))
+    assert.deepEqual(
+      done.toSorted((a, b) => a - b),
+      payloads,
+    )
+    const writes = workers.flatMap((worker) => worker.takeStarted()).length
+    assert(writes < 4 * jobs, `${writes} writes`)
+  })
 
-    const workers = [3, 5, Infinity, Infinity].map((diesAt, i) => work(`worker-${i}`, diesAt))
-    const all = Promise.all([produce(), reap(), ...workers])
-    for (let round = 0; round < 3; round++) {
-      await cluster.time.pass(1_530)
-      const { id } = cluster.leader(cluster.node(1).shardOf(round === 1 ? 'done' : '{q}')).node
-      cluster.crash(id)
-      await cluster.time.pass(3_000)
-      await cluster.start(id)
-      await cluster.ready()
-    }
-    const finished = async (): Promise<void> => {
-      while ((await kv.listLength('done')) < jobs.length) await pause(500)
-      // Anything that could still be delivered again has been by then.
-      await pause(2 * LEASE_MS)
-      isRunning = false
-    }
-    await cluster.waitFor(Promise.all([all, finished()]), 120_000)
+  it('can be drained in a keyspace that is over its quota', async () => {
+    const queue = queueOf(first)
+    for (const payload of ['a', 'b']) await waitFor(queue.enqueue(payload))
+    const { placement } = cluster.node(1).node.membership
+    const rules = { policy: undefined, retentionMs: undefined, quotaBytes: 1 }
+    await waitFor(
+      placement.propose({ kind: 'alter-keyspace', name: 'default', id: keyspaceId(0), ...rules }),
+    )
+    await cluster.time.pass(10_000)
+    await assert.rejects(waitFor(queue.enqueue('c')), { code: 'QUOTA_EXCEEDED' })
+    await receive(queue)
+    for (let left = 2; left > 0; left--) await waitFor((await receive(queue)).ack())
+    assert.deepEqual(await waitFor(queue.count()), EMPTY)
+  })
 
-    const done = await cluster.waitFor(kv.listRange('done'))
-    assert.deepEqual(done.toSorted(), jobs.toSorted())
-    assert.equal(abandoned.length, 2)
-    for (const job of abandoned)
-      assert(takenAtMs.get(job)!.length > 2, `${job} was not taken again`)
-    for (const [job, [firstAskedMs, , , secondMs = Infinity]] of takenAtMs)
-      assert(secondMs - firstAskedMs! >= LEASE_MS, `${job} was taken twice within one lease`)
-    assert.equal(await cluster.waitFor(kv.listLength('{q}:ready')), 0)
+  it('reads no more rows for a new worker behind finished jobs', async () => {
+    const cost = new QueueCost(cluster, first.client)
+    await cost.fill(2_000)
+    const before = await cost.rowsPerJob(40)
+    await cost.finish(1_800, 32)
+    const after = await cost.rowsPerJob(40)
+    assert(before > 1 && after < 3 * before, `${before} rows per job, and then ${after}`)
+  })
+
+  it('refuses invalid arguments, and adds nothing', async () => {
+    const { client } = first
+    const invalid = { code: 'INVALID_ARGUMENT' }
+    for (const options of [{ visibilityTimeoutMs: 0 }, { maxAttempts: 1.5 }, { attempts: 3 }]) {
+      assert.throws(() => queueOf(first, options), invalid)
+    }
+    assert.throws(() => new WorkQueue(client, ''), { code: 'KEY_INVALID' })
+    const queue = queueOf(first)
+    for (const payload of [undefined, NaN, new Map()])
+      await assert.rejects(queue.enqueue(payload), invalid)
+    for (const options of [{ delayMs: -1 }, { delayMs: Infinity }, { delay: 1 }, { tx: client }]) {
+      await assert.rejects(queue.enqueue(1, options as never), invalid)
+    }
+    await assert.rejects(
+      waitFor(client.transact((tx) => queue.enqueue(1, tx as never))),
+      /\{ tx \}/,
+    )
+    await assert.rejects(queue.enqueue('x'.repeat(512 * 1024)), { code: 'VALUE_TOO_LARGE' })
+    await assert.rejects(
+      queue.process(() => undefined, { concurrency: 0 }),
+      invalid,
+    )
+    assert.deepEqual(await waitFor(queue.count()), EMPTY)
+    await waitFor(queue.enqueue(1))
+    await assert.rejects((await receive(queue)).fail({ delayMs: 5 } as never), invalid)
   })
 })
-
-function unavailable(error: unknown): undefined {
-  if (error instanceof RingKvError && error.retry !== 'no') return undefined
-  throw error
-}

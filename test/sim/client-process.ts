@@ -33,7 +33,7 @@ export class ClientProcess {
   readonly id: NodeId
   readonly client: Client
   isOver = false
-  private readonly time: NodeTime
+  readonly time: NodeTime
   private readonly started: UnresolvedOperation[]
   private readonly whenOver = new Set<() => void>()
 

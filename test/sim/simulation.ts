@@ -575,6 +575,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'documents',
     'patches',
     'ordered',
+    'fencing',
+    'jobs',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -588,6 +590,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.seed % 14 === 11) workloads.push('patches')
   if (options.seed % 7 === 3) workloads.push('queue')
   if (options.seed % 7 === 2 || options.seed % 7 === 5) workloads.push('ordered')
+  if (options.seed % 7 === 4) workloads.push('fencing')
+  if (options.seed % 7 === 0) workloads.push('jobs')
   // `bulk` makes followers need snapshots.
   if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])

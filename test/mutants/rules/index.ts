@@ -27,6 +27,7 @@ import { MEMBERSHIP } from './membership.ts'
 import { PLACEMENT } from './placement.ts'
 import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
+import { RECIPES } from './recipes.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
 import { RESERVATIONS_GROUP } from './reservations.ts'
 import { ROLLING_GROUP } from './rolling.ts'
@@ -62,6 +63,7 @@ export const GROUPS: readonly MutantGroup[] = [
   BACKUP_NODES,
   WATCHES_GROUP,
   QUEUES,
+  RECIPES,
   CHANGE_FEED,
   SPLITS,
   MEMBERS,

@@ -9,7 +9,9 @@ import { Conflicts } from './conflicts.ts'
 import { Constant } from './constant.ts'
 import { Counters } from './counters.ts'
 import { Documents } from './documents.ts'
+import { Fencing } from './fencing.ts'
 import { Fresh } from './fresh.ts'
+import { Jobs } from './jobs.ts'
 import { Keys } from './keys.ts'
 import { Lists } from './lists.ts'
 import { Merges } from './merges.ts'
@@ -51,6 +53,8 @@ export const WORKLOADS = {
   documents: (world) => new Documents(world),
   patches: (world) => new Patches(world),
   ordered: (world) => new Ordered(world),
+  fencing: (world) => new Fencing(world),
+  jobs: (world) => new Jobs(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

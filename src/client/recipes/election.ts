@@ -1,0 +1,78 @@
+/** Leader election: a lock whose holder publishes a value; see docs/guide/locks.md. */
+import type { Client } from '../api/client.ts'
+import { interruptible, type Interruption } from '../api/interruptible.ts'
+import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
+import type { KeyInput } from '../wire/keys.ts'
+import { acquire } from './acquire.ts'
+import { checkOptions, SIGNAL_KEYS, type SignalOptions } from './arguments.ts'
+import type { HeldLock } from './held-lock.ts'
+import { holderOf, type Holder, type LockKey } from './lock-key.ts'
+import { lockKeyOf, type LockOptions } from './lock.ts'
+
+/**
+ * Elects one leader among the clients that campaign, and tells others which it is. `Value` is what
+ * a leader publishes, such as its address: any JSON value. Needs cluster version 9.
+ */
+export class Election<Value = JsonData> {
+  private readonly key: LockKey
+
+  /** Sends no request. `name` is the key that stores the leader. */
+  constructor(kv: Client, name: KeyInput, options: LockOptions = {}) {
+    this.key = lockKeyOf(kv, name, options)
+  }
+
+  /**
+   * Waits until this client is the leader, like `Lock.acquire`, and publishes `value`. It leads
+   * until the signal of the result is aborted, and resigns with `release`.
+   */
+  async campaign(value: Value, options: SignalOptions = {}): Promise<HeldLock> {
+    checkOptions(SIGNAL_KEYS, options)
+    const copy = dataOf(documentText(value, () => 'the value of a candidate'))
+    return (await acquire(this.key, copy, Infinity, options.signal))!
+  }
+
+  /** Returns the value of the current leader, or `undefined` if there is none. */
+  async leader(options: SignalOptions = {}): Promise<Value | undefined> {
+    checkOptions(SIGNAL_KEYS, options)
+    const seen = await this.key.read(options.signal)
+    this.key.checkIsLock(seen)
+    return (seen.value as Holder | undefined)?.value as Value | undefined
+  }
+
+  /**
+   * Yields what `leader` returns: at once, and then whenever the leader has changed, resigned or
+   * expired. It can skip a state that has already passed. It continues through outages, and ends
+   * like a watch.
+   */
+  observe(options: SignalOptions = {}): AsyncGenerator<Value | undefined, void, undefined> {
+    checkOptions(SIGNAL_KEYS, options)
+    return interruptible((interruption) => this.leaders(interruption, options.signal))
+  }
+
+  private async *leaders(
+    interruption: Interruption,
+    callerSignal: AbortSignal | undefined,
+  ): AsyncGenerator<Value | undefined, void, undefined> {
+    const { key } = this
+    const { runtime } = key
+    const { signal } = interruption
+    try {
+      interruption.follow(callerSignal)
+      for (let last: string | undefined = ''; ;) {
+        const seenAt = runtime.clusterTime()
+        const seen = await runtime.retrying(Infinity, signal, () => key.read(signal))
+        key.checkIsLock(seen)
+        const holder = holderOf(seen.value)
+        if (holder === last) {
+          const wait = (): Promise<void> => key.waitForChange(seen, seenAt, Infinity, signal)
+          await runtime.retrying(Infinity, signal, wait)
+        } else yield (seen.value as Holder | undefined)?.value as Value | undefined
+        last = holder
+      }
+    } catch (error) {
+      if (!interruption.isClosedByConsumer(error)) throw error
+    } finally {
+      interruption.end()
+    }
+  }
+}

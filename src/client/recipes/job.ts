@@ -1,0 +1,155 @@
+/**
+ * One delivery of a job. Each method writes only if the job's slot still holds this delivery, so a
+ * job is acknowledged at most once, and never by a worker that has lost it to another.
+ */
+import { types } from 'node:util'
+import { describeTyped } from '../../base/describe-value.ts'
+import { messageOf } from '../../base/message-of.ts'
+import { truncated, wellFormed } from '../../base/text.ts'
+import { KnownKeys } from '../api/known-keys.ts'
+import type { AnyOperation } from '../api/operations.ts'
+import type { Transaction } from '../api/transaction.ts'
+import type { JsonData } from '../wire/documents.ts'
+import type { Entry } from '../wire/entries.ts'
+import { checkFlag, checkOptions, checkRange, checkTransaction, invalid } from './arguments.ts'
+import { LeaseLost } from './lease-lost.ts'
+import type { JobRecord, QueueContext } from './queue-keys.ts'
+import type { Producer } from './queue-producer.ts'
+import type { Candidate } from './queue-survey.ts'
+
+/** Ten years, in milliseconds. */
+export const DELAY_MS_MAX = 3_650 * 86_400_000
+/** The default delay after the first failure, which doubles up to the maximum, in milliseconds. */
+const BACKOFF_MS = 1_000
+const BACKOFF_MS_MAX = 900_000
+/** The most UTF-16 code units of an error that a dead letter keeps. */
+const ERROR_UNITS_MAX = 1_000
+
+/** Options of `job.fail`. */
+export interface FailOptions {
+  /**
+   * Milliseconds until the next delivery. Default: one second, doubled with each attempt, up to 15
+   * minutes.
+   */
+  readonly delayMs?: number | undefined
+  /** With `false`, the job becomes a dead letter even if it has attempts left. Default: true. */
+  readonly retry?: boolean | undefined
+}
+
+const FAIL_KEYS = new KnownKeys<FailOptions>('the options of fail', { delayMs: 1, retry: 1 })
+
+/**
+ * A job that a worker has received. It belongs to the worker until it is acknowledged or failed, or
+ * until another worker takes it after the visibility timeout. From then on, its methods throw
+ * `CONFLICT`, for which `isLeaseLost` is true.
+ */
+export class Job<Payload = JsonData> {
+  /** The id that `enqueue` returned. */
+  readonly id: string
+  /** The value that was passed to `enqueue`. */
+  readonly payload: Payload
+  /** The number of deliveries, including this one. */
+  readonly attempts: number
+  private readonly context: QueueContext
+  private readonly producer: Producer
+  private readonly key: string
+  private readonly record: JobRecord
+  private readonly freeSlot: () => void
+  /** The last version of the slot that is known to hold this delivery. */
+  private timestamp: number
+
+  /** @internal */
+  constructor(context: QueueContext, producer: Producer, slot: Candidate, freeSlot: () => void) {
+    this.context = context
+    this.producer = producer
+    this.key = slot.key
+    this.timestamp = slot.timestamp
+    this.record = slot.record
+    this.freeSlot = freeSlot
+    this.id = slot.record.id
+    this.attempts = slot.record.attempts
+    // The record is written again, whatever the program does to its copy.
+    this.payload = structuredClone(slot.record.payload) as Payload
+  }
+
+  /**
+   * Acknowledges the job, which deletes it. With `tx`, that commits together with the transaction's
+   * other writes, so they take effect for exactly one delivery.
+   */
+  async ack(tx?: Transaction): Promise<void> {
+    if (tx === undefined) {
+      await this.write({ op: 'delete', ...this.context.keys.scope, key: this.key })
+    } else {
+      checkTransaction(tx)
+      await this.deleteIn(tx)
+    }
+    this.freeSlot()
+  }
+
+  /** Restarts the visibility timeout. */
+  extend(): Promise<void> {
+    return this.write({ op: 'put', ...this.context.keys.scope, key: this.key, value: this.record })
+  }
+
+  /**
+   * Returns the job to the queue with a delay. After its last attempt, it becomes a dead letter with
+   * the message of `error`.
+   */
+  async fail(error: Error | string, options: FailOptions = {}): Promise<void> {
+    checkOptions(FAIL_KEYS, options)
+    checkFlag('retry', options.retry)
+    const { kv, keys, maxAttempts } = this.context
+    const { record } = this
+    const backoffMs = Math.min(BACKOFF_MS * 2 ** (record.attempts - 1), BACKOFF_MS_MAX)
+    const delayMs = checkRange('delayMs', options.delayMs ?? backoffMs, 0, DELAY_MS_MAX)
+    const message = wellFormed(truncated(textOf(error), ERROR_UNITS_MAX))
+    await kv.transact(async (tx) => {
+      await this.deleteIn(tx)
+      if (options.retry !== false && record.attempts < maxAttempts) {
+        await this.producer.addIn(tx, record, delayMs)
+      } else tx.put(keys.deadKey(record.id), { ...record, error: message }, keys.scope)
+    })
+    this.freeSlot()
+  }
+
+  private async deleteIn(tx: Transaction): Promise<void> {
+    const { scope } = this.context.keys
+    this.checkIsOwn(await tx.get(this.key, scope))
+    tx.delete(this.key, scope)
+  }
+
+  /** An extension whose response was lost leaves a newer version that is still this delivery. */
+  private async write(operation: AnyOperation): Promise<void> {
+    const { kv, keys } = this.context
+    const slot = { ...keys.scope, key: this.key }
+    for (;;) {
+      const compare = [{ ...slot, is: '=', timestamp: this.timestamp } as const]
+      const { succeeded, timestamp } = await kv.transactOnce({ compare, then: [operation] })
+      if (succeeded) {
+        // A tombstone has a timestamp too, which a second call must not match.
+        if (operation.op === 'put') this.timestamp = timestamp
+        return
+      }
+      const entry = await kv.get(this.key, keys.scope)
+      this.checkIsOwn(entry)
+      this.timestamp = entry.timestamp
+    }
+  }
+
+  private checkIsOwn(entry: Entry | undefined): asserts entry is Entry {
+    const stored = entry?.value as Partial<JobRecord> | undefined
+    if (stored?.id === this.record.id && stored.attempts === this.record.attempts) return
+    throw new LeaseLost(
+      `the job ${this.id} of the queue "${this.context.keys.name}" no longer belongs to this ` +
+        'delivery: it was acknowledged or failed, or its visibility timeout has passed',
+    )
+  }
+}
+
+/** Catches options in place of the error, which would be ignored. */
+function textOf(error: unknown): string {
+  if (typeof error === 'string' || types.isNativeError(error) || error instanceof Error) {
+    return messageOf(error)
+  }
+  throw invalid(`fail takes an Error or a string first, not ${describeTyped(error)}`)
+}

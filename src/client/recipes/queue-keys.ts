@@ -1,0 +1,111 @@
+/**
+ * The keys of a work queue, all in one partition. A job is one key, which moves between three
+ * ranges:
+ *
+ *   queue#{NAME}#ready#DUE#ID#           waiting, in the order of the time at which it is due
+ *   queue#{NAME}#active#TIMEOUT#SLOT#    with a worker, until its timestamp plus the timeout
+ *   queue#{NAME}#dead#ID#                out of attempts
+ *
+ * Scans pass over tombstones, so finished jobs must leave none where workers look. Active jobs
+ * reuse a few slots, and workers read ready jobs from a cursor (queue-cursor.ts).
+ */
+import { describeTyped } from '../../base/describe-value.ts'
+import { RingKvError } from '../../base/errors.ts'
+import type { Client } from '../api/client.ts'
+import type { JsonData } from '../wire/documents.ts'
+import { keyspaceName } from '../wire/keys.ts'
+import { orderedKey } from '../wire/ordered-key.ts'
+import { optional } from './arguments.ts'
+import type { Runtime } from './runtime.ts'
+
+/** The value of a job's key. */
+export interface JobRecord {
+  readonly id: string
+  /** The number of deliveries so far. With the id, it identifies a delivery. */
+  readonly attempts: number
+  readonly payload: JsonData
+  /** Only for a ready job that was delayed: its due time, in microseconds. */
+  readonly due?: number
+  /** Only for a dead letter. */
+  readonly error?: string
+}
+
+/** What the parts of a queue share. */
+export interface QueueContext {
+  readonly kv: Client
+  readonly runtime: Runtime
+  readonly keys: QueueKeys
+  readonly visibilityMs: number
+  readonly maxAttempts: number
+}
+
+export class QueueKeys {
+  readonly name: string
+  /** The `keyspace` option of every request. */
+  readonly scope: { readonly keyspace?: string }
+  readonly ready: string
+  readonly active: string
+  readonly dead: string
+  readonly cursor: string
+  readonly floor: string
+  readonly floorMarks: string
+
+  constructor(name: unknown, keyspace: string | undefined) {
+    if (typeof name !== 'string' || name === '') {
+      const message = `the name of a queue must be a non-empty string, not ${describeTyped(name)}`
+      throw new RingKvError('KEY_INVALID', message)
+    }
+    if (keyspace !== undefined) keyspaceName(keyspace)
+    const keyOf = (part: string): string => orderedKey('queue', { tag: name }, part)
+    this.name = name
+    this.scope = optional('keyspace', keyspace)
+    this.ready = keyOf('ready')
+    this.active = keyOf('active')
+    this.dead = keyOf('dead')
+    this.cursor = keyOf('cursor')
+    this.floor = keyOf('floor')
+    this.floorMarks = keyOf('floor-mark')
+  }
+
+  /** The least key of the jobs that are due at this time. */
+  readyFrom(due: number): string {
+    return this.ready + orderedKey(due)
+  }
+
+  readyKey(due: number, id: string): string {
+    return this.ready + orderedKey(due, id)
+  }
+
+  slotKey(visibilityMs: number, slot: number): string {
+    return this.active + orderedKey(visibilityMs, slot)
+  }
+
+  /** The visibility timeout in the key of a slot. */
+  visibilityMsOf(slotKey: string): number {
+    // A letter precedes the digits.
+    return Number.parseInt(slotKey.slice(this.active.length + 1))
+  }
+
+  deadKey(id: string): string {
+    return this.dead + orderedKey(id)
+  }
+
+  floorMark(floor: number): string {
+    return this.floorMarks + orderedKey(floor)
+  }
+
+  /** The options of a scan or watch of one of the ranges. */
+  range(prefix: string): { keyspace?: string; partitionOf: string; prefix: string } {
+    return { ...this.scope, partitionOf: prefix, prefix }
+  }
+}
+
+/** @throws `TYPE_MISMATCH` if a program has written another value in the range of a queue. */
+export function recordOf(key: string, value: unknown): JobRecord {
+  const { id, attempts, payload, due } = value as Partial<JobRecord>
+  const isDue = due === undefined || typeof due === 'number'
+  if (typeof id === 'string' && Number.isInteger(attempts) && payload !== undefined && isDue) {
+    return value as JobRecord
+  }
+  throw new RingKvError('TYPE_MISMATCH', `the key "${key}" does not hold a job: delete it`)
+}

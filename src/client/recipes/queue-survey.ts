@@ -1,0 +1,121 @@
+/** Finds the jobs that a worker can take, and waits until there may be new ones. */
+import { RingKvError } from '../../base/errors.ts'
+import type { KeyedEntry } from '../wire/entries.ts'
+import { readPositions, type Positions } from './queue-cursor.ts'
+import { recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
+
+/** The shortest wait for a due time, in milliseconds, since the shard's clock may be behind. */
+const DUE_WAIT_MS_MIN = 20
+/** How late a worker may notice the expiry of another's shorter timeout, in milliseconds. */
+const QUIET_MS_MAX = 5_000
+
+/** A job as it was read. A claim succeeds only if that version is still the newest. */
+export interface Candidate {
+  readonly key: string
+  readonly timestamp: number
+  readonly record: JobRecord
+}
+
+export interface ActiveJobs {
+  readonly slots: readonly string[]
+  /** Those whose visibility timeout has passed. */
+  readonly expired: readonly Candidate[]
+  /** When the first of the others expires, in microseconds. */
+  readonly nextExpiry: number
+  /** Until this time no job expires, not even one that is taken later with this worker's timeout. */
+  readonly quietUntil: number
+}
+
+export interface Survey {
+  readonly positions: Positions
+  /** The timestamp of the scan of the ready range, and its first key. */
+  readonly readAt: number
+  readonly first: string | undefined
+  /** Ready jobs that are due, in order. */
+  readonly due: readonly Candidate[]
+  /** Undefined = they were not read, because none can have expired. */
+  readonly active: ActiveJobs | undefined
+  /** When the next job is due or expires, on the monotonic clock. */
+  readonly nextMs: number
+}
+
+export type EmptySurvey = Pick<Survey, 'readAt' | 'nextMs'>
+
+/**
+ * @param limit the most jobs to read from each range
+ * @param quietUntil from the last survey that read the active jobs; 0 = read them
+ */
+export async function survey(
+  context: QueueContext,
+  limit: number,
+  quietUntil: number,
+): Promise<Survey> {
+  const { kv, keys, runtime } = context
+  const positions = await readPositions(context)
+  const ready = { ...keys.range(keys.ready), start: positions.cursor, limit }
+  const { rows, readAt } = await kv.scanPage(ready)
+  const readMs = runtime.nowMs()
+  const due: Candidate[] = []
+  let next = Infinity
+  for (const candidate of rows.map(candidateOf)) {
+    const time = candidate.record.due ?? 0
+    if (time <= readAt) due.push(candidate)
+    else next = Math.min(next, time)
+  }
+
+  // This scan comes second, so that it finds a job that has left the ready range before the first.
+  const active = readAt < quietUntil ? undefined : await surveyActive(context, limit, readAt)
+  next = Math.min(next, active?.nextExpiry ?? quietUntil)
+  const nextMs = readMs + Math.max((next - readAt) / 1000, DUE_WAIT_MS_MIN)
+  return { positions, readAt, first: rows[0]?.key, due, active, nextMs }
+}
+
+async function surveyActive(
+  { kv, keys, visibilityMs }: QueueContext,
+  limit: number,
+  readAt: number,
+): Promise<ActiveJobs> {
+  const slots: string[] = []
+  const late: KeyedEntry[] = []
+  let nextExpiry = Infinity
+  for await (const slot of kv.scan({ ...keys.range(keys.active), keysOnly: true })) {
+    slots.push(slot.key)
+    const expiry = slot.timestamp + keys.visibilityMsOf(slot.key) * 1000
+    if (expiry > readAt) nextExpiry = Math.min(nextExpiry, expiry)
+    else if (late.length < limit) late.push(slot)
+    else nextExpiry = readAt
+  }
+  const entries = await Promise.all(late.map(({ key }) => kv.get(key, keys.scope)))
+  const expired: Candidate[] = []
+  for (const [index, slot] of late.entries()) {
+    const entry = entries[index]
+    if (entry?.timestamp === slot.timestamp) expired.push(candidateOf({ ...slot, ...entry }))
+    // Another worker has taken or extended the job, so the time of its expiry is not known.
+    else nextExpiry = readAt
+  }
+  const quietMs = late.length > 0 ? 0 : Math.min(visibilityMs, QUIET_MS_MAX)
+  return { slots, expired, nextExpiry, quietUntil: Math.min(nextExpiry, readAt + quietMs * 1000) }
+}
+
+/** Resolves when a job was added after the survey, or when the next known one is available. */
+export async function waitForJob(
+  { kv, keys, runtime }: QueueContext,
+  { readAt, nextMs }: EmptySurvey,
+  signal: AbortSignal,
+): Promise<void> {
+  const events = kv.watch({ ...keys.range(keys.ready), from: readAt })
+  try {
+    for (;;) {
+      const next = await runtime.race(events.next(), nextMs, signal)
+      if (next?.value?.type !== 'delete') return
+    }
+  } catch (error) {
+    if (!(error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD')) throw error
+  } finally {
+    await events.return()
+  }
+}
+
+function candidateOf({ key, timestamp, value }: KeyedEntry): Candidate {
+  return { key, timestamp, record: recordOf(key, value) }
+}

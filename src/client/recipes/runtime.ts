@@ -1,0 +1,138 @@
+/**
+ * The clocks, timers and randomness of a client. They are all that locks and queues take from its
+ * internals, so that the simulator controls them. Every request goes through a public method.
+ */
+import { createHash } from 'node:crypto'
+import { backoffMs } from '../../base/backoff.ts'
+import { maxSkewMicros } from '../../base/clock-skew.ts'
+import type { Timer } from '../../base/clock.ts'
+import { RingKvError } from '../../base/errors.ts'
+import type { Random } from '../../base/random.ts'
+import { onAbort, reasonOf } from '../api/abort.ts'
+import type { ClientCore } from '../api/client-core.ts'
+import type { Client } from '../api/client.ts'
+
+/** The longest delay of a Node.js timer, in milliseconds. */
+const DELAY_MS_MAX = 2 ** 31 - 1
+const RETRY_BASE_MS = 50
+const RETRY_MAX_MS = 2_000
+/** Applies until a node has reported the cluster's own bound. */
+const SKEW_MICROS_DEFAULT = maxSkewMicros({ clockMaxAheadMicros: 500_000 })
+
+export class Runtime {
+  readonly random: Random
+  private readonly core: ClientCore
+
+  constructor(kv: Client) {
+    const core = (kv as Partial<Client> | null | undefined)?.core
+    if (core === undefined) {
+      const message = 'the first argument must be the client that RingKv.connect resolves to'
+      throw new RingKvError('INVALID_ARGUMENT', message)
+    }
+    this.core = core
+    this.random = core.dispatcher.random
+  }
+
+  /** Monotonic time in milliseconds. */
+  nowMs(): number {
+    return this.core.dispatcher.nowMs()
+  }
+
+  /** The client's estimate of cluster time, in microseconds. It also counts a suspend. */
+  clusterTime(): number {
+    return this.core.dispatcher.clusterClock.now()
+  }
+
+  /** How far the timestamps of two nodes can differ, in microseconds. */
+  get maxSkewMicros(): number {
+    return this.core.dispatcher.routes.maxSkewMicros || SKEW_MICROS_DEFAULT
+  }
+
+  /** The default timeout of a call, in milliseconds. */
+  get timeoutMs(): number {
+    return this.core.defaults.timeoutMs
+  }
+
+  get isClosed(): boolean {
+    return this.core.dispatcher.isClosed
+  }
+
+  /** Returns 32 hexadecimal digits that no client produces again: the hash of an operation id. */
+  uniqueId(): string {
+    const { ids } = this.core.dispatcher
+    const id = ids.mint(0)
+    ids.acknowledge(id)
+    const { client, sequence } = ids.operationId(id)
+    return createHash('sha256').update(`${client}/${sequence}`).digest('hex').slice(0, 32)
+  }
+
+  /** A delay of more than 24 days ends early. */
+  after(delayMs: number, run: () => void): Timer {
+    return this.core.dispatcher.scheduler.after(Math.min(delayMs, DELAY_MS_MAX), run)
+  }
+
+  /** Calls back when the client is closed. Returns the function that unsubscribes. */
+  onClose(run: () => void): () => void {
+    return this.core.dispatcher.onClose(run)
+  }
+
+  /** Rejects early with the signal's reason, or when the client is closed. */
+  pause(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+    return this.core.pause(Math.min(delayMs, DELAY_MS_MAX), signal)
+  }
+
+  /** Whether the call that failed with `error` may succeed later. */
+  isTransient(error: unknown): boolean {
+    return error instanceof RingKvError && error.retry !== 'no' && !this.isClosed
+  }
+
+  /** Repeats `step` after transient errors. After `endMs`, it throws them. */
+  async retrying<Result>(
+    endMs: number,
+    signal: AbortSignal | undefined,
+    step: () => Promise<Result>,
+  ): Promise<Result> {
+    for (let failures = 1; ; failures++) {
+      throwIfAborted(signal)
+      try {
+        return await step()
+      } catch (error) {
+        throwIfAborted(signal)
+        if (!this.isTransient(error) || this.nowMs() >= endMs) throw error
+      }
+      const delayMs = backoffMs(failures, RETRY_BASE_MS, RETRY_MAX_MS, this.random)
+      await this.pause(Math.min(delayMs, endMs - this.nowMs()), signal)
+    }
+  }
+
+  /**
+   * Settles like `promise`, but resolves to undefined at `endMs`, and rejects when the signal is
+   * aborted. The work behind the promise goes on.
+   */
+  race<Result>(
+    promise: Promise<Result>,
+    endMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<Result | undefined> {
+    let timer: Timer | undefined
+    let unsubscribe: (() => void) | undefined
+    return new Promise<Result | undefined>((resolve, reject) => {
+      promise.then(resolve, reject)
+      throwIfAborted(signal)
+      if (endMs < Infinity) timer = this.after(endMs - this.nowMs(), () => resolve(undefined))
+      unsubscribe = signal && onAbort(signal, () => reject(reasonOf(signal)))
+    }).finally(() => {
+      timer?.cancel()
+      unsubscribe?.()
+    })
+  }
+}
+
+export function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true) throw reasonOf(signal)
+}
+
+/** For a best-effort call, whose failure something else repairs. */
+export function ignore(): undefined {
+  return undefined
+}
