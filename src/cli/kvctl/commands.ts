@@ -22,6 +22,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   txn: async () => (await import('./keys/txn-command.ts')).addTransactionCommand,
   scan: async () => (await import('./keys/scan-command.ts')).addScanCommand,
   watch: async () => (await import('./keys/watch-command.ts')).addWatchCommand,
+  lock: async () => (await import('./keys/lock-command.ts')).addLockCommand,
   load: async () => (await import('./load/load-command.ts')).addLoadCommand,
   revert: async () => (await import('./revert/revert-command.ts')).addRevertCommand,
   backup: async () => (await import('./backup/backup-commands.ts')).addBackupCommands,

@@ -1,0 +1,79 @@
+/** `kvctl lock`: runs a command while it holds a lock. */
+import type { Command } from 'commander'
+import { CliError, EXIT_CONFLICT, EXIT_OK, usageError } from '../../../base/exit.ts'
+import { messageOf } from '../../../base/message-of.ts'
+import { quoted } from '../../../base/printable.ts'
+import { LEASE_MS_MAX } from '../../../client/recipes/arguments.ts'
+import { Lock, TTL_MS_MIN } from '../../../client/recipes/lock.ts'
+import { keyOfArgument } from '../../../syntax/key-names.ts'
+import { parseDuration } from '../../../syntax/units.ts'
+import type { CliSession, RunCommand } from '../common/session.ts'
+import { runUntilAborted } from './locked-process.ts'
+
+interface LockFlags {
+  readonly ttl: string
+  readonly wait?: string
+}
+
+export function addLockCommand(program: Command, run: RunCommand): void {
+  program
+    .command('lock <name> <command...>')
+    .description('run a command while holding a distributed lock')
+    .option(
+      '--ttl <duration>',
+      'how long the lock lasts without a renewal, from 500ms to 1d',
+      '10s',
+    )
+    .option(
+      '--wait <duration>',
+      'give up if the lock is still held after this time (default: never)',
+    )
+    .addHelpText(
+      'after',
+      `
+The name is the key that stores the lock. Put -- before the command, which runs without a shell and
+finds the fencing token in $RINGKV_LOCK_TOKEN. If the lock is lost, the command gets SIGTERM, and
+SIGKILL one second later.
+
+The exit code is that of the command; 4 if the lock was not acquired within --wait, or was lost; and
+126 or 127 if the command could not be started.
+
+Examples:
+  kvctl lock lock:migration -- ./migrate.sh --all
+  kvctl lock lock:nightly --wait 0s -- make report`,
+    )
+    .action((name: string, command: string[], flags: LockFlags, self: Command) =>
+      run(self, (session) => runLocked(session, name, command, flags)),
+    )
+}
+
+async function runLocked(
+  session: CliSession,
+  name: string,
+  command: readonly string[],
+  flags: LockFlags,
+): Promise<void> {
+  const key = keyOfArgument(name)
+  const ttlMs = parseDuration(flags.ttl)
+  if (ttlMs < TTL_MS_MIN || ttlMs > LEASE_MS_MAX) throw usageError('--ttl must be from 500ms to 1d')
+  const waitMs = flags.wait === undefined ? Infinity : parseDuration(flags.wait)
+  if (command[0] === '') throw usageError('the command is empty')
+  const held = await new Lock(await session.kv(), key, { ttlMs }).tryAcquire({ waitMs })
+  if (held === undefined) {
+    throw new CliError(EXIT_CONFLICT, `the lock ${quoted(name)} is held by another client`)
+  }
+  try {
+    const code = await runUntilAborted(command, { RINGKV_LOCK_TOKEN: `${held.token}` }, held.signal)
+    if (held.signal.aborted) {
+      throw new CliError(EXIT_CONFLICT, `${messageOf(held.signal.reason)}; the command was stopped`)
+    }
+    if (code !== EXIT_OK) throw new CliError(code, '')
+  } finally {
+    // A holder that cannot reach the cluster would wait for the whole timeout.
+    if (!held.signal.aborted) await held.release().catch(warnOfRelease)
+  }
+}
+
+function warnOfRelease(): void {
+  process.stderr.write('warning: the lock could not be released, and is free when it expires\n')
+}
