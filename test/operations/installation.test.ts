@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { build } from 'esbuild'
+import { build, transform } from 'esbuild'
 import { VERSION } from '../../src/base/version.ts'
 import { useCluster } from '../e2e/harness/cluster.ts'
 
@@ -33,15 +33,20 @@ async function run(cwd: string, program: string, ...args: string[]): Promise<str
 describe('installing the npm packages', () => {
   const cluster = useCluster()
   let directory: string
+  let clientTarball: string
 
-  before(() => (directory = mkdtempSync(join(tmpdir(), 'ringkv-install-'))))
+  before(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'ringkv-install-'))
+    clientTarball = join(directory, `ringkv-client-${VERSION}.tgz`)
+    await run(ROOT, process.execPath, 'scripts/client-package.mjs', directory)
+  })
   after(() => rmSync(directory, { recursive: true }))
 
-  async function projectWith(name: string, source: string): Promise<string> {
+  async function projectWith(name: string, ...sources: string[]): Promise<string> {
     const project = join(directory, name)
     mkdirSync(project)
     writeFileSync(join(project, 'package.json'), '{"private":true}')
-    await run(project, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', source)
+    await run(project, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...sources)
     return project
   }
 
@@ -64,8 +69,7 @@ describe('installing the npm packages', () => {
     let project: string
 
     before(async () => {
-      await run(ROOT, process.execPath, 'scripts/client-package.mjs', directory)
-      project = await projectWith('client', join(directory, `ringkv-client-${VERSION}.tgz`))
+      project = await projectWith('client', clientTarball)
     })
 
     it('is small, has no native code, and installs on any OS', () => {
@@ -131,28 +135,93 @@ describe('installing the npm packages', () => {
     })
   })
 
-  it('ringkv runs from its tarball', async () => {
-    // dist/ is current, and the cluster runs from it: npm must not build it again.
-    const copy = join(directory, 'sources')
-    mkdirSync(copy)
-    await run(
-      ROOT,
-      'cp',
-      '-r',
-      'deploy',
-      'dist',
-      'proto',
-      'LICENSE',
-      'NOTICE',
-      'README.md',
-      'package.json',
-      copy,
-    )
-    await run(copy, 'npm', 'pkg', 'delete', 'scripts.prepare')
-    await run(copy, 'npm', 'pack', '--pack-destination', directory)
-    const project = await projectWith('tarball', join(directory, `ringkv-${VERSION}.tgz`))
-    await assertReadmeRuns(project, 'ringkv')
-    assert.match(await run(project, 'node_modules/.bin/kvd', '--version'), /^ringkv /)
+  describe('ringkv and ringkv-client from their tarballs', () => {
+    let project: string
+
+    before(async () => {
+      // dist/ is current, and the cluster runs from it: npm must not build it again.
+      const copy = join(directory, 'sources')
+      mkdirSync(copy)
+      await run(
+        ROOT,
+        'cp',
+        '-r',
+        'deploy',
+        'dist',
+        'proto',
+        'LICENSE',
+        'NOTICE',
+        'README.md',
+        'package.json',
+        copy,
+      )
+      await run(copy, 'npm', 'pkg', 'delete', 'scripts.prepare')
+      await run(copy, 'npm', 'pack', '--pack-destination', directory)
+      project = await projectWith(
+        'tarball',
+        join(directory, `ringkv-${VERSION}.tgz`),
+        clientTarball,
+      )
+    })
+
+    it('run the example of the README and kvd', async () => {
+      await assertReadmeRuns(project, 'ringkv')
+      assert.match(await run(project, 'node_modules/.bin/kvd', '--version'), /^ringkv /)
+    })
+
+    it('run the example shop on a test cluster, and have its types', async () => {
+      const source = readFileSync(join(ROOT, 'examples/shop.ts'), 'utf8')
+      assert.ok(source.split('\n').length < 300)
+      writeFileSync(join(project, 'shop.mjs'), (await transform(source, { loader: 'ts' })).code)
+      const main = `import { startTestCluster } from 'ringkv/testing'
+      const cluster = await startTestCluster()
+      process.argv.push(...cluster.endpoints)
+      await import('./shop.mjs').finally(cluster.stop)`
+      writeFileSync(join(project, 'main.mjs'), main)
+      assert.deepEqual((await run(project, process.execPath, 'main.mjs')).trim().split('\n'), [
+        'refused: Ada@example.com is taken',
+        'cart: { ink: 3, lamp: 1 }',
+        'paid: 4250',
+        'refused: no lamp left',
+        'paid: 450',
+        'paid: 900',
+        ...Array.from({ length: 3 }, () => 'mail to ada@example.com'),
+        'page: 900 confirmed, 450 confirmed',
+        'page: 4250 confirmed',
+      ])
+
+      writeFileSync(join(project, 'shop.mts'), source)
+      const options = ['--noEmit', '--strict', '--module', 'node16', '--skipLibCheck']
+      await run(
+        project,
+        join(ROOT, 'node_modules/.bin/tsc'),
+        ...options,
+        '--types',
+        'node',
+        'shop.mts',
+      )
+    })
+
+    it('export everything that the guides import', async () => {
+      const guides = readdirSync(join(ROOT, 'docs/guide')).map((name) => `docs/guide/${name}`)
+      const imports = ['README.md', ...guides].flatMap((page) => {
+        const markdown = readFileSync(join(ROOT, page), 'utf8')
+        return [...markdown.matchAll(/^import \{([^}]+)\} from '(ringkv[\w/-]*)'/gm)]
+      })
+      const lines = imports.flatMap(([, list, from]) => {
+        const names = list!.split(',').filter((name) => /^\s*\w+\s*$/.test(name))
+        const packages = from === 'ringkv/testing' ? [from] : ['ringkv', 'ringkv-client']
+        return packages.flatMap((each) =>
+          names.map((name) => `export { ${name} as N } from '${each}'`),
+        )
+      })
+      assert.ok(lines.some((line) => line.includes('ringkv/testing')))
+      const program = lines
+        .map((line, index) => line.replace(' as N ', ` as n${index} `))
+        .join('\n')
+      writeFileSync(join(project, 'imports.mjs'), program)
+      await run(project, process.execPath, 'imports.mjs')
+    })
   })
 
   it('ringkv runs from a git URL', async function () {
