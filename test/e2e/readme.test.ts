@@ -28,6 +28,7 @@ const GUIDES = [
   'watch',
   'locks',
   'queues',
+  'work-queues',
   'testing',
 ]
 /** In the order in which they run: some commands depend on what earlier pages wrote. */
