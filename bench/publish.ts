@@ -14,7 +14,7 @@ import { shown } from './lib/report.ts'
 import { publishComparison } from './publish/comparison.ts'
 import { publishCost } from './publish/cost.ts'
 import { Pages } from './publish/pages.ts'
-import { loadedKeys, type Settings } from './publish/settings.ts'
+import { failed, loadedKeys, type Settings } from './publish/settings.ts'
 import { publishYcsb } from './publish/ycsb.ts'
 
 const PARTS = ['comparison', 'ycsb', 'cost']
@@ -54,12 +54,6 @@ async function warmUp(system: LoadableSystem): Promise<void> {
   const [keys, ms] = [loadedKeys(settings), settings.warmUp * 1000]
   await runBlock(system, { workload: 'mixed', inFlight: 256, ...keys }, ms, 0)
   await runBlock(system, { workload: 'transfer', inFlight: 64 }, ms, 0)
-}
-
-/** Reports a failure, and lets the remaining parts run. */
-function failed(error: unknown): void {
-  console.error(error)
-  process.exitCode = 1
 }
 
 async function publishComparisonWith(ringKv: RingKvSystem): Promise<void> {

@@ -11,6 +11,8 @@ import { TaskSource, type Task } from '../../src/cli/kvbench/workloads.ts'
 import type { AdminClient } from '../../src/client/api/admin-client.ts'
 import type { RingKvClient } from '../../src/client/index.ts'
 import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
+import { resolveDoubt } from '../../src/client/api/transaction-retries.ts'
+import { isOutcomeUnknown } from '../../src/client/wire/errors.ts'
 import type { Cluster, ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
 import { KEYS, loadPartitions, VALUE_BYTES, type LoadableSystem, type Variant } from './system.ts'
 import { pidsOf, startCluster } from '../lib/cluster.ts'
@@ -92,14 +94,21 @@ export async function startRingKv(
       let losses = 0
       const attempt = (): void => {
         const beganMs = performance.now()
+        const retry = (): void => {
+          setTimeout(attempt, pauseAfterLossMs(++losses, performance.now() - beganMs, random))
+        }
         submit(
           plan,
           dispatcher,
           task,
           (error, response) => {
-            if (error?.code === 'RETRY') {
-              const tookMs = performance.now() - beganMs
-              setTimeout(attempt, pauseAfterLossMs(++losses, tookMs, random))
+            if (error?.code === 'RETRY') retry()
+            else if (isOutcomeUnknown(error) && task.kind === 'transaction') {
+              // The SDK's own transactions do the same when their node stalls.
+              resolveDoubt(kv.core, error, kv.core.deadline({}), undefined).then(
+                ({ outcome }) => (outcome === 'committed' ? proceed() : retry()),
+                done,
+              )
             } else if (response === undefined) done(error, losses + 1)
             else if (isLoaded && isMiss(response)) done(new Error('a loaded key was not found'))
             else proceed()

@@ -7,7 +7,7 @@ import { KEYS } from '../compare/system.ts'
 import { shown, table } from '../lib/report.ts'
 import { sum } from '../lib/statistics.ts'
 import type { Pages } from './pages.ts'
-import { conditions, type Settings } from './settings.ts'
+import { conditions, failed, type Settings } from './settings.ts'
 
 const IN_FLIGHT = 256
 const BASE_NODES = 3
@@ -30,11 +30,8 @@ export async function publishCost(settings: Settings, pages: Pages): Promise<voi
   const costs: Cost[] = []
   for (const [nodes, shards] of shapes) {
     if (costs.some((cost) => cost.nodes === nodes && cost.initialShards === shards)) continue
-    // A node that stalls for 0.7 s fails `txn2`, whose client does not resolve unknown outcomes.
-    const cost = await costOf(nodes, shards, settings).catch((error: unknown) => {
-      console.error('repeating once after', error)
-      return costOf(nodes, shards, settings)
-    })
+    const cost = await costOf(nodes, shards, settings).catch(failed)
+    if (cost === undefined) continue
     costs.push(cost)
     await write(costs, settings, pages)
   }
@@ -63,7 +60,8 @@ async function costOf(nodes: number, initialShards: number, settings: Settings):
     runBlock(system, { workload, inFlight: IN_FLIGHT }, settings.seconds * 1000, uncountedMs)
   try {
     const put = await run('put', warmUpMs)
-    const txn2 = nodes === BASE_NODES ? await run('txn2', (warmUpMs * 2) / 3) : undefined
+    const txn2 =
+      nodes === BASE_NODES ? await run('txn2', (warmUpMs * 2) / 3).catch(failed) : undefined
     return { nodes, initialShards, shards: sum(await system.leaders()), put, txn2 }
   } finally {
     await system.stop()

@@ -34,3 +34,9 @@ export function conditions(...facts: readonly string[]): string {
 export async function layoutOf(system: RingKvSystem, { keys }: Settings): Promise<string> {
   return `${shown(keys)} keys; shards led per node ${(await system.leaders()).join('/')}`
 }
+
+/** Reports a failure, and lets the remaining measurements run. */
+export function failed(error: unknown): undefined {
+  console.error(error)
+  process.exitCode = 1
+}
