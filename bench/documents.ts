@@ -19,7 +19,7 @@ import { median, sum } from './lib/statistics.ts'
 const { rounds, seconds, coreOnly } = parseFlags('documents', {
   rounds: [3, 'runs per workload'],
   seconds: [3, 'duration of each run'],
-  coreOnly: [false as boolean, 'start no cluster'],
+  coreOnly: [false, 'start no cluster'],
 })
 
 const KIB = 1024

@@ -1,4 +1,4 @@
-/** Editing values of any type: contexts of writes and of missing keys, `update`, and call options. */
+/** Editing any value: contexts of writes and of missing keys, `update`, and call options. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/api/client.ts'
 import { json, OfflineSession } from '../../src/client/index.ts'
@@ -77,10 +77,10 @@ describe('the edit loop', () => {
   const MISSING: Record<string, (key: string) => Promise<unknown>> = {
     'never written': () => Promise.resolve(),
     deleted: async (key) => [await run(kv.put(key, { old: 1 })), await run(kv.delete(key))],
-    expired: async (key) => [
-      await run(kv.put(key, { old: 1 }, { ttlMs: 50 })),
-      await cluster.time.pass(100),
-    ],
+    expired: async (key) => {
+      await run(kv.put(key, { old: 1 }, { ttlMs: 50 }))
+      await cluster.time.pass(100)
+    },
   }
   for (const [state, prepare] of Object.entries(MISSING)) {
     it(`merges two creations of an object or list under a key that is ${state}`, async () => {

@@ -1,4 +1,4 @@
-/** A program with the SDK of release 0.7.0 runs while its cluster is upgraded and gets documents. */
+/** A program with the SDK of 0.7.0 runs while its cluster is upgraded and gets documents. */
 import assert from 'node:assert/strict'
 import { RELEASE } from '../../src/base/release.ts'
 import type * as Sdk from '../../src/client/index.ts'

@@ -161,7 +161,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Like `get`, but also returns a context if the key has no value. A write with that context
-   * detects a concurrent creation, and two new objects or lists are merged. Needs cluster version 9.
+   * detects a concurrent creation, and merges two new objects or lists. Needs cluster version 9.
    */
   read<V = Value>(key: KeyInput, options: ReadOptions = {}): Promise<Reading<V>> {
     return guard(() => {
@@ -351,7 +351,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads a key, writes what `change` returns for its value, and starts again if the key has changed
+   * Reads a key, writes what `change` returns for its value, and starts again if the key changed
    * in between. Nothing is merged. `change` receives `undefined` if the key has no value, and must
    * have no side effects. Returns what `change` last returned. If `change` throws, nothing is
    * written.
@@ -384,7 +384,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Like `patch`, with a JSON Merge Patch (RFC 7396): it sets the members of `changes`, recursively,
+   * Like `patch`, with a JSON Merge Patch (RFC 7396): sets the members of `changes`, recursively,
    * and removes those that are `null`.
    * @throws `TYPE_MISMATCH` if the value is not a document.
    */

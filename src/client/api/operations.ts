@@ -92,7 +92,7 @@ export type Relation = '=' | '!=' | '<' | '>'
 
 /**
  * A condition on the newest version of a key: on whether it exists, on its value, or on its write
- * timestamp in microseconds. Lists, documents, and values of different types are unordered: they are
+ * timestamp in microseconds. Lists, documents and values of different types are unordered: they are
  * only equal or unequal.
  */
 export type Compare<V = ValueInput> =

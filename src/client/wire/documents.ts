@@ -67,7 +67,7 @@ export function isDocument(value: unknown): value is JsonDocument {
 
 /** The root of a document. */
 export function rootOf(document: JsonDocument): JsonData {
-  return WRAPPER in document ? (document as Json).value : document
+  return WRAPPER in document ? document.value : document
 }
 
 function tagOf(value: unknown): string {

@@ -44,9 +44,9 @@ describe('client: documents', () => {
   })
 
   it('keep __proto__ as an own member', () => {
-    const read = stored({ ['__proto__']: { big: 2n ** 60n } }) as object
+    const read = stored({ ['__proto__']: { n: 2n ** 60n } }) as object
     assert.equal(Object.getPrototypeOf(read), Object.prototype)
-    assert.deepEqual(Object.entries(read), [['__proto__', { big: 2n ** 60n }]])
+    assert.deepEqual(Object.entries(read), [['__proto__', { n: 2n ** 60n }]])
   })
 
   it('are rejected, with the path, if JSON would lose a part', () => {

@@ -1,4 +1,4 @@
-/** Fuzz targets for JSON text from clients: documents and patches. What is accepted is also used. */
+/** Fuzz targets for JSON from clients: documents and patches. What is accepted is also used. */
 import assert from 'node:assert/strict'
 import { isCanonical, parseJson } from '../../../src/versions/json/canonicalize.ts'
 import { applyMergePatch } from '../../../src/versions/json/merge-patch.ts'
