@@ -48,6 +48,7 @@ export default tseslint.config(
       'test/operations/**',
       'bench/**',
       'scripts/**',
+      'examples/**',
     ],
     rules: { 'no-restricted-globals': 'off' },
   },

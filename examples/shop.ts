@@ -148,7 +148,8 @@ async function goShopping(shop: Shop): Promise<void> {
   console.log('cart:', (await shop.saveCart('ada', laptop)).items)
   console.log('paid:', (await shop.checkOut('ada')).cents)
 
-  for (const items of [{ ink: 1, lamp: 1 }, { ink: 1 }, { ink: 2 }]) {
+  const baskets: Cart['items'][] = [{ ink: 1, lamp: 1 }, { ink: 1 }, { ink: 2 }]
+  for (const items of baskets) {
     await shop.saveCart('ada', { ...(await shop.openCart('ada')), cart: { items } })
     await shop.checkOut('ada').then(({ cents }) => console.log('paid:', cents), showRefusal)
   }

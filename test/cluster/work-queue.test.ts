@@ -93,7 +93,7 @@ describe('a work queue', () => {
     await waitFor(queue.enqueue('later', { delayMs: 20_000 }))
     const waiting = worker.receive({ waitMs: Infinity })
     await cluster.time.pass(10_000)
-    assert.equal(surveys, 1)
+    assert.deepEqual([surveys], [1])
     await waitFor(queue.enqueue('now'))
     const job = (await waitFor(waiting))!
     assert(job.payload === 'now' && cluster.time.nowMs - startMs < 10_300)
@@ -224,7 +224,8 @@ describe('a work queue', () => {
     assert.deepEqual(seen, ['long 1', 'throws 1', 'broken', 'acks 1', 'throws 2'])
     assert.deepEqual(await waitFor(queue.count()), EMPTY)
 
-    const closed = assert.rejects(queue.process(assert.fail as never), { code: 'SHUTTING_DOWN' })
+    const idle = queue.process(() => undefined)
+    const closed = assert.rejects(idle, { code: 'SHUTTING_DOWN' })
     await cluster.time.pass(100)
     await first.client.close()
     await waitFor(closed)

@@ -143,7 +143,10 @@ export class HeldLock implements AsyncDisposable {
     const timeoutMs = Math.min(key.ttlMs * RENEW_SHARE, key.runtime.timeoutMs)
     try {
       const { succeeded, timestamp } = await key.replace(holder, holder, { timeoutMs })
-      if (!succeeded) return this.end('is lost: it has expired or was deleted')
+      if (!succeeded) {
+        this.end('is lost: it has expired or was deleted')
+        return
+      }
       this.confirmed = { sentMs, timestamp }
       this.failure = undefined
       this.scheduleRenewal()

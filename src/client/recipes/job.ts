@@ -92,8 +92,8 @@ export class Job<Payload = JsonData> {
   }
 
   /**
-   * Returns the job to the queue with a delay. After its last attempt, it becomes a dead letter with
-   * the message of `error`.
+   * Returns the job to the queue with a delay. After its last attempt, it becomes a dead letter
+   * with the message of `error`.
    */
   async fail(error: Error | string, options: FailOptions = {}): Promise<void> {
     checkOptions(FAIL_KEYS, options)

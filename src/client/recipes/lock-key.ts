@@ -59,8 +59,8 @@ export class LockKey {
   }
 
   /**
-   * Writes `next` if the key has the value `current`; undefined = no value. Otherwise the result has
-   * the key's entry.
+   * Writes `next` if the key has the value `current`; undefined = no value. Otherwise the result
+   * has the key's entry.
    */
   replace(
     current: Holder | undefined,

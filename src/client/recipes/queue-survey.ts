@@ -22,7 +22,7 @@ export interface ActiveJobs {
   readonly expired: readonly Candidate[]
   /** When the first of the others expires, in microseconds. */
   readonly nextExpiry: number
-  /** Until this time no job expires, not even one that is taken later with this worker's timeout. */
+  /** Until this time no job expires, not even one taken later with this worker's timeout. */
   readonly quietUntil: number
 }
 

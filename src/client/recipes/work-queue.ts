@@ -170,7 +170,7 @@ export class WorkQueue<Payload = JsonData> {
     }
   }
 
-  /** Returns a dead letter to the queue, with no attempts used. False if there is no such letter. */
+  /** Returns a dead letter to the queue, with no attempts used. False if there is none. */
   requeue(id: string): Promise<boolean> {
     return this.removeDead(id, (tx, record) =>
       this.producer.addIn(tx, { ...record, attempts: 0 }, 0),

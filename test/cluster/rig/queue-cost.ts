@@ -1,4 +1,4 @@
-/** Fills and drains a work queue in a simulated cluster, and counts the engine rows that it reads. */
+/** Fills and drains a work queue in a simulated cluster, and counts the engine rows read. */
 import { WorkQueue, type RingKvClient } from '../../../src/client/index.ts'
 import type { RigCluster } from './rig-cluster.ts'
 
@@ -34,7 +34,7 @@ export class QueueCost {
     }
   }
 
-  /** Receives and acknowledges jobs with a new queue object, like a worker that has just started. */
+  /** Receives and acknowledges jobs with a new queue object, like a new worker. */
   async finish(jobs: number, concurrency: number): Promise<void> {
     const queue = new WorkQueue(this.kv, NAME)
     let left = jobs

@@ -11,7 +11,7 @@ import { isatty } from 'node:tty'
 import { CliError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
 
-/** The time between SIGTERM and SIGKILL, in milliseconds. It is less than the maximum clock skew. */
+/** Milliseconds between SIGTERM and SIGKILL. It is less than the maximum clock skew. */
 const GRACE_MS = 1_000
 const FORWARDED = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const
 /** A terminal sends these to the whole foreground group. */
