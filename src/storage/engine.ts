@@ -56,8 +56,11 @@ export interface ScanRange {
 export interface EngineReader {
   /** Resolves to undefined if the row does not exist. */
   get(key: Buffer): Promise<Buffer | undefined>
-  /** Returns the values in the order of the keys, using one round trip to the thread pool. */
-  multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]>
+  /**
+   * Returns the values in the order of the keys, using one round trip to the thread pool.
+   * @param maxBytes the reader may omit the values after the one that reaches this total size
+   */
+  multiGet(keys: readonly Buffer[], maxBytes?: number): Promise<(Buffer | undefined)[]>
   /**
    * Returns one page of a range, in order. The range is exhausted when the page has fewer rows than
    * `limit` and fewer bytes than `maxBytes`; otherwise `rangeAfter` gives the remainder. Opening a

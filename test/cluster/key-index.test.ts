@@ -171,6 +171,9 @@ describe('a replica check of the key index', () => {
     const { cluster } = data
     await data.put(keysFrom('key:', 100))
     await cluster.time.pass(5_000)
+    // The sweep trusts cached heads, so only an empty cache makes it read them.
+    await cluster.install(2, RELEASE)
+    await cluster.time.pass(5_000)
     const node = cluster.node(2)
     const batch = new WriteBatch()
     change(batch, (await indexRows(data, node))[50]!)
@@ -186,6 +189,7 @@ describe('a replica check of the key index', () => {
     }
     assert.equal(report.state, 'done')
     assert.deepEqual(report.differences, [], 'it is not divergence')
+    await cluster.time.pass(5_000)
     await data.assertExactIndexes()
     await data.assertScans()
     return node.failures.map(String)

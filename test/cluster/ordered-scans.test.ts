@@ -39,6 +39,11 @@ describe('a scan in key order', () => {
     await data.assertScans()
   })
 
+  it('starts in key order if "after" is present but undefined', async () => {
+    const sorted = await data.scan({ prefix: 'user:', order: 'key', limit: 10 })
+    assert.deepEqual(await data.scan({ prefix: 'user:', after: undefined, limit: 10 }), sorted)
+  })
+
   it('intersects prefix, start, end and after', async () => {
     const random = new SeededRandom(1)
     const bounds = ['', 'a', 'user', 'user:', 'user:0001', users[7]!, users[40]!, 'user;', 'z']
@@ -182,6 +187,10 @@ describe('a scan in key order, in a cluster of its own,', () => {
     await data.delete([...keysFrom('job:', 25_000, 2), ...keysFrom('job:', 25_000, 25_004)])
     await data.cluster.time.pass(5_000)
     assert.equal(data.live.size, 6)
+    const { scan } = await data.run(
+      data.cluster.client(1).ask({ scan: { keyOrder: true, limit: 6 } }),
+    )
+    assert(scan!.rows!.length < 6 && scan!.cursor!.length > 0, 'one request does bounded work')
     await data.assertScans('job:', 3)
   })
 
@@ -192,6 +201,19 @@ describe('a scan in key order, in a cluster of its own,', () => {
     await data.cluster.time.pass(5_000)
     await data.put(['job:new'])
     await data.assertScans('job:', 1)
+  })
+
+  it('fetches only the large values that fit a page, among many small ones', async () => {
+    const data = await OrderedData.started({ nodes: 1, settings: { logMax: 2 ** 26 } })
+    await data.cluster.time.pass(5_000)
+    await data.put(keysFrom('small:', 3000))
+    await data.cluster.time.pass(5_000)
+    for (const key of keysFrom('photo:', 16)) await data.put([key], 'x'.repeat(600_000))
+    await data.cluster.time.pass(5_000)
+    const request = { scan: { prefix: Buffer.from('photo:'), keyOrder: true } }
+    const read = await data.rowsRead(() => data.run(data.cluster.client(1).ask(request)))
+    assert(read <= 16 + 3, `${read} index rows and heads`)
+    await data.assertScans('photo:', 2)
   })
 
   it('ends a page of large values early, and continues', async () => {

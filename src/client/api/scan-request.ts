@@ -26,7 +26,7 @@ export interface ScanRange extends ReadOptions {
   readonly end?: KeyInput
   /**
    * Only keys that follow this one in the direction of the scan. Pass the last key of a page to get
-   * the next one from a new snapshot. Implies key order. Default: none.
+   * the next one from a new snapshot. Implies key order, even if it is `undefined`. Default: none.
    */
   readonly after?: KeyInput | undefined
   /**
@@ -81,11 +81,13 @@ export function needsKeyOrder(options: ScanRange, order: unknown): boolean {
   if (order !== undefined && order !== 'key' && order !== 'ring') {
     throw invalid(`a scan's order must be "key" or "ring", not ${describeValue(order)}`)
   }
-  const isPartition = options.partitionOf !== undefined && options.partitionOf.length > 0
+  const isPartition = Boolean(options.partitionOf?.length)
   const implied =
     options.after !== undefined ? 'after' : !isPartition && isReverse(options) && 'reverse'
   if (implied && order === 'ring') throw invalid(`"${implied}" needs key order, not ring order`)
-  return implied !== false || (order === 'key' && !isPartition)
+  // The first page of a loop has `after: undefined`, and must be in the order of the others.
+  const isPaged = order === undefined && 'after' in options
+  return implied !== false || ((order === 'key' || isPaged) && !isPartition)
 }
 
 /**

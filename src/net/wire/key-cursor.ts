@@ -2,8 +2,8 @@
  * The cursor of a scan in key order. It names no shard, so it survives splits and works on any
  * node. Applications hand it to their own users, so every part of it is checked.
  *
- * The checksum detects damage, not forgery. A forged cursor gains nothing: its key can only narrow
- * the range of the request, which is authorized anyway.
+ * The checksum detects damage, not forgery. A forged key can only narrow the range of the request,
+ * and a forged timestamp reads history that the request's user may read anyway.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { RingKvError } from '../../base/errors.ts'

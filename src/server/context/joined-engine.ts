@@ -53,14 +53,18 @@ function joinedReader(
   reader: EngineReader,
   retryInSnapshot: RetryInSnapshot | undefined,
 ): EngineReader {
-  async function multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+  async function multiGet(
+    keys: readonly Buffer[],
+    maxBytes?: number,
+  ): Promise<(Buffer | undefined)[]> {
     const values = await reader.multiGet(keys)
     if (!values.some((value, i) => value && isIndirect(keys[i]!, value))) return values
+    if (maxBytes !== undefined) values.length = fittingValues(keys, values, maxBytes)
     const rows = values.map((value, i) => value && { key: keys[i]!, value })
     const isComplete = await resolve(reader, rows, values)
     return isComplete || retryInSnapshot === undefined
       ? values
-      : retryInSnapshot((frozen) => frozen.multiGet(keys))
+      : retryInSnapshot((frozen) => frozen.multiGet(keys, maxBytes))
   }
 
   async function iterate(range: ScanRange): Promise<Row[]> {
@@ -159,6 +163,21 @@ function firstRows(rows: Row[], maxBytes: number, range: ScanRange): Row[] {
     return bytes >= maxBytes
   })
   return last < 0 ? rows : rows.slice(0, last + 1)
+}
+
+/** Like `firstRows`, for the values of `keys`. Returns their number. */
+function fittingValues(
+  keys: readonly Buffer[],
+  values: readonly (Buffer | undefined)[],
+  maxBytes: number,
+): number {
+  let bytes = 0
+  const last = values.findIndex((value, i) => {
+    const key = keys[i]!
+    if (value) bytes += isIndirect(key, value) ? resolvedBytes({ key, value }) : value.length
+    return bytes >= maxBytes
+  })
+  return last < 0 ? values.length : last + 1
 }
 
 function resolvedBytes({ key, value }: Row): number {

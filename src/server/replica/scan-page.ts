@@ -26,6 +26,6 @@ export async function readInSnapshot<Page>(
 
 async function rowsOf(snapshot: EngineReader, request: EngineRequest): Promise<Row[][]> {
   if ('length' in request) return Promise.all(request.map((range) => snapshot.iterate(range)))
-  const values = await snapshot.multiGet(request.keys)
+  const values = await snapshot.multiGet(request.keys, request.maxBytes)
   return values.map((value, at) => (value === undefined ? [] : [{ key: request.keys[at]!, value }]))
 }

@@ -19,8 +19,9 @@ import { versionAt, type ShardState } from '../state/shard-state.ts'
 import { readRowOf } from './read-rows.ts'
 import { pastVersionAt } from './reads.ts'
 
-/** Ranges to iterate, or keys to get. */
-export type EngineRequest = readonly ScanRange[] | { readonly keys: readonly Buffer[] }
+/** Ranges to iterate, or keys to get. Keys beyond `maxBytes` of values may be left out. */
+export type EngineRequest =
+  readonly ScanRange[] | { readonly keys: readonly Buffer[]; readonly maxBytes: number }
 
 /**
  * A computation that needs engine rows. The caller resumes it with the rows of each range, or with
@@ -75,7 +76,7 @@ const ROW_BYTES = 64
 const LOOKUPS = 1000
 /** Maximum lookups in flight. Each may return a value of any size, which is unknown beforehand. */
 const CONCURRENT_LOOKUPS = 16
-/** Maximum heads fetched at once, for the same reason. */
+/** Maximum heads fetched at once. Only the size of those with a large row is known beforehand. */
 const CONCURRENT_GETS = 64
 
 export function sourceOf(state: ShardState, keyspace: KeyspaceId): HeadSource {
@@ -177,10 +178,11 @@ export class PageRows {
     for (let from = 0; from < candidates.length;) {
       if (this.isFull || this.fetchBytesLeft <= 0) return false
       const next = candidates.slice(from, from + this.fetchCount(candidates[from]!.source))
-      if (!(yield* this.take(yield* this.fetch(next)))) return false
-      const { token, key } = next.at(-1)!
+      const { heads, count } = yield* this.fetch(next)
+      if (!(yield* this.take(heads))) return false
+      const { token, key } = next[count - 1]!
       this.last = { token, key }
-      from += next.length
+      from += count
     }
     return true
   }
@@ -193,21 +195,26 @@ export class PageRows {
     return Math.max(1, Math.min(wanted, fitting, CONCURRENT_GETS))
   }
 
-  /** The heads of those candidates that have one. */
-  private *fetch(candidates: readonly Candidate[]): EngineReads<ScanHead[]> {
+  /** The heads of the first `count` candidates, which fit the budget. Some may have none. */
+  private *fetch(
+    candidates: readonly Candidate[],
+  ): EngineReads<{ heads: ScanHead[]; count: number }> {
     const { keyspace } = this.read
     const keys = candidates
       .filter((candidate) => !isFrozen(candidate))
       .map(({ source, token, key }) => headKey(source.segment, keyspace, token, key))
-    const found = keys.length === 0 ? [] : yield { keys }
+    const found = keys.length === 0 ? [] : yield { keys, maxBytes: this.fetchBytesLeft }
     const heads: ScanHead[] = []
     let bytes = 0
     let next = 0
-    for (const candidate of candidates) {
+    let count = 0
+    for (; count < candidates.length; count++) {
+      const candidate = candidates[count]!
       if (isFrozen(candidate)) {
         heads.push(candidate)
         continue
       }
+      if (next === found.length) break
       const [row] = found[next++]!
       if (row === undefined) continue
       bytes += row.value.length
@@ -216,8 +223,8 @@ export class PageRows {
       heads.push({ token, key, source, head, past: undefined })
     }
     this.fetchBytesLeft -= bytes
-    if (bytes > 0) this.headBytes = bytes / keys.length
-    return heads
+    if (bytes > 0) this.headBytes = bytes / found.length
+    return { heads, count }
   }
 
   /** The lookups for the heads from index `from` on, as far as they are likely to be needed. */

@@ -117,7 +117,7 @@ export const KEY_INDEX: MutantGroup = {
       where: 'src/server/gateway/read/ordered-merge.ts',
       find: 'completeTo !== undefined && !this.isBeyond(completeTo)',
       put: 'completeTo !== undefined',
-      caughtBy: SCANS,
+      caughtBy: { tests: ['test/server/gateway/ordered-merge.test.ts'] },
     },
     {
       name: 'uncovered-tokens-not-requested',

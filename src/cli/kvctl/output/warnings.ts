@@ -10,10 +10,15 @@ const FLAGS = [
 
 export function printWarnings(): void {
   // Node.js has no listener if it runs with --no-warnings.
-  if (process.listenerCount('warning') === 0) return
-  process.removeAllListeners('warning')
-  process.on('warning', ({ message }) => {
-    const text = FLAGS.reduce((all, [option, flag]) => all.replace(option, flag), message)
+  const [standard] = process.listeners('warning')
+  if (standard === undefined) return
+  process.off('warning', standard)
+  process.on('warning', (warning: NodeJS.ErrnoException) => {
+    if (warning.code?.startsWith('RINGKV_') !== true) {
+      standard(warning)
+      return
+    }
+    const text = FLAGS.reduce((all, [option, flag]) => all.replace(option, flag), warning.message)
     process.stderr.write(`warning: ${printableLines(text)}\n`)
   })
 }

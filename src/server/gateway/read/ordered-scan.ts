@@ -1,7 +1,8 @@
 /**
  * Reads one page of a scan in key order across partitions, all at one timestamp. The first round
  * usually fills the page. If keys are spread unevenly or many are deleted, further rounds ask the
- * nodes that have more rows for twice as many, until half of the request's time has passed.
+ * nodes that have more rows for twice as many. After a few rounds, or half of the request's time,
+ * the page is returned as it is.
  */
 import { TOKEN_END, type Key } from '../../../base/ids.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -17,6 +18,9 @@ import { OrderedMerge } from './ordered-merge.ts'
 import { OrderedRound } from './ordered-round.ts'
 import { PAGE_BYTES, scanError } from './scan-cursors.ts'
 
+/** Bounds the work of a request: in each round, a node passes up to 10,000 deleted keys. */
+const ROUNDS_MAX = 4
+
 /** @param page must have a timestamp and `cursorScope` */
 export function scanInKeyOrder(
   context: GatewayContext,
@@ -30,6 +34,7 @@ export function scanInKeyOrder(
   const lateMs = (monotonic.monotonicMs() + deadlineMs) / 2
   const rows: ReadRow[] = []
   let bytes = 0
+  let rounds = 0
 
   const respond = (key: Key | undefined): void => {
     const cursor = key === undefined ? null : encodeKeyCursor(page.cursorScope!, { key, at })
@@ -51,8 +56,8 @@ export function scanInKeyOrder(
       }
       const { completeTo } = merge
       const isFull = rows.length >= page.limit || bytes >= PAGE_BYTES
-      if (completeTo === undefined || isFull || monotonic.monotonicMs() >= lateMs)
-        respond(completeTo)
+      const isLast = ++rounds === ROUNDS_MAX || monotonic.monotonicMs() >= lateMs
+      if (completeTo === undefined || isFull || isLast) respond(completeTo)
       else readRound(rangeAfterKey(keys, completeTo, reverse), merge.unfinished(), growth * 2)
     }).start()
   }

@@ -100,8 +100,11 @@ export class ScanCoordinator {
     this.lateMs = (context.options.monotonic.monotonicMs() + this.deadlineMs) / 2
     this.until = page.until ?? RING_END
     // A scan that resumes inside a shard usually finds a full page there, and so does a segment.
-    const isResumed =
-      page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
+    const { after } = page
+    const { shards } = context.cluster.view
+    const isAtShardStart =
+      after?.key === '' && shards.byToken(after.token as Token)?.range.start === after.token
+    const isResumed = after !== undefined && (!isAtShardStart || page.until !== undefined)
     this.window = isResumed ? 1 : WINDOW_INITIAL
     this.nextToken = page.after?.token ?? page.token ?? 0
     this.at = page.at
