@@ -216,7 +216,7 @@ describe('the README and the guides', () => {
     for (const [index, { code, shown }] of examplesOf(markdown).entries()) {
       it(`show the output of example ${index + 1} in ${path}`, async () => {
         const source = code
-          .replace("'ringkv-client'", `'${SDK}'`)
+          .replace(/'ringkv(-client)?'/, `'${SDK}'`)
           .replace("'ringkv/testing'", `'${TESTING}'`)
           .replaceAll(/(?<=127\.0\.0\.1:)740(\d)/g, (_, node) => `${basePort + Number(node)}`)
         const file = join(directory, 'example.mjs')
