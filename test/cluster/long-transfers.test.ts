@@ -41,8 +41,8 @@ describe('a long snapshot transfer', () => {
     const rejectedAt: number[] = []
     for (let step = 0; !isMoved(); step++) {
       assert(step < 300, 'the move does not finish')
-      await cluster.waitFor(client.put('hot', VALUE)).catch((error: any) => {
-        assert.match(error.message, /writes are slowed/)
+      await cluster.waitFor(client.put('hot', VALUE)).catch((error: unknown) => {
+        assert.match(String(error), /writes are slowed/)
         rejectedAt.push(raftLog.bytesOverBudget)
       })
       excessMax = Math.max(excessMax, raftLog.bytesOverBudget)
@@ -63,7 +63,9 @@ describe('a long snapshot transfer', () => {
   it('slows retries too, which wait in the gateway', async () => {
     const { cluster, leader, client, meters, move, isMoved } = await loaded(4)
     const warnings: string[] = []
-    leader.log = (level, message) => void (level === 'warn' && warnings.push(message))
+    leader.log = (level, message) => {
+      if (level === 'warn') warnings.push(message)
+    }
     await move()
     await cluster.time.until(() => meters.snapshotBytes.sent > 0, 'a transfer')
     for (let step = 0; !isMoved(); step++) {
@@ -80,7 +82,7 @@ describe('a long snapshot transfer', () => {
     await move()
     await cluster.time.until(() => meters.snapshotBytes.sent > 2 ** 19, 'half of the transfer')
     const { epoch, replicas } = replica.descriptor
-    const ask = (step: any) => leader.node.store.changeMembers({ shard, epoch, step })
+    const ask = (step: object) => leader.node.store.changeMembers({ shard, epoch, step } as never)
     const learner = replicas.find(({ node }) => node === target.id)!.replica
     const { transferring, entries, entriesTotal } = ask({ kind: 'catch-up', replica: learner })
     assert.deepEqual([transferring, entries], [true, meters.snapshotBytes.sent])

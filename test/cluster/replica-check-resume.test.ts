@@ -1,7 +1,11 @@
 /** A replica check of several ranges, whose shard changes its leader before the check ends. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { decodeCheckRequest, encodeCheckRequest } from '../../src/net/peer/check-codec.ts'
+import {
+  decodeCheckRequest,
+  encodeCheckRequest,
+  type CheckProgress,
+} from '../../src/net/peer/check-codec.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { CheckProgressTable } from '../../src/server/check/check-progress.ts'
 import { TABLE } from '../../src/shard/rows/keys.ts'
@@ -117,10 +121,8 @@ describe('a replica check whose leader changes', () => {
 })
 
 describe('the progress that a voter keeps', () => {
-  const at = (term: number, check: number, ranges: number, state = 'running'): any => ({
-    term,
-    report: { shard: 1, check, ranges, state },
-  })
+  const at = (term: number, check: number, ranges: number, state = 'running') =>
+    ({ term, report: { shard: 1, check, ranges, state } }) as CheckProgress
 
   it('is the newest in any order of arrival, and expires', () => {
     const ordered = [at(1, 9, 0), at(1, 9, 5), at(2, 9, 3), at(2, 9, 3, 'done'), at(2, 10, 0)]

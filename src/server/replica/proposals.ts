@@ -317,8 +317,8 @@ export class Proposals {
   }
 
   /**
-   * Writes are slowed while a snapshot transfer holds back too much of the node's log. That includes
-   * retries, which is what every rejected write comes back as.
+   * Writes are slowed while a snapshot transfer holds back too much of the node's log. That
+   * includes retries, which is what every rejected write comes back as.
    */
   private slowdownOf({ command, bytes }: CommandCall): CallRejection | undefined {
     if (command.kind !== 'import' && !isRecorded(command)) return undefined

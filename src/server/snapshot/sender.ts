@@ -249,7 +249,7 @@ export class SnapshotSender implements OutgoingSnapshots {
       if (now - sinceMs > RETAIN_MS) this.dropRetained(key)
   }
 
-  /** Whether the offer awaits its request. The follower may have acknowledged an earlier one since. */
+  /** Whether the offer awaits its request. The follower may have acknowledged an earlier one. */
   private isOpen(offer: Offer): boolean {
     const progress = this.options.driver.replica(offer.shard)?.raft.progress.get(offer.to)
     return !offer.fetching && !this.isDeposed(offer) && progress?.state === 'snapshot'

@@ -78,7 +78,7 @@ describe('a snapshot stream', () => {
 
   it('is requested with the room on the disk, where none differs from unknown', () => {
     const sent = (roomBytes?: number) => {
-      const request: any = { shard: 1, replica: 1, resume: undefined, roomBytes }
+      const request = { shard: 1, replica: 1, resume: undefined, roomBytes } as never
       const bytes = wire.SnapshotRequest.encode(encodeSnapshotRequest('c', 1, 2, request)).finish()
       return decodeSnapshotRequest(wire.SnapshotRequest.decode(bytes)).roomBytes
     }

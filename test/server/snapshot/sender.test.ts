@@ -162,7 +162,7 @@ describe('a snapshot that was offered', () => {
   it('resumes at any chunk with the same chunks, whatever the sizes of its rows', async () => {
     const values = [...Array(600).fill(1), ...Array(9).fill(400_000), ...Array(600).fill(10)]
     const { sender } = await offering({ values })
-    const keysFrom = async (resume: any, count = Infinity) => {
+    const keysFrom = async (resume?: { index: number; chunks: number }, count = Infinity) => {
       sender.offered(SHARD, FOLLOWER)
       const { header, chunks } = await sender.send({ ...request, resume })
       assert.equal(header.firstChunk, resume?.chunks ?? 0)
@@ -173,7 +173,7 @@ describe('a snapshot that was offered', () => {
       }
       return { index: header.index, keys }
     }
-    const { index, keys: whole } = await keysFrom(undefined)
+    const { index, keys: whole } = await keysFrom()
     assert.deepEqual([new Set(whole.flat()).size, whole.flat().length], [1209, 1209])
     for (let chunks = 1; chunks < whole.length; chunks++) {
       await keysFrom(undefined, chunks + 1)

@@ -1,5 +1,6 @@
 /** A model of a node that sends a shard of 16 GiB with the default settings, second by second. */
 import assert from 'node:assert/strict'
+import { replicaId, shardId } from '../../../src/base/ids.ts'
 import { TransferLog } from '../../../src/server/snapshot/transfer-log.ts'
 
 const MIB = 2 ** 20
@@ -8,7 +9,13 @@ const ALLOWANCE = 8 * GIB
 
 /** Rates are in bytes per second. `sendRate` is what the transfer achieves. */
 function transfer({ sendRate = 64 * MIB, writeRate = 0, followerRate = 0, diskBytes = Infinity }) {
-  const catchUp = { shard: 1, to: 2, index: 1, sentBytes: 0, totalBytes: 16 * GIB } as any
+  const catchUp = {
+    shard: shardId(1),
+    to: replicaId(2),
+    index: 1,
+    sentBytes: 0,
+    totalBytes: 16 * GIB,
+  }
   const catchUps = { all: [catchUp] }
   const raftLog = { bytesOverBudget: 0, liveBytes: () => 0 }
   let nowMs = 0
