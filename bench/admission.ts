@@ -1,8 +1,8 @@
 /**
- * Measures the server's admission control, with clients that never hold back. Three real nodes share
- * one core, and the client uses another. For unary gRPC and for HTTP, a closed loop of puts gives the
- * peak rate, and an open loop then offers a multiple of it. A put is useful if it succeeds within two
- * seconds. One that finds every connection or stream busy is not sent.
+ * Measures the server's admission control, with clients that never hold back. Three real nodes
+ * share one core, and the client uses another. For unary gRPC and for HTTP, a closed loop of puts
+ * gives the peak rate, and an open loop then offers a multiple of it. A put is useful if it
+ * succeeds within two seconds. One that finds every connection or stream busy is not sent.
  *
  * Exits with 1 if a node held an election or exceeded its memory, if a put failed with anything but
  * OVERLOADED, or if the useful rate is below 80% of the peak.
@@ -15,7 +15,7 @@ import { GrpcUnary } from './compare/grpc-unary.ts'
 import { pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { HttpPool, httpRequest } from './lib/http-pool.ts'
-import { Load } from './lib/load.ts'
+import { Load, type StartOperation } from './lib/load.ts'
 import { peakMib } from './lib/process-usage.ts'
 import { checkTargets, shown, type Target } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
@@ -92,17 +92,21 @@ async function total(name: string): Promise<number> {
 }
 
 async function peakOf(client: Client): Promise<number> {
-  const load = new Load(
-    (done, index) => {
-      client.put(index, (succeeded) => done(succeeded ? undefined : new Error('a put failed')))
-    },
-    { inFlight: IN_FLIGHT },
-  )
+  let served = 0
+  const put: StartOperation = (done, index) => {
+    client.put(index, (succeeded) => {
+      if (succeeded) served++
+      done()
+    })
+  }
+  const load = new Load(put, { inFlight: IN_FLIGHT })
   await pause(values.warmUp * 1000)
-  load.take()
+  served = 0
   await pause(values.seconds * 1000)
+  const rate = served / values.seconds
   load.stop()
-  return (await load.finished()).rate
+  await load.finished()
+  return rate
 }
 
 async function overload(protocol: string, client: Client): Promise<Target[]> {

@@ -1,8 +1,8 @@
 /**
- * Error codes. Every failure that crosses a public boundary (gRPC, HTTP, SDK, CLI) has one of the codes
- * in `ERROR_TABLE`. The table is the single source for the generated error reference
- * (docs/reference/errors.md), for the status of a response, and for the clients' decision
- * whether to retry.
+ * Error codes. Every failure that crosses a public boundary (gRPC, HTTP, SDK, CLI) has one of the
+ * codes in `ERROR_TABLE`. The table is the single source for the generated error reference
+ * (docs/reference/errors.md), for the status of a response, and for the clients' decision whether
+ * to retry.
  *
  * `retry` is the recommended reaction:
  * - `no`: do not retry; the same request fails again

@@ -29,7 +29,9 @@ describe('the HTTP API under faults', () => {
     `http://127.0.0.1:${cluster.current.apiPorts[index]!}/v1/keyspaces/default`
   let lostResponses = 0
 
-  /** Sends a request to random nodes until it has a final response, of which every fifth is lost. */
+  /**
+   * Sends a request to random nodes until it has a final response, of which every fifth is lost.
+   */
   async function send(method: string, path: string, body?: string) {
     const operation = `${randomBytes(16).toString('hex')}.1.${(Date.now() + 300_000) * 1000}`
     const type = method === 'POST' ? 'application/json' : 'text/plain'

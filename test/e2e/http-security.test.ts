@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import { Agent, request, type RequestOptions } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { TLSSocket } from 'node:tls'
+import { TLSSocket } from 'node:tls'
 import { ROUTES } from '../../src/server/api/routes.ts'
 import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { eventually } from './harness/eventually.ts'
@@ -168,7 +168,8 @@ describe('the HTTP API of a secure cluster', () => {
   it('presents a renewed certificate without a restart', async () => {
     const serial = async () => {
       const response = await open('GET /v1/openapi.json')
-      const { serialNumber } = (response.socket as TLSSocket).getPeerCertificate()
+      assert.ok(response.socket instanceof TLSSocket)
+      const { serialNumber } = response.socket.getPeerCertificate()
       response.destroy()
       return serialNumber
     }

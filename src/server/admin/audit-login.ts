@@ -10,7 +10,9 @@ interface Login {
   readonly code: 'ok' | ErrorCode
 }
 
-/** Failed logins are logged as denials, which are rate-limited, because any caller can cause many. */
+/**
+ * Failed logins are logged as denials, which are rate-limited, because any caller can cause many.
+ */
 export function auditLogin(
   audit: Audit | undefined,
   denials: AccessDenials,

@@ -1,7 +1,9 @@
-/** The connections of the API: their limits, the order of their requests, and their protocol errors. */
+/**
+ * The connections of the API: their limits, the order of their requests, and their protocol errors.
+ */
 import type { Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { TLSSocket } from 'node:tls'
+import { TLSSocket } from 'node:tls'
 import type { RingKvError } from '../../base/errors.ts'
 import { verifiedPeerOn, type VerifiedPeer } from '../../net/grpc/verified-peer.ts'
 import type { ApiOptions } from './options.ts'
@@ -52,10 +54,10 @@ export class Connections {
   of(socket: Socket): Connection {
     let connection = this.bySocket.get(socket)
     if (connection === undefined) {
-      const { connectionLimits, followTls } = this.options
+      const { connectionLimits } = this.options
       connection = {
         peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
-        certificate: followTls && verifiedPeerOn(socket as TLSSocket),
+        certificate: socket instanceof TLSSocket ? verifiedPeerOn(socket) : undefined,
         isAdmitted: connectionLimits.every((limit) => limit.admitClient(socket)),
         response: undefined,
         pipelined: 0,

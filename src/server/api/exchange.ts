@@ -21,7 +21,9 @@ type Message<Body extends RequestBody> = NonNullable<wire.Request.$Properties[Bo
 
 /** 0 would select the default timeout. In milliseconds. */
 const TIMEOUT_MS_MIN = 0.5
-/** Admission control starts few enough requests in a turn that bodies of this size need no pacing. */
+/**
+ * Admission control starts few enough requests in a turn that bodies of this size need no pacing.
+ */
 const UNPACED_BYTES = 4096
 
 /** A request to the gateway that has no response yet. */

@@ -157,7 +157,9 @@ function intOf(digits: string): bigint {
   throw invalid(`${describeTyped(digits)} is not a signed 64-bit integer`)
 }
 
-/** Undefined unless the text is base64, in either alphabet. `Buffer` skips what it cannot decode. */
+/**
+ * Undefined unless the text is base64, in either alphabet. `Buffer` skips what it cannot decode.
+ */
 export function decodeBase64(text: string): Buffer | undefined {
   const bytes = Buffer.from(text, 'base64')
   const standard = bytes.toString('base64')

@@ -1,6 +1,6 @@
 /**
- * Spreads the work on large bodies over event-loop turns. Many uploads can end in the same turn, and
- * parsing them all at once would delay Raft.
+ * Spreads the work on large bodies over event-loop turns. Many uploads can end in the same turn,
+ * and parsing them all at once would delay Raft.
  */
 import type { Scheduler } from '../../base/clock.ts'
 

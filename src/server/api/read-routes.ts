@@ -33,7 +33,9 @@ type GetQuery = z.infer<typeof getQuery>
 type ScanQuery = z.infer<typeof scanQuery>
 
 const PAGE_ROWS_DEFAULT = 100
-/** A response of the gateway has about 1 MiB at most. A page ends with the one that reaches this. */
+/**
+ * A response of the gateway has about 1 MiB at most. A page ends with the one that reaches this.
+ */
 const PAGE_BYTES = 4 << 20
 
 const CONSISTENCY = {

@@ -1,4 +1,6 @@
-/** The schemas of query parameters and request bodies. Their descriptions go into the OpenAPI file. */
+/**
+ * The schemas of query parameters and request bodies. Their descriptions go into the OpenAPI file.
+ */
 import { z } from 'zod'
 import { describeTyped } from '../../base/describe-value.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../base/operation-ids.ts'

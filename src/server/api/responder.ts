@@ -1,4 +1,7 @@
-/** Sends the response to one request, whole or as a stream, and drops a client that does not read it. */
+/**
+ * Sends the response to one request, whole or as a stream, and drops a client that does not read
+ * it.
+ */
 import type { ServerResponse } from 'node:http'
 import type { FastifyReply } from 'fastify'
 import type { Reader } from '../../net/session/open-requests.ts'
@@ -92,7 +95,9 @@ export class Responder implements Reader {
     response.req.once('end', () => response.end()).resume()
   }
 
-  /** Accounts for the unsent bytes until the event. The timeout of a socket restarts with progress. */
+  /**
+   * Accounts for the unsent bytes until the event. The timeout of a socket restarts with progress.
+   */
   private awaitReader(event: 'drain' | 'finish'): Promise<void> {
     const { response } = this
     const { unsentResponses, timeouts } = this.options

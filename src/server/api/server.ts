@@ -20,7 +20,9 @@ import { KEY_PATH } from './route.ts'
 import { ROUTES } from './routes.ts'
 import { Call, type Serving } from './serve.ts'
 
-/** Longer than the idle timeout of common load balancers, so that they close first. Milliseconds. */
+/**
+ * Longer than the idle timeout of common load balancers, so that they close first. Milliseconds.
+ */
 const IDLE_MS = 75_000
 /** For a whole request, in milliseconds: the largest body takes 17 minutes at 16 KiB/s. */
 const UPLOAD_MS = 20 * 60_000

@@ -21,8 +21,8 @@ const HEADERS = { 'content-type': EVENTS_TYPE, 'x-accel-buffering': 'no' }
 /** After this many milliseconds a client reconnects. */
 const RECONNECT_MS = 1000
 /**
- * How long the status of a resumed watch waits for the leaders to reject its token, in milliseconds.
- * A later rejection is a `failure` event.
+ * How long the status of a resumed watch waits for the leaders to reject its token, in
+ * milliseconds. A later rejection is a `failure` event.
  */
 const RESUME_CHECK_MS = 500
 

@@ -170,8 +170,8 @@ async function write(request: WriteRequest, kind: WriteKind, fields: Write): Pro
 
 /**
  * The transaction around a conditional write. A context alone is not enough, because it still
- * matches after its value has expired. A tag that cannot match goes to the gateway too, which checks
- * the permissions and finds an earlier attempt.
+ * matches after its value has expired. A tag that cannot match goes to the gateway too, which
+ * checks the permissions and finds an earlier attempt.
  */
 function conditional(
   request: WriteRequest,

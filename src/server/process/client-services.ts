@@ -1,4 +1,6 @@
-/** The services that clients call, over gRPC and HTTP, and the admission control that they share. */
+/**
+ * The services that clients call, over gRPC and HTTP, and the admission control that they share.
+ */
 import type { Server } from '@grpc/grpc-js'
 import { hostOfAddress } from '../../base/address.ts'
 import { ByteBudget } from '../../base/byte-budget.ts'

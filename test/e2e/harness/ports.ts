@@ -9,7 +9,10 @@ const HOST = '127.0.0.1'
 const FIRST = 15_000
 const LAST = 30_000
 const BLOCK = 1000
-/** Ports to reserve for `kvctl dev`, which uses some after its base port and some 100 and 200 higher. */
+/**
+ * Ports to reserve for `kvctl dev`, which uses some after its base port and some 100 and 200
+ * higher.
+ */
 const LOCAL_CLUSTER = 220
 
 const claims: Server[] = []

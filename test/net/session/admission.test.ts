@@ -70,11 +70,12 @@ describe('admission control', () => {
   it('absorbs a burst, and starts it in order over several turns', () => {
     const node = manual()
     node.submit(3000)
-    for (let before = 0; before < 3000; node.turns(1)) {
+    for (let before = 0; before < 3000;) {
       assert.equal(node.started.length, Math.min(3000, before + 128))
       before = node.started.length
       node.finishAll()
       node.nowMs += 50
+      node.turns(1)
     }
     assert.deepEqual([node.refused, node.started], [[], Array.from({ length: 3000 }, (_, i) => i)])
   })

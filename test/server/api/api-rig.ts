@@ -163,7 +163,9 @@ export class ApiRig {
   }
 }
 
-/** One simulated cluster of three nodes for the enclosing `describe`, and a server for each test. */
+/**
+ * One simulated cluster of three nodes for the enclosing `describe`, and a server for each test.
+ */
 export function useApi() {
   let cluster: RigCluster
   const rigs: ApiRig[] = []

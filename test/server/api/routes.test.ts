@@ -4,6 +4,7 @@ import { Validator } from '@seriousme/openapi-schema-validator'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { currentScope } from '../../../src/base/request-scope.ts'
 import { encodeError } from '../../../src/net/wire/error-codec.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
 import * as schemas from '../../../src/server/api/response-schemas.ts'
 import { runs } from '../../properties.ts'
 import { assertProblem, useApi, type ApiRig } from './api-rig.ts'
@@ -208,7 +209,9 @@ describe('the routes of the HTTP API', () => {
       gateway: {
         request: (from, request) =>
           request.put
-            ? from.respond(request.id, { written: { outcome: 4, timestamp } })
+            ? from.respond(request.id, {
+                written: { outcome: wire.WriteOutcome.WRITE_OUTCOME_LOST, timestamp },
+              })
             : gateway.request(from, request),
       },
     })
