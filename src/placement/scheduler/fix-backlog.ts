@@ -96,8 +96,10 @@ export class FixBacklog {
     for (const slot of examined) {
       const shard = shards.shardAt(slot)
       const waiting = waits.get(shard)
-      // A throttled shard keeps its place at the head of the queue.
-      if (waits.has(shard) && (waiting === undefined || waiting.code === 'THROTTLED')) continue
+      // A shard keeps its place at the head of the queue while no operator may start. One that
+      // waits for a busy node takes turns, or it would starve the shards of the other nodes.
+      const keepsPlace = waiting?.code === 'THROTTLED' && !round.admits(waiting.reason)
+      if (waits.has(shard) && (waiting === undefined || keepsPlace)) continue
       const [isClaimed, margin] = [round.claimed.has(shard), this.marginOf(slot, input)]
       this.blocked.set(shard, { waiting, isClaimed, margin, seenIn: this.rounds })
     }

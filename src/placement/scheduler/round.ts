@@ -64,6 +64,11 @@ export class Round {
     if (count <= NAMED_MAX) this.waiting.push(this.lastWait)
   }
 
+  /** Whether the limit on all operators leaves room for one with this reason. */
+  admits(reason: OperatorReason): boolean {
+    return this.context.limiter.admits(reason)
+  }
+
   /**
    * Claims the shard for the queue, and returns whether the queue may start an operator on it. If
    * the shard is blocked, the reason is recorded.

@@ -52,7 +52,9 @@ export class LeaderBalancer {
     for (const { shard, from, replica } of moves) {
       this.requestedAtMs.set(shard, nowMs)
       const { epoch } = shards.byShard(shard)!
-      const step = { kind: 'lead', replica, forBalance: true } as const
+      // A leader defers moves for balance during a catch-up, but a broken one must leave at once.
+      const forBalance = !observations.broken.has(shard)
+      const step = { kind: 'lead', replica, forBalance } as const
       this.sendStep(from, { shard, epoch, step }).catch(() => undefined)
     }
   }
