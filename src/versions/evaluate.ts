@@ -175,10 +175,12 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
+  // An offline put of a list onto a key that was not fetched stays a conflict, as it was released.
+  const knowsKeyWasMissing = seen.context.isAbsent === true || incoming.value?.type === 'json'
   const resolution = resolveConflict(policy, base, head, mine, {
     valueByteLimit: input.valueByteLimit,
     checksMoves: input.legacyMerge !== true,
-    mergesCreations: input.mergesCreations === true,
+    mergesCreations: input.mergesCreations === true && knowsKeyWasMissing,
     paths: incoming.mergeRules,
   })
   switch (resolution.kind) {

@@ -81,8 +81,7 @@ function versionOf(row: WireRow): OfflineVersion {
   return {
     timestamp: row.timestamp ?? 0,
     value: typedValue(decodeValue(row.value)),
-    // Without a version, the edit's own dots are enough to detect a concurrent creation.
-    context: new Uint8Array(row.timestamp ? (row.context ?? []) : []),
+    context: new Uint8Array(row.context ?? []),
     expiry: row.expiry ?? 0,
   }
 }

@@ -204,7 +204,7 @@ export function evaluateCompared(
     case 'write': {
       const { version, outcome, storeDot, conflict } = evaluation
       if (conflict !== undefined) {
-        context.parsedBytes += parsedBytesOf(conflict)
+        context.parsedBytes += parsedBytesOf(conflict, policy)
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
         context.recordConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
       }
@@ -219,7 +219,7 @@ export function evaluateCompared(
       return evaluation
     case 'conflict': {
       const { explanation } = evaluation
-      context.parsedBytes += parsedBytesOf(explanation)
+      context.parsedBytes += parsedBytesOf(explanation, policy)
       const unresolved = { outcome: undefined, explanation, merged: undefined }
       context.recordConflict({ keyspace, key, policy, ...unresolved })
       const conflict = truncateExplanation(explanation, SIDE_BOUNDS)
@@ -249,7 +249,11 @@ export function firstExpiry(edit: WriteOperation & Edit, at: Timestamp): Timesta
 }
 
 /** An upper bound on the JSON that resolving a conflict has parsed. */
-function parsedBytesOf({ base, theirs, mine }: ConflictExplanation): number {
+function parsedBytesOf(
+  { base, theirs, mine }: ConflictExplanation,
+  policy: WriteInput['policy'],
+): number {
+  if (policy === 'abort' || policy === 'lww') return 0
   if (mine.value?.type !== 'json' || theirs?.value?.type !== 'json') return 0
   const baseBytes = base?.value?.type === 'json' ? base.value.value.length : 0
   return baseBytes + theirs.value.value.length + mine.value.value.length

@@ -12,7 +12,7 @@ import type { ConflictingField } from '../version.ts'
 import { identify, mergeOrder, mergeTextLists, type Sides } from './merge-arrays.ts'
 import { addCounters, greaterOf, mergeSets, OVERFLOW } from './merge-rules.ts'
 import { JsonNode } from './node.ts'
-import { ruleAt, type PathRule } from './rules.ts'
+import { rulesBelow, type PathRule } from './rules.ts'
 import { arrayText, fromUtf8, objectText, pointerOf, stringOf } from './text.ts'
 import { truncateJson } from './truncate.ts'
 
@@ -58,11 +58,14 @@ class DocumentMerge {
   count = 0
   overflows = 0
   private readonly path: (string | number)[] = []
+  /** The rules whose pointers match the current path, or start with it. */
+  private matching: readonly PathRule[]
   private readonly rules: MergeRules
   private readonly budget: WorkBudget
 
   constructor(rules: MergeRules, budget: WorkBudget) {
     this.rules = rules
+    this.matching = rules.paths ?? []
     this.budget = budget
   }
 
@@ -80,7 +83,7 @@ class DocumentMerge {
   /** Undefined = the current path is a conflict. The same holds for the methods below. */
   private changedByBoth(sides: Changed): string | undefined {
     const [base, theirs, mine] = sides
-    const rule = ruleAt(this.rules.paths ?? [], this.path)
+    const rule = this.matching.find(({ path }) => path.length === this.path.length)
     if (rule !== undefined) return this.byRule(rule, sides)
     if (theirs.isObject && mine.isObject && (base?.isObject ?? true)) return this.objects(sides)
     if (areArrays(sides)) return this.arrays(sides, 'id')
@@ -137,13 +140,22 @@ class DocumentMerge {
   private arrays(sides: Changed, idName: string): string | undefined {
     const elements = this.elements(sides)
     const positions = this.budget.steps < 0 ? undefined : identify(elements, idName, this.budget)
-    if (positions === undefined) return sides[1].text === sides[2].text ? sides[2].text : undefined
+    // Without ids, an element that both sides changed alike has no base to apply a rule to.
+    const hasInnerRule = this.matching.some(({ path }) => path.length > this.path.length)
+    const hadElements = elements[0].length > 0
+    if (positions === undefined) {
+      const areEqual = sides[1].text === sides[2].text
+      return areEqual && !hasInnerRule ? sides[2].text : undefined
+    }
     const order = mergeOrder(positions, this.rules.mineIsHigher, this.budget)
     if (order === undefined) return undefined
     const texts = new Map<string, string | undefined>()
     // Removed elements are merged too, because the other side may have changed them.
     for (const id of new Set([...positions[0].keys(), ...order])) {
       const [base, theirs, mine] = eachSide(positions, (indexes) => indexes.get(id) ?? Infinity)
+      const isAddedByBoth = base === Infinity && theirs !== Infinity && mine !== Infinity
+      const lacksId = isAddedByBoth && elements[2][mine]!.isObject && elements[2][mine]!.text === id
+      if (lacksId && hasInnerRule && hadElements) return undefined
       const index = base === Infinity ? Math.min(theirs, mine) : base
       texts.set(id, this.child(index, [elements[0][base], elements[1][theirs], elements[2][mine]]))
     }
@@ -157,9 +169,12 @@ class DocumentMerge {
   }
 
   private child(step: string | number, sides: Sides<Field>): string | undefined {
+    const { matching } = this
+    if (matching.length > 0) this.matching = rulesBelow(matching, this.path.length, step)
     this.path.push(step)
     const text = this.field(sides)
     this.path.pop()
+    this.matching = matching
     return text
   }
 

@@ -50,16 +50,14 @@ export function parseRules(pairs: readonly (readonly [string, unknown])[]): Path
   })
 }
 
-/** The first rule that matches `path`. */
-export function ruleAt(
+/** The rules whose pointers have `step` at this depth, in their order. */
+export function rulesBelow(
   rules: readonly PathRule[],
-  path: readonly (string | number)[],
-): PathRule | undefined {
-  return rules.find(
-    (rule) =>
-      rule.path.length === path.length &&
-      rule.path.every((step, i) => step === '*' || step === String(path[i])),
-  )
+  depth: number,
+  step: string | number,
+): PathRule[] {
+  const name = String(step)
+  return rules.filter(({ path }) => path[depth] === '*' || path[depth] === name)
 }
 
 function isShortText(text: unknown): text is string {

@@ -32,6 +32,24 @@ const ruled = (rule: string, rows: Row[]) =>
   describe(`under the rule ${rule}`, () => table(rows, { rules: { '/f': rule } }))
 const item = (id: unknown, qty = 1) => ({ id, qty })
 
+describe('a merge with a rule for the elements of an array', () => {
+  const tea = (qty: number) => ({ sku: 'tea', qty })
+  table(
+    [
+      ['rejects the same change of an element without id', [tea(10)], [tea(9)], [tea(9)], CONFLICT],
+      ['rejects the same change of a bare number', [10, 5], [9, 5], [9, 5], CONFLICT],
+      [
+        'counts both changes of an element with id',
+        [item(1, 10)],
+        [item(1, 9)],
+        [item(1, 9)],
+        [item(1, 8)],
+      ],
+    ],
+    { rules: { '/f/*/qty': 'counter', '/f/*/0': 'counter' } },
+  )
+})
+
 describe('a merge of documents', () => {
   table([
     ['takes a change of one side', 1, 1, 2, 2],

@@ -244,7 +244,10 @@ class WriteRequest {
     const { write, token, deadlineMs } = this
     const isPutOrDelete = write.op === 'put' || write.op === 'delete'
     const hasValue = isPutOrDelete ? outcome === 'MERGED' : !('omitValue' in write)
-    const hasContext = hasDocuments(this.context.cluster) && revealsVersion(write, outcome)
+    // An edit that was stored earlier is recorded with the newest version, which may be another's.
+    const mayBeReplay = isPutOrDelete && write.ownDots.length > 0 && outcome === 'APPLIED'
+    const hasContext =
+      hasDocuments(this.context.cluster) && revealsVersion(write, outcome) && !mayBeReplay
     if (!hasValue && !hasContext) {
       this.finish(withoutValue)
       return
