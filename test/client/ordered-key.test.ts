@@ -5,7 +5,7 @@ import { determinesPartition, partitionOf } from '../../src/base/token.ts'
 import { orderedKey } from '../../src/client/index.ts'
 
 const aText = fc.oneof(
-  fc.string({ unit: fc.constantFrom(...'\0 !#$%az{|}~é😀\uffff'), maxLength: 4 }),
+  fc.string({ unit: fc.constantFrom(...Array.from('\0 !#$%az{|}~é😀\uffff')), maxLength: 4 }),
   fc.string({ unit: 'binary', maxLength: 4 }),
 )
 const anInteger = fc.oneof(

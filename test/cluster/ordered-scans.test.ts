@@ -93,7 +93,7 @@ describe('a scan in key order', () => {
   it('rejects a cursor that is damaged or belongs to another scan, and says what to do', async () => {
     const prefix = 'user:'
     const cursor = (await page({ prefix, limit: 1 })).cursor!
-    const damaged = [...cursor].flatMap((letter, at) => [
+    const damaged = Array.from(cursor).flatMap((letter, at) => [
       cursor.slice(0, at) + (letter === 'A' ? 'Q' : 'A') + cursor.slice(at + 1),
       cursor.slice(0, at + 1).slice(0, cursor.length - 1),
     ])

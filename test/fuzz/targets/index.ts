@@ -2,6 +2,7 @@ import type { Target } from '../target.ts'
 import { BACKUP_FILE_TARGETS } from './backup-files.ts'
 import { BACKUP_TARGETS } from './backup.ts'
 import { DOCUMENT_TARGETS } from './documents.ts'
+import { HTTP_TARGETS } from './http.ts'
 import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
@@ -24,4 +25,5 @@ export const TARGETS: readonly Target[] = [
   ...PLACEMENT_TARGETS,
   ...STORAGE_TARGETS,
   ...TEXT_TARGETS,
+  ...HTTP_TARGETS,
 ]

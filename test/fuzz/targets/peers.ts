@@ -1,6 +1,7 @@
 /** Fuzz targets for messages between nodes. */
 import {
   decodeAlarm,
+  decodeCheckRequest,
   decodeDigestResponse,
   decodeDigestRequest,
   decodeReport,
@@ -50,6 +51,12 @@ export const PEER_TARGETS: readonly Target[] = [
   message('ChangeMembersResponse', wire.ChangeMembersResponse, [], fromWire),
   message('DigestRequest', wire.DigestRequest, [decodeDigestRequest], decodeDigestRequest),
   message('DigestResponse', wire.DigestResponse, [decodeDigestResponse], decodeDigestResponse),
+  message(
+    'CheckReplicasRequest',
+    wire.CheckReplicasRequest,
+    [decodeCheckRequest],
+    decodeCheckRequest,
+  ),
   message('CheckShardResponse', wire.CheckShardResponse, [decodeReport], decodeReport),
   message(
     'HeartbeatRequest',
