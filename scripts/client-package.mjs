@@ -9,6 +9,7 @@ import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
 
 const RELATIVE_IMPORT = /(?:from |import\()['"](\.[^'"]+)\.[jt]s['"]/g
 const RELATIVE_LINK = /(?<=\]\()(?![a-z]+:|#)[^)]+/g
+const DOC_COMMENT = /^ *\/\*\*[^]*?\*\/\n/gm
 const GUIDE = 'docs/guide/client.md'
 // Most of a bundle is generated protobuf code. Names are kept, for stack traces.
 const COMPACT = { minifySyntax: true, minifyWhitespace: true, lineLimit: 200 }
@@ -31,11 +32,14 @@ for (const [format, type] of Object.entries(FORMATS)) {
   for (const file of declarationsFrom('dist/client/index.d.ts')) {
     cpSync(file, join(root, format, relative('dist', file)))
   }
+  // The generated declarations are internal, and mostly comments.
+  const generated = join(root, format, 'gen', 'ringkv.d.ts')
+  writeFileSync(generated, readFileSync(generated, 'utf8').replace(DOC_COMMENT, ''))
   writeJson(`${format}/package.json`, { type })
 }
 
 // The README is the client guide. The manual is packed too, so that the guide's links resolve.
-for (const path of ['LICENSE', 'NOTICE', 'docs'])
+for (const path of ['LICENSE', 'NOTICE', 'docs', 'examples/shop.ts'])
   cpSync(path, join(root, path), { recursive: true })
 const fromRoot = (link) => posix.join(posix.dirname(GUIDE), link)
 writeFileSync(join(root, 'README.md'), readFileSync(GUIDE, 'utf8').replace(RELATIVE_LINK, fromRoot))

@@ -138,7 +138,8 @@ describe('installing the npm packages', () => {
   describe('ringkv and ringkv-client from their tarballs', () => {
     let project: string
 
-    before(async () => {
+    before(async function () {
+      this.timeout(BUILD_TIMEOUT_MS)
       // dist/ is current, and the cluster runs from it: npm must not build it again.
       const copy = join(directory, 'sources')
       mkdirSync(copy)
