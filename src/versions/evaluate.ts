@@ -175,12 +175,12 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
-  // An offline put of a list onto a key that was not fetched stays a conflict, as it was released.
-  const knowsKeyWasMissing = seen.context.isAbsent === true || incoming.value?.type === 'json'
+  // Two lists merge only if the writer read the key as missing. A blind put would double the list.
+  const mayMergeCreations = seen.context.isAbsent === true || incoming.value?.type === 'json'
   const resolution = resolveConflict(policy, base, head, mine, {
     valueByteLimit: input.valueByteLimit,
     checksMoves: input.legacyMerge !== true,
-    mergesCreations: input.mergesCreations === true && knowsKeyWasMissing,
+    mergesCreations: input.mergesCreations === true && mayMergeCreations,
     paths: incoming.mergeRules,
   })
   switch (resolution.kind) {

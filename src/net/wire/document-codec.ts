@@ -14,7 +14,7 @@ import { invalid, keyOf, keyspaceOf } from './request-context.ts'
 import { decodeValue } from './value-codec.ts'
 
 /** The first cluster version in which every replica can apply a write of a document. */
-export const DOCUMENTS_VERSION = 9
+const DOCUMENTS_VERSION = 9
 /** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
 const PATCH_SPARE_BYTES = 64 * 1024
 
