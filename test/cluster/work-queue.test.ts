@@ -141,6 +141,22 @@ describe('a work queue', () => {
     }
   })
 
+  it('tells a delivery from one with the same attempt count after a requeue', async () => {
+    const queue = queueOf(first, { maxAttempts: 1 })
+    const id = await waitFor(queue.enqueue('again'))
+    const early = await receive(queue)
+    assert.equal(await waitFor(queue.receive({ waitMs: 2 * TIMEOUT_MS })), undefined)
+    // Slots are chosen at random, so only some of these deliveries get the slot of the first.
+    for (let round = 0; round < 20; round++) {
+      assert.equal(await waitFor(queue.requeue(id)), true)
+      const job = await receive(queue)
+      assert.equal(job.attempts, early.attempts)
+      await assert.rejects(waitFor(early.ack()), isLeaseLost)
+      await assert.rejects(waitFor(early.fail('late')), isLeaseLost)
+      await waitFor(job.fail('next'))
+    }
+  })
+
   it('makes a dead letter of a job that fails or times out in every attempt', async () => {
     const queue = queueOf(first, { maxAttempts: 2 })
     const id = await waitFor(queue.enqueue({ n: 1 }))

@@ -138,7 +138,7 @@ export class Job<Payload = JsonData> {
 
   private checkIsOwn(entry: Entry | undefined): asserts entry is Entry {
     const stored = entry?.value as Partial<JobRecord> | undefined
-    if (stored?.id === this.record.id && stored.attempts === this.record.attempts) return
+    if (stored?.id === this.record.id && stored.claim === this.record.claim) return
     throw new LeaseLost(
       `the job ${this.id} of the queue "${this.context.keys.name}" no longer belongs to this ` +
         'delivery: it was acknowledged or failed, or its visibility timeout has passed',

@@ -18,6 +18,11 @@ const SURVEY_JOBS_MAX = 128
 const CANDIDATE_LIFE_MS = 1_000
 /** After this many lost claims in a row, other workers have probably taken all candidates. */
 const LOSSES_MAX = 4
+/**
+ * The hexadecimal digits of a claim's id. With all 32, an active job would be larger than a ready
+ * one, and a keyspace over its quota would refuse the claim.
+ */
+const CLAIM_DIGITS = 16
 const TIMED_OUT = 'the visibility timeout passed'
 
 /** The watch that idle calls share. */
@@ -120,7 +125,8 @@ export class Consumer {
   private async claim({ key, timestamp, record }: Candidate): Promise<Job<unknown> | undefined> {
     const { context, slots } = this
     const { scope } = context.keys
-    const value = { id: record.id, attempts: record.attempts + 1, payload: record.payload }
+    const claim = context.runtime.uniqueId().slice(0, CLAIM_DIGITS)
+    const value = { id: record.id, attempts: record.attempts + 1, payload: record.payload, claim }
     this.triedSinceSurvey++
     this.triedSinceAdvance++
     for (;;) {

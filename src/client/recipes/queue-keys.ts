@@ -21,11 +21,13 @@ import type { Runtime } from './runtime.ts'
 /** The value of a job's key. */
 export interface JobRecord {
   readonly id: string
-  /** The number of deliveries so far. With the id, it identifies a delivery. */
+  /** The number of deliveries so far. `requeue` resets it. */
   readonly attempts: number
   readonly payload: JsonData
   /** Only for a ready job that was delayed: its due time, in microseconds. */
   readonly due?: number
+  /** Identifies a delivery. Each claim writes a new one, and a ready job has none. */
+  readonly claim?: string
   /** Only for a dead letter. */
   readonly error?: string
 }

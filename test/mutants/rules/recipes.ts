@@ -70,8 +70,16 @@ export const RECIPES: MutantGroup = {
       name: 'job-acknowledged-by-earlier-delivery',
       rule: 'only the current delivery of a job can finish it',
       where: 'src/client/recipes/job.ts',
-      find: ' && stored.attempts === this.record.attempts',
+      find: ' && stored.claim === this.record.claim',
       put: '',
+      caughtBy: QUEUE,
+    },
+    {
+      name: 'job-delivery-known-by-attempts',
+      rule: 'a delivery from before a requeue cannot finish one after it',
+      where: 'src/client/recipes/job.ts',
+      find: 'stored.claim === this.record.claim',
+      put: 'stored.attempts === this.record.attempts',
       caughtBy: QUEUE,
     },
     {
