@@ -9,7 +9,7 @@ import { invalid } from '../../net/wire/request-context.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
 import { bytesOfBase64, opaqueText } from './notation.ts'
-import { isTransient, problemOf, problemReply, type Reply } from './replies.ts'
+import { detailsOf, isTransient, problemOf, problemReply, type Reply } from './replies.ts'
 import { watchQuery } from './request-schemas.ts'
 import { rowOf } from './results.ts'
 import { KEYSPACE_PATH, type ApiRequest, type Route } from './route.ts'
@@ -51,7 +51,7 @@ function replyTo(error: RingKvError): Reply {
   const delayMs = Math.max(RECONNECT_MS, problemOf(error).retryAfterMs ?? 0)
   return {
     status: 200,
-    headers: HEADERS,
+    headers: { ...HEADERS, ...detailsOf(error).headers },
     body: Buffer.from(`: ${error.code}\nretry: ${delayMs}\n\n`),
   }
 }

@@ -94,6 +94,17 @@ describe('a watch over HTTP', () => {
     assertProblem(await api.send('GET /watch?token=AAAA'), 400, 'INVALID_ARGUMENT')
   })
 
+  it('loses its connection if refused at the connection limit, so that a retry can succeed', async () => {
+    let hasRoom = false
+    const limited = await rigs.another({
+      connectionLimits: [{ watchSockets: () => undefined, admitClient: () => hasRoom }],
+    })
+    const { text, headers } = await limited.ok('GET /watch?key=a')
+    assert.deepEqual([text, headers.connection], [': OVERLOADED\nretry: 1000\n\n', 'close'])
+    hasRoom = true
+    await limited.ok('POST /v1/operations')
+  })
+
   it('is not polled while its client does not read, and is then closed', async () => {
     let polls = 0
     const events = [{ key: Buffer.from('a'), value: { string: 'a'.repeat(2 ** 20) } }]
