@@ -14,7 +14,11 @@ export function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > 0
 }
 
-/** @throws RingKvError VALUE_TOO_LARGE, OVERLOADED, INVALID_ARGUMENT */
+/**
+ * Reserves memory as the body arrives, at most twice the bytes received. A declared length costs
+ * its sender nothing, so reserving it would let a few slow uploads keep out all others.
+ * @throws RingKvError VALUE_TOO_LARGE, OVERLOADED, INVALID_ARGUMENT
+ */
 export async function readBody(
   request: IncomingMessage,
   response: ServerResponse,
@@ -30,10 +34,14 @@ export async function readBody(
     reserved = bytes
     return true
   }
-  if (!reserve(declared)) throw tooManyOpen()
+  if (declared > UNRESERVED_BYTES) {
+    // A body that does not fit even now is refused before the client sends it.
+    if (!uploads.take(declared)) throw tooManyOpen()
+    uploads.release(declared)
+  }
   if (request.headers.expect !== undefined) response.writeContinue()
   // One growing buffer, because a list of many tiny chunks would take far more than its bytes.
-  let body: Buffer = Buffer.allocUnsafe(declared)
+  let body: Buffer = Buffer.allocUnsafe(Math.min(declared, UNRESERVED_BYTES))
   let size = 0
   let detach = (): void => undefined
   try {
@@ -45,7 +53,7 @@ export async function readBody(
       const received = (chunk: Buffer): void => {
         const needed = size + chunk.length
         if (needed > body.length) {
-          const capacity = Math.min(bytesMax, Math.max(needed, 2 * size))
+          const capacity = Math.min(declared || bytesMax, Math.max(needed, 2 * size))
           if (needed > bytesMax || !reserve(capacity)) {
             detach()
             reject(needed > bytesMax ? tooLarge(bytesMax) : tooManyOpen())

@@ -1,6 +1,6 @@
 /**
- * The steps of every request. The cheap ones come first: a request is admitted, its caller is
- * authenticated and its memory is reserved before its body is read.
+ * The steps of every request. The cheap ones come first: a request is admitted and its caller is
+ * authenticated before its body is read.
  */
 import type { IncomingMessage } from 'node:http'
 import type { FastifyReply, FastifyRequest } from 'fastify'

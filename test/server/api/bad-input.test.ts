@@ -128,11 +128,31 @@ describe('bad requests to the HTTP API', () => {
       await api.until(() => raw.received.includes('100 Continue'))
       raw.socket.write('part')
     }
-    assertProblem(await api.send('PUT /keys/large', 'a'.repeat(100_000)), 429, 'OVERLOADED')
-    await api.ok('PUT /keys/small', 'a')
+    await api.ok('PUT /keys/large', 'a'.repeat(100_000))
+    const { uploads } = api.options
+    assert.equal(uploads.usedBytes, 0)
+    for (const { socket } of slow) socket.write('a'.repeat(MIB))
+    await api.until(() => uploads.usedBytes > 2 * MIB)
+    await api.ok('PUT /keys/large', 'a'.repeat(100_000))
+    assert.ok(uploads.usedBytes <= 2 * 2 * (MIB + 'part'.length), `${uploads.usedBytes} bytes`)
     for (const { socket } of slow) socket.destroy()
-    await api.until(() => api.options.uploads.usedBytes === 0)
+    await api.until(() => uploads.usedBytes === 0)
     assertProblem(await api.send('GET /keys/abandoned'), 404, 'NOT_FOUND')
+  })
+
+  it('get 429 before or within a large body while the memory for uploads is used up', async () => {
+    const { uploads } = api.options
+    const large = head('PUT /keys/refused', 'Content-Length: 100000', 'Expect: 100-continue')
+    const raw = await api.connect()
+    raw.socket.write(large)
+    await api.until(() => raw.received.includes('100 Continue'))
+    assert.ok(uploads.take(32 * MIB))
+    assert.equal(await statusOfRaw(large), 429)
+    await api.ok('PUT /keys/small', 'a')
+    raw.socket.write('a'.repeat(100_000) + head('GET /keys/refused'))
+    await api.until(() => statusesOf(raw.received).length === 3)
+    assert.deepEqual(statusesOf(raw.received), [100, 429, 404])
+    uploads.release(32 * MIB)
   })
 
   it('get 429 while the memory for requests or the connections are used up', async () => {
