@@ -36,9 +36,11 @@ const STARTS_PER_TURN = 128
 const CONCURRENCY = 1024
 /**
  * A call counts against `CONCURRENCY` for one to two times this many milliseconds. One that takes
- * longer waits for a lock or a leader, and must not keep out the calls for other shards.
+ * longer probably waits for a lock or a leader, and must not keep out the calls for other shards or
+ * those of the lock's holder. Twice this must stay well below `DELAY_MS_MAX`, or a queue behind
+ * such calls would look like overload.
  */
-const GENERATION_MS = 1000
+const GENERATION_MS = 50
 /** A long queue refuses new calls once its oldest has waited this many milliseconds. */
 const DELAY_MS_MAX = 250
 /** The share of its timeout for which a call may wait. The rest is for its execution. */

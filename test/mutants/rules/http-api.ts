@@ -56,6 +56,14 @@ export const HTTP_API: MutantGroup = {
       caughtBy: ADMISSION,
     },
     {
+      name: 'stuck-calls-fill-admission',
+      rule: 'calls that wait for a leader or a lock do not keep out the others',
+      where: 'src/net/session/admission.ts',
+      find: 'const GENERATION_MS = 50',
+      put: 'const GENERATION_MS = 1000',
+      caughtBy: ADMISSION,
+    },
+    {
       name: 'flood-read-in-one-turn',
       rule: 'a flood of refused calls leaves Raft its turns',
       where: 'src/net/session/unary-gate.ts',

@@ -122,6 +122,26 @@ describe('admission control', () => {
     assert.deepEqual(node.refused, [1025, 1024])
   })
 
+  it('refuses nothing while 5,000 calls a second wait for a leader or a lock', () => {
+    const node = manual(128 * MIB)
+    for (let turn = 0; turn < 200; turn++) {
+      node.submit(50, { timeoutMs: 500 })
+      node.turns(1)
+      node.nowMs += 10
+    }
+    assert.deepEqual([node.started.length, node.refused.length], [10_000, 0])
+  })
+
+  it('starts a lease renewal within 100 ms of a burst of calls that wait for its lock', () => {
+    const node = manual()
+    node.submit(2000)
+    node.turns(20)
+    node.submit(1, { timeoutMs: 250 })
+    node.nowMs += 100
+    node.turns(20)
+    assert.deepEqual([node.started.at(-1), node.refused], [2000, []])
+  })
+
   it('lets calls past those that are stuck, as far as its memory allows', () => {
     const node = manual(2500 * 8192)
     for (const expected of [1024, 2048, 2500, 2500]) {
