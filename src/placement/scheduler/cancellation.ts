@@ -5,10 +5,12 @@
  * its quorum, whose operator also occupies a snapshot slot that other shards need.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { mayCancel, type Operator } from '../state/operator.ts'
+import { isCopying, isMoreUrgent, mayCancel, type Operator } from '../state/operator.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 import type { Observations } from './observations.ts'
+import type { RoundContext } from './round.ts'
+import { NO_ROOM_NOTE } from './waiting.ts'
 
 /**
  * Why the operator should be cancelled; undefined if it should continue.
@@ -55,4 +57,29 @@ export function cancellationReason(
     return `node ${node} is back`
   if (reason === 'vacate' && !isLeaving(node)) return `node ${node} is no longer draining`
   return undefined
+}
+
+/**
+ * Why a fix should start over on another node: the shard's leader has refused the snapshot because
+ * the target has filled up, and another node has room. Undefined if it should continue.
+ */
+export function retargetReason(
+  operator: Operator,
+  { shards, targets, bytesOf }: RoundContext,
+): string | undefined {
+  const { action, reason, shard, note } = operator
+  if (action.kind !== 'replace' || !isMoreUrgent(reason, 'asked')) return undefined
+  if (!isCopying(operator) || !note.startsWith(NO_ROOM_NOTE)) return undefined
+  const descriptor = shards.byShard(shard)
+  if (descriptor === undefined || !mayCancel(operator, descriptor)) return undefined
+  // The full target remains a candidate, so that no failure domain is relaxed to avoid it.
+  const present = descriptor.replicas.filter(({ node }) => node !== action.add)
+  const staying = present.filter(({ replica }) => replica !== action.remove)
+  const target = targets.choose(
+    staying.map(({ node }) => node),
+    present.map(({ node }) => node),
+    { strict: reason === 'domains', preferWaiting: false, bytes: bytesOf(shard) },
+  )
+  const hasOther = target.kind === 'busy' || (target.kind === 'node' && target.node !== action.add)
+  return hasOther ? `node ${action.add} has no room for the replica` : undefined
 }

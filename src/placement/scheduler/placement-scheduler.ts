@@ -30,7 +30,7 @@ import { TargetSelector } from './target-selector.ts'
 import { requestedWork } from './task-progress.ts'
 import { scheduleFix, type FixContext } from './schedule-fix.ts'
 import type { Waiting } from './waiting.ts'
-import { cancellationReason } from './cancellation.ts'
+import { cancellationReason, retargetReason } from './cancellation.ts'
 
 export interface SchedulerInput {
   readonly view: ClusterView
@@ -112,13 +112,9 @@ export class PlacementScheduler {
     })
     const broken = haveAllReported ? observations.broken : undefined
     for (const operator of running) {
-      const reason = cancellationReason(
-        operator,
-        shards.byShard(operator.shard),
-        hosts,
-        replicas,
-        broken,
-      )
+      const reason =
+        cancellationReason(operator, shards.byShard(operator.shard), hosts, replicas, broken) ??
+        retargetReason(operator, round.context)
       if (reason !== undefined) round.cancel(operator, reason)
     }
     const context = { round, hosts, nodes, replicas, observations }

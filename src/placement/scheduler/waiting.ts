@@ -37,6 +37,9 @@ export interface Waiting {
   readonly detail: string
 }
 
+/** How the note of a shard's leader begins while a snapshot does not fit on the follower's disk. */
+export const NO_ROOM_NOTE = 'the snapshot needs'
+
 /** What a running operator is waiting for. */
 export function waitingFor(operator: Operator): Waiting {
   const { id, shard, reason, progress, note } = operator

@@ -3,6 +3,7 @@
  * replaces, so it needs its whole size. Concurrent transfers reserve what they have yet to write.
  */
 import type { ShardId } from '../../base/ids.ts'
+import { NO_ROOM_NOTE } from '../../placement/scheduler/waiting.ts'
 
 export interface DiskRoomOptions {
   readonly freeBytes: () => number
@@ -48,5 +49,5 @@ export class DiskRoom {
 export function noRoomText(neededBytes: number, roomBytes: number): string {
   const mib = (bytes: number, round: (value: number) => number): string =>
     `${round(bytes / 2 ** 20)} MiB`
-  return `the snapshot needs ${mib(neededBytes, Math.ceil)}, and the replica's disk has room for ${mib(roomBytes, Math.floor)}`
+  return `${NO_ROOM_NOTE} ${mib(neededBytes, Math.ceil)}, and the replica's disk has room for ${mib(roomBytes, Math.floor)}`
 }

@@ -3,6 +3,7 @@ import { nodeId, shardId, timestamp, token } from '../../../src/base/ids.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import { NOTHING_OBSERVED } from '../../../src/placement/scheduler/observations.ts'
 import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
+import { noRoomText } from '../../../src/server/snapshot/disk-room.ts'
 import { bootstrapCommand, machineAfter, profile, send } from '../sample-commands.ts'
 
 const MIB = 2 ** 20
@@ -91,6 +92,37 @@ describe('the target of a repair', () => {
     send(machine, first.commands[0])
     assert.deepEqual(decide(machine, observed).commands, [])
   })
+
+  for (const reason of ['repair', 'vacate']) {
+    it(`changes when it has filled up, if another node has room (${reason})`, () => {
+      const machine = cluster(9, 36)
+      const drain = { kind: 'task-add', at: 1, by: 'ada', request: { kind: 'drain', node: 1 } }
+      if (reason === 'repair') dies(machine, 1)
+      else send(machine, drain)
+      const shards = sizes(machine, 200 * MIB)
+      const decideWith = (free) => decide(machine, { shards, nodes: disks(free) })
+      const [first] = decideWith({ 4: 0, 7: 300 * MIB }).commands
+      assert.deepEqual([first.reason, first.request.add], [reason, 7])
+      send(machine, first)
+      const { id } = machine.operators().at(-1)
+      const advance = (step: number, result: string, note: string) => {
+        const report = { step, result, note, progress: { done: 0, total: 0 } }
+        send(machine, { kind: 'operator-advance', at: 1, operator: id, report })
+      }
+      const cancelsWith = (free) =>
+        decideWith(free).commands.filter(({ kind }) => kind === 'operator-cancel')
+      advance(0, 'finished', '')
+      // The copy itself may have used the space.
+      assert.deepEqual(cancelsWith({ 4: GIB, 7: 0 }), [])
+      advance(1, 'working', noRoomText(200 * MIB, 0))
+      assert.deepEqual(cancelsWith({ 4: 0, 7: 0 }), [])
+      const [cancel] = cancelsWith({ 4: GIB, 7: 0 })
+      assert.equal(cancel?.reason, 'node 7 has no room for the replica')
+      send(machine, cancel)
+      const [second] = decideWith({ 4: GIB, 7: 0 }).commands
+      assert.deepEqual([second.shard, second.request.add], [first.shard, 4])
+    })
+  }
 
   it('is a peer of the other replicas while the scatter width is bounded', () => {
     const targets = (scatterWidth: number) => {
