@@ -1,7 +1,10 @@
 /** `Lock` and `Election` against a simulated cluster. */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
+import { Client } from '../../src/client/api/client.ts'
 import { Election, isLeaseLost, Lock, type HeldLock } from '../../src/client/index.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
+import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
 import type { ClientProcess } from '../sim/client-process.ts'
 import { ClientFactory } from '../sim/world.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
@@ -52,6 +55,26 @@ describe('locks', () => {
     assert.deepEqual([held.token, held.condition, held.signal.aborted], [token, condition, false])
     assert.equal(await waitFor(lockOf(second).tryAcquire()), undefined)
     assert.equal(await waitFor(writeIf(held, 'renewed')), true)
+  })
+
+  it('fence the writes of a client with another default keyspace', async () => {
+    const request = new wire.CreateKeyspaceRequest({ name: 'other' })
+    await waitFor(createKeyspace(cluster.node(1).node, request))
+    await cluster.time.pass(1_000)
+    const { dispatcher, defaults } = second.client.core
+    const other = new Client(dispatcher, { ...defaults, keyspace: 'other' })
+    const then = [{ op: 'put', key: 'report', value: 'fenced' }] as const
+    for (const [owner, guest] of [
+      [first.client, other],
+      [other, first.client],
+    ] as const) {
+      const held = await waitFor(new Lock(owner, KEY).acquire())
+      const write = () => waitFor(guest.transactOnce({ compare: [held.condition], then }))
+      assert.equal((await write()).succeeded, true)
+      await waitFor(guest.transact((tx) => held.guard(tx)))
+      await waitFor(held.release())
+      assert.equal((await write()).succeeded, false)
+    }
   })
 
   it('wait without requests, and pass to a waiter at the release', async () => {

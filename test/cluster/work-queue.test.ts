@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict'
 import { keyspaceId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import { Client } from '../../src/client/api/client.ts'
 import { isLeaseLost, WorkQueue, type WorkQueueOptions } from '../../src/client/index.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
+import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
 import type { ClientProcess } from '../sim/client-process.ts'
 import { ClientFactory } from '../sim/world.ts'
 import { QueueCost } from './rig/queue-cost.ts'
@@ -81,6 +84,25 @@ describe('a work queue', () => {
     assert.deepEqual(await waitFor(queue.count()), { ...EMPTY, active: 1 })
     await waitFor(first.client.transact((tx) => job.ack(tx)))
     assert.deepEqual([job.payload, await waitFor(queue.count())], ['once', EMPTY])
+  })
+
+  it('stays in its keyspace in the transaction of a client with another default', async () => {
+    const request = new wire.CreateKeyspaceRequest({ name: 'other' })
+    await waitFor(createKeyspace(cluster.node(1).node, request))
+    await cluster.time.pass(1_000)
+    const { dispatcher, defaults } = second.client.core
+    const other = new Client(dispatcher, { ...defaults, keyspace: 'other' })
+    for (const [owner, guest] of [
+      [first.client, other],
+      [other, first.client],
+    ] as const) {
+      const queue = new WorkQueue<unknown>(owner, 'mail')
+      await waitFor(guest.transact((tx) => queue.enqueue('ada', { tx })))
+      assert.deepEqual(await waitFor(queue.count()), { ...EMPTY, waiting: 1 })
+      const job = await receive(queue)
+      await waitFor(guest.transact((tx) => job.ack(tx)))
+      assert.deepEqual(await waitFor(queue.count()), EMPTY)
+    }
   })
 
   it('wakes a waiting worker for a new job and at the end of a delay, without polling', async () => {

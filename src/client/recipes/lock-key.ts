@@ -11,9 +11,9 @@ import type { OneShotResult } from '../api/transact-once.ts'
 import type { Transaction } from '../api/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
-import { keyspaceName, toKey, type KeyInput } from '../wire/keys.ts'
+import { toKey, type KeyInput } from '../wire/keys.ts'
 import { optional } from './arguments.ts'
-import { Runtime } from './runtime.ts'
+import { Runtime, type Scope } from './runtime.ts'
 
 /** The shortest wait for an expiry, in milliseconds, since the node's clock may be behind. */
 const EXPIRY_WAIT_MS_MIN = 50
@@ -33,7 +33,7 @@ export class LockKey {
   readonly ttlMs: number
   private readonly kv: Client
   private readonly key: KeyInput
-  private readonly keyspace: { readonly keyspace?: string }
+  private readonly keyspace: Scope
 
   constructor(kv: Client, key: KeyInput, ttlMs: number, keyspace: string | undefined) {
     this.runtime = new Runtime(kv)
@@ -42,8 +42,7 @@ export class LockKey {
     this.key = typeof key === 'string' ? key : keyBytes(checked)
     this.name = keyText(checked)
     this.ttlMs = ttlMs
-    if (keyspace !== undefined) keyspaceName(keyspace)
-    this.keyspace = optional('keyspace', keyspace)
+    this.keyspace = this.runtime.scopeOf(keyspace)
   }
 
   /**

@@ -13,10 +13,8 @@ import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Client } from '../api/client.ts'
 import type { JsonData } from '../wire/documents.ts'
-import { keyspaceName } from '../wire/keys.ts'
 import { orderedKey } from '../wire/ordered-key.ts'
-import { optional } from './arguments.ts'
-import type { Runtime } from './runtime.ts'
+import type { Runtime, Scope } from './runtime.ts'
 
 /** The value of a job's key. */
 export interface JobRecord {
@@ -44,7 +42,7 @@ export interface QueueContext {
 export class QueueKeys {
   readonly name: string
   /** The `keyspace` option of every request. */
-  readonly scope: { readonly keyspace?: string }
+  readonly scope: Scope
   readonly ready: string
   readonly active: string
   readonly dead: string
@@ -52,15 +50,14 @@ export class QueueKeys {
   readonly floor: string
   readonly floorMarks: string
 
-  constructor(name: unknown, keyspace: string | undefined) {
+  constructor(name: unknown, scope: Scope) {
     if (typeof name !== 'string' || name === '') {
       const message = `the name of a queue must be a non-empty string, not ${describeTyped(name)}`
       throw new RingKvError('KEY_INVALID', message)
     }
-    if (keyspace !== undefined) keyspaceName(keyspace)
     const keyOf = (part: string): string => orderedKey('queue', { tag: name }, part)
     this.name = name
-    this.scope = optional('keyspace', keyspace)
+    this.scope = scope
     this.ready = keyOf('ready')
     this.active = keyOf('active')
     this.dead = keyOf('dead')
@@ -97,7 +94,7 @@ export class QueueKeys {
   }
 
   /** The options of a scan or watch of one of the ranges. */
-  range(prefix: string): { keyspace?: string; partitionOf: string; prefix: string } {
+  range(prefix: string): { keyspace: string; partitionOf: string; prefix: string } {
     return { ...this.scope, partitionOf: prefix, prefix }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The clocks, timers and randomness of a client. They are all that locks and queues take from its
- * internals, so that the simulator controls them. Every request goes through a public method.
+ * The defaults of a client, and its clocks, timers and randomness, which the simulator controls.
+ * Locks and queues take nothing else from its internals. Every request uses a public method.
  */
 import { createHash } from 'node:crypto'
 import { backoffMs } from '../../base/backoff.ts'
@@ -11,6 +11,8 @@ import type { Random } from '../../base/random.ts'
 import { onAbort, reasonOf } from '../api/abort.ts'
 import type { ClientCore } from '../api/client-core.ts'
 import type { Client } from '../api/client.ts'
+import { shownKeyspace } from '../wire/keys.ts'
+import { optional } from './arguments.ts'
 
 /** The longest delay of a Node.js timer, in milliseconds. */
 const DELAY_MS_MAX = 2 ** 31 - 1
@@ -18,6 +20,10 @@ const RETRY_BASE_MS = 50
 const RETRY_MAX_MS = 2_000
 /** Applies until a node has reported the cluster's own bound. */
 const SKEW_MICROS_DEFAULT = maxSkewMicros({ clockMaxAheadMicros: 500_000 })
+
+export interface Scope {
+  readonly keyspace: string
+}
 
 export class Runtime {
   readonly random: Random
@@ -55,6 +61,14 @@ export class Runtime {
 
   get isClosed(): boolean {
     return this.core.dispatcher.isClosed
+  }
+
+  /**
+   * The `keyspace` option of every request of a lock or queue. It names the client's default too,
+   * because a transaction or condition may be used with a client that has another one.
+   */
+  scopeOf(keyspace: string | undefined): Scope {
+    return { keyspace: shownKeyspace(this.core.keyspaceOf(optional('keyspace', keyspace))) }
   }
 
   /** Returns 32 hexadecimal digits that no client produces again: the hash of an operation id. */

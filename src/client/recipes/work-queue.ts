@@ -100,7 +100,7 @@ export class WorkQueue<Payload = JsonData> {
     const { visibilityTimeoutMs = VISIBILITY_MS_DEFAULT, maxAttempts = ATTEMPTS_DEFAULT } = options
     checkRange('visibilityTimeoutMs', visibilityTimeoutMs, VISIBILITY_MS_MIN, LEASE_MS_MAX)
     checkCount('maxAttempts', maxAttempts, Infinity)
-    const keys = new QueueKeys(name, options.keyspace)
+    const keys = new QueueKeys(name, runtime.scopeOf(options.keyspace))
     this.context = { kv, runtime, keys, visibilityMs: Math.ceil(visibilityTimeoutMs), maxAttempts }
     this.producer = new Producer(this.context)
     this.consumer = new Consumer(this.context, this.producer)
