@@ -95,7 +95,10 @@ export interface ReplicaAlarm {
   readonly node: NodeId | 0
   /** Human-readable description. */
   readonly text: string
-  /** Absent = `replicas-differ`. Other kinds are about the node as a whole, and name no shard. */
+  /**
+   * Absent = `replicas-differ`. Other kinds are about the node as a whole and name no shard, except
+   * `catching-up` for a voter that has no room for its snapshot.
+   */
   readonly kind?: AlarmKind
 }
 

@@ -4,8 +4,9 @@
  * is missing.
  */
 import type { NodeId, ReplicaId, ShardId, Timestamp, Token } from '../../base/ids.ts'
-import { replicaOn } from '../../shard/descriptor.ts'
+import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
+import { mayHoldReplicas } from '../state/nodes.ts'
 
 /** What a shard's leader reports. */
 export interface ShardReport {
@@ -61,8 +62,10 @@ export interface Maintenance {
 export interface Observations {
   readonly shards: ReadonlyMap<ShardId, ShardReport>
   readonly nodes: ReadonlyMap<NodeId, NodeReport>
-  /** Replicas that have a log but no state, or that failed a consistency check. */
+  /** Replicas that have a log but no state, failed a consistency check, or cannot catch up. */
   readonly broken: ReadonlyMap<ShardId, readonly ReplicaId[]>
+  /** The broken replicas that are intact, but lag and have no room for their snapshot. */
+  readonly withoutRoom?: Observations['broken']
   readonly maintenance: readonly Maintenance[]
 }
 
@@ -70,24 +73,45 @@ export interface Observations {
 interface Alarm {
   readonly shard: ShardId
   readonly node: NodeId | 0
+  readonly kind?: string
 }
 
-/** @param alarms the alarms in each node's latest status report */
+/** Whether the alarm is about a lagging voter that has no room for its snapshot. */
+export function isWithoutRoom({ kind }: Alarm): boolean {
+  return kind === 'catching-up'
+}
+
+/**
+ * @param alarms the alarms in each node's latest status report
+ * @param counts selects the alarms to consider
+ */
 export function brokenReplicas(
   view: ClusterView,
   alarms: Iterable<readonly [NodeId, readonly Alarm[]]>,
+  counts: (alarm: Alarm) => boolean = () => true,
 ): Observations['broken'] {
   const broken = new Map<ShardId, ReplicaId[]>()
   for (const [reporter, reported] of alarms) {
     // The last report of a node that is not up may be outdated.
     if (view.node(reporter)?.liveness !== 'up') continue
-    for (const { shard, node } of reported) {
+    for (const alarm of reported.filter(counts)) {
+      const { shard, node } = alarm
       const descriptor = view.shards.byShard(shard)
+      // Replacing a lagging voter may be impossible, and must not hold up a repair or a drain.
+      if (descriptor && isWithoutRoom(alarm) && hasLeavingVoter(view, descriptor)) continue
       const place = descriptor && node !== 0 ? replicaOn(descriptor, node) : undefined
       if (place !== undefined) broken.set(shard, [...(broken.get(shard) ?? []), place.replica])
     }
   }
   return broken
+}
+
+/** Whether a voter's node is down, draining or removed. */
+function hasLeavingVoter(view: ClusterView, { replicas }: Descriptor): boolean {
+  return replicas.some(({ node, role }) => {
+    const record = view.node(node)
+    return role === 'voter' && (record === undefined || !mayHoldReplicas(record))
+  })
 }
 
 /** The observations of a new placement leader. */

@@ -3,6 +3,7 @@
  * `vacate` and `domains`. Invariant: no operator proposed here leaves a shard with fewer live
  * voters than it has, unless it has more than it needs.
  */
+import type { ShardId } from '../../base/ids.ts'
 import type { Descriptor, ReplicaPlace } from '../../shard/descriptor.ts'
 import { votersWanted } from '../state/live-voters.ts'
 import type { NodeRecord } from '../state/nodes.ts'
@@ -26,7 +27,9 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
   const { round, hosts, observations } = context
   const { shard, reason, leaving, live, majority } = fix
   const isBroken = reason === 'repair' && leaving !== undefined && hosts.isLive(leaving.node)
-  const isDroppable = isBroken || (leaving !== undefined && hosts.isRemoved(leaving.node))
+  const isDroppable =
+    (isBroken && mayRebuildInPlace(shard, leaving, context)) ||
+    (leaving !== undefined && hosts.isRemoved(leaving.node))
   const label = isDroppable ? undefined : blockingLabel(fix, descriptor, hosts)
   // A cluster may lack a host for long. Its intact shards stay unclaimed, so that they still split.
   if (label !== undefined && (leaving === undefined || reason === 'domains')) {
@@ -93,6 +96,21 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     removeOnly(fix, context)
   } else if (target.kind === 'no-space') round.wait(reason, shard, 'NO_SPACE', `${target.node}`)
   else round.wait(reason, shard, 'NO_TARGET', target.domain)
+}
+
+/**
+ * Whether a broken replica may be removed so that its own node receives a new one. A voter that only
+ * lacks room still catches up once space is freed, so it stays unless its removal frees enough.
+ */
+function mayRebuildInPlace(
+  shard: ShardId,
+  { replica, node }: ReplicaPlace,
+  { round, hosts, observations }: FixContext,
+): boolean {
+  if (observations.withoutRoom?.get(shard)?.includes(replica) !== true) return true
+  const freedBytes = observations.shards.get(shard)?.bytes ?? 0
+  const roomBytes = hosts.freeBytes(node) + freedBytes
+  return hosts.acceptsReplicas(node) && round.context.bytesOf(shard) <= roomBytes
 }
 
 function isAvailable({ kind }: Target): boolean {

@@ -14,6 +14,7 @@ import {
 import {
   brokenReplicas,
   freeBytesOf,
+  isWithoutRoom,
   type NodeReport,
   type Observations,
   type ShardReport,
@@ -207,7 +208,8 @@ export class SchedulingLoop {
     }
     const alarms = [...reports.nodes].map(([node, reported]) => [node, reported.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)
-    return { shards: this.shardReports(), nodes, broken, maintenance }
+    const withoutRoom = brokenReplicas(machine.view, alarms, isWithoutRoom)
+    return { shards: this.shardReports(), nodes, broken, withoutRoom, maintenance }
   }
 }
 

@@ -12,12 +12,13 @@
  * to that index, the next offer resumes the transfer.
  *
  * A snapshot that is larger than the follower's free disk space is not sent. The offer then times
- * out, which paces the attempts.
+ * out, which paces the attempts. See refusals.ts for a follower that stays without room.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type { Meters } from '../../metrics/meters.ts'
+import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { SnapshotRequest, SnapshotSource } from '../../net/peer/transport.ts'
 import type { Snapshot } from '../../raft/index.ts'
 import type { Engine } from '../../storage/engine.ts'
@@ -25,6 +26,7 @@ import { isVoting } from '../../shard/descriptor.ts'
 import { ByteRateLimiter } from './byte-rate-limiter.ts'
 import { followerKey, type CatchUp, type CatchUps } from './catch-ups.ts'
 import { noRoomText } from './disk-room.ts'
+import { Refusals } from './refusals.ts'
 import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
 import { operationCount, SnapshotThrottle } from './snapshot-throttle.ts'
 import type { OutgoingSnapshots, SnapshotProgress } from '../replica/environment.ts'
@@ -72,8 +74,6 @@ interface Offer {
   transfer: SnapshotTransfer | undefined
   /** Whether the transfer has ended, successfully or not. */
   isFinished: boolean
-  /** Why the follower's latest request was refused; empty = it was not. */
-  refusal: string
 }
 
 /** An interrupted transfer that can be resumed. */
@@ -115,11 +115,13 @@ export class SnapshotSender implements OutgoingSnapshots {
   private readonly sending = new Set<Offer>()
   /** Monotonic time at which each open transfer took its engine snapshot, in milliseconds. */
   private readonly openedMs = new Map<SnapshotTransfer, number>()
+  private readonly refusals: Refusals
   private readonly rate: ByteRateLimiter
   private readonly throttle = new SnapshotThrottle()
 
   constructor(options: SnapshotSenderOptions) {
     this.options = options
+    this.refusals = new Refusals(options.clock, (shard) => options.driver.replica(shard)?.raft)
     this.rate = new ByteRateLimiter(options.clock, options.scheduler, options.bytesPerSecond)
     options.onLag((lagMs) => this.throttle.recordLag(lagMs))
   }
@@ -141,7 +143,15 @@ export class SnapshotSender implements OutgoingSnapshots {
   }
 
   refusalOf(shard: ShardId, to: ReplicaId): string {
-    return this.offers.get(followerKey(shard, to))?.refusal ?? ''
+    return this.refusals.textOf(shard, to)
+  }
+
+  /** Alarms for the voters that have long had no room for their snapshot. */
+  alarms(): ReplicaAlarm[] {
+    return this.refusals.alarms((shard, to) => {
+      const { replicas = [] } = this.options.replica(shard)?.descriptor ?? {}
+      return replicas.find(({ replica, role }) => replica === to && isVoting(role))?.node
+    })
   }
 
   /** Ends the catch-up and its transfer, so that the follower starts over with a newer snapshot. */
@@ -167,7 +177,7 @@ export class SnapshotSender implements OutgoingSnapshots {
     const sinceMs = this.options.clock.monotonicMs()
     const state = { fetching: false, started: false, transfer: undefined, isFinished: false }
     const term = this.options.driver.replica(shard)?.raft.term
-    this.offers.set(followerKey(shard, to), { shard, to, term, sinceMs, refusal: '', ...state })
+    this.offers.set(followerKey(shard, to), { shard, to, term, sinceMs, ...state })
   }
 
   /** Handles a follower's request for the snapshot that it was offered. */
@@ -236,6 +246,7 @@ export class SnapshotSender implements OutgoingSnapshots {
     const now = clock.monotonicMs()
     this.throttle.update(operationCount(meters), driver.takeSlowness())
     catchUps.tick()
+    this.refusals.tick()
     for (const offer of this.offers.values()) {
       if (!offer.fetching && now - offer.sinceMs > START_TIMEOUT_MS) this.report(offer, false)
     }
@@ -257,8 +268,9 @@ export class SnapshotSender implements OutgoingSnapshots {
 
   /** @throws RingKvError DISK_FULL */
   private checkRoom(offer: Offer, bytes: number, { roomBytes = Infinity }: SnapshotRequest): void {
-    offer.refusal = bytes > roomBytes ? noRoomText(bytes, roomBytes) : ''
-    if (offer.refusal !== '') throw new RingKvError('DISK_FULL', offer.refusal)
+    const refusal = bytes > roomBytes ? noRoomText(bytes, roomBytes) : ''
+    this.refusals.record(offer.shard, offer.to, refusal)
+    if (refusal !== '') throw new RingKvError('DISK_FULL', refusal)
   }
 
   /** Waits until some of `bytes` may be sent, and returns how many. */

@@ -229,9 +229,9 @@ export class Store extends Replicas implements ReplicaOwner {
     }
   }
 
-  /** Alarms for local replicas that have lost their state. */
+  /** Alarms for local replicas that have lost their state, and followers that cannot catch up. */
   alarms(): ReplicaAlarm[] {
-    return this.lifecycle.alarms()
+    return [...this.lifecycle.alarms(), ...this.snapshots.alarms()]
   }
 
   /** Reports local changes that the map lacks, and removes the replicas that it no longer lists. */

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { nodeId, shardId, timestamp, token } from '../../../src/base/ids.ts'
 import { RELEASE } from '../../../src/base/release.ts'
-import { NOTHING_OBSERVED } from '../../../src/placement/scheduler/observations.ts'
+import {
+  brokenReplicas,
+  isWithoutRoom,
+  NOTHING_OBSERVED,
+} from '../../../src/placement/scheduler/observations.ts'
 import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
 import { noRoomText } from '../../../src/server/snapshot/disk-room.ts'
 import { bootstrapCommand, machineAfter, profile, send } from '../sample-commands.ts'
@@ -134,6 +138,41 @@ describe('the target of a repair', () => {
     assert.deepEqual(targets(0), [4, 7, 10, 13])
     // A repair does not wait for a peer that is already receiving two snapshots.
     assert.deepEqual(targets(6), [4, 4, 7, 7])
+  })
+})
+
+describe('a lagging voter without room for its snapshot', () => {
+  /** The requests for the first shard, whose snapshot is 100 MiB larger than a replica. */
+  function requestsFor(machine, free: Record<number, number>) {
+    const { view } = machine
+    const alarms = [[nodeId(2), [{ kind: 'catching-up', shard: shardId(1), node: nodeId(1) }]]]
+    const { commands } = decide(machine, {
+      shards: new Map([[1, { leader: 2, bytes: 100 * MIB, snapshotBytes: 200 * MIB, load: 0 }]]),
+      nodes: disks(free),
+      broken: brokenReplicas(view, alarms),
+      withoutRoom: brokenReplicas(view, alarms, isWithoutRoom),
+    })
+    const { replicas } = view.shards.byShard(shardId(1))
+    return commands
+      .filter(({ shard }) => shard === 1)
+      .map(({ request: { add, remove } }) => {
+        return { add, from: replicas.find(({ replica }) => replica === remove).node }
+      })
+  }
+
+  it('moves to a node that has room', () => {
+    assert.deepEqual(requestsFor(cluster(9, 36), { 1: 0, 7: 0 }), [{ add: 4, from: 1 }])
+  })
+
+  it('is otherwise removed only if that frees enough space for a new replica', () => {
+    assert.deepEqual(requestsFor(cluster(3, 1), { 1: 99 * MIB }), [])
+    assert.deepEqual(requestsFor(cluster(3, 1), { 1: 100 * MIB }), [{ add: 0, from: 1 }])
+  })
+
+  it('does not hold up the drain of another replica', () => {
+    const machine = cluster(9, 36)
+    send(machine, { kind: 'task-add', at: 1, by: 'ada', request: { kind: 'drain', node: 3 } })
+    assert.deepEqual(requestsFor(machine, { 1: 0, 4: 0, 7: 0, 9: 0 }), [{ add: 6, from: 3 }])
   })
 })
 

@@ -44,7 +44,9 @@ async function offering({ bytesPerSecond = 0, values = [1] } = {}) {
     touch: () => undefined,
     takeSlowness: () => 1,
   }
-  const replica = { machine, nodeOf: () => nodeId(2), descriptor: machine.descriptor }
+  const follower = { replica: FOLLOWER, node: nodeId(2), role: 'voter' }
+  const descriptor = { replicas: [...machine.descriptor.replicas, follower] }
+  const replica = { machine, nodeOf: () => follower.node, descriptor }
   const sender = new SnapshotSender({
     ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1, bytesPerSecond },
     peers: { isLive: () => true },
@@ -136,6 +138,21 @@ describe('a snapshot that was offered', () => {
     assert.deepEqual([sender.hasCatchUp(SHARD), sender.oldestTransferMs], [false, Infinity])
     await sender.send({ ...request, roomBytes: 3 * 2 ** 20 })
     assert.equal(sender.refusalOf(SHARD, FOLLOWER), '')
+  })
+
+  it('raises an alarm after five minutes of refusals, until the follower has room', async () => {
+    const { sender, machine, passSeconds } = await offering()
+    sinon.stub(machine, 'usage').returns([{ keys: 0, bytes: 2 ** 21, historyBytes: 0 }] as never)
+    for (let attempt = 0; attempt < 20; attempt++) {
+      assert.deepEqual(sender.alarms(), [])
+      await assert.rejects(sender.send({ ...request, roomBytes: 0 }), { code: 'DISK_FULL' })
+      await passSeconds(15)
+      sender.offered(SHARD, FOLLOWER)
+    }
+    const alarms = sender.alarms().map(({ kind, shard, node }) => [kind, shard, node])
+    assert.deepEqual(alarms, [['catching-up', SHARD, 2]])
+    await sender.send(request)
+    assert.deepEqual(sender.alarms(), [])
   })
 
   it('sends keepalives and does not time out while one chunk takes minutes', async () => {
