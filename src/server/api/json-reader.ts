@@ -17,6 +17,13 @@ export const SLICE_LENGTH = 1 << 16
 const RAW_MEMBERS: ReadonlySet<string> = new Set(['value', 'elements', 'by', 'patch'])
 /** Outside user data, no request is nested more deeply. */
 const DEPTH_MAX = 6
+/** Members of one object outside user data. The largest valid one has the 32 rules of a merge. */
+const MEMBERS_MAX = 64
+/** Enough for every member of an operation, or for all merge rules of a single write. */
+const PARTS_PER_OPERATION = 16
+const PARTS_SPARE = 256
+/** Members and elements that are read in one slice, however short they are. */
+const PARTS_PER_SLICE = 2048
 
 const WHITESPACE = /[ \t\n\r]*/y
 const LITERAL = /[^ \t\n\r,\]}]*/y
@@ -135,29 +142,33 @@ export function parseLeaf(text: string): unknown {
 
 /**
  * Parses the body of a request, with a `RawJson` in place of user data.
- * @param partsMax the most members and elements that it may have outside user data
+ * @param operationsMax the most operations in a transaction, which bounds all but user data
  * @throws RingKvError INVALID_ARGUMENT, TXN_TOO_LARGE
  */
-export function* readEnvelope(text: string, partsMax: number): Sliced<unknown> {
+export function* readEnvelope(text: string, operationsMax: number): Sliced<unknown> {
+  const partsMax = PARTS_SPARE + PARTS_PER_OPERATION * operationsMax
   const reader = new JsonReader(text)
   let parts = 0
   function* read(depth: number, name = ''): Sliced<unknown> {
-    if (++parts > partsMax) {
-      const message = `the request has more than ${partsMax} members and elements; split it`
-      throw new RingKvError('TXN_TOO_LARGE', message)
-    }
+    if (++parts > partsMax) throw tooLarge(`${partsMax} members and elements`)
+    if (parts % PARTS_PER_SLICE === 0) yield
     if (RAW_MEMBERS.has(name)) return new RawJson(yield* reader.raw())
     const first = reader.peek()
     if (first !== '{' && first !== '[') return parseLeaf(yield* reader.raw())
     if (depth === DEPTH_MAX) throw invalid('the request is nested too deeply')
     if (first === '[') {
       const elements: unknown[] = []
-      for (let more = reader.open(']'); more; more = reader.next(']'))
+      for (let more = reader.open(']'); more; more = reader.next(']')) {
+        if (elements.length === operationsMax)
+          throw tooLarge(`${operationsMax} elements in an array`)
         elements.push(yield* read(depth + 1))
+      }
       return elements
     }
     const members: Record<string, unknown> = {}
+    let count = 0
     for (let more = reader.open('}'); more; more = reader.next('}')) {
+      if (++count > MEMBERS_MAX) throw invalid(`an object has more than ${MEMBERS_MAX} members`)
       const member = reader.name()
       if (member === '__proto__') throw invalid('the request has an unknown member "__proto__"')
       if (Object.hasOwn(members, member))
@@ -169,4 +180,8 @@ export function* readEnvelope(text: string, partsMax: number): Sliced<unknown> {
   const envelope = yield* read(0)
   reader.end()
   return envelope
+}
+
+function tooLarge(limit: string): RingKvError {
+  return new RingKvError('TXN_TOO_LARGE', `the request has more than ${limit}; split it`)
 }

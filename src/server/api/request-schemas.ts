@@ -4,6 +4,7 @@
 import { z } from 'zod'
 import { describeTyped } from '../../base/describe-value.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../base/operation-ids.ts'
+import type { Sliced } from '../../base/sliced.ts'
 import { truncated } from '../../base/text.ts'
 import { SCAN_ROWS_MAX } from '../../net/wire/read-codec.ts'
 import { invalid } from '../../net/wire/request-context.ts'
@@ -12,6 +13,8 @@ import type { RawJson } from './json-writer.ts'
 /** A hundred years, so that an expiry in microseconds stays an exact number. */
 const TTL_MS_MAX = 100 * 365 * 86_400_000
 const UINT32_MAX = 2 ** 32 - 1
+/** Elements of an array that are validated in one slice. */
+const ELEMENTS_PER_SLICE = 256
 
 /** JSON that is passed on as text. */
 export const rawJson = (description: string) =>
@@ -233,17 +236,53 @@ export const resolveBody = z.strictObject({
 export const loginBody = z.strictObject({ user: z.string(), password: z.string() })
 
 /**
- * @param what names the input in the error, such as "the query"
+ * Validates the arrays among the members of a body one element at a time, after the other members.
+ * Given a whole array, zod would describe every problem of every element in one step. A check on an
+ * array itself would see it empty: `readEnvelope` limits the lengths.
  * @throws RingKvError INVALID_ARGUMENT, with the first problem
  */
-export function validated<Output>(schema: z.ZodType<Output>, input: unknown, what: string): Output {
+export function* validatedBody<Schema extends z.ZodObject>(
+  schema: Schema,
+  body: unknown,
+): Sliced<z.output<Schema>> {
+  const arrays = Object.entries(schema.shape).flatMap(([name, member]) => {
+    const array: unknown = member instanceof z.ZodOptional ? member.unwrap() : member
+    const given = (body as Record<string, unknown> | null)?.[name]
+    if (!(array instanceof z.ZodArray) || !Array.isArray(given)) return []
+    return { name, element: array.element as z.ZodType, given }
+  })
+  const emptied = Object.fromEntries(arrays.map(({ name }) => [name, []]))
+  const rest = arrays.length === 0 ? body : { ...(body as object), ...emptied }
+  const output = validated(schema, rest, 'the body')
+  for (const { name, element, given } of arrays) {
+    const elements: unknown[] = []
+    for (const each of given) {
+      elements.push(validated(element, each, 'the body', [name, elements.length]))
+      if (elements.length % ELEMENTS_PER_SLICE === 0) yield
+    }
+    Object.assign(output, { [name]: elements })
+  }
+  return output as z.output<Schema>
+}
+
+/**
+ * @param what names the input in the error, such as "the query"
+ * @param within the path to the input, if it is only a part of `what`
+ * @throws RingKvError INVALID_ARGUMENT, with the first problem
+ */
+export function validated<Output>(
+  schema: z.ZodType<Output>,
+  input: unknown,
+  what: string,
+  within: readonly PropertyKey[] = [],
+): Output {
   const result = schema.safeParse(input)
   if (result.success) return result.data
   const { issues } = result.error
   // A misspelled name also makes a required one missing.
   const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0]!
-  const place =
-    issue.path.length === 0 ? what : `${truncated(z.core.toDotPath(issue.path), 100)} in ${what}`
+  const path = [...within, ...issue.path]
+  const place = path.length === 0 ? what : `${truncated(z.core.toDotPath(path), 100)} in ${what}`
   if (issue.code !== 'unrecognized_keys') throw invalid(`${place}: ${issue.message}`)
   throw invalid(`${place}: ${describeTyped(issue.keys[0])} is not known`)
 }

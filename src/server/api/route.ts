@@ -6,7 +6,7 @@ import type { RequestBody } from '../../net/session/kv-service.ts'
 import type { Exchange } from './exchange.ts'
 import { readEnvelope } from './json-reader.ts'
 import type { Reply } from './replies.ts'
-import { validated } from './request-schemas.ts'
+import { validatedBody } from './request-schemas.ts'
 import type { Responder } from './responder.ts'
 import { utf8Of } from './target.ts'
 
@@ -58,17 +58,14 @@ export interface Route<
   readonly replyTo?: (error: RingKvError) => Reply
 }
 
-/** Enough for every member of an operation, or for all merge rules of a single write. */
-const PARTS_PER_OPERATION = 16
-const PARTS_SPARE = 256
-
 /** Parses and validates a JSON body. @throws RingKvError INVALID_ARGUMENT, TXN_TOO_LARGE */
-export async function envelopeOf<Envelope>(
-  schema: z.ZodType<Envelope>,
+export async function envelopeOf<Schema extends z.ZodObject>(
+  schema: Schema,
   { exchange, body }: ApiRequest<unknown>,
-): Promise<Envelope> {
+): Promise<z.output<Schema>> {
   const { transactionOperations } = exchange.options.cluster.limits
-  const partsMax = PARTS_SPARE + PARTS_PER_OPERATION * transactionOperations
-  const envelope = await exchange.sliced(readEnvelope(utf8Of(body, 'the body'), partsMax))
-  return validated(schema, envelope, 'the body')
+  const envelope = await exchange.sliced(
+    readEnvelope(utf8Of(body, 'the body'), transactionOperations),
+  )
+  return exchange.sliced(validatedBody(schema, envelope))
 }

@@ -48,6 +48,14 @@ export const HTTP_API: MutantGroup = {
       caughtBy: BAD_INPUT,
     },
     {
+      name: 'body-validated-in-one-step',
+      rule: 'the validation of a body stops at its first bad element',
+      where: 'src/server/api/request-schemas.ts',
+      find: 'validated(schema, rest,',
+      put: 'validated(schema, rest && body,',
+      caughtBy: BAD_INPUT,
+    },
+    {
       name: 'all-calls-start-in-one-turn',
       rule: 'a burst of unary calls leaves Raft its turns',
       where: 'src/net/session/admission.ts',

@@ -87,6 +87,30 @@ describe('bad requests to the HTTP API', () => {
     }
   })
 
+  it('are refused by the length of an array or object, or else at the first bad element', async () => {
+    const elements = (count: number) => [0, ...Array<object>(count - 1).fill({ op: 'get', x: 1 })]
+    const arrays: [string, string, object][] = [
+      ['POST /txn', 'if', { then: [] }],
+      ['POST /txn', 'then', {}],
+      ['POST /txn', 'else', { then: [] }],
+      ['POST /resolve', 'keys', { operation: 'a' }],
+    ]
+    for (const [line, name, rest] of arrays) {
+      const send = (count: number) => api.send(line, { ...rest, [name]: elements(count) })
+      assertProblem(await send(1025), 413, 'TXN_TOO_LARGE', /1024 elements/)
+      assertProblem(await send(1024), 400, 'INVALID_ARGUMENT', new RegExp(`^${name}\\[0\\] in`))
+    }
+    const merge = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`/${i}`, 0]))
+    for (const answer of [
+      await api.send('POST /merge/bad', { context: 'AAAA', value: 1, merge }),
+      await api.send('POST /txn', { then: [{ op: 'put', key: 'bad', value: 1, merge }] }),
+    ]) {
+      assertProblem(answer, 400, 'INVALID_ARGUMENT', /more than 64 members/)
+    }
+    for (const body of ['null', '0', '"then"', '[]', '{"then":{}}'])
+      assertProblem(await api.send('POST /txn', body), 400, 'INVALID_ARGUMENT', /expected/)
+  })
+
   it('are refused by their size before the body arrives, and while a chunked one does', async () => {
     assert.equal(
       await statusOfRaw(

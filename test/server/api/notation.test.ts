@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
+import { z } from 'zod'
 import { systemScheduler } from '../../../src/base/clock.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import type { Sliced } from '../../../src/base/sliced.ts'
@@ -8,6 +9,7 @@ import { readEnvelope } from '../../../src/server/api/json-reader.ts'
 import { jsonText, RawJson } from '../../../src/server/api/json-writer.ts'
 import { jsonOfValue, NotationReader } from '../../../src/server/api/notation.ts'
 import { Pacer } from '../../../src/server/api/pacer.ts'
+import { validatedBody } from '../../../src/server/api/request-schemas.ts'
 import * as kvctl from '../../../src/syntax/values.ts'
 import { holds } from '../../properties.ts'
 
@@ -90,6 +92,26 @@ describe('JSON in requests to the HTTP API', () => {
     const document = `{"a":"${'a'.repeat(10 ** 6)}"}`
     for (let i = 0; i < 3; i++) valueOf(document, reader)
     assert.throws(() => valueOf(document, reader), { code: 'TXN_TOO_LARGE' })
+  })
+
+  it('is read in slices even if its elements are empty', () => {
+    const empty = Array<object>(65_536).fill({})
+    assert.ok(run(readEnvelope(JSON.stringify({ then: empty }), empty.length)).slices > 10)
+  })
+
+  it('is validated in slices, and no further than its first bad element', () => {
+    let checked = 0
+    const element = z.int().refine((given) => ++checked > 0 && given >= 0, 'is negative')
+    const schema = z.strictObject({ a: z.array(element).optional(), b: z.string() })
+    const valid = { a: Array.from({ length: 5000 }, (_, i) => i), b: 'b' }
+    const { result, slices } = run(validatedBody(schema, valid))
+    assert.deepEqual([result, checked], [valid, 5000])
+    assert.ok(slices > 10)
+    checked = 0
+    assert.throws(() => run(validatedBody(schema, { ...valid, a: valid.a.map((i) => 2 - i) })), {
+      message: 'a[3] in the body: is negative',
+    })
+    assert.equal(checked, 4)
   })
 
   it('is parsed in separate turns if several large bodies arrive together', async () => {
