@@ -22,6 +22,7 @@ import { BalanceScheduler } from './balance-scheduler.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
+import { PlanProgress } from './plan-progress.ts'
 import { Round } from './round.ts'
 import { SplitChecker, type SplitInput } from './split-checker.ts'
 import { FixBacklog } from './fix-backlog.ts'
@@ -64,6 +65,7 @@ export class PlacementScheduler {
   private readonly balancer = new BalanceScheduler()
   private readonly splitChecker = new SplitChecker()
   private readonly backlog = new FixBacklog()
+  private readonly planProgress = new PlanProgress()
 
   /** Records that the state machine rejected a proposed operator, so that the shard backs off. */
   rejected(operator: Pick<Operator, 'shard' | 'reason'>, now: Timestamp, why: string): void {
@@ -127,8 +129,7 @@ export class PlacementScheduler {
     for (const { shard, token } of requested.splits) {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
-    // Halfway through a plan the nodes are out of balance. Correcting that would void its moves.
-    if (input.tasks.some(isRunningPlan)) this.balancer.discard()
+    if (this.planProgress.isAdvancing(input.tasks, running, shards, now)) this.balancer.discard()
     else if (view.settings.balance === 1) {
       const version = view.version
       const observed = observations.shards
@@ -171,10 +172,6 @@ export class PlacementScheduler {
     this.backlog.finish(slice, waits, round, input)
     return slice.deferred.length > 0
   }
-}
-
-function isRunningPlan({ state, request }: Task): boolean {
-  return state === 'running' && request.kind === 'move' && request.plan !== ''
 }
 
 function isUrgent(reason: OperatorReason): boolean {

@@ -26,11 +26,11 @@ function cluster(count: number, initialShards: number, version = 9) {
   ])
 }
 
-function decide(machine, observed = {}, scheduler = new PlacementScheduler()) {
+function decide(machine, observed = {}, scheduler = new PlacementScheduler(), second = 1) {
   while (scheduler.plan());
   return scheduler.schedule({
     ...{ view: machine.view, replicas: 3, operators: machine.operators(), tasks: machine.tasks() },
-    ...{ observations: { ...NOTHING_OBSERVED, ...observed }, now: timestamp(1e6) },
+    ...{ observations: { ...NOTHING_OBSERVED, ...observed }, now: timestamp(second * 1e6) },
   })
 }
 
@@ -193,23 +193,41 @@ describe('a requested move', () => {
     assert.deepEqual(targetsOf(decide(machine, { shards, nodes: disks({ 4: 200 * MIB }) })), [4])
   })
 
-  it('suspends automatic balancing if it belongs to a plan', () => {
-    const reasonsWith = (plan: string) => {
-      const machine = cluster(9, 36)
-      set(machine, { balance: 1 })
-      const joining = { ...profile(7500), identity: 'n', node: 0, boot: { counter: 1, id: 'b' } }
-      const speaks = RELEASE.supported
-      assert.notEqual(
-        send(machine, { kind: 'register-node', at: 1, speaks, ...joining }).kind,
-        'error',
-      )
-      requested(machine, plan)
-      const scheduler = new PlacementScheduler()
-      decide(machine, {}, scheduler)
-      return [...new Set(decide(machine, {}, scheduler).commands.map(({ reason }) => reason))]
+  /** A cluster with an empty node, and the reasons of the operators that it starts at a time. */
+  function unbalanced(plan: string) {
+    const machine = cluster(9, 36)
+    set(machine, { balance: 1 })
+    const joining = { ...profile(7500), identity: 'n', node: 0, boot: { counter: 1, id: 'b' } }
+    const speaks = RELEASE.supported
+    assert.notEqual(
+      send(machine, { kind: 'register-node', at: 1, speaks, ...joining }).kind,
+      'error',
+    )
+    requested(machine, plan)
+    const scheduler = new PlacementScheduler()
+    const reasonsAt = (second: number, observed = {}) => {
+      decide(machine, observed, scheduler, second)
+      const { commands } = decide(machine, observed, scheduler, second)
+      return [...new Set(commands.map(({ reason }) => reason))]
     }
-    assert.deepEqual(reasonsWith(''), ['asked', 'balance'])
-    assert.deepEqual(reasonsWith('5ad8d0a3e6b0c1f2'), ['asked'])
+    return { machine, reasonsAt }
+  }
+
+  it('suspends automatic balancing if it belongs to a plan', () => {
+    assert.deepEqual(unbalanced('').reasonsAt(1), ['asked', 'balance'])
+    assert.deepEqual(unbalanced('5ad8d0a3e6b0c1f2').reasonsAt(1), ['asked'])
+  })
+
+  it('lets balancing run while its plan has made no progress for ten minutes', () => {
+    const { machine, reasonsAt } = unbalanced('5ad8d0a3e6b0c1f2')
+    const full = { shards: sizes(machine, MIB), nodes: disks({ 4: 0 }) }
+    assert.deepEqual([reasonsAt(1, full), reasonsAt(600, full)], [[], []])
+    assert.deepEqual(reasonsAt(601, full), ['balance'])
+    send(machine, decide(machine).commands[0])
+    const report = { step: 0, result: 'working', note: '', progress: { done: 1, total: 2 } }
+    const operator = machine.operators().at(-1).id
+    send(machine, { kind: 'operator-advance', at: 1, operator, report })
+    assert.deepEqual(reasonsAt(602), [])
   })
 })
 
