@@ -3,6 +3,7 @@
  * fix that cannot start, and examining 100,000 shards takes seconds. A round therefore examines one
  * slice: the shards that are closest to losing their quorum, except those already found blocked.
  * The blocked ones take turns in the rest of the slice, and meanwhile keep their last result.
+ * Shards with an administrator's request go first, because a deferred shard may stay claimed.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { ShardMap } from '../map/shard-map.ts'
@@ -16,6 +17,8 @@ import type { Waiting } from './waiting.ts'
 const SLICE_SHARDS = 1000
 /** The part of a slice that is reserved for blocked shards. */
 const BLOCKED_SHARE = 0.25
+/** The part of a slice that shards with an administrator's request may take. */
+const REQUESTED_SHARE = 0.25
 
 /** The result of examining a shard that got no operator. */
 interface Blocked {
@@ -51,8 +54,11 @@ export class FixBacklog {
     this.sliceShards = sliceShards
   }
 
-  /** Chooses the shards to examine in this round. */
-  slice(irregular: readonly number[], input: BacklogInput): Slice {
+  /**
+   * Chooses the shards to examine in this round.
+   * @param requested the shards that an administrator has asked to move or split
+   */
+  slice(irregular: readonly number[], input: BacklogInput, requested: ReadonlySet<ShardId>): Slice {
     const { blocked, sliceShards } = this
     if (irregular.length <= sliceShards) {
       blocked.clear()
@@ -62,14 +68,18 @@ export class FixBacklog {
     const round = ++this.rounds
     this.live = new Set(hosts.list.map(({ id }) => id).filter((id) => hosts.isLive(id)))
     const byMargin = new Map<number, number[]>()
+    const first: number[] = []
     for (const slot of irregular) {
+      const shard = shards.shardAt(slot)
       const margin = this.marginOf(slot, input)
-      const known = blocked.get(shards.shardAt(slot))
-      if (known?.margin === margin) known.seenIn = round
+      const known = blocked.get(shard)
+      const holdsUpRequest = requested.has(shard) && known?.isClaimed !== false
+      if (holdsUpRequest && first.length < sliceShards * REQUESTED_SHARE) first.push(slot)
+      else if (known?.margin === margin) known.seenIn = round
       else if (byMargin.get(margin)?.push(slot) === undefined) byMargin.set(margin, [slot])
     }
     const urgent = [...byMargin].sort(([a], [b]) => a - b).map(([, slots]) => slots)
-    const examined = urgent
+    const examined = [first, ...urgent]
       .flatMap((slots) => slots.slice(0, sliceShards))
       .slice(0, Math.ceil(sliceShards * (1 - BLOCKED_SHARE)))
     for (const [shard, { seenIn }] of blocked) {

@@ -120,9 +120,10 @@ export class PlacementScheduler {
       if (reason !== undefined) round.cancel(operator, reason)
     }
     const context = { round, hosts, nodes, replicas, observations }
-    const isPartial = this.scheduleFixes(irregular, loads, context)
-    const isIdle = round.commands.length === 0 && running.every(({ reason }) => !isUrgent(reason))
     const requested = requestedWork(input.tasks, shards)
+    const asked = new Set([...requested.moves, ...requested.splits].map(({ shard }) => shard))
+    const isPartial = this.scheduleFixes(irregular, loads, asked, context)
+    const isIdle = round.commands.length === 0 && running.every(({ reason }) => !isUrgent(reason))
     for (const { shard, from, to } of requested.moves) {
       round.move('asked', shards.byShard(shard)!, from, to)
     }
@@ -153,12 +154,13 @@ export class PlacementScheduler {
   private scheduleFixes(
     irregular: readonly number[],
     loads: Int32Array,
+    asked: ReadonlySet<ShardId>,
     context: FixContext,
   ): boolean {
     const { round, hosts, replicas, observations } = context
     const { shards } = round.context
     const input = { shards, hosts, broken: observations.broken }
-    const slice = this.backlog.slice(irregular, input)
+    const slice = this.backlog.slice(irregular, input, asked)
     const descriptors = slice.examined.map((slot) => shards.descriptorAt(slot))
     const fixes = neededFixes(descriptors, hosts, replicas, observations.broken, loads)
     const waits = new Map<ShardId, Waiting | undefined>()

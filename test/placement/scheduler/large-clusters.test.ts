@@ -13,10 +13,14 @@ import { bootstrapCommand, machineAfter, profile, send } from '../sample-command
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 
-/** Nodes on three hosts, with automatic balancing off. */
-function cluster(count: number, initialShards: number, version = 9) {
+/** Nodes on three hosts by default, with automatic balancing off. */
+function cluster(count: number, initialShards: number, version = 9, hosts = 3) {
   const members = Array.from({ length: count }, (_, index) => {
-    return { id: nodeId(index + 1), ...profile(7401 + index), labels: { host: `h${index % 3}` } }
+    return {
+      id: nodeId(index + 1),
+      ...profile(7401 + index),
+      labels: { host: `h${index % hosts}` },
+    }
   })
   const lives = members.map(({ id }) => ({ node: id, boot: 0 }))
   return machineAfter([
@@ -279,5 +283,20 @@ describe('a round in which a host is down and every repair is blocked', () => {
     for (let round = 0; round < 5; round++) decide(machine, {}, scheduler)
     send(machine, { kind: 'set-node-liveness', node: nodeId(4), from: 'down', to: 'up' })
     assert.deepEqual(targetsOf(decide(machine, {}, scheduler)), [4, 4])
+  })
+})
+
+describe('a round with more shards to fix than it examines', () => {
+  it('starts a requested move of a shard whose turn has not come', () => {
+    // With two hosts, every shard lacks a replica that no node may take.
+    const machine = cluster(4, 3000, 9, 2)
+    const { shard, replicas } = [...machine.view.shards.descriptors()].at(-1)
+    const from = replicas[0].node
+    const to = from > 2 ? from - 2 : from + 2
+    const request = { kind: 'move', plan: '', moves: [{ shard, from, to }] }
+    assert.equal(send(machine, { kind: 'task-add', at: 1, by: 'ada', request }).kind, 'task')
+    const result = decide(machine)
+    assert.ok(result.isPartial)
+    assert.deepEqual(targetsOf(result), [to])
   })
 })
