@@ -16,6 +16,8 @@ export interface LeaderMove {
   readonly from: NodeId
   readonly to: NodeId
   readonly replica: ReplicaId
+  /** Whether the leader is broken or its node should not lead; false = the move only balances. */
+  readonly mustLeave: boolean
 }
 
 /** Base load of every shard, in requests per second, which accounts for its heartbeats. */
@@ -85,7 +87,7 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
     if (to === undefined || !(mustLeave || leading.helps(load, from, to.node))) return false
     leading.move(load, from, to.node)
     budget[kindOf(load)]--
-    moves.push({ shard, from, to: to.node, replica: to.replica })
+    moves.push({ shard, from, to: to.node, replica: to.replica, mustLeave })
     return true
   }
   for (const shard of observations.broken.keys()) {

@@ -49,12 +49,11 @@ export class LeaderBalancer {
     const recentlyRequested = new Set(this.requestedAtMs.keys())
     const moves = leaderMoves({ shards, hosts, operators, observations, asked: recentlyRequested })
     this.isBalanced = moves.length === 0
-    for (const { shard, from, replica } of moves) {
+    for (const { shard, from, replica, mustLeave } of moves) {
       this.requestedAtMs.set(shard, nowMs)
       const { epoch } = shards.byShard(shard)!
-      // A leader defers moves for balance during a catch-up, but a broken one must leave at once.
-      const forBalance = !observations.broken.has(shard)
-      const step = { kind: 'lead', replica, forBalance } as const
+      // A leader defers a move for balance during a catch-up, or if an administrator chose it.
+      const step = { kind: 'lead', replica, forBalance: !mustLeave } as const
       this.sendStep(from, { shard, epoch, step }).catch(() => undefined)
     }
   }

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
-import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
+import { nodeId, shardId, timestamp, type NodeId, type ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import {
   NOTHING_OBSERVED,
+  type Observations,
   type ShardReport,
 } from '../../../src/placement/scheduler/observations.ts'
+import type { PlacementMachine } from '../../../src/placement/machine.ts'
 import { LeaderBalancer } from '../../../src/server/control/leader-balancer.ts'
-import { started } from '../../placement/sample-commands.ts'
+import { send, started } from '../../placement/sample-commands.ts'
 
 /** Each shard's leader after a few minutes. A transfer succeeds unless `rejects` returns true. */
 async function leadersAfter(
@@ -54,5 +56,39 @@ describe('leader balancing', () => {
     const loads = Array.from({ length: 8 }, () => () => (random.float() < 0.5 ? 1000 : 1250))
     const { moves } = await leadersAfter(600, loads, () => false)
     assert.ok(moves < 20, `${moves} moves in ten minutes`)
+  })
+})
+
+describe('a request to transfer leadership', () => {
+  /** The requests of one round in which node 1 leads every shard. */
+  function requests(machine: PlacementMachine, observed: Partial<Observations> = {}) {
+    const sent: { shard: ShardId; forBalance: boolean }[] = []
+    const balancer = new LeaderBalancer((_, { shard, step }) => {
+      assert(step.kind === 'lead')
+      sent.push({ shard, forBalance: step.forBalance })
+      return Promise.reject(new Error('no response'))
+    })
+    const middles = { byteMiddle: undefined, loadMiddle: undefined }
+    const report = { leader: nodeId(1), bytes: 1, load: 0, ...middles }
+    const shards = new Map(
+      [...machine.view.shards.descriptors()].map(({ shard }) => [shard, report]),
+    )
+    for (const nowMs of [0, 5000])
+      balancer.tick(machine, { ...NOTHING_OBSERVED, shards, ...observed }, nowMs)
+    return sent
+  }
+  const kindsOf = (sent: readonly { forBalance: boolean }[]) => [
+    ...new Set(sent.map(({ forBalance }) => forBalance)),
+  ]
+
+  it('may be deferred if it only balances the load', () => {
+    assert.deepEqual(kindsOf(requests(started())), [true])
+  })
+
+  it('may not be deferred by a draining node', () => {
+    const machine = started()
+    const request = { kind: 'drain', node: nodeId(1) } as const
+    send(machine, { kind: 'task-add', at: timestamp(1), by: 'ada', request })
+    assert.deepEqual(kindsOf(requests(machine)), [false])
   })
 })
