@@ -287,6 +287,23 @@ describe('a round in which a host is down and every repair is blocked', () => {
 })
 
 describe('a round with more shards to fix than it examines', () => {
+  it('reaches the shards behind those that wait for a busy leader', () => {
+    const machine = cluster(9, 6000)
+    dies(machine, 1)
+    const lost = [...machine.view.shards.descriptors()].filter(({ replicas }) => {
+      return replicas.some(({ node }) => node === 1)
+    })
+    const shards = new Map(
+      lost.map(({ shard }, index) => [shard, { leader: index < 1500 ? 2 : 3, bytes: 1, load: 0 }]),
+    )
+    const scheduler = new PlacementScheduler()
+    for (let round = 0; round < 3; round++) {
+      for (const command of decide(machine, { shards }, scheduler).commands) send(machine, command)
+    }
+    const senders = machine.operators().map(({ shard }) => shards.get(shard).leader)
+    assert.deepEqual(senders, [2, 2, 3, 3])
+  })
+
   it('starts a requested move of a shard whose turn has not come', () => {
     // With two hosts, every shard lacks a replica that no node may take.
     const machine = cluster(4, 3000, 9, 2)

@@ -85,6 +85,14 @@ describe('a request to transfer leadership', () => {
     assert.deepEqual(kindsOf(requests(started())), [true])
   })
 
+  it('may not be deferred by a broken leader', () => {
+    const machine = started()
+    const { shard, replicas } = machine.view.shards.byShard(shardId(1))!
+    const { replica } = replicas.find(({ node }) => node === nodeId(1))!
+    const [first] = requests(machine, { broken: new Map([[shard, [replica]]]) })
+    assert.deepEqual(first, { shard, forBalance: false })
+  })
+
   it('may not be deferred by a draining node', () => {
     const machine = started()
     const request = { kind: 'drain', node: nodeId(1) } as const
