@@ -4,8 +4,8 @@
  * txn/stored-messages.ts).
  */
 import type { EditResult } from '../edit.ts'
-import { JsonNode } from './node.ts'
-import { objectText } from './text.ts'
+import { JsonNode, NO_CHILDREN } from './node.ts'
+import { memberText, objectText } from './text.ts'
 
 /** @param bytesMax the size to which the text may grow */
 export function applyMergePatch(text: string, patch: string, bytesMax: number): EditResult {
@@ -20,17 +20,16 @@ export function applyMergePatch(text: string, patch: string, bytesMax: number): 
 
 function patched(target: JsonNode | undefined, patch: JsonNode): string {
   if (!patch.isObject) return patch.text
-  const changes = patch.members()
-  const members = new Map<string, string>()
-  const changed = new Map<string, JsonNode>()
-  if (target?.isObject === true) {
-    target.visitChildren((member, name) => {
-      if (changes.has(name)) changed.set(name, member)
-      else members.set(name, member.text)
-    })
-  }
-  for (const [name, change] of changes) {
-    if (change.text !== 'null') members.set(name, patched(changed.get(name), change))
-  }
+  const old = target?.isObject === true ? target.children() : NO_CHILDREN
+  const members: string[] = []
+  let next = 0
+  patch.visitChildren((change, name) => {
+    const from = next
+    while (next < old.count && old.name(next) < name) next++
+    if (next > from) members.push(old.text(from, next))
+    const member = next < old.count && old.name(next) === name ? old.node(next++) : undefined
+    if (change.text !== 'null') members.push(memberText(name, patched(member, change)))
+  })
+  if (next < old.count) members.push(old.text(next, old.count))
   return objectText(members)
 }

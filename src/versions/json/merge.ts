@@ -9,11 +9,13 @@ import { WORK_STEPS_MAX, type WorkBudget } from '../sequence-diff.ts'
 import type { MergeRules } from '../types/type.ts'
 import type { JsonValue } from '../value.ts'
 import type { ConflictingField } from '../version.ts'
-import { identify, mergeOrder, mergeTextLists, type Sides } from './merge-arrays.ts'
+import { ABSENT, identify, mergeOrder, mergeTextLists } from './merge-arrays.ts'
+import { firstName, MemberCursor, takeEqualMembers } from './member-cursor.ts'
 import { addCounters, greaterOf, mergeSets, OVERFLOW } from './merge-rules.ts'
-import { JsonNode } from './node.ts'
+import { JsonNode, NO_CHILDREN, type Children } from './node.ts'
 import { rulesBelow, type PathRule } from './rules.ts'
-import { arrayText, fromUtf8, objectText, pointerOf, stringOf } from './text.ts'
+import { eachSide, type Sides } from './sides.ts'
+import { arrayText, fromUtf8, memberText, objectText, pointerOf, stringOf } from './text.ts'
 import { truncateJson } from './truncate.ts'
 
 /** The step budget of a whole document. Parsing three versions of 1 MiB takes a tenth of it. */
@@ -114,7 +116,7 @@ class DocumentMerge {
         return areArrays(sides) ? mergeSets(...this.elementTexts(sides)) : undefined
       case 'list': {
         if (!areArrays(sides)) return undefined
-        const list = mergeTextLists(this.elementTexts(sides), mineIsHigher, true, this.budget)
+        const list = mergeTextLists(this.elementTexts(sides), mineIsHigher, this.budget)
         return list && arrayText(list)
       }
       case 'key':
@@ -122,44 +124,49 @@ class DocumentMerge {
     }
   }
 
+  /** Walks the three lists of members together, since they are sorted by name. */
   private objects(sides: Changed): string {
-    const [base, theirs, mine] = eachSide(sides, (side) => {
-      const members = this.budget.steps < 0 ? undefined : side?.members()
-      this.budget.steps -= CHILD_STEPS * (members?.size ?? 0)
-      return members ?? new Map<string, JsonNode>()
-    })
-    const members = new Map<string, string>()
+    const cursors = eachSide(this.children(sides), (children) => new MemberCursor(children))
+    const [base, theirs, mine] = cursors
+    const members: string[] = []
     // A name that only the base has was removed by both sides.
-    for (const name of [...new Set([...theirs.keys(), ...mine.keys()])].sort()) {
-      const text = this.child(name, [base.get(name), theirs.get(name), mine.get(name)])
-      if (text !== undefined) members.set(name, text)
+    while (this.budget.steps >= 0 && !(theirs.isDone && mine.isDone)) {
+      const unchanged = takeEqualMembers(cursors)
+      if (unchanged !== undefined) {
+        members.push(unchanged)
+        continue
+      }
+      const name = firstName(cursors)
+      const text = this.child(name, [base.take(name), theirs.take(name), mine.take(name)])
+      if (text !== undefined) members.push(memberText(name, text))
     }
     return objectText(members)
   }
 
   private arrays(sides: Changed, idName: string): string | undefined {
     const elements = this.elements(sides)
-    const positions = this.budget.steps < 0 ? undefined : identify(elements, idName, this.budget)
+    const identities = this.budget.steps < 0 ? undefined : identify(elements, idName, this.budget)
     // Without ids, an element that both sides changed alike has no base to apply a rule to.
     const hasInnerRule = this.matching.some(({ path }) => path.length > this.path.length)
-    const hadElements = elements[0].length > 0
-    if (positions === undefined) {
+    const baseCount = elements[0].length
+    if (identities === undefined) {
       const areEqual = sides[1].text === sides[2].text
       return areEqual && !hasInnerRule ? sides[2].text : undefined
     }
-    const order = mergeOrder(positions, this.rules.mineIsHigher, this.budget)
+    const order = mergeOrder(identities, this.rules.mineIsHigher, this.budget)
     if (order === undefined) return undefined
-    const texts = new Map<string, string | undefined>()
+    const texts = new Array<string>(identities.count).fill('')
     // Removed elements are merged too, because the other side may have changed them.
-    for (const id of new Set([...positions[0].keys(), ...order])) {
-      const [base, theirs, mine] = eachSide(positions, (indexes) => indexes.get(id) ?? Infinity)
-      const isAddedByBoth = base === Infinity && theirs !== Infinity && mine !== Infinity
-      const lacksId = isAddedByBoth && elements[2][mine]!.isObject && elements[2][mine]!.text === id
-      if (lacksId && hasInnerRule && hadElements) return undefined
-      const index = base === Infinity ? Math.min(theirs, mine) : base
-      texts.set(id, this.child(index, [elements[0][base], elements[1][theirs], elements[2][mine]]))
+    for (const id of identities.sequences[0].concat(order.filter((id) => id >= baseCount))) {
+      const [base, theirs, mine] = eachSide(identities.positions, (indexes) => indexes[id]!)
+      const isAddedByBoth = base === ABSENT && theirs !== ABSENT && mine !== ABSENT
+      const lacksId = isAddedByBoth && identities.areTexts && elements[2][mine]!.isObject
+      if (lacksId && hasInnerRule && baseCount > 0) return undefined
+      const index = base === ABSENT ? Math.min(theirs, mine) : base
+      const fields = [elements[0][base], elements[1][theirs], elements[2][mine]] as const
+      texts[id] = this.child(index, fields) ?? ''
     }
-    return arrayText(order.map((id) => texts.get(id) ?? ''))
+    return arrayText(order.map((id) => texts[id]!))
   }
 
   private lines(base: JsonNode, theirs: JsonNode, mine: JsonNode): string | undefined {
@@ -178,12 +185,18 @@ class DocumentMerge {
     return text
   }
 
-  private elements(sides: Changed): Sides<readonly JsonNode[]> {
-    return eachSide(sides, (side) => {
-      const elements = side === undefined || this.budget.steps < 0 ? [] : side.elements()
-      this.budget.steps -= CHILD_STEPS * elements.length
-      return elements
+  /** The children of each side; none once the budget has run out. */
+  private children(sides: Changed): Sides<Children> {
+    const children = eachSide(sides, (side) => {
+      const own = side === undefined || this.budget.steps < 0 ? NO_CHILDREN : side.children()
+      this.budget.steps -= CHILD_STEPS * own.count
+      return own
     })
+    return this.budget.steps < 0 ? [NO_CHILDREN, NO_CHILDREN, NO_CHILDREN] : children
+  }
+
+  private elements(sides: Changed): Sides<readonly JsonNode[]> {
+    return eachSide(this.children(sides), (children) => children.nodes())
   }
 
   private elementTexts(sides: Changed): Sides<readonly string[]> {
@@ -206,8 +219,4 @@ class DocumentMerge {
 
 function areArrays([base, theirs, mine]: Changed): boolean {
   return theirs.isArray && mine.isArray && (base?.isArray ?? true)
-}
-
-function eachSide<From, To>([base, theirs, mine]: Sides<From>, to: (side: From) => To): Sides<To> {
-  return [to(base), to(theirs), to(mine)]
 }

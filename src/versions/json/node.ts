@@ -93,31 +93,90 @@ export class JsonNode {
 
   /** The elements of an array. */
   elements(): JsonNode[] {
-    const elements: JsonNode[] = []
-    this.visitChildren((child) => elements.push(child))
-    return elements
+    return this.children().nodes()
   }
 
   /** Calls `visit` for each member of an object, or with an empty name for each element. */
   visitChildren(visit: (child: JsonNode, name: string) => void): void {
-    const outline = this.outlined()
-    const { text, ends, following } = outline
-    const { isObject } = this
-    const close = this.start + this.text.length - 1
-    let next = this.number + 1
-    for (let at = this.start + 1; at < close;) {
-      const start = isObject ? endOfString(text, at) + 1 : at
-      const name = isObject ? stringOf(text.slice(at, start - 1)) : ''
-      const code = text.charCodeAt(start)
-      const isContainer = code === OPEN_OBJECT || code === OPEN_ARRAY
-      const end = isContainer ? ends[next]! : endOfScalar(text, start)
-      visit(new JsonNode(text.slice(start, end), outline, start, next), name)
-      if (isContainer) next = following[next]!
-      at = end + 1
-    }
+    const children = this.children()
+    for (let i = 0; i < children.count; i++) visit(children.node(i), children.name(i))
+  }
+
+  /** The members of an object or the elements of an array. */
+  children(): Children {
+    return new Children(this.outlined(), this.start, this.number)
   }
 
   private outlined(): Outline {
     return (this.outline ??= new Outline(this.text))
   }
 }
+
+/**
+ * The offsets of the children of an object or array. Names and nodes are made on demand, because a
+ * document can have 500,000 children of which an edit touches one.
+ */
+export class Children {
+  readonly count: number
+  /** The size of the parent's text, with each nested object or array counted as one byte. */
+  readonly ownBytes: number
+  private readonly isObject: boolean
+  private readonly outline: Outline
+  /** The offset of each child, including its name, and then the offset after the parent. */
+  private readonly starts: number[] = []
+  /** For each child, the number that it has in the outline if it is an object or array. */
+  private readonly numbers: number[] = []
+
+  constructor(outline: Outline, start: number, number: number) {
+    const { text, ends, following } = outline
+    const { starts, numbers } = this
+    const isObject = text.charCodeAt(start) === OPEN_OBJECT
+    const end = ends[number]!
+    let nestedBytes = 0
+    let next = number + 1
+    for (let at = start + 1; at < end - 1; at++) {
+      starts.push(at)
+      numbers.push(next)
+      if (isObject) at = endOfString(text, at) + 1
+      const code = text.charCodeAt(at)
+      if (code === OPEN_OBJECT || code === OPEN_ARRAY) {
+        nestedBytes += ends[next]! - at - 1
+        at = ends[next]!
+        next = following[next]!
+      } else at = endOfScalar(text, at)
+    }
+    starts.push(end)
+    this.count = numbers.length
+    this.ownBytes = end - start - nestedBytes
+    this.isObject = isObject
+    this.outline = outline
+  }
+
+  /** The name of a member; empty for an element. */
+  name(index: number): string {
+    if (!this.isObject) return ''
+    return stringOf(this.outline.text.slice(this.starts[index], this.valueStart(index) - 1))
+  }
+
+  node(index: number): JsonNode {
+    const start = this.valueStart(index)
+    const text = this.outline.text.slice(start, this.starts[index + 1]! - 1)
+    return new JsonNode(text, this.outline, start, this.numbers[index])
+  }
+
+  nodes(): JsonNode[] {
+    return this.numbers.map((_, index) => this.node(index))
+  }
+
+  /** The text of one or more consecutive children, with their names and the commas between them. */
+  text(from: number, to = from + 1): string {
+    return this.outline.text.slice(this.starts[from], this.starts[to]! - 1)
+  }
+
+  private valueStart(index: number): number {
+    const start = this.starts[index]!
+    return this.isObject ? endOfString(this.outline.text, start) + 1 : start
+  }
+}
+
+export const NO_CHILDREN = new JsonNode('{}').children()

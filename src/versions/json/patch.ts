@@ -7,13 +7,10 @@
  * txn/stored-messages.ts).
  */
 import type { EditRejection, EditResult } from '../edit.ts'
+import { Container, type Draft } from './container.ts'
 import { JsonNode } from './node.ts'
 import type { PatchStep } from './patch-steps.ts'
-import { arrayText, DEPTH_MAX, describePath, fitsInt64, integerOf, objectText } from './text.ts'
-
-/** A value while it is being edited: unchanged text, or an opened object or array. */
-type Draft = JsonNode | Container
-type Container = Map<string, Draft> | Draft[]
+import { DEPTH_MAX, describePath, fitsInt64, integerOf } from './text.ts'
 
 /**
  * The work that a patch may do, in bytes visited: this much, plus twice the document and the
@@ -22,7 +19,6 @@ type Container = Map<string, Draft> | Draft[]
 const SPARE_WORK_BYTES = 4 << 20
 /** Shifting this many array elements costs as much as visiting one byte. */
 const SHIFTS_PER_BYTE = 16
-const INDEX = /^(?:0|[1-9]\d{0,8})$/
 const EMPTY_ARRAY = new JsonNode('[]')
 
 /** Ends a patch early. It never leaves this file. */
@@ -76,16 +72,16 @@ class Editor {
   work = 0
   private readonly workMax: number
   /** Holds the document as its only member, so that the root is a place like any other. */
-  private readonly holder = new Map<string, Draft>()
+  private readonly holder = new Container(new JsonNode('{}'))
 
   constructor(text: string, workMax: number) {
     this.bytes = text.length
     this.workMax = workMax
-    this.holder.set('', new JsonNode(text))
+    this.holder.insert('', new JsonNode(text))
   }
 
   text(): string {
-    return textOf(this.holder.get('')!)
+    return this.holder.get('')!.text
   }
 
   apply({ op, path, from, value }: PatchStep): void {
@@ -121,12 +117,8 @@ class Editor {
     const draft = draftAt(place)
     if (!(draft instanceof JsonNode)) return draft
     if (!draft.isObject && !draft.isArray) return undefined
-    const opened = draft.isObject ? draft.members() : draft.elements()
-    let visited = draft.text.length
-    for (const child of opened.values()) {
-      if (child.isObject || child.isArray) visited -= child.text.length - 1
-    }
-    this.charge(visited)
+    const opened = new Container(draft)
+    this.charge(opened.ownBytes)
     setDraft(place, opened)
     return opened
   }
@@ -136,7 +128,7 @@ class Editor {
     const draft = draftAt(place)
     if (draft === undefined) throw failed(`${what} does not exist`)
     if (draft instanceof JsonNode) return draft
-    const node = new JsonNode(textOf(draft))
+    const node = new JsonNode(draft.text)
     this.charge(node.text.length)
     setDraft(place, node)
     return node
@@ -144,19 +136,15 @@ class Editor {
 
   private add(place: Place, node: JsonNode): void {
     const { parent, name } = place
-    if (parent instanceof Map && parent.has(name)) {
+    if (parent.isObject && !isMissingMember(place)) {
       this.replace(place, node)
       return
     }
-    this.bytes += node.text.length + framingBytes(place, sizeOf(parent))
-    if (parent instanceof Map) {
-      parent.set(name, node)
-      return
-    }
-    const index = name === '-' ? parent.length : indexOf(name)
-    if (!(index <= parent.length)) throw failed('the array has no such position')
-    this.charge(Math.floor((parent.length - index) / SHIFTS_PER_BYTE))
-    parent.splice(index, 0, node)
+    const index = parent.indexOf(name)
+    if (!(index <= parent.size)) throw failed('the array has no such position')
+    this.bytes += node.text.length + framingBytes(place, parent.size)
+    this.chargeShift(parent, index)
+    parent.insert(name, node)
   }
 
   private replace(place: Place, node: JsonNode): void {
@@ -166,12 +154,9 @@ class Editor {
 
   private remove(place: Place): void {
     const { parent, name } = place
-    this.bytes -= this.existing(place).text.length + framingBytes(place, sizeOf(parent) - 1)
-    if (parent instanceof Map) parent.delete(name)
-    else {
-      this.charge(Math.floor((parent.length - indexOf(name)) / SHIFTS_PER_BYTE))
-      parent.splice(indexOf(name), 1)
-    }
+    this.bytes -= this.existing(place).text.length + framingBytes(place, parent.size - 1)
+    this.chargeShift(parent, parent.indexOf(name))
+    parent.delete(name)
   }
 
   private increment(place: Place, by: bigint): void {
@@ -187,29 +172,32 @@ class Editor {
   private include(place: Place, node: JsonNode): void {
     if (isMissingMember(place)) this.add(place, EMPTY_ARRAY)
     const parent = this.closedElements(place)
-    if (!parent.some(({ text }) => text === node.text)) this.add({ parent, name: '-' }, node)
+    if (!parent.hasElement(node.text)) this.add({ parent, name: '-' }, node)
   }
 
   private exclude(place: Place, value: string): void {
     if (isMissingMember(place)) return
-    const elements = this.closedElements(place)
-    const kept = elements.filter(({ text }) => text !== value)
-    const removed = elements.length - kept.length
-    const commas = kept.length === 0 ? Math.max(0, removed - 1) : removed
+    const parent = this.closedElements(place)
+    const before = parent.size
+    parent.deleteElements(value)
+    const removed = before - parent.size
+    const commas = parent.size === 0 ? Math.max(0, removed - 1) : removed
     this.bytes -= removed * value.length + commas
-    setDraft(place, kept)
   }
 
   /** The opened array at a place, with every element as text. */
-  private closedElements(place: Place): JsonNode[] {
+  private closedElements(place: Place): Container {
     if (draftAt(place) === undefined) throw failed('the path does not exist')
     const parent = this.open(place)
-    if (!Array.isArray(parent)) throw new Failure('TYPE_MISMATCH', 'the value is not an array')
-    this.charge(parent.length)
-    parent.forEach((element, index) => {
-      if (!(element instanceof JsonNode)) this.existing({ parent, name: String(index) })
-    })
-    return parent as JsonNode[]
+    if (parent?.isObject !== false) throw new Failure('TYPE_MISMATCH', 'the value is not an array')
+    this.charge(parent.size)
+    for (const index of parent.opened()) this.existing({ parent, name: String(index) })
+    return parent
+  }
+
+  /** Objects are exempt: they have few enough members for 256 shifts to be cheap. */
+  private chargeShift({ isObject, size }: Container, index: number): void {
+    if (!isObject) this.charge(Math.floor((size - index) / SHIFTS_PER_BYTE))
   }
 
   private charge(bytes: number): void {
@@ -218,39 +206,21 @@ class Editor {
   }
 }
 
-function textOf(draft: Draft): string {
-  if (draft instanceof JsonNode) return draft.text
-  if (Array.isArray(draft)) return arrayText(draft.map(textOf))
-  const members = new Map<string, string>()
-  for (const [name, member] of draft) members.set(name, textOf(member))
-  return objectText(members)
-}
-
 function draftAt({ parent, name }: Place): Draft | undefined {
-  return parent instanceof Map ? parent.get(name) : parent[indexOf(name)]
+  return parent.get(name)
 }
 
 function setDraft({ parent, name }: Place, draft: Draft): void {
-  if (parent instanceof Map) parent.set(name, draft)
-  else parent[indexOf(name)] = draft
-}
-
-/** NaN if the name is not an array index. */
-function indexOf(name: string): number {
-  return INDEX.test(name) ? Number(name) : NaN
+  parent.set(name, draft)
 }
 
 function isMissingMember({ parent, name }: Place): boolean {
-  return parent instanceof Map && !parent.has(name)
-}
-
-function sizeOf(container: Container): number {
-  return container instanceof Map ? container.size : container.length
+  return parent.isObject && parent.get(name) === undefined
 }
 
 /** The bytes of a child's name, colon and comma. */
 function framingBytes({ parent, name }: Place, siblings: number): number {
-  return (parent instanceof Map ? JSON.stringify(name).length + 1 : 0) + (siblings > 0 ? 1 : 0)
+  return (parent.isObject ? JSON.stringify(name).length + 1 : 0) + (siblings > 0 ? 1 : 0)
 }
 
 function checkDepth(node: JsonNode, depth: number): JsonNode {

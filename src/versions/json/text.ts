@@ -59,10 +59,13 @@ export function stringOf(text: string): string {
   return text.includes('\\') ? (JSON.parse(text) as string) : text.slice(1, -1)
 }
 
-/** The canonical text of an object, given the canonical text of each member. */
-export function objectText(members: ReadonlyMap<string, string>): string {
-  const names = [...members.keys()].sort()
-  return `{${names.map((name) => `${JSON.stringify(name)}:${members.get(name)!}`).join(',')}}`
+export function memberText(name: string, value: string): string {
+  return `${JSON.stringify(name)}:${value}`
+}
+
+/** The canonical text of an object, given its members' text in the order of their names. */
+export function objectText(members: readonly string[]): string {
+  return `{${members.join(',')}}`
 }
 
 export function arrayText(elements: readonly string[]): string {
