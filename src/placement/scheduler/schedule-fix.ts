@@ -99,8 +99,8 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
 }
 
 /**
- * Whether a broken replica may be removed so that its own node receives a new one. A voter that only
- * lacks room still catches up once space is freed, so it stays unless its removal frees enough.
+ * Whether a broken replica may be removed so that its own node receives a new one. A voter that
+ * only lacks room catches up once space is freed, so it stays unless its removal frees enough.
  */
 function mayRebuildInPlace(
   shard: ShardId,
