@@ -1,22 +1,49 @@
 /** `kvctl lock` with real processes. */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Child } from './harness/child.ts'
+import { Child, type ChildOptions } from './harness/child.ts'
 import { useCluster } from './harness/cluster.ts'
+import { eventually } from './harness/eventually.ts'
 import { kvctlProgram } from './harness/program.ts'
 
 /** A shell with a child of its own. Both keep the output open, so `exit` waits for both. */
 const SHELL = ['sh', '-c', 'sleep 600 & echo started; wait']
 /** No pause of a busy machine loses a lock with this TTL. */
 const LONG = ['--ttl', '10m']
+/** Runs a program as a job of a shell. In an orphaned process group, SIGTSTP has no effect. */
+const AS_JOB = { wrapper: ['bash', '-c', 'set -m; "$@" & set +m; wait $!', 'bash'] }
+/** Prints the ids of kvctl, itself and its child, ignores SIGTERM, and reports each SIGCONT. */
+const REPORTER = `trap '' TERM; trap 'echo continued' CONT; sleep 600 & echo $PPID $$ $! started
+  while :; do wait; done`
+
+function isSuspended(pid: number): boolean {
+  const state = execFileSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' })
+  return state.trim().startsWith('T')
+}
+
+/** Suspends the kvctl that runs `REPORTER`, and returns the ids that it has printed. */
+async function suspend(job: Child, signal: NodeJS.Signals): Promise<number[]> {
+  await job.waitForOutput('started')
+  const pids = job.stdout.split(' ', 3).map(Number)
+  process.kill(pids[0]!, signal)
+  await eventually('kvctl and the command are suspended', () => pids.every(isSuspended))
+  return pids
+}
 
 describe('kvctl lock', () => {
   const cluster = useCluster()
-  const lock = (name: string, flags: readonly string[], command: readonly string[]) => {
+  const lock = (
+    name: string,
+    flags: readonly string[],
+    command: readonly string[],
+    options: ChildOptions = {},
+  ) => {
     const endpoints = ['--endpoints', cluster.current.endpoints.join()]
-    return new Child(kvctlProgram(), ['lock', name, ...endpoints, ...flags, '--', ...command])
+    const args = ['lock', name, ...endpoints, ...flags, '--', ...command]
+    return new Child(kvctlProgram(), args, options)
   }
 
   it('runs commands in turn, with their arguments, exit codes and increasing tokens', async () => {
@@ -57,6 +84,29 @@ describe('kvctl lock', () => {
     await (await cluster.current.connect()).delete('lock:lost')
     assert.equal((await holder.exit()).code, 4)
     assert.match(holder.stderr, /"lock:lost" is lost.*the command was stopped/)
+  })
+
+  it('suspends the command with itself, and continues it while the lock is held', async () => {
+    const job = lock('lock:suspended', LONG, ['sh', '-c', REPORTER], AS_JOB)
+    let pids: number[] = []
+    for (const signal of ['SIGTSTP', 'SIGTTIN', 'SIGTTOU', 'SIGTSTP'] as const) {
+      pids = await suspend(job, signal)
+      process.kill(pids[0]!, 'SIGCONT')
+      await eventually('kvctl and the command run', () => !pids.some(isSuspended))
+    }
+    await job.waitForOutput('continued')
+    process.kill(-pids[1]!, 'SIGKILL')
+    assert.equal((await job.exit()).code, 137)
+  })
+
+  it('kills a suspended command without continuing it if the lock has expired', async () => {
+    const job = lock('lock:expired', ['--ttl', '6s'], ['sh', '-c', REPORTER], AS_JOB)
+    const [kvctl] = await suspend(job, 'SIGTSTP')
+    assert.equal((await lock('lock:expired', LONG, ['true']).exit()).code, 0)
+    process.kill(kvctl!, 'SIGCONT')
+    assert.equal((await job.exit()).code, 4)
+    assert.match(job.stderr, /"lock:expired" is lost.*the command was stopped/)
+    assert.doesNotMatch(job.stdout, /continued/)
   })
 
   it('leaves no command behind when it is killed', async () => {

@@ -63,7 +63,7 @@ async function runLocked(
     throw new CliError(EXIT_CONFLICT, `the lock ${quoted(name)} is held by another client`)
   }
   try {
-    const code = await runUntilAborted(command, { RINGKV_LOCK_TOKEN: `${held.token}` }, held.signal)
+    const code = await runUntilAborted(command, { RINGKV_LOCK_TOKEN: `${held.token}` }, held)
     if (held.signal.aborted) {
       throw new CliError(EXIT_CONFLICT, `${messageOf(held.signal.reason)}; the command was stopped`)
     }

@@ -10,23 +10,32 @@ import { constants } from 'node:os'
 import { isatty } from 'node:tty'
 import { CliError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
+import type { HeldLock } from '../../../client/recipes/held-lock.ts'
 
 /** Milliseconds between SIGTERM and SIGKILL. It is less than the maximum clock skew. */
 const GRACE_MS = 1_000
 const FORWARDED = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const
 /** A terminal sends these to the whole foreground group. */
 const FROM_KEYBOARD: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
+/** The stop signals that a process can catch: Ctrl-Z, and terminal access from the background. */
+const SUSPENDING = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'] as const
+/** Milliseconds for an interactive command to restore its terminal before it gets SIGSTOP. */
+const RESTORE_MS = 200
 /** The exit codes of a shell. */
 const EXIT_NOT_EXECUTABLE = 126
 const EXIT_NO_PROGRAM = 127
 const EXIT_SIGNAL_BASE = 128
 
-/** Runs the command, stops it if `abort` fires, and returns its exit code. */
+/** A held lock. Reading `signal` checks the lease, also before an overdue timer has run. */
+type Lease = Pick<HeldLock, 'signal'>
+
+/** Runs the command, ends it if the lease is lost, and returns its exit code. */
 export async function runUntilAborted(
   [program, ...args]: readonly string[],
   variables: Readonly<Record<string, string>>,
-  abort: AbortSignal,
+  lease: Lease,
 ): Promise<number> {
+  const abort = lease.signal
   abort.throwIfAborted()
   const isInteractive = isatty(0)
   const env = { ...process.env, ...variables }
@@ -48,6 +57,7 @@ export async function runUntilAborted(
   }
   let dismissWatchdog: (() => void) | undefined
   for (const signal of FORWARDED) process.on(signal, forward)
+  const stopSharing = shareSuspension(lease, send, isInteractive ? RESTORE_MS : 0)
   abort.addEventListener('abort', stop)
   try {
     const child = spawn(program!, args, { stdio: 'inherit', env, detached: !isInteractive })
@@ -66,9 +76,44 @@ export async function runUntilAborted(
     throw new CliError(exit, `cannot run ${quoted(program!)}: ${why}`)
   } finally {
     dismissWatchdog?.()
+    stopSharing()
     clearTimeout(killer)
     abort.removeEventListener('abort', stop)
     for (const signal of FORWARDED) process.off(signal, forward)
+  }
+}
+
+/**
+ * Suspends the command whenever kvctl is suspended, since nothing renews the lock then. The command
+ * continues only if the lease has lasted. Returns the function that removes the handlers.
+ */
+function shareSuspension(
+  lease: Lease,
+  send: (signal: NodeJS.Signals) => void,
+  delayMs: number,
+): () => void {
+  let timer: NodeJS.Timeout | undefined
+  const cancel = (): void => clearTimeout(timer)
+  const schedule = (signal: NodeJS.Signals): void => {
+    cancel()
+    timer = setTimeout(suspend, delayMs, signal)
+  }
+  const suspend = (signal: NodeJS.Signals): void => {
+    // A command can ignore the other stop signals, and does in a session of its own.
+    send('SIGSTOP')
+    // Without a handler, `kill` returns after SIGCONT. It returns at once in an orphaned process
+    // group, which no shell would continue.
+    process.off(signal, schedule)
+    process.kill(process.pid, signal)
+    process.on(signal, schedule)
+    if (!lease.signal.aborted) send('SIGCONT')
+  }
+  for (const signal of SUSPENDING) process.on(signal, schedule)
+  process.on('SIGCONT', cancel)
+  return () => {
+    cancel()
+    for (const signal of SUSPENDING) process.off(signal, schedule)
+    process.off('SIGCONT', cancel)
   }
 }
 
