@@ -64,6 +64,22 @@ describe('the edit loop', () => {
     assert.deepEqual([lost.outcome, lost.context], ['LOST', undefined])
   })
 
+  it("returns no context of another writer's version for a replayed edit or its retry", async () => {
+    const ada = cluster.client(1)
+    const ownDots = [cluster.node(1).node.clock.peek()]
+    const put = { key: Buffer.from('replayed'), value: { string: 'mine' }, ownDots }
+    const send = async (header: ReturnType<typeof ada.header>) =>
+      (await run(ada.ask({ put: { ...put, header } }))).written!
+    assert((await send(ada.header())).context!.length > 0)
+    const theirs = await run(bob.put('replayed', 'theirs'))
+    // The first request is deduplicated by its own dot, and the second by its operation id.
+    const header = ada.header()
+    for (const { timestamp, context } of [await send(header), await send(header)]) {
+      assert.deepEqual([timestamp, context!.length], [theirs.timestamp, 0])
+    }
+    assert.equal(await valueOf('replayed'), 'theirs')
+  })
+
   it('returns contexts from a transaction on request, for the last write of each key', async () => {
     const keys = [...keysOfShards(cluster, 'last').values()]
     const then = [keys[0]!, ...keys].map((key) => ({ op: 'put', key, value: 'a' }) as const)
@@ -112,6 +128,21 @@ describe('the edit loop', () => {
       assert.deepEqual(await valueOf(key), { ada: 1, bob: 1 })
     })
   }
+
+  it('merges an offline put onto a key that was not fetched for an object, but not a list', async () => {
+    const wallMicros = () => cluster.node(1).node.clock.peek()
+    const putOffline = (key: string, value: object) => {
+      const session = new OfflineSession({ actor: 'ada', wallMicros })
+      session.put(key, value)
+      return session.commit(kv)
+    }
+    await run(bob.put('unfetched list', ['a']))
+    const [conflict] = await sdk.conflictsOf(putOffline('unfetched list', ['a', 'b']))
+    assert.deepEqual([conflict!.reason, await valueOf('unfetched list')], ['INCOMPATIBLE', ['a']])
+    await run(bob.put('unfetched object', { bob: 1 }))
+    await run(putOffline('unfetched object', { ada: 1 }))
+    assert.deepEqual(await valueOf('unfetched object'), { ada: 1, bob: 1 })
+  })
 
   it('rejects a second creation of another type, and the context of another missing key', async () => {
     for (const [theirs, mine] of [

@@ -89,6 +89,21 @@ describe('documents in a shard', () => {
     }
   })
 
+  for (const [policy, kind] of [
+    ['abort', 'CONFLICT'],
+    ['lww', 'written'],
+  ] as const) {
+    it(`count no conflict under the policy ${policy}, which parses nothing`, () => {
+      shard.one(single(put('doc', doc(MILLION))))
+      const stale = put('doc', doc(MILLION), { context: NOTHING, policy })
+      const kinds = shard.run(...times(6, () => single(stale))).map(kindOf)
+      assert.deepEqual(
+        kinds,
+        times(6, () => kind),
+      )
+    })
+  }
+
   it('are deferred alike by a follower that has cached nothing', () => {
     shard.one(single(put('doc', doc(MILLION))))
     shard.run(...times(8, () => single(patch())))
