@@ -87,6 +87,24 @@ describe('an offline session', () => {
     cluster.assertHealthy()
   })
 
+  it('keeps its edits if their merges parse more than a transaction may', async () => {
+    await start(1)
+    // One shard parses three versions of each: 9 MB, for a commit of 3 MB.
+    const keys = ['{large}:1', '{large}:2', '{large}:3']
+    const pad = 'x'.repeat(1_000_000)
+    for (const key of keys) await waitFor(home.put(key, { pad }))
+    const edits = await session(...keys)
+    for (const key of keys) {
+      edits.mergePatch(key, { mine: 1 })
+      await waitFor(home.mergePatch(key, { theirs: 1 }, { omitValue: true }))
+    }
+    assert.equal((await sdk.errorOf(edits.commit(line))).code, 'TXN_TOO_LARGE')
+    assert.equal(edits.pending.length, 3)
+    await waitFor(edits.redo(line, keys))
+    await waitFor(edits.commit(line))
+    for (const key of keys) assert.deepEqual(await stored(key), { pad, mine: 1, theirs: 1 })
+  })
+
   it('aborts entirely if a key cannot be merged, and explains each such key', async () => {
     await start()
     const [first, second, third] = [...keysOfShards(cluster).values()]
