@@ -87,7 +87,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'rejected-merge-is-free',
       rule: 'a rejected merge counts toward the parse budget',
       where: 'src/shard/evaluation/evaluate-operation.ts',
-      find: 'context.parsedBytes += parsedBytesOf(explanation)',
+      find: 'context.parsedBytes += parsedBytesOf(explanation, policy)',
       put: '',
       caughtBy: { tests: [SHARD] },
     },
