@@ -35,7 +35,7 @@ export class Declarations {
   }
 
   /** The symbol that documented-types.ts exports under this name. */
-  symbol(name: 'Sdk' | 'ClusterSettings'): ts.Symbol {
+  symbol(name: 'Sdk' | 'Testing' | 'ClusterSettings'): ts.Symbol {
     return resolved(this.checker, this.checker.tryGetMemberInModuleExports(name, this.root)!)
   }
 

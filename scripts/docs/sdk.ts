@@ -23,6 +23,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   'Work queues': ['WorkQueue', 'Job'],
   'Offline edits': ['OfflineSession'],
   Administration: ['RingKvAdmin'],
+  Testing: ['startTestCluster', 'TestCluster', 'TestClusterOptions'],
 }
 
 /** The variable that stands for an instance of each class in method headings. */
@@ -94,7 +95,8 @@ class SdkWriter {
     this.page = page
     this.declarations = declarations
     this.checker = declarations.checker
-    for (const exported of this.checker.getExportsOfModule(declarations.symbol('Sdk'))) {
+    const modules = [declarations.symbol('Sdk'), declarations.symbol('Testing')]
+    for (const exported of modules.flatMap((each) => this.checker.getExportsOfModule(each))) {
       const symbol = resolved(this.checker, exported)
       this.symbols.set(exported.name, symbol)
       this.exportedNames.set(symbol.name, exported.name)

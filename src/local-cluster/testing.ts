@@ -38,6 +38,7 @@ const NOT_INHERITED = /^(RINGKV_|KVD_|NODE_OPTIONS$|NOTIFY_SOCKET$)/
 /**
  * Starts a new, empty cluster on free loopback ports, with its data in a temporary directory.
  * Resolves when it serves reads and writes. Any number of clusters can run at the same time.
+ * Import it from `ringkv/testing`.
  * @throws `TypeError` for an unknown or invalid option.
  */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
