@@ -176,11 +176,11 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
   }
   const base = mergeBaseOf(input, seen, missed)
   // Two lists merge only if the writer read the key as missing. A blind put would double the list.
-  const mayMergeCreations = seen.context.isAbsent === true || incoming.value?.type === 'json'
+  const mergesCreations = seen.context.isAbsent === true || incoming.value?.type === 'json'
   const resolution = resolveConflict(policy, base, head, mine, {
     valueByteLimit: input.valueByteLimit,
     checksMoves: input.legacyMerge !== true,
-    mergesCreations: input.mergesCreations === true && mayMergeCreations,
+    mergesCreations,
     paths: incoming.mergeRules,
   })
   switch (resolution.kind) {

@@ -40,8 +40,6 @@ export interface WriteInput {
    * incoming expiry even if the writer did not change it.
    */
   readonly legacyMerge?: boolean
-  /** Set for log entries from evaluation version 5 on: two new lists or documents are merged. */
-  readonly mergesCreations?: boolean
   /** Timestamp of the new version. It must be above the head's. */
   readonly writeTimestamp: Timestamp
   /** The shard's incarnation. */

@@ -196,9 +196,12 @@ describe('documents in a shard', () => {
     it('two creations of a list conflict', () => {
       shard.one(single(put('doc', list('a'))))
       const offline = put('doc', list('b'), { ownDots: [shard.now] })
-      assert.equal(kindOf(shard.one(single(offline))), 'CONFLICT')
+      const created = put('doc', list('b'), { context: NOTHING })
+      const kinds = () => [offline, created].map((each) => kindOf(shard.one(single(each))))
+      assert.deepEqual(kinds(), ['CONFLICT', 'CONFLICT'])
+      // From version 5 on, they merge if the writer has read the key as missing.
       shard.batchFields = {}
-      assert.equal(kindOf(shard.one(single(offline))), 'written')
+      assert.deepEqual(kinds(), ['CONFLICT', 'written'])
     })
   })
 })

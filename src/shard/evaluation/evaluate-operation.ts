@@ -180,7 +180,6 @@ export function evaluateCompared(
     incoming,
     policy,
     legacyMerge: batch.evaluationVersion < CORRECTED_MERGES_SINCE,
-    mergesCreations: batch.evaluationVersion >= DOCUMENTS_SINCE,
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.

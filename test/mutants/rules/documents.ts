@@ -143,8 +143,8 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'creations-merge-too-early',
       rule: 'two creations conflict while older replicas may apply the entry',
       where: 'src/shard/evaluation/evaluate-operation.ts',
-      find: 'mergesCreations: batch.evaluationVersion >= DOCUMENTS_SINCE',
-      put: 'mergesCreations: true',
+      find: 'decoded?.isAbsent && evaluationVersion < DOCUMENTS_SINCE',
+      put: 'false',
       caughtBy: { tests: [SHARD] },
     },
     {
