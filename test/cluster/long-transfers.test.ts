@@ -1,5 +1,7 @@
 /** A replica move whose snapshot takes long relative to the log's budget, or does not fit. */
 import assert from 'node:assert/strict'
+import { RELEASE } from '../../src/base/release.ts'
+import { releaseAt } from './rig/releases.ts'
 import { RigAdmin } from './rig/rig-admin.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
@@ -11,8 +13,8 @@ const SETTINGS = {
 const VALUE = 'x'.repeat(2 ** 15)
 
 /** A shard of 1 MiB, whose snapshot takes eight seconds, and a node that has no replica of it. */
-async function loaded(seed: number) {
-  const cluster = await RigCluster.started({ nodes: 4, seed, settings: SETTINGS })
+async function loaded(seed: number, release = RELEASE) {
+  const cluster = await RigCluster.started({ nodes: 4, seed, release, settings: SETTINGS })
   const shard = cluster.shards[0]!
   const { node: leader, replica } = cluster.leader(shard)
   const client = cluster.client(leader.id)
@@ -29,6 +31,21 @@ async function loaded(seed: number) {
     isMoved: () => holders().some(({ node, role }) => node === target.id && role === 'voter'),
     tasks: async () => JSON.stringify(await cluster.waitFor(admin.listTasks())),
   }
+}
+
+/** Such a shard with a voter that is behind the leader's log and has no room for the snapshot. */
+async function withFullVoter(seed: number, release = RELEASE) {
+  const rig = await loaded(seed, release)
+  const { cluster, shard, leader, source, client } = rig
+  const voter = cluster.node(source.node)
+  const last = voter.directory.raftLog.shard(shard).lastIndex()
+  cluster.crash(voter.id)
+  for (let i = 0; i < 16; i++) await cluster.waitFor(client.put('hot', VALUE))
+  const log = leader.directory.raftLog.shard(shard)
+  await cluster.time.until(() => log.firstIndex() > last + 1, 'the log is behind the voter')
+  voter.leaveFree(2 ** 20)
+  await cluster.start(voter.id)
+  return { ...rig, voter }
 }
 
 describe('a long snapshot transfer', () => {
@@ -107,15 +124,7 @@ describe('a long snapshot transfer', () => {
   })
 
   it('that does not fit on a lagging voter makes placement replace the voter', async () => {
-    const { cluster, shard, leader, replica, source, client, isMoved } = await loaded(5)
-    const voter = cluster.node(source.node)
-    const last = voter.directory.raftLog.shard(shard).lastIndex()
-    cluster.crash(voter.id)
-    for (let i = 0; i < 16; i++) await cluster.waitFor(client.put('hot', VALUE))
-    const log = leader.directory.raftLog.shard(shard)
-    await cluster.time.until(() => log.firstIndex() > last + 1, 'the log is behind the voter')
-    voter.leaveFree(2 ** 20)
-    await cluster.start(voter.id)
+    const { cluster, shard, replica, voter, isMoved } = await withFullVoter(5)
     await cluster.time.pass(290_000)
     assert(!isMoved())
     await cluster.time.until(isMoved, 'the replacement', 90_000)
@@ -123,5 +132,13 @@ describe('a long snapshot transfer', () => {
     await cluster.time.until(isGone, 'the removal of the voter')
     await cluster.assertEqualReplicas(shard)
     cluster.assertHealthy()
+  })
+
+  it('that does not fit on a lagging voter raises no alarm below cluster version 9', async () => {
+    const { cluster, leader, isMoved } = await withFullVoter(5, releaseAt(8))
+    await cluster.time.pass(340_000)
+    assert.equal(leader.node.store.snapshots.alarms().length, 1)
+    assert.deepEqual(leader.node.store.alarms(), [])
+    assert(!isMoved())
   })
 })

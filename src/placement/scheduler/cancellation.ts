@@ -5,12 +5,12 @@
  * its quorum, whose operator also occupies a snapshot slot that other shards need.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { isCopying, isMoreUrgent, mayCancel, type Operator } from '../state/operator.ts'
+import { isMoreUrgent, mayCancel, type Operator } from '../state/operator.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 import type { Observations } from './observations.ts'
 import type { RoundContext } from './round.ts'
-import { NO_ROOM_NOTE } from './waiting.ts'
+import { refusedTargetOf } from './waiting.ts'
 
 /**
  * Why the operator should be cancelled; undefined if it should continue.
@@ -65,21 +65,26 @@ export function cancellationReason(
  */
 export function retargetReason(
   operator: Operator,
-  { shards, targets, bytesOf }: RoundContext,
+  { shards, targets, backoff, bytesOf }: RoundContext,
 ): string | undefined {
-  const { action, reason, shard, note } = operator
+  const { action, reason, shard } = operator
   if (action.kind !== 'replace' || !isMoreUrgent(reason, 'asked')) return undefined
-  if (!isCopying(operator) || !note.startsWith(NO_ROOM_NOTE)) return undefined
+  if (refusedTargetOf(operator) === undefined) return undefined
   const descriptor = shards.byShard(shard)
   if (descriptor === undefined || !mayCancel(operator, descriptor)) return undefined
-  // The full target remains a candidate, so that no failure domain is relaxed to avoid it.
+  // The full target is refused rather than excluded, so that no failure domain is relaxed.
   const present = descriptor.replicas.filter(({ node }) => node !== action.add)
   const staying = present.filter(({ replica }) => replica !== action.remove)
   const target = targets.choose(
     staying.map(({ node }) => node),
     present.map(({ node }) => node),
-    { strict: reason === 'domains', preferWaiting: false, bytes: bytesOf(shard) },
+    {
+      strict: reason === 'domains',
+      preferWaiting: false,
+      bytes: bytesOf(shard),
+      refused: backoff.refusedTargets(shard),
+    },
   )
-  const hasOther = target.kind === 'busy' || (target.kind === 'node' && target.node !== action.add)
+  const hasOther = target.kind === 'busy' || target.kind === 'node'
   return hasOther ? `node ${action.add} has no room for the replica` : undefined
 }

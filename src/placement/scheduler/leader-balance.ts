@@ -83,7 +83,9 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   const move = (shard: ShardId, from: NodeId, load: number, mustLeave: boolean): boolean => {
     const descriptor = busy.has(shard) ? undefined : shards.byShard(shard)
     if (descriptor === undefined || isJointMembership(descriptor)) return false
-    const to = successorOf(descriptor, from, load, observations.broken.get(shard) ?? [], leading)
+    const { broken, withoutRoom } = observations
+    const unfit = [...(broken.get(shard) ?? []), ...(withoutRoom?.get(shard) ?? [])]
+    const to = successorOf(descriptor, from, load, unfit, leading)
     if (to === undefined || !(mustLeave || leading.helps(load, from, to.node))) return false
     leading.move(load, from, to.node)
     budget[kindOf(load)]--

@@ -64,7 +64,10 @@ export interface Observations {
   readonly nodes: ReadonlyMap<NodeId, NodeReport>
   /** Replicas that have a log but no state, failed a consistency check, or cannot catch up. */
   readonly broken: ReadonlyMap<ShardId, readonly ReplicaId[]>
-  /** The broken replicas that are intact, but lag and have no room for their snapshot. */
+  /**
+   * Voters that lag and have no room for their snapshot. `broken` omits them while their shard has
+   * more urgent work.
+   */
   readonly withoutRoom?: Observations['broken']
   readonly maintenance: readonly Maintenance[]
 }
@@ -76,34 +79,50 @@ interface Alarm {
   readonly kind?: string
 }
 
+/** The alarms in each node's latest status report. */
+type ReportedAlarms = readonly (readonly [NodeId, readonly Alarm[]])[]
+
+/** The replicas to repair. */
+export function brokenReplicas(view: ClusterView, alarms: ReportedAlarms): Observations['broken'] {
+  const broken = replicasNamedBy(view, alarms, (alarm) => !isWithoutRoom(alarm))
+  for (const [shard, lagging] of replicasWithoutRoom(view, alarms)) {
+    // Replacing a lagging voter may be impossible, and must not hold up a repair or a drain.
+    if (broken.has(shard) || hasLeavingVoter(view, view.shards.byShard(shard)!)) continue
+    broken.set(shard, [...lagging])
+  }
+  return broken
+}
+
+/** The value of `Observations.withoutRoom`. */
+export function replicasWithoutRoom(
+  view: ClusterView,
+  alarms: ReportedAlarms,
+): Observations['broken'] {
+  return replicasNamedBy(view, alarms, isWithoutRoom)
+}
+
 /** Whether the alarm is about a lagging voter that has no room for its snapshot. */
-export function isWithoutRoom({ kind }: Alarm): boolean {
+function isWithoutRoom({ kind }: Alarm): boolean {
   return kind === 'catching-up'
 }
 
-/**
- * @param alarms the alarms in each node's latest status report
- * @param counts selects the alarms to consider
- */
-export function brokenReplicas(
+/** @param counts selects the alarms to consider */
+function replicasNamedBy(
   view: ClusterView,
-  alarms: Iterable<readonly [NodeId, readonly Alarm[]]>,
-  counts: (alarm: Alarm) => boolean = () => true,
-): Observations['broken'] {
-  const broken = new Map<ShardId, ReplicaId[]>()
+  alarms: ReportedAlarms,
+  counts: (alarm: Alarm) => boolean,
+): Map<ShardId, ReplicaId[]> {
+  const named = new Map<ShardId, ReplicaId[]>()
   for (const [reporter, reported] of alarms) {
     // The last report of a node that is not up may be outdated.
     if (view.node(reporter)?.liveness !== 'up') continue
-    for (const alarm of reported.filter(counts)) {
-      const { shard, node } = alarm
+    for (const { shard, node } of reported.filter(counts)) {
       const descriptor = view.shards.byShard(shard)
-      // Replacing a lagging voter may be impossible, and must not hold up a repair or a drain.
-      if (descriptor && isWithoutRoom(alarm) && hasLeavingVoter(view, descriptor)) continue
       const place = descriptor && node !== 0 ? replicaOn(descriptor, node) : undefined
-      if (place !== undefined) broken.set(shard, [...(broken.get(shard) ?? []), place.replica])
+      if (place !== undefined) named.set(shard, [...(named.get(shard) ?? []), place.replica])
     }
   }
-  return broken
+  return named
 }
 
 /** Whether a voter's node is down, draining or removed. */

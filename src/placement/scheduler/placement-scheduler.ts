@@ -89,6 +89,7 @@ export class PlacementScheduler {
     const hosts = new ReplicaHosts(nodes, observations, replicas, enforcedRule(view, replicas))
     const running = operators.filter(({ state }) => state === 'running')
     this.backoff.observe(operators)
+    this.backoff.observeRefusals(running, now)
     const { irregular, loads } = scanShards(shards, hosts, observations.broken)
     const limiter = new OperatorLimiter(DEFAULT_OPERATOR_LIMITS, running, observations.shards)
     const targets = new TargetSelector(hosts, loads.slice(), shards.size, replicas, (node) => {

@@ -44,6 +44,8 @@ export interface TargetPolicy {
   readonly preferWaiting: boolean
   /** The size of the replica; default 0. */
   readonly bytes?: number
+  /** Nodes that count as having no space for the replica, whatever they report. */
+  readonly refused?: readonly NodeId[]
 }
 
 export class TargetSelector {
@@ -90,6 +92,7 @@ export class TargetSelector {
    */
   choose(staying: readonly NodeId[], excluded: readonly NodeId[], policy: TargetPolicy): Target {
     const { list, domains, rule } = this.hosts
+    const { bytes = 0, refused = [] } = policy
     const indexes = this.indexesOf(staying)
     const least = policy.strict || rule !== undefined ? domains.limits.length : 0
     for (let levels = domains.limits.length; levels >= least; levels--) {
@@ -102,7 +105,7 @@ export class TargetSelector {
         // Unlike `domains`, the rule also counts replicas on nodes that are down or draining.
         if (rule?.conflict(staying, id) !== undefined) continue
         if (!this.hosts.acceptsReplicas(id)) closed = index
-        else if (this.fits(policy.bytes ?? 0, id)) suitable.push(index)
+        else if (this.fits(bytes, id) && !refused.includes(id)) suitable.push(index)
         else small = index
       }
       if (suitable.length > 0) return this.chooseAmong(suitable, indexes, policy)

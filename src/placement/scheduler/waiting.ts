@@ -1,7 +1,7 @@
 /** The reasons, shown to administrators, why scheduled work is not progressing. */
-import type { ShardId } from '../../base/ids.ts'
+import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Operator, OperatorReason } from '../state/operator.ts'
-import { currentStep } from '../state/operator.ts'
+import { currentStep, isCopying } from '../state/operator.ts'
 
 export type WaitingCode =
   /** A new replica is receiving data. Detail: progress as `done/total`. */
@@ -39,6 +39,13 @@ export interface Waiting {
 
 /** How the note of a shard's leader begins while a snapshot does not fit on the follower's disk. */
 export const NO_ROOM_NOTE = 'the snapshot needs'
+
+/** The operator's target, if its snapshot is being refused for lack of space. */
+export function refusedTargetOf(operator: Operator): NodeId | undefined {
+  const { action, note } = operator
+  if (action.kind !== 'replace' || action.add === 0) return undefined
+  return isCopying(operator) && note.startsWith(NO_ROOM_NOTE) ? action.add : undefined
+}
 
 /** What a running operator is waiting for. */
 export function waitingFor(operator: Operator): Waiting {

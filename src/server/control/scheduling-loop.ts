@@ -14,7 +14,7 @@ import {
 import {
   brokenReplicas,
   freeBytesOf,
-  isWithoutRoom,
+  replicasWithoutRoom,
   type NodeReport,
   type Observations,
   type ShardReport,
@@ -208,7 +208,7 @@ export class SchedulingLoop {
     }
     const alarms = [...reports.nodes].map(([node, reported]) => [node, reported.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)
-    const withoutRoom = brokenReplicas(machine.view, alarms, isWithoutRoom)
+    const withoutRoom = replicasWithoutRoom(machine.view, alarms)
     return { shards: this.shardReports(), nodes, broken, withoutRoom, maintenance }
   }
 }

@@ -14,6 +14,11 @@ import { followerKey } from './catch-ups.ts'
  * compactions take space only temporarily.
  */
 const ALARM_AFTER_MS = 300_000
+/**
+ * How long a refusal is valid, in milliseconds. A follower without room is refused about every 11
+ * seconds. One that has stopped asking may be down, and may have room when it returns.
+ */
+const VALID_MS = 30_000
 
 interface Refusal {
   readonly shard: ShardId
@@ -21,6 +26,8 @@ interface Refusal {
   readonly text: string
   /** Monotonic time of the first of the consecutive refusals, in milliseconds. */
   readonly sinceMs: number
+  /** Monotonic time of the latest refusal, in milliseconds. */
+  readonly latestMs: number
 }
 
 type LeaderView = Pick<RawNode, 'isLeader' | 'progress'>
@@ -41,9 +48,11 @@ export class Refusals {
   /** @param text why the follower's request was refused; empty = it was accepted */
   record(shard: ShardId, to: ReplicaId, text: string): void {
     const key = followerKey(shard, to)
-    const sinceMs = this.refusals.get(key)?.sinceMs ?? this.clock.monotonicMs()
+    const latestMs = this.clock.monotonicMs()
+    const earlier = this.refusals.get(key)
+    const sinceMs = earlier !== undefined && this.isValid(earlier) ? earlier.sinceMs : latestMs
     if (text === '') this.refusals.delete(key)
-    else this.refusals.set(key, { shard, to, text, sinceMs })
+    else this.refusals.set(key, { shard, to, text, sinceMs, latestMs })
   }
 
   /** Why the follower's latest request was refused; empty if it was not. */
@@ -63,11 +72,16 @@ export class Refusals {
   /** @param nodeOfVoter undefined if the replica is not a voter */
   alarms(nodeOfVoter: (shard: ShardId, to: ReplicaId) => NodeId | undefined): ReplicaAlarm[] {
     const nowMs = this.clock.monotonicMs()
-    return [...this.refusals.values()].flatMap(({ shard, to, text, sinceMs }) => {
+    const valid = [...this.refusals.values()].filter((refusal) => this.isValid(refusal))
+    return valid.flatMap(({ shard, to, text, sinceMs }) => {
       const node = nodeOfVoter(shard, to)
       if (node === undefined || nowMs - sinceMs < ALARM_AFTER_MS) return []
       const problem = `node ${node} cannot catch up in shard ${shard}: ${text}`
       return [{ kind: 'catching-up', shard, node, text: problem } as const]
     })
+  }
+
+  private isValid({ latestMs }: Refusal): boolean {
+    return this.clock.monotonicMs() - latestMs <= VALID_MS
   }
 }

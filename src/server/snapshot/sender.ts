@@ -197,15 +197,17 @@ export class SnapshotSender implements OutgoingSnapshots {
       const message = `shard ${shard} was just created by a split and is still copying its garbage lists`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
+    const resumed = this.resumable(offer, resume)
+    const firstChunk = resumed === undefined ? 0 : resume!.chunks
+    const totalBytes = snapshotBytes(machine.usage())
+    // The room is checked even while all slots are in use. Otherwise the transfers that replace
+    // voters without room would let their alarms expire, and placement would cancel them.
+    this.checkRoom(offer, totalBytes - (resumed?.offsetOf(firstChunk) ?? 0), request)
     this.abortDeposedTransfers()
     if (this.sending.size >= this.options.concurrentMax) {
       const message = `${this.sending.size} snapshots are already being sent`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
-    const resumed = this.resumable(offer, resume)
-    const firstChunk = resumed === undefined ? 0 : resume!.chunks
-    const totalBytes = snapshotBytes(machine.usage())
-    this.checkRoom(offer, totalBytes - (resumed?.offsetOf(firstChunk) ?? 0), request)
     this.retained.delete(followerKey(shard, to))
     offer.fetching = true
     this.sending.add(offer)

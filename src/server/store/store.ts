@@ -54,6 +54,12 @@ import { PlacementLifecycle, type PlacementLifecycleOptions } from './placement-
 import { ReplicaRemoval } from './replica-removal.ts'
 import { Replicas } from './replicas.ts'
 
+/**
+ * The first cluster version with alarms for voters without room. An older placement leader would
+ * take such a voter for damaged and remove it.
+ */
+const NO_ROOM_ALARMS_SINCE = 9
+
 export interface StoreDependencies {
   readonly peers: Pick<Peers, 'clock' | 'isLive' | 'isUnresponsive'>
   readonly driver: RaftDriver
@@ -231,7 +237,9 @@ export class Store extends Replicas implements ReplicaOwner {
 
   /** Alarms for local replicas that have lost their state, and followers that cannot catch up. */
   alarms(): ReplicaAlarm[] {
-    return [...this.lifecycle.alarms(), ...this.snapshots.alarms()]
+    const version = this.options.cluster.view.clusterVersion.number
+    const withoutRoom = version < NO_ROOM_ALARMS_SINCE ? [] : this.snapshots.alarms()
+    return [...this.lifecycle.alarms(), ...withoutRoom]
   }
 
   /** Reports local changes that the map lacks, and removes the replicas that it no longer lists. */

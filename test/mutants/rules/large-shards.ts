@@ -4,6 +4,7 @@ import type { MutantGroup } from '../mutant.ts'
 const SENDER = 'test/server/snapshot/sender.test.ts'
 const TRANSFER_LOG = 'test/server/snapshot/transfer-log.test.ts'
 const TRUNCATOR = 'test/server/multiraft/log-truncator.test.ts'
+const SCHEDULER = 'test/placement/scheduler/large-clusters.test.ts'
 const RESUME = 'test/cluster/replica-check-resume.test.ts'
 
 export const LARGE_SHARDS: MutantGroup = {
@@ -64,6 +65,30 @@ export const LARGE_SHARDS: MutantGroup = {
       find: 'bytes > roomBytes ?',
       put: 'bytes < 0 ?',
       caughtBy: { tests: [SENDER] },
+    },
+    {
+      name: 'stale-refusal-replaces-voter',
+      rule: 'only a voter that is still being refused is reported as having no room',
+      where: 'src/server/snapshot/refusals.ts',
+      find: 'latestMs <= VALID_MS',
+      put: 'latestMs <= VALID_MS + Infinity',
+      caughtBy: { tests: [SENDER] },
+    },
+    {
+      name: 'voter-without-room-dropped',
+      rule: 'a voter without room for its snapshot is never rebuilt in place',
+      where: 'src/placement/scheduler/schedule-fix.ts',
+      find: 'isBroken && observations.withoutRoom',
+      put: 'shard < 0 && isBroken && observations.withoutRoom',
+      caughtBy: { tests: [SCHEDULER] },
+    },
+    {
+      name: 'quorum-left-to-voter-without-room',
+      rule: 'no replica is removed if the quorum would then need a voter without room',
+      where: 'src/placement/scheduler/schedule-fix.ts',
+      find: 'able.length * 2 <= staying.length',
+      put: 'able.length * 2 < staying.length',
+      caughtBy: { tests: [SCHEDULER] },
     },
     {
       name: 'resumed-transfer-skips-rows',

@@ -3,8 +3,8 @@ import { nodeId, shardId, timestamp, token } from '../../../src/base/ids.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import {
   brokenReplicas,
-  isWithoutRoom,
   NOTHING_OBSERVED,
+  replicasWithoutRoom,
 } from '../../../src/placement/scheduler/observations.ts'
 import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
 import { noRoomText } from '../../../src/server/snapshot/disk-room.ts'
@@ -132,6 +132,54 @@ describe('the target of a repair', () => {
     })
   }
 
+  /** A repair whose snapshot was refused on node 4, although that node reports enough space. */
+  function refusedRepair() {
+    const machine = cluster(9, 36)
+    dies(machine, 1)
+    const scheduler = new PlacementScheduler()
+    // No other shard fits anywhere, or splits.
+    const shards = sizes(machine, 1000 * GIB)
+    for (const report of shards.values()) report.byteMiddle = undefined
+    shards.get(shardId(1)).bytes = 200 * MIB
+    const decideAt = (second: number, free: Record<number, number>) => {
+      const result = decide(machine, { shards, nodes: disks(free) }, scheduler, second)
+      for (const command of result.commands) send(machine, command)
+      return result
+    }
+    assert.deepEqual(targetsOf(decideAt(1, { 4: 300 * MIB, 7: GIB })), [4])
+    const operator = machine.operators().at(-1).id
+    for (const report of [
+      { step: 0, result: 'finished', note: '', progress: { done: 0, total: 0 } },
+      {
+        step: 1,
+        result: 'working',
+        note: noRoomText(200 * MIB, 0),
+        progress: { done: 0, total: 0 },
+      },
+    ]) {
+      send(machine, { kind: 'operator-advance', at: 1, operator, report })
+    }
+    return decideAt
+  }
+
+  for (const reported of [300 * MIB, GIB]) {
+    it(`is not the node that was just refused, which reports ${reported / MIB} MiB`, () => {
+      const decideAt = refusedRepair()
+      const free = { 4: reported, 7: GIB }
+      assert.equal(decideAt(2, free).commands[0]?.kind, 'operator-cancel')
+      assert.deepEqual(targetsOf(decideAt(3, free)), [7])
+    })
+  }
+
+  it('is a refused node again after three minutes, if no other has room', () => {
+    const decideAt = refusedRepair()
+    assert.deepEqual(decideAt(2, { 4: GIB, 7: 0 }).commands, [])
+    assert.equal(decideAt(600, { 4: GIB, 7: GIB }).commands[0]?.kind, 'operator-cancel')
+    const { commands, waiting } = decideAt(779, { 4: GIB, 7: 0 })
+    assert.deepEqual([commands, waiting[0].shard, waiting[0].code], [[], 1, 'NO_SPACE'])
+    assert.deepEqual(targetsOf(decideAt(780, { 4: GIB, 7: 0 })), [4])
+  })
+
   it('is a peer of the other replicas while the scatter width is bounded', () => {
     const targets = (scatterWidth: number) => {
       const machine = cluster(24, 400)
@@ -146,17 +194,24 @@ describe('the target of a repair', () => {
 })
 
 describe('a lagging voter without room for its snapshot', () => {
-  /** The requests for the first shard, whose snapshot is 100 MiB larger than a replica. */
-  function requestsFor(machine, free: Record<number, number>) {
+  /** The voter is that of the first shard on node 1. Those on `divergent` nodes failed a check. */
+  function decideWith(machine, free: Record<number, number>, bytes = 100 * MIB, divergent = []) {
     const { view } = machine
-    const alarms = [[nodeId(2), [{ kind: 'catching-up', shard: shardId(1), node: nodeId(1) }]]]
-    const { commands } = decide(machine, {
-      shards: new Map([[1, { leader: 2, bytes: 100 * MIB, snapshotBytes: 200 * MIB, load: 0 }]]),
+    const shard = shardId(1)
+    const lagging = { kind: 'catching-up', shard, node: nodeId(1) }
+    const alarms = [[nodeId(2), [lagging, ...divergent.map((node) => ({ shard, node }))]]]
+    const report = { leader: 2, bytes, snapshotBytes: 2 * bytes, load: 0, byteMiddle: token(5) }
+    return decide(machine, {
+      shards: new Map([[shard, report]]),
       nodes: disks(free),
       broken: brokenReplicas(view, alarms),
-      withoutRoom: brokenReplicas(view, alarms, isWithoutRoom),
+      withoutRoom: replicasWithoutRoom(view, alarms),
     })
-    const { replicas } = view.shards.byShard(shardId(1))
+  }
+
+  function requestsFor(machine, free: Record<number, number>, divergent = []) {
+    const { commands } = decideWith(machine, free, 100 * MIB, divergent)
+    const { replicas } = machine.view.shards.byShard(shardId(1))
     return commands
       .filter(({ shard }) => shard === 1)
       .map(({ request: { add, remove } }) => {
@@ -168,9 +223,43 @@ describe('a lagging voter without room for its snapshot', () => {
     assert.deepEqual(requestsFor(cluster(9, 36), { 1: 0, 7: 0 }), [{ add: 4, from: 1 }])
   })
 
-  it('is otherwise removed only if that frees enough space for a new replica', () => {
-    assert.deepEqual(requestsFor(cluster(3, 1), { 1: 99 * MIB }), [])
-    assert.deepEqual(requestsFor(cluster(3, 1), { 1: 100 * MIB }), [{ add: 0, from: 1 }])
+  it('is never removed without a replacement, whatever space its node reports', () => {
+    for (const free of [0, 100 * MIB, 1000 * GIB]) {
+      assert.deepEqual(requestsFor(cluster(3, 1), { 1: free }), [])
+    }
+  })
+
+  it('does not hold up the repair of a divergent replica', () => {
+    const free = { 1: 0, 4: 0, 7: 0, 9: 0 }
+    assert.deepEqual(requestsFor(cluster(9, 36), free, [3]), [{ add: 6, from: 3 }])
+  })
+
+  it('keeps a divergent replica from being rebuilt in place, since writes need its vote', () => {
+    assert.deepEqual(requestsFor(cluster(3, 1), { 1: 0 }, [3]), [])
+  })
+
+  it('does not hold up a requested move while it has no target', () => {
+    const machine = cluster(9, 36)
+    const request = { kind: 'move', plan: '', moves: [{ shard: 1, from: 3, to: 6 }] }
+    send(machine, { kind: 'task-add', at: 1, by: 'ada', request })
+    const result = decideWith(machine, { 1: 0, 4: 0, 7: 0 })
+    assert.deepEqual(targetsOf(result), [6])
+    assert.deepEqual(result.waiting, [
+      { reason: 'repair', shard: 1, code: 'NO_SPACE', detail: '7' },
+    ])
+  })
+
+  it('does not hold up a split while it has no target', () => {
+    const { commands, waiting } = decideWith(cluster(3, 1), { 1: 0 }, GIB)
+    assert.deepEqual([commands[0]?.request.kind, waiting[0].code], ['split', 'NO_TARGET'])
+  })
+
+  it('waits for its running replacement, whose copy has reserved the last space', () => {
+    const machine = cluster(9, 36)
+    const free = { 1: 0, 4: 200 * MIB, 7: 0 }
+    send(machine, decideWith(machine, free).commands[0])
+    const { commands, waiting } = decideWith(machine, free)
+    assert.deepEqual([commands, waiting[0].code], [[], 'CATCHING_UP'])
   })
 
   it('does not hold up the drain of another replica', () => {

@@ -22,6 +22,7 @@ function movesFor(
   loads: readonly number[],
   nodes: ReadonlyMap<NodeId, NodeReport> = new Map(),
   broken: Observations['broken'] = new Map(),
+  withoutRoom: Observations['broken'] = new Map(),
 ) {
   const shards = new Map<ShardId, ShardReport>(
     leaders.map((leader, at) => {
@@ -29,7 +30,7 @@ function movesFor(
       return [shardId(at + 1), { leader, bytes: 1, load: loads[at]!, ...middles }]
     }),
   )
-  const observations = { ...NOTHING_OBSERVED, shards, nodes, broken }
+  const observations = { ...NOTHING_OBSERVED, shards, nodes, broken, withoutRoom }
   const hosts = new ReplicaHosts(machine.view.nodes(), observations, 3)
   const operators = machine.operators()
   return leaderMoves({ shards: machine.view.shards, hosts, operators, observations })
@@ -109,6 +110,17 @@ describe('leaders', () => {
     const [move] = movesFor(machine, leaders, all(1), new Map(), broken)
     assert.equal(move?.shard, 1)
     assert.notEqual(move.to, first!.node)
+  })
+
+  it('do not move to a voter that has no room to catch up', () => {
+    const machine = started()
+    const [first, ...others] = machine.view.shards.byShard(shardId(1))!.replicas
+    const broken = new Map([[shardId(1), [first!.replica]]])
+    for (const [lagging, intact] of [others, others.toReversed()]) {
+      const withoutRoom = new Map([[shardId(1), [lagging!.replica]]])
+      const [move] = movesFor(machine, [first!.node], [1], new Map(), broken, withoutRoom)
+      assert.equal(move?.to, intact!.node)
+    }
   })
 
   it('do not move while the shard has a running operator', () => {

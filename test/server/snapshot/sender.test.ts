@@ -70,6 +70,21 @@ async function offering({ bytesPerSecond = 0, values = [1] } = {}) {
 
 const request = { shard: SHARD, replica: FOLLOWER, resume: undefined }
 
+/** A sender whose snapshot has 2 MiB, and a follower without room that asks every 15 seconds. */
+async function refusing() {
+  const offer = await offering()
+  const { sender, machine, passSeconds } = offer
+  sinon.stub(machine, 'usage').returns([{ keys: 0, bytes: 2 ** 21, historyBytes: 0 }] as never)
+  const refuseFor = async (seconds: number): Promise<void> => {
+    for (let passed = 0; passed < seconds; passed += 15) {
+      sender.offered(SHARD, FOLLOWER)
+      await assert.rejects(sender.send({ ...request, roomBytes: 0 }), { code: 'DISK_FULL' })
+      await passSeconds(15)
+    }
+  }
+  return { ...offer, refuseFor }
+}
+
 describe('a snapshot that was offered', () => {
   it('is offered again if the response to the follower’s request was lost', async () => {
     const { sender, reports, passSeconds } = await offering()
@@ -141,18 +156,44 @@ describe('a snapshot that was offered', () => {
   })
 
   it('raises an alarm after five minutes of refusals, until the follower has room', async () => {
-    const { sender, machine, passSeconds } = await offering()
-    sinon.stub(machine, 'usage').returns([{ keys: 0, bytes: 2 ** 21, historyBytes: 0 }] as never)
-    for (let attempt = 0; attempt < 20; attempt++) {
-      assert.deepEqual(sender.alarms(), [])
-      await assert.rejects(sender.send({ ...request, roomBytes: 0 }), { code: 'DISK_FULL' })
-      await passSeconds(15)
-      sender.offered(SHARD, FOLLOWER)
-    }
+    const { sender, refuseFor } = await refusing()
+    await refuseFor(285)
+    assert.deepEqual(sender.alarms(), [])
+    await refuseFor(15)
     const alarms = sender.alarms().map(({ kind, shard, node }) => [kind, shard, node])
     assert.deepEqual(alarms, [['catching-up', SHARD, 2]])
+    sender.offered(SHARD, FOLLOWER)
     await sender.send(request)
     assert.deepEqual(sender.alarms(), [])
+  })
+
+  it('raises no alarm for a follower that has stopped asking', async () => {
+    const { sender, refuseFor, passSeconds } = await refusing()
+    await refuseFor(300)
+    await passSeconds(16)
+    assert.deepEqual(sender.alarms(), [])
+  })
+
+  it('needs five more minutes of refusals for an alarm after a gap', async () => {
+    const { sender, refuseFor, passSeconds } = await refusing()
+    await refuseFor(30)
+    await passSeconds(300)
+    await refuseFor(285)
+    assert.deepEqual(sender.alarms(), [])
+    await refuseFor(15)
+    assert.equal(sender.alarms().length, 1)
+  })
+
+  it('keeps its alarm while all slots are in use', async () => {
+    const { sender, node, refuseFor } = await refusing()
+    await refuseFor(300)
+    const learner = replicaId(3)
+    node.progress.set(learner, { state: 'snapshot', match: 0 })
+    sender.offered(SHARD, learner)
+    const { chunks } = await sender.send({ ...request, replica: learner })
+    await chunks[Symbol.asyncIterator]().next()
+    await refuseFor(45)
+    assert.equal(sender.alarms().length, 1)
   })
 
   it('sends keepalives and does not time out while one chunk takes minutes', async () => {
