@@ -10,13 +10,15 @@ import { unreachable } from '../base/assert.ts'
 import { printable, quoted } from '../base/printable.ts'
 import { isStoreActor } from './actor.ts'
 import { describeActor, describeChange, describeTime, describeValue } from './describe.ts'
-import { describePointer } from './json/text.ts'
+import { describePointer, integerOf } from './json/text.ts'
 import { typeOf } from './types/index.ts'
 import type { Parts } from './types/type.ts'
 import type { Value } from './value.ts'
 import { counterOf } from './vector-clock.ts'
 import type {
   ConflictExplanation,
+  ConflictingField,
+  ConflictReason,
   ConflictRelation,
   ConflictSide,
   FieldsDetail,
@@ -50,7 +52,7 @@ export interface ConflictWords {
   readonly byLines: string
   /** How to select the policy that merges automatically where possible. */
   readonly merge: string
-  /** How to give a rule for a field of a document. */
+  /** How to give the rule `counter` to an integer field of a document. */
   readonly byRule?: string
   /** How to retrieve a truncated value. A command or phrase that follows "full value:". */
   readonly rest: string
@@ -68,7 +70,7 @@ const SDK_WORDS: ConflictWords = {
     'If the value is text, write with onConflict "text" to merge changes to different lines.',
   merge: 'To merge automatically where possible, write with onConflict "auto".',
   byRule:
-    'To merge such a field automatically, give it a rule, as in merge: { "/qty": "counter" }.',
+    'To add up both changes of an integer, give it a rule, as in merge: { "/qty": "counter" }.',
   rest: 'use conflicts() or history()',
 }
 
@@ -122,10 +124,9 @@ const HEADLINES: Record<ConflictRelation, string> = {
 
 // ---- the sides ----------------------------------------------------------------------------------
 
-function describeSides(
-  { relation, reason, base, theirs, mine }: ConflictExplanation,
-  words: ConflictWords,
-): string[] {
+function describeSides(explanation: ConflictExplanation, words: ConflictWords): string[] {
+  const { relation, reason, base, theirs, mine } = explanation
+  const noBase = sawNoValue(explanation) ? '(absent)' : '(unknown)'
   const by = (author: string): string => (author === '' ? '' : ` by ${quoted(author)}`)
   const written = (side: ConflictSide): string =>
     `written ${describeTime(side.timestamp)}${by(side.author)}`
@@ -136,13 +137,26 @@ function describeSides(
       ? `${arrived}${by(mine.author)}`
       : `edited offline ${describeTime(own.counter)} by ${describeActor(own.actor)}, ${arrived}`
   return [
-    ...describeSide('base', base, base && written(base), '(unknown)', base, words),
+    ...describeSide('base', base, base && written(base), noBase, base, words),
     ...describeSide('theirs', theirs, theirs && written(theirs), NO_VERSION, base, words),
     ...describeSide('mine', mine, made, '', base, words),
   ]
 }
 
 const NO_VERSION = '(the key has no version)'
+
+/** A merge whose base is lost fails with `BASE_GONE` before it can fail for one of these. */
+const REASONS_WITH_BASE: readonly ConflictReason[] = [
+  'INCOMPATIBLE',
+  'OVERLAPPING_EDITS',
+  'OVERFLOW',
+]
+
+/** For an explanation without a base: whether the writer certainly started from no value. */
+function sawNoValue({ relation, reason, mine: { clock } }: ConflictExplanation): boolean {
+  const sawNoWrite = relation === 'STALE' && clock.actors.length === 0 && clock.dropped === 0
+  return reason !== 'BASE_GONE' && (sawNoWrite || REASONS_WITH_BASE.includes(reason))
+}
 
 function describeSide(
   name: string,
@@ -269,7 +283,10 @@ function describeFields({ fields, count }: FieldsDetail): string[] {
   const lines = fields.map((field) => {
     const values = (['base', 'theirs', 'mine'] as const).map((side) => {
       const value = field[side]
-      return `${side} ${value === undefined ? '(absent)' : describeValue(value, FIELD_BYTES_MAX)}`
+      if (value === undefined) return `${side} (absent)`
+      // Any long value of a truncated field may be the truncated one, whose size is unknown.
+      const isWhole = !field.truncated || value.value.length <= FIELD_BYTES_MAX
+      return `${side} ${describeValue(value, FIELD_BYTES_MAX, isWhole)}`
     })
     const cut = field.truncated ? ' (truncated)' : ''
     return `  field     ${describePointer(field.path)}: ${values.join(', ')}${cut}`
@@ -303,7 +320,8 @@ function adviceOf({ reason, mine, detail }: ConflictExplanation, words: Conflict
     case 'INCOMPATIBLE_TYPES':
     case 'OVERLAPPING_EDITS': {
       const { byRule } = words
-      const rule = detail?.kind === 'fields' && byRule !== undefined ? [byRule] : []
+      const hasCounter = detail?.kind === 'fields' && detail.fields.some(mayBeCounter)
+      const rule = hasCounter && byRule !== undefined ? [byRule] : []
       return [readAgain, ...rule, lastWins, overwrite]
     }
     case 'OVERFLOW':
@@ -330,6 +348,12 @@ function adviceOf({ reason, mine, detail }: ConflictExplanation, words: Conflict
     default:
       return unreachable(reason)
   }
+}
+
+/** Whether the rule `counter` would merge the field. */
+function mayBeCounter({ base, theirs, mine }: ConflictingField): boolean {
+  const texts = [base?.value ?? '0', theirs?.value, mine?.value]
+  return texts.every((text) => text !== undefined && integerOf(text) !== undefined)
 }
 
 function adviceOnUnknown(cause: UnknownCause, { readAgain, overwrite }: ConflictWords): string[] {

@@ -26,11 +26,12 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
   const keyspace = keyspaceFlag(conflict.keyspace)
   const context = contextText(newestContext)
   const type = typeFlag(conflict.mine.value ?? conflict.theirs?.value)
+  const missing: HintOptions = conflict.theirs?.value === undefined ? { 'allow-missing': true } : {}
   const isContextShown = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
   return {
     readAgain: isContextShown
       ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { ...type, keyspace, context })}`
-      : `Read it again with ${hints.command('get', [key], { keyspace, context: true })}, ` +
+      : `Read it again with ${hints.command('get', [key], { keyspace, context: true, ...missing })}, ` +
         'reapply your change to the current value, and write it with that context.',
     overwrite:
       `To overwrite their value: ${hints.command('put', [key, 'VALUE'], { ...type, keyspace })}, ` +
@@ -39,7 +40,7 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
     lastWins: 'To let the last write win, add --on-conflict lww.',
     byLines: 'For text, add --on-conflict text to merge changes to different lines.',
     merge: 'To merge automatically where possible, add --on-conflict auto.',
-    byRule: 'To merge such a field automatically, give it a rule, as in --merge /qty=counter.',
+    byRule: 'To add up both changes of an integer, give it a rule, as in --merge /qty=counter.',
     rest: hints.command('why', [key], { keyspace, at }),
   }
 }
