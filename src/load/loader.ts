@@ -48,7 +48,8 @@ export interface LoaderOptions {
   readonly now: () => number
   /** Called before each put, with the keyspace that its row names. */
   readonly onPut?: (keyspace: string | undefined) => void
-  readonly onBadLine: (line: number, error: unknown) => void
+  /** `number` counts the records from 1. Several elements of an array may share a `line`. */
+  readonly onBadLine: (line: number, error: unknown, number: number) => void
 }
 
 /** Maximum input bytes in flight, which bounds memory use with large values. */
@@ -217,7 +218,7 @@ export class Loader {
 
   private badLine(number: number, { line, size }: InputRecord, error: unknown): void {
     this.counts.bad++
-    this.options.onBadLine(line, error)
+    this.options.onBadLine(line, error, number)
     this.finish(number, size)
     if (this.counts.bad > this.options.errorsMax) {
       this.failure ??= new Error(`aborted: more than ${this.options.errorsMax} lines are invalid`)

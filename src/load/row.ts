@@ -118,7 +118,12 @@ export function rowOfJson(text: string, options: RowOptions): LoadRow {
   const value = isConsul
     ? consulValue(JSON.parse(fields.value))
     : valueOfField(fields.value, options)
-  return rowOf(keyOfJson(fields.key), value, (field) => textOfJson(field, fields[field]), options)
+  return rowOf(
+    keyOfJson(fields.key, options),
+    value,
+    (field) => textOfJson(field, fields[field]),
+    options,
+  )
 }
 
 /** @param text valid JSON, trimmed. Throws a usage error for an invalid value. */
@@ -151,7 +156,7 @@ function keyAmong(members: readonly (readonly [string, string])[], options: RowO
     members.find(([name]) => fieldNamed(name, options) === 'key') ??
     []
   if (text === undefined) throw missingKey(options)
-  return keyOfJson(text)
+  return keyOfJson(text, options)
 }
 
 function missingKey({ keyColumn }: RowOptions): Error {
@@ -211,12 +216,12 @@ function optionalField<Parsed>(
 }
 
 /** A number gives the same key as in CSV. */
-function keyOfJson(text: string): KeyInput {
+function keyOfJson(text: string, { keyColumn = 'key' }: RowOptions): KeyInput {
   if (NUMBER.test(text)) return textOfNumber(text)
   const key = valueOfJson(text)
   if (typeof key === 'bigint') return key.toString()
   if (typeof key === 'string' || key instanceof Uint8Array) return key
-  throw usageError('"key" must be a string, a number or {"bytes":"<base64>"}')
+  throw usageError(`${quoted(keyColumn)} must be a string, a number or {"bytes":"<base64>"}`)
 }
 
 function textOfJson(field: Field, text = 'null'): string {

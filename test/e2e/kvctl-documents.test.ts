@@ -174,6 +174,21 @@ describe('kvctl with documents', () => {
     }
   })
 
+  it('advises a read that works after a conflict with a deletion', async () => {
+    const { context } = await data(`put doc:gone '{"a":1}' --json`)
+    await kvctl('del doc:gone')
+    await kvctl(`put doc:gone '{"a":2}' --json --context=${context}`, 4)
+    const [, read] = /Read it again with kvctl (.*), reapply/.exec(await kvctl('why doc:gone'))!
+    assert.equal(read, 'get doc:gone --context --allow-missing')
+    await kvctl(read)
+  })
+
+  it('names the element and the key column of an invalid row in an array', async () => {
+    const load = ['load', '--key-column', 'id', '--whole-row', '--dry-run']
+    const { stderr } = await cluster.current.kvctl(load, '[{"id":1},{"id":null}]')
+    assert.match(stderr, /^line 1: element 2: "id" must be a string/m)
+  })
+
   it('loads whole rows, and says how many replaced an earlier one', async () => {
     const csv = 'id,name\ndoc:1,Ada\ndoc:2,Bob\ndoc:1,Cy\n'
     const load = ['load', '--key-column', 'id', '--whole-row', '-o', 'json']

@@ -137,9 +137,7 @@ async function load(
     errorsMax,
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
     onPut: (keyspace) => checkpoint?.writesTo(keyspace ?? kv!.core.defaults.keyspace),
-    onBadLine: (line, error) => {
-      progress.printAbove(`line ${line}: ${printable(messageOf(error))}`)
-    },
+    onBadLine: (line, error, number) => print(describeBadRow(unit, line, number, error)),
   })
   const progress = new ProgressLine(process.stderr, (elapsedMs) => {
     const { stored: rows, bytes } = loader.counts
@@ -280,4 +278,9 @@ function fileSize(file: string): number {
   } catch (error) {
     throw usageError(`cannot read ${file}: ${messageOf(error)}`)
   }
+}
+
+function describeBadRow(unit: string, line: number, number: number, error: unknown): string {
+  const element = unit === 'line' ? '' : `${unit} ${number}: `
+  return `line ${line}: ${element}${printable(messageOf(error))}`
 }
