@@ -66,4 +66,8 @@ describe('orderedKey', () => {
       })
     assert.throws(() => orderedKey(), { code: 'KEY_INVALID' })
   })
+
+  it('advises hex for ill-formed text, since it takes no bytes', () => {
+    assert.throws(() => orderedKey('x', '\ud800'), /lone surrogate.*; encode binary data as hex/)
+  })
 })

@@ -82,6 +82,36 @@ describe('client: arguments', () => {
     assert.equal(await cluster.waitFor(kv.getString('{u}:a')), 'v')
   })
 
+  it('refer to deletePrefix for a range delete without a partition', async () => {
+    const error = await sdk.errorOf(kv.deleteRange({ prefix: 'dp:' } as never))
+    assert.equal(error.code, 'KEY_INVALID')
+    assert.match(error.message, /needs partitionOf.*use deletePrefix/)
+  })
+
+  it('record the actor of a deletePrefix', async () => {
+    await cluster.waitFor(kv.put('dp:a', 'v'))
+    await cluster.waitFor(kv.deletePrefix('dp:', { actor: 'janitor' }))
+    assert.equal((await cluster.waitFor(kv.history('dp:a'))).versions[0]!.author, 'janitor')
+    const error = await sdk.errorOf(kv.deletePrefix('dp:', { actor: 'x'.repeat(65) }))
+    assert.equal(error.code, 'INVALID_ARGUMENT')
+  })
+
+  it('reject a cursor in a scan, except with the options of release 0.8', async () => {
+    const warn = sinon.stub(process, 'emitWarning')
+    const first = (options: object) => kv.scan({ prefix: '{c}', ...options }).next()
+    await cluster.waitFor(kv.put('{c}:a', 'v'))
+    for (const options of [{ order: 'key' }, { after: '{c}' }, { reverse: true }]) {
+      const error = await sdk.errorOf(first({ ...options, cursor: 'AQ' }))
+      assert.equal(error.code, 'INVALID_ARGUMENT')
+      assert.match(error.message, /use scanPage/)
+      assert.equal((await cluster.waitFor(first({ ...options, cursor: undefined }))).done, false)
+    }
+    assert.equal(warn.callCount, 0)
+    for (const options of [{}, { reverse: false }, { reverse: true, partitionOf: '{c}' }])
+      assert.equal((await cluster.waitFor(first({ ...options, cursor: 'AQ' }))).done, false)
+    assert.match(String(warn.firstCall.args[0]), /"cursor" is not a key/)
+  })
+
   it('warn once about an unknown option, and continue', async () => {
     const warn = sinon.stub(process, 'emitWarning')
     for (const value of ['one', 'two']) {

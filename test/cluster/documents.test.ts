@@ -29,6 +29,15 @@ async function start(release = RELEASE): Promise<void> {
   kv = await sdk.connect('ada')
 }
 
+/** Stores a document, and returns an offline session that has fetched it. */
+async function sessionWith(key: string, document: object): Promise<OfflineSession> {
+  await run(kv.put(key, document))
+  const wallMicros = () => cluster.node(1).node.clock.peek()
+  const session = new OfflineSession({ actor: 'ada', wallMicros })
+  await run(session.fetch(kv, [key]))
+  return session
+}
+
 describe('documents', () => {
   before(() => start())
   afterEach(() => cluster.assertHealthy())
@@ -241,6 +250,44 @@ describe('documents', () => {
     )
   })
 
+  it('count equal numbers in a new field once, unless it has the rule counter', async () => {
+    for (const [n, merge] of [
+      [1, {}],
+      [2, { '/n': 'counter' }],
+    ] as const) {
+      const [created, patched] = [`created:${n}`, `patched:${n}`]
+      const { context } = await run(kv.read(created))
+      for (let puts = 0; puts < 2; puts++) await run(kv.put(created, { n: 1 }, { context, merge }))
+      assert.deepEqual(await run(kv.getJson(created)), { n })
+
+      const session = await sessionWith(patched, {})
+      session.patch(patched, COUNT, { merge })
+      await run(kv.patch(patched, COUNT))
+      await run(session.commit(kv))
+      assert.deepEqual(await run(kv.getJson(patched)), { n })
+    }
+  })
+
+  it('are merged under the rules of all offline edits, the later ones first', async () => {
+    const session = await sessionWith('rules', { n: 1, a: 1, b: { c: 1 } })
+    const merge = { '/n': 'counter', '/a': 'atomic', '/b/c': 'atomic' } as const
+    session.patch('rules', COUNT, { merge })
+    session.mergePatch('rules', { a: 5, b: { c: 5 } }, { merge: { '/a': 'max', '/b/*': 'max' } })
+    const many = Object.fromEntries(Array.from({ length: 29 }, (_, i) => [`/${i}`, 'max'] as const))
+    assert.throws(() => session.patch('rules', COUNT, { merge: many }), /at most 32 merge rules/)
+    await run(kv.put('rules', { n: 2, a: 7, b: { c: 3 } }))
+    await run(OfflineSession.import(session.export()).commit(kv))
+    assert.deepEqual(await run(kv.getJson('rules')), { n: 3, a: 7, b: { c: 5 } })
+  })
+
+  it('are committed although an offline test no longer holds', async () => {
+    const session = await sessionWith('tested', { state: 'draft' })
+    session.patch('tested', [{ op: 'test', path: '/state', value: 'draft' }, ...COUNT])
+    await run(kv.put('tested', { state: 'public' }))
+    await run(session.commit(kv))
+    assert.deepEqual(await run(kv.getJson('tested')), { state: 'public', n: 1 })
+  })
+
   it('are patched again on top of the stored version when an offline conflict is rebased', async () => {
     await run(kv.put('rebased', { n: 1 }))
     const session = new OfflineSession({
@@ -265,6 +312,41 @@ describe('documents', () => {
     const unsorted = Buffer.from(rows[0]!.toString('latin1').replace('"a"', '"c"'), 'latin1')
     await assert.rejects(run(backup.importRows(keyspace, unsorted)), /not canonical/)
     await run(backup.importRows(keyspace, rows[0]!))
+  })
+})
+
+describe('the explanation of a conflict of documents', () => {
+  before(() => start())
+
+  async function explain(key: string, base: object | undefined, theirs: object, mine: object) {
+    if (base !== undefined) await run(kv.put(key, base))
+    const { context } = await run(kv.read(key))
+    await run(kv.put(key, theirs))
+    await sdk.conflictsOf(kv.put(key, mine, { context }))
+    return describeConflict((await run(kv.conflicts(key))).conflicts[0]!)
+  }
+
+  it('gives the size of a long field only if it was not truncated', async () => {
+    const cut = await explain('cut', { a: '' }, { a: 'é'.repeat(400) }, { a: 'x' })
+    assert.match(cut, /field +"\/a": base "", theirs "é+…, mine "x" \(truncated\)\n/)
+    const whole = await explain('whole', { a: '' }, { a: 'é'.repeat(50) }, { a: 'x' })
+    assert.match(whole, /theirs "é+… \(102 bytes total\), mine "x"\n/)
+  })
+
+  it('advises the rule counter only where it would merge a field', async () => {
+    assert.match(await explain('sum', { n: 1 }, { n: 2 }, { n: 3 }), /"counter"/)
+    assert.match(await explain('new', {}, { n: 2 }, { n: 3 }), /"counter"/)
+    for (const [index, theirs] of [{}, { n: 1.5 }, { n: '2' }].entries())
+      assert.doesNotMatch(await explain(`other:${index}`, { n: 1 }, theirs, { n: 3 }), /counter/)
+  })
+
+  it('shows the base of two creations as absent', async () => {
+    assert.match(await explain('fields', undefined, { n: 2 }, { n: 3 }), /base {4}\(absent\)/)
+    assert.match(await explain('types', undefined, { n: 2 }, ['a']), /base {4}\(absent\)/)
+    const { context } = await run(kv.read('merged'))
+    for (const value of [{ a: 1 }, { b: 1 }]) await run(kv.put('merged', value, { context }))
+    const { conflicts } = await run(kv.conflicts('merged'))
+    assert.match(describeConflict(conflicts[0]!), /base {4}\(absent\)/)
   })
 })
 

@@ -64,7 +64,7 @@ import {
 import { OPTIONS } from './option-keys.ts'
 import { resolveOperation, type Resolution } from './resolve.ts'
 import { scanPage, type ScanPageOptions, type ScanPageResult } from './scan-page.ts'
-import { scan, type ScanOptions } from './scan.ts'
+import { hasMisplacedCursor, scan, type ScanOptions } from './scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 import { transact, type TransactOptions } from './transact.ts'
 import {
@@ -265,7 +265,7 @@ export class Client implements AsyncDisposable {
   scan<V = Value>(options?: ScanOptions): AsyncGenerator<KeyedEntry<V>, void, undefined>
   scan(options?: ScanOptions): AsyncGenerator<KeyedEntry, void, undefined>
   scan(options: ScanOptions = {}): AsyncGenerator<KeyedEntry, void, undefined> {
-    OPTIONS.scan.warn(options)
+    if (!hasMisplacedCursor(options)) OPTIONS.scan.warn(options)
     return scan(this.core, options)
   }
 

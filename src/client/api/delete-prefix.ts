@@ -8,7 +8,7 @@ import { keyOfBytes } from '../../base/ids.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import type { ClientCore } from './client-core.ts'
-import { invalid, type KeyspaceOptions } from './options.ts'
+import { actorOf, invalid, type WriteOptions } from './options.ts'
 import { scanPage } from './scan-page.ts'
 import { transactOnce } from './transact-once.ts'
 
@@ -18,7 +18,7 @@ const BATCH_KEYS = 500
 const BATCHES_IN_FLIGHT = 8
 
 /** Options of `deletePrefix`. `timeoutMs` applies to each batch. */
-export interface DeletePrefixOptions extends KeyspaceOptions {
+export interface DeletePrefixOptions extends WriteOptions {
   /** Called after each batch, with the number of keys deleted so far. Default: none. */
   readonly onProgress?: (deleted: number) => void
 }
@@ -36,6 +36,7 @@ export async function deletePrefix(
   { onProgress, ...options }: DeletePrefixOptions,
 ): Promise<DeletePrefixResult> {
   toKey(prefix, 'the prefix')
+  actorOf(options)
   if (onProgress !== undefined && typeof onProgress !== 'function')
     throw invalid('onProgress must be a function')
   const keyspace = core.keyspaceOf(options)

@@ -36,6 +36,12 @@ export async function deleteRange(
   options: DeleteRangeOptions,
 ): Promise<DeleteRangeResult> {
   const { start: first, end } = boundsOf(options)
+  if ((options as Partial<DeleteRangeOptions>).partitionOf === undefined) {
+    throw new RingKvError(
+      'KEY_INVALID',
+      'deleteRange needs partitionOf; to delete a prefix in all partitions, use deletePrefix',
+    )
+  }
   let start = first
   let total: number | undefined = 0
   let batchKeys = BATCH_KEYS

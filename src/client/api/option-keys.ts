@@ -62,7 +62,7 @@ export const OPTIONS = {
     partitionOf: 1,
   }),
   deletePrefix: new KnownKeys<DeletePrefixOptions>('the options of deletePrefix', {
-    ...KEYSPACE,
+    ...WRITE,
     onProgress: 1,
   }),
   scan: new KnownKeys<ScanOptions>('the options of scan', { ...SCAN, pageRows: 1, order: 1 }),

@@ -26,7 +26,8 @@ export interface ScanRange extends ReadOptions {
   readonly end?: KeyInput
   /**
    * Only keys that follow this one in the direction of the scan. Pass the last key of a page to get
-   * the next one from a new snapshot. Implies key order, even if it is `undefined`. Default: none.
+   * the next one from a new snapshot: its `keyBytes`, because `key` is escaped if it is not UTF-8.
+   * Implies key order, even if it is `undefined`. Default: none.
    */
   readonly after?: KeyInput | undefined
   /**

@@ -62,6 +62,17 @@ interface PageSlot {
   page: Promise<Page> | undefined
 }
 
+/**
+ * Whether the caller takes `scan` for `scanPage`, and would get the first page again. Release 0.8
+ * ignored a `cursor`, so this holds only with options that it lacked: it had `reverse` only with
+ * `partitionOf`.
+ */
+export function hasMisplacedCursor(options: ScanOptions & { readonly cursor?: unknown }): boolean {
+  const { cursor, order, after, reverse, partitionOf } = options
+  if (cursor === undefined) return false
+  return (order ?? after) !== undefined || (reverse === true && partitionOf === undefined)
+}
+
 /** See `RingKvClient.scan`. */
 export function scan(
   core: ClientCore,
@@ -75,6 +86,8 @@ async function* rowsOf(
   options: ScanOptions,
   interruption: Interruption,
 ): AsyncGenerator<KeyedEntry, void, undefined> {
+  if (hasMisplacedCursor(options))
+    throw invalid('scan takes no cursor: use scanPage, which returns one and continues from it')
   const limit = checkLimit(options.limit ?? Infinity)
   const pageRows = checkPageRows('pageRows', options.pageRows ?? PAGE_ROWS_DEFAULT)
   const keyOrder = needsKeyOrder(options, options.order)

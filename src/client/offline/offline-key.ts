@@ -104,8 +104,13 @@ export function edited(
     ...state,
     value: next,
     expiry,
-    edit: { operations, onConflict: policy, merge: merge ?? edit?.merge },
+    edit: { operations, onConflict: policy, merge: combinedRules(merge, edit?.merge) },
   }
+}
+
+/** The first match applies, so the later rules come first. They also win for the same path. */
+function combinedRules(later?: MergeRules, earlier?: MergeRules): MergeRules | undefined {
+  return later === undefined ? earlier : { ...later, ...earlier, ...later }
 }
 
 function valueAfter(

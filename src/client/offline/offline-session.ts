@@ -70,7 +70,10 @@ export interface FetchOptions extends CallOptions, KeyspaceOption {}
 export interface OfflineEditOptions extends KeyspaceOption {
   /** The conflict policy for this key. Default: the `onConflict` option of `commit`. */
   readonly onConflict?: Policy
-  /** The merge rules if the key holds a document. Default: the `merge` option of `commit`. */
+  /**
+   * The merge rules if the key holds a document. They take precedence over those of the key's other
+   * pending edits, which still apply; together at most 32. Default: the `merge` option of `commit`.
+   */
   readonly merge?: MergeRules
 }
 
@@ -336,7 +339,8 @@ export class OfflineSession {
 
   /**
    * Applies a JSON Patch to the key's document locally. The commit sends the resulting document,
-   * which is merged like that of a `put`: an `increment` adds up only under the rule `counter`.
+   * which is merged like that of a `put`: an `increment` adds up only under the rule `counter`,
+   * and a `test` is not checked again.
    * @throws `INVALID_ARGUMENT` if the key was not fetched, and as `RingKvClient.patch` does.
    */
   patch(
@@ -475,10 +479,10 @@ export class OfflineSession {
     }
     const state = known ?? freshKey(keyspace, key, NO_VERSION)
     const date = this.clock.nextTimestamp(greatestDot(state))
-    this.keys.set(
-      id,
-      edited(state, { ...operation, date }, { onConflict, merge: merge && { ...merge } }),
-    )
+    const next = edited(state, { ...operation, date }, { onConflict, merge })
+    // Together with those of earlier edits, the rules may exceed the limit of a write.
+    if (merge !== undefined) encodeRules(next.edit!.merge!)
+    this.keys.set(id, next)
   }
 
   private async read(

@@ -70,7 +70,8 @@ export function rootOf(document: JsonDocument): JsonData {
   return WRAPPER in document ? document.value : document
 }
 
-function tagOf(value: unknown): string {
+/** The built-in type of a value, such as `Object`, `Array` or `Date`. */
+export function tagOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1)
 }
 

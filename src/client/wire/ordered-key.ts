@@ -54,7 +54,7 @@ function encodePart(part: unknown, what: string): string {
 
 function encodeScalar(part: unknown, what: string): string {
   if (typeof part === 'string') {
-    checkText(part, what, 'KEY_INVALID')
+    checkText(part, what, 'KEY_INVALID', 'encode binary data as hex, which keeps its order')
     return part.replace(ESCAPED, escape)
   }
   if (typeof part === 'bigint' || Number.isSafeInteger(part)) {

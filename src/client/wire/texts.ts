@@ -19,6 +19,7 @@ export function checkText(
   text: string,
   what: string | (() => string),
   code: ErrorCode = 'INVALID_ARGUMENT',
+  advice = 'use a Uint8Array for binary data',
 ): void {
   if ((text as unknown as { isWellFormed(): boolean }).isWellFormed()) return
   const position = text.search(LONE_SURROGATE)
@@ -27,7 +28,7 @@ export function checkText(
   throw new RingKvError(
     code,
     `${name} is not well-formed text: lone surrogate (U+${unit}) at position ${position} of ` +
-      `${shown(text)}; use a Uint8Array for binary data`,
+      `${shown(text)}; ${advice}`,
   )
 }
 

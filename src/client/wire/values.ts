@@ -11,7 +11,7 @@ import { keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { parseJson } from '../../versions/json/canonicalize.ts'
 import { fromUtf8 } from '../../versions/json/text.ts'
-import { documentOf, documentText, isDocument, type JsonDocument } from './documents.ts'
+import { documentOf, documentText, isDocument, tagOf, type JsonDocument } from './documents.ts'
 import { checkText } from './texts.ts'
 import {
   INT_MAX,
@@ -164,7 +164,9 @@ export function toInt(input: bigint | number): bigint {
 /** Untyped JavaScript callers may pass anything. */
 function describe(input: unknown): string {
   if (input === null || input === undefined) return String(input)
-  return typeof input === 'object' ? 'a nested object or list' : `a ${typeof input}`
+  if (typeof input !== 'object') return `a ${typeof input}`
+  const isNested = isList(input) || isDocument(input)
+  return isNested ? 'a nested object or list' : `an object of type ${tagOf(input)}`
 }
 
 /** Throws `INVALID_ARGUMENT` if the value, or an element of it, is ill-formed text. */
