@@ -244,15 +244,16 @@ class SdkWriter {
   private writeInterface(name: string, declaration: ts.InterfaceDeclaration): void {
     const fieldsOf = (node: ts.Node): ts.Symbol[] =>
       this.checker.getTypeAtLocation(node).getProperties().filter(isPublic)
-    const fields = new Set(fieldsOf(declaration))
+    const fields = new Map(fieldsOf(declaration).map((field) => [field.declarations![0]!, field]))
     const inheritance = (declaration.heritageClauses?.[0]?.types ?? [])
       .filter((base) => this.exportedNames.has(base.expression.getText()))
       .map((base) => {
-        const inherited = fieldsOf(base).filter((field) => fields.delete(field))
+        // A generic base has its own symbols for its fields, but the same declarations.
+        const inherited = fieldsOf(base).filter((field) => fields.delete(field.declarations![0]!))
         const names = inherited.map((field) => code(field.name)).join(', ')
         return `Inherits ${names} from ${this.linkedType(base.getText())}.`
       })
-    const rows = [...fields].map((field) => {
+    const rows = [...fields.values()].map((field) => {
       const isOptional = (field.flags & ts.SymbolFlags.Optional) !== 0
       const { type } = field.declarations![0] as ts.PropertySignature
       const text = type!.getText().replace(/\s+/g, ' ')
@@ -322,6 +323,7 @@ class SdkWriter {
 /** A default of `{}` only makes the parameter optional, so it is printed as `?`. */
 function parameterText(parameter: ts.ParameterDeclaration): string {
   const name = ts.isIdentifier(parameter.name) ? parameter.name.text : 'options'
-  const text = name + parameter.getText().slice(parameter.name.getWidth())
+  const dots = parameter.dotDotDotToken === undefined ? '' : '...'
+  const text = dots + name + parameter.getText().slice(parameter.name.end - parameter.getStart())
   return text.replace(/^(\w+)(: [^]*) = \{\}$/, '$1?$2')
 }

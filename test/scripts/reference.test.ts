@@ -36,6 +36,12 @@ describe('reference pages', () => {
     assertCovered('sdk', /^export (?:type )?(\w+)/gm, 'sdk', ([name]) => `^#+ ${name!}$`)
   })
 
+  it('show rest parameters, and the fields inherited from a generic type', () => {
+    const text = readFileSync('docs/reference/sdk.md', 'utf8')
+    assert.match(text, /^orderedKey\(\.\.\.parts: /m)
+    assert.doesNotMatch(text, /^Inherits +from/m)
+  })
+
   it('have a section for every command of the four programs', () => {
     assertCovered('commands', /^([^:\n]+)$/gm, 'cli', ([command]) => `^#+ ${command!}$`)
   })
