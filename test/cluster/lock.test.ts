@@ -77,6 +77,38 @@ describe('locks', () => {
     }
   })
 
+  it('let a transaction that outlasts renewals commit at once if it guards last', async () => {
+    const held = await waitFor(lockOf(first).acquire())
+    for (const readsFirst of [false, true]) {
+      let runs = 0
+      const slow = first.client.transact(async (tx) => {
+        runs++
+        if (readsFirst) await tx.get('report')
+        await new Promise<void>((resolve) => void cluster.time.after(2.5 * TTL_MS, resolve))
+        tx.put('report', 'slow')
+        if (readsFirst) await tx.get(KEY, { forUpdate: true })
+        await held.guard(tx)
+      })
+      await waitFor(slow)
+      assert.equal(runs, 1)
+    }
+  })
+
+  it('report a guard that is not awaited, and prevent the commit after a release', async () => {
+    const held = await waitFor(lockOf(first).acquire())
+    let rejected: Promise<void> | undefined
+    const write = (value: string) =>
+      first.client.transact((tx) => {
+        rejected = assert.rejects(held.guard(tx), /this transaction has ended/)
+        tx.put('report', value)
+      })
+    await waitFor(write('held'))
+    await waitFor(rejected!)
+    await waitFor(held.release())
+    await assert.rejects(waitFor(write('released')), isLeaseLost)
+    assert.equal(await waitFor(second.client.getString('report')), 'held')
+  })
+
   it('wait without requests, and pass to a waiter at the release', async () => {
     const held = await waitFor(lockOf(first).acquire())
     const waiting = lockOf(second).acquire()

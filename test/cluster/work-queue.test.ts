@@ -86,6 +86,21 @@ describe('a work queue', () => {
     assert.deepEqual([job.payload, await waitFor(queue.count())], ['once', EMPTY])
   })
 
+  it('acknowledges a job that was extended after the first read of the transaction', async () => {
+    const queue = queueOf(first)
+    await waitFor(queue.enqueue('slow'))
+    const job = await receive(queue)
+    let runs = 0
+    const slow = first.client.transact(async (tx) => {
+      await tx.get('result')
+      if (++runs === 1) await job.extend()
+      tx.put('result', 'done')
+      await job.ack(tx)
+    })
+    await waitFor(slow)
+    assert.deepEqual([runs, await waitFor(queue.count())], [1, EMPTY])
+  })
+
   it('stays in its keyspace in the transaction of a client with another default', async () => {
     const request = new wire.CreateKeyspaceRequest({ name: 'other' })
     await waitFor(createKeyspace(cluster.node(1).node, request))

@@ -75,14 +75,16 @@ export class HeldLock implements AsyncDisposable {
 
   /**
    * Makes a transaction depend on the lock: it commits only if this acquisition still has the lock
-   * at the commit timestamp.
-   * @throws `CONFLICT`, for which `isLeaseLost` is true, if the lock was lost or released.
+   * at the commit timestamp. It reads the lock, so it must be awaited. Call it last, because a
+   * renewal after that read makes the transaction run again.
+   * @throws `CONFLICT`, for which `isLeaseLost` is true, if the lock was lost or released. If the
+   * signal is already aborted, it throws synchronously, which ends the transaction even without
+   * `await`.
    */
-  async guard(tx: Transaction): Promise<void> {
+  guard(tx: Transaction): Promise<void> {
     checkTransaction(tx)
     throwIfAborted(this.signal)
-    if ((await this.key.holderIn(tx)) === this.holder.holder) return
-    throw new LeaseLost(`the lock "${this.key.name}" is lost: it has expired or was deleted`)
+    return this.checkHolderIn(tx)
   }
 
   /**
@@ -112,6 +114,15 @@ export class HeldLock implements AsyncDisposable {
     // The monotonic clock does not count a suspend; the estimate of cluster time does.
     const untilExpiryMs = storedTtlMs - (runtime.clusterTime() - timestamp) / 1000
     return Math.min(sentMs + ttlMs * TRUSTED_SHARE - runtime.nowMs(), untilExpiryMs)
+  }
+
+  private async checkHolderIn(tx: Transaction): Promise<void> {
+    if ((await this.key.holderIn(tx)) !== this.holder.holder) {
+      throw new LeaseLost(`the lock "${this.key.name}" is lost: it has expired or was deleted`)
+    }
+    // A commit omits reads that are still in flight. This read sends no request, and throws if the
+    // transaction has ended, so that a missing `await` does not go unnoticed.
+    await this.key.holderIn(tx)
   }
 
   private watchExpiry(): void {

@@ -74,7 +74,8 @@ export class Job<Payload = JsonData> {
 
   /**
    * Acknowledges the job, which deletes it. With `tx`, that commits together with the transaction's
-   * other writes, so they take effect for exactly one delivery.
+   * other writes, so they take effect for exactly one delivery. It reads the job, so it must be
+   * awaited. Call it last, because an extension after that read makes the transaction run again.
    */
   async ack(tx?: Transaction): Promise<void> {
     if (tx === undefined) {
@@ -114,7 +115,8 @@ export class Job<Payload = JsonData> {
 
   private async deleteIn(tx: Transaction): Promise<void> {
     const { scope } = this.context.keys
-    this.checkIsOwn(await tx.get(this.key, scope))
+    // The snapshot may be older than the last extension, and a locking read moves it forward.
+    this.checkIsOwn(await tx.get(this.key, { ...scope, forUpdate: true }))
     tx.delete(this.key, scope)
   }
 

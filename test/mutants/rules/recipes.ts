@@ -21,8 +21,8 @@ export const RECIPES: MutantGroup = {
       name: 'lock-guard-trusts-the-signal',
       rule: 'a guarded transaction reads the lock',
       where: 'src/client/recipes/held-lock.ts',
-      find: 'if ((await this.key.holderIn(tx)) === this.holder.holder) return',
-      put: 'if (!this.hasEnded) return',
+      find: 'return this.checkHolderIn(tx)',
+      put: 'return Promise.resolve()',
       caughtBy: LOCK,
     },
     {
