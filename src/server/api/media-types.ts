@@ -1,10 +1,11 @@
 /** Values as the bodies of requests and responses. The media type selects the type of the value. */
+import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../base/describe-value.ts'
 import type { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { invalid } from '../../net/wire/request-context.ts'
 import { jsonOfValue } from './notation.ts'
 import { badRequest, JSON_TYPE } from './replies.ts'
-import { utf8Of } from './target.ts'
 
 export const TEXT_TYPE = 'text/plain'
 export const BYTES_TYPE = 'application/octet-stream'
@@ -46,7 +47,10 @@ function unsupported(problem: string, types: readonly string[]): RingKvError {
 /** The value of a body that is not in the notation. @throws RingKvError INVALID_ARGUMENT */
 export function valueOfBody(type: string, body: Buffer): wire.Value.$Properties {
   if (type === BYTES_TYPE) return { bytes: body }
-  const text = utf8Of(body, `a body that is not ${BYTES_TYPE}`)
+  if (!isUtf8(body)) {
+    throw invalid(`the body is not UTF-8 text: to store bytes, send "Content-Type: ${BYTES_TYPE}"`)
+  }
+  const text = body.toString()
   if (type === JSON_TYPE) return { json: text }
   if (type === TEXT_TYPE || !LOOKS_LIKE_JSON.test(text)) return { string: text }
   throw unsupported('the body could be a document or a string', [JSON_TYPE, TEXT_TYPE])

@@ -54,7 +54,13 @@ export const KEY_PARAMETERS: ReadonlySet<string> = new Set([
 ])
 
 const digits = (schema: z.ZodNumber) =>
-  z.preprocess((text) => (/^\d{1,16}$/.test(String(text)) ? Number(text) : text), schema).optional()
+  z
+    .preprocess((text, parsing) => {
+      if (/^\d+$/.test(String(text))) return Number(text)
+      parsing.addIssue(`expected a whole number without a sign, not ${describeTyped(text)}`)
+      return z.NEVER
+    }, schema)
+    .optional()
 const flag = (description: string) =>
   z
     .preprocess(
@@ -283,6 +289,13 @@ export function validated<Output>(
   const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0]!
   const path = [...within, ...issue.path]
   const place = path.length === 0 ? what : `${truncated(z.core.toDotPath(path), 100)} in ${what}`
+  if (isMissing(input, issue.path)) throw invalid(`${place} is required`)
   if (issue.code !== 'unrecognized_keys') throw invalid(`${place}: ${issue.message}`)
   throw invalid(`${place}: ${describeTyped(issue.keys[0])} is not known`)
+}
+
+function isMissing(input: unknown, path: readonly PropertyKey[]): boolean {
+  let member = input
+  for (const name of path) member = (member as Record<PropertyKey, unknown> | undefined)?.[name]
+  return member === undefined
 }
