@@ -33,7 +33,7 @@ class RingKv:
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
     def get(self, key):
-        """Returns a document and its context. The document is None if the key has no value."""
+        """Returns a value and its context. The value is None if the key has none."""
         path = f"{self.base}/keys?{urllib.parse.urlencode({'key': key})}"
         status, headers, body = self._send("GET", path, accepted="NOT_FOUND")
         return (body if status == 200 else None), headers["RingKV-Context"]
@@ -86,7 +86,7 @@ class RingKv:
             request = urllib.request.Request(self.urls[0] + path, data, headers, method=method)
             try:
                 with self.opener.open(request, timeout=TIMEOUT_S) as response:
-                    return response.status, response.headers, json.load(response)
+                    return response.status, response.headers, _decode(response)
             except urllib.error.HTTPError as error:
                 problem = json.load(error)
                 if problem["code"] == accepted:
@@ -102,6 +102,16 @@ class RingKv:
     def _fail_over(self):
         self.urls.append(self.urls.pop(0))
         time.sleep(0.1)
+
+
+def _decode(response):
+    """The media type tells a string and bytes from a document, an integer or a list."""
+    media_type, body = response.headers.get_content_type(), response.read()
+    if media_type == "application/octet-stream":
+        return body
+    if media_type == "text/plain":
+        return body.decode()
+    return json.loads(body)
 
 
 def _events(stream):
