@@ -39,6 +39,15 @@ describe('a rebalancing plan', () => {
     return [...shards.descriptors()].filter((one) => replicaOn(one, nodeId(id))).length
   }
 
+  it('names the replication factor if scatterWidth is below what it allows', async () => {
+    const request = new wire.ChangeSettingsRequest({
+      settings: [{ name: 'scatterWidth', value: 1 }],
+    })
+    await cluster.waitFor(changeSettings(cluster.node(1).node, request))
+    const { planned } = await ask(at(1))
+    assert.match(planned!.warnings!.join(), /with 3 replicas of each shard, .* at least 2 peers/)
+  })
+
   it('is executed exactly, through any node, and only once', async () => {
     const { planned } = await ask(at(1))
     const { plan = '', moves = [] } = planned ?? {}

@@ -98,10 +98,7 @@ export class Rebalancing {
     if (scatterWidth === 0) return { moves, peers: undefined, warnings, layout }
     const { before, after } = await this.resultOf(scatterWidths(input, moves))
     if (after > scatterWidth) {
-      const why =
-        moves.length > 0
-          ? 'plan again after this plan is done'
-          : 'lowering it needs all nodes up and free disk space, and failure domains and balance come first'
+      const why = whyTooManyPeers(scatterWidth, replicas, moves.length > 0)
       warnings.push(`the peers per node stay above scatterWidth, which is ${scatterWidth}: ${why}`)
     }
     return { moves, peers: { peersBefore: before, peersAfter: after }, warnings, layout }
@@ -123,6 +120,15 @@ export class Rebalancing {
     const [oldest] = this.recentPlans.keys()
     if (this.recentPlans.size > RECENT_PLANS_MAX) this.recentPlans.delete(oldest!)
   }
+}
+
+function whyTooManyPeers(scatterWidth: number, replicas: number, hasMoves: boolean): string {
+  if (scatterWidth < replicas - 1) {
+    return `with ${replicas} replicas of each shard, a node has at least ${replicas - 1} peers`
+  }
+  return hasMoves
+    ? 'plan again after this plan is done'
+    : 'lowering it needs all nodes up and free disk space, and failure domains and balance come first'
 }
 
 /** A string that changes with every input of a plan other than sizes and free space. */

@@ -28,6 +28,7 @@ export function addLockCommand(program: Command, run: RunCommand): void {
       '--wait <duration>',
       'give up if the lock is still held after this time (default: never)',
     )
+    .showHelpAfterError('(put -- before the command: kvctl lock NAME -- COMMAND ARGUMENTS)')
     .addHelpText(
       'after',
       `
