@@ -408,6 +408,7 @@ describe('web console', () => {
     await open(`nodes?node=${id}`)
     await see('the node does not report its history')
     await see(/did not report|Last known state/, '.slow')
+    assert.doesNotMatch(await page.locator('.slow').innerText(), /NO_QUORUM/)
     await open('data?key=greeting')
     await see('hello', '.value')
     await open('ring')

@@ -94,6 +94,7 @@ function Charts({
   ...history
 }: NodeHistory & { readonly minutes: number }): VNode {
   const { times, line } = lastMinutes(history.times, minutes)
+  if (times.length === 0) return <Empty>There are no samples to show.</Empty>
   const { reads, writes, readP99Ms, writeP99Ms, memoryBytes, memoryLimitBytes } = series
   const charts = [
     ['Requests per second', rate, line('Reads', 'blue', reads), line('Writes', 'teal', writes)],

@@ -14,7 +14,7 @@ export function SlowRequests(props: { readonly node: string; readonly command: s
   const aside = reply.data && reply.failure ? 'Last known state' : 'Newest first'
   return (
     <Card title="Slow requests" aside={aside} class="slow">
-      <Loaded reply={reply}>
+      <Loaded reply={reply} hidesCode>
         {(requests) =>
           requests.length === 0 ? (
             <Empty>No request to this node has exceeded its slowRequest setting.</Empty>

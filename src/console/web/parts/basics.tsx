@@ -91,6 +91,8 @@ export function Empty(props: {
 /** Shows a reply's data, or else its failure, or else that it is loading. */
 export function Loaded<Data>(props: {
   readonly reply: Reply<Data>
+  /** For a query of one node, whose silence has the code `NO_QUORUM` even if there is a quorum. */
+  readonly hidesCode?: boolean
   readonly children: (data: Data) => ComponentChildren
 }): VNode {
   const { data, failure } = props.reply
@@ -102,7 +104,8 @@ export function Loaded<Data>(props: {
       icon={isDenied ? 'lock' : 'warning'}
       title={isDenied ? 'Not permitted' : 'Not available'}
     >
-      {capitalized(failure.message)} ({failure.code})
+      {capitalized(failure.message)}
+      {props.hidesCode !== true && ` (${failure.code})`}
     </Empty>
   )
 }
