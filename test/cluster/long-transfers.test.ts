@@ -1,6 +1,8 @@
 /** A replica move whose snapshot takes long relative to the log's budget, or does not fit. */
 import assert from 'node:assert/strict'
 import { RELEASE } from '../../src/base/release.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
+import { checkRemoval, drainNode } from '../../src/server/admin/node-tasks.ts'
 import { releaseAt } from './rig/releases.ts'
 import { RigAdmin } from './rig/rig-admin.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
@@ -132,6 +134,20 @@ describe('a long snapshot transfer', () => {
     await cluster.time.until(isGone, 'the removal of the voter')
     await cluster.assertEqualReplicas(shard)
     cluster.assertHealthy()
+  })
+
+  it('that does not fit on a lagging voter prevents the removal of a draining voter', async () => {
+    const { cluster, shard, leader, replica, voter, target } = await withFullVoter(5)
+    target.leaveFree(2 ** 19)
+    await cluster.time.pass(340_000)
+    const { node } = replica.descriptor.replicas.find(
+      ({ node }) => node !== leader.id && node !== voter.id,
+    )!
+    await cluster.waitFor(drainNode(leader.node, new wire.DrainNodeRequest({ node })))
+    await cluster.time.pass(3_000)
+    const request = new wire.CheckRemovalRequest({ nodes: [node] })
+    const { problems } = await cluster.waitFor(checkRemoval(leader.node, request))
+    assert.deepEqual(problems, [{ code: 'NO_QUORUM', shard, domain: '' }])
   })
 
   it('that does not fit on a lagging voter raises no alarm below cluster version 9', async () => {

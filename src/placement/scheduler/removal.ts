@@ -41,20 +41,22 @@ export function removalProblems(
   input: RemovalInput,
 ): readonly RemovalProblem[] {
   const { view, replicas, observations } = input
+  const { broken, withoutRoom } = observations
   const hosts = new ReplicaHosts(view.nodes(), observations, replicas, undefined)
   const problems: RemovalProblem[] = []
   for (const descriptor of affected(nodes, input)) {
-    const broken = observations.broken.get(descriptor.shard) ?? []
+    const { shard } = descriptor
+    const unfit = [...(broken.get(shard) ?? []), ...(withoutRoom?.get(shard) ?? [])]
     const voters = descriptor.replicas.filter(({ role }) => isVoting(role))
     const left = voters.filter(({ node, replica, role }) => {
       // A joint configuration needs a quorum of both voter sets, so count only voters that are in
       // both.
       return (
-        role === 'voter' && !nodes.includes(node) && hosts.isLive(node) && !broken.includes(replica)
+        role === 'voter' && !nodes.includes(node) && hosts.isLive(node) && !unfit.includes(replica)
       )
     })
     if (left.length * 2 > voters.length) continue
-    problems.push({ code: 'NO_QUORUM', shard: descriptor.shard, domain: '' })
+    problems.push({ code: 'NO_QUORUM', shard, domain: '' })
   }
   return problems
 }

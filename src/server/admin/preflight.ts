@@ -12,6 +12,7 @@ import {
   copyBytesOf,
   freeBytesOf,
   NOTHING_OBSERVED,
+  replicasWithoutRoom,
   type Observations,
 } from '../../placement/scheduler/observations.ts'
 import type { RemovalInput, RemovalProblem } from '../../placement/scheduler/removal.ts'
@@ -183,12 +184,11 @@ function problemText({ code, domain }: RemovalProblem, shards: readonly ShardId[
 }
 
 function observationsOf(reports: ClusterReports, view: ClusterView): Observations {
+  const alarms = reports.nodes.map((report) => [report.node, report.alarms] as const)
   return {
     ...NOTHING_OBSERVED,
-    broken: brokenReplicas(
-      view,
-      reports.nodes.map(({ node, alarms }) => [node, alarms]),
-    ),
+    broken: brokenReplicas(view, alarms),
+    withoutRoom: replicasWithoutRoom(view, alarms),
     shards: new Map(
       reports.shards.map(({ shard, approximateBytes: bytes, usage }) => {
         const unknown = { byteMiddle: undefined, loadMiddle: undefined }
