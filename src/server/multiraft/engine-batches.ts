@@ -170,14 +170,14 @@ export class EngineBatches {
 
   /**
    * Stops the timer and writes the pending effects. Resolves when the engine may be closed, which
-   * is after any checkpoint in progress.
+   * is after those writes and any checkpoint in progress.
    */
   async close(): Promise<void> {
     this.closed = true
     this.stepTimer?.cancel()
     this.stepTimer = undefined
     this.write()
-    await this.checkpointing
+    await Promise.all([this.caughtUp(), this.checkpointing])
   }
 
   /** Resolves when the engine holds everything that has been applied up to now. */
@@ -299,7 +299,7 @@ export class EngineBatches {
     const { waiters } = this
     this.waiters = waiters.filter(({ dirtyOrder }) => dirtyOrder >= oldest)
     for (const { dirtyOrder, done } of waiters) if (dirtyOrder < oldest) done()
-    if (this.bytesSinceCheckpoint >= this.options.checkpointBytes) {
+    if (!this.closed && this.bytesSinceCheckpoint >= this.options.checkpointBytes) {
       this.checkpoint().catch(this.options.fatal)
     }
     this.writeIfNeeded()

@@ -213,6 +213,19 @@ describe('the writer of engine batches', () => {
     sinon.assert.calledOnceWithExactly(one.durablyApplied, 1)
   })
 
+  it('closes after its last write, which starts no checkpoint on the closed engine', async () => {
+    ;({ pump, slow, one } = rig = new PumpRig({ checkpointBytes: 1 }))
+    pump.enqueue(one, entries(1, 'a'), [])
+    pump.run()
+    const onClosed = sinon.fake()
+    void pump.close().then(onClosed)
+    await promisesSettle()
+    sinon.assert.notCalled(onClosed)
+    await rig.written(0)
+    sinon.assert.calledOnce(onClosed)
+    assert.deepEqual([slow.writes.length, slow.flushes.length], [1, 0])
+  })
+
   it('paces the batches when many shards are due at once and no caller waits', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
