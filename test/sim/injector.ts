@@ -228,7 +228,7 @@ export class Injector {
       supervised.disk.heal()
       supervised.node.capacityBytes = Infinity
       supervised.node.time.rate = 1
-      supervised.node.time.wallOffsetMicros = 0
+      supervised.node.time.correctWallClock()
       this.revive(supervised, 1)
     }
     // Replicas that must leave a node need a target, so add nodes as an administrator would.

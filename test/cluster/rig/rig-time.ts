@@ -128,6 +128,7 @@ export class NodeTime implements Clock, Scheduler {
   private suspendedMs = 0
   /** Speed of this node's clocks relative to true time. */
   private clockRate = 1
+  private correctedDriftMs = 0
   /** True time of the last rate change, and the monotonic clock's value then. */
   private rateSinceMs: number
   private monotonicThenMs: number
@@ -173,8 +174,14 @@ export class NodeTime implements Clock, Scheduler {
   }
 
   wallMicros(): number {
-    const elapsedMs = this.monotonicMs() + this.missedMs
+    const elapsedMs = this.monotonicMs() + this.missedMs - this.correctedDriftMs
     return WALL_START_MICROS + Math.floor(elapsedMs * 1000) + this.wallOffsetMicros
+  }
+
+  /** Sets the wall clock to true time, which also undoes what a drift has accumulated. */
+  correctWallClock(): void {
+    this.wallOffsetMicros = 0
+    this.correctedDriftMs = this.monotonicMs() + this.missedMs - this.time.nowMs
   }
 
   after(delayMs: number, run: () => void): Timer {

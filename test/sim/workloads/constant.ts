@@ -84,6 +84,8 @@ export class Constant implements Workload {
       },
     ]
     for (const read of reads) {
+      // A crash may be timed to the engine operations of the previous read.
+      if (!node.isUp) return
       node.node.store.read(replica.shard, {
         read,
         rangeEpoch: epoch.range,
