@@ -31,7 +31,7 @@ export class MemberCursor {
   }
 }
 
-/** Moves past the next members that all sides have alike, and returns their text if there are any. */
+/** Moves past the next members that all sides have alike, and returns their text, if any. */
 export function takeEqualMembers([base, theirs, mine]: Sides<MemberCursor>): string | undefined {
   const from = base.next
   for (let { text } = base; text !== undefined; { text } = base) {

@@ -397,7 +397,7 @@ describe('a round with more shards to fix than it examines', () => {
     // With two hosts, every shard lacks a replica that no node may take.
     const machine = cluster(4, 3000, 9, 2)
     const { shard, replicas } = [...machine.view.shards.descriptors()].at(-1)
-    const from = replicas[0].node
+    const from: number = replicas[0].node
     const to = from > 2 ? from - 2 : from + 2
     const request = { kind: 'move', plan: '', moves: [{ shard, from, to }] }
     assert.equal(send(machine, { kind: 'task-add', at: 1, by: 'ada', request }).kind, 'task')
