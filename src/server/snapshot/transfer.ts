@@ -25,7 +25,8 @@ const KEEPALIVE = new Uint8Array()
 interface ChunkStart {
   /** The index of a key range. */
   readonly range: number
-  readonly gte: Buffer
+  /** One character per byte. A small Buffer would keep its whole pool slab alive. */
+  readonly gte: string
   /** Maximum number of rows in the chunk. */
   readonly limit: number
   /** Bytes of the earlier chunks. */
@@ -99,14 +100,16 @@ export class SnapshotTransfer {
   /** The start of a key range; undefined after the last one. */
   private startOf(range: number, offset: number): ChunkStart | undefined {
     const gte = this.ranges[range]?.gte
-    return gte && { range, gte, offset, limit: gte[0] === TABLE.large ? 1 : CHUNK.limit }
+    const limit = gte?.[0] === TABLE.large ? 1 : CHUNK.limit
+    return gte && { range, gte: gte.toString('latin1'), offset, limit }
   }
 
   private async *chunks(first: number, pace: Pace): AsyncGenerator<Uint8Array> {
     let count = first
     for (let start = this.starts.get(first); start !== undefined;) {
       this.checkOpen()
-      const { range, gte, limit, offset: from } = start
+      const { range, limit, offset: from } = start
+      const gte = Buffer.from(start.gte, 'latin1')
       const page = { ...CHUNK, gte, lt: this.ranges[range]!.lt, limit }
       const rows = await this.snapshot.iterate({ ...page, rowsPerTrip: ROWS_PER_TRIP })
       if (rows.length === 0) {
@@ -115,8 +118,8 @@ export class SnapshotTransfer {
       }
       const chunk = encodeChunk(rows)
       const offset = from + chunk.length
-      const rest = rangeAfter(page, rows.at(-1)!)
-      const next = { range, gte: rest.gte, limit: rowLimitAfter(rows, CHUNK), offset }
+      const rest = rangeAfter(page, rows.at(-1)!).gte.toString('latin1')
+      const next = { range, gte: rest, limit: rowLimitAfter(rows, CHUNK), offset }
       this.starts.set(++count, next)
       this.starts.delete(count - STARTS_KEPT)
       start = reachedEnd(page, rows) ? this.startOf(range + 1, offset) : next
