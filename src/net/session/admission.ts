@@ -24,6 +24,8 @@ export interface WaitingCall {
 export interface AdmissionOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
+  /** The total time for which the event loop has waited for events, in milliseconds. */
+  readonly idleMs: () => number
   /** The memory for running calls, and the same again for waiting ones, in bytes. */
   readonly bytesMax: number
 }
@@ -35,12 +37,14 @@ const STARTS_PER_TURN = 128
  */
 const CONCURRENCY = 1024
 /**
- * A call counts against `CONCURRENCY` for one to two times this many milliseconds. One that takes
- * longer probably waits for a lock or a leader, and must not keep out the calls for other shards or
- * those of the lock's holder. Twice this must stay well below `DELAY_MS_MAX`, or a queue behind
- * such calls would look like overload.
+ * A call counts against `CONCURRENCY` for one to two generations. One that takes longer probably
+ * waits for a lock or a leader, and must not keep out the calls for other shards or those of the
+ * lock's holder. On a busy node it may just as well wait for the processor, so a generation is long
+ * there, and short while the event loop is idle. Both are in milliseconds. Twice the short one must
+ * stay well below `DELAY_MS_MAX`, or a queue behind such calls would look like overload.
  */
-const GENERATION_MS = 50
+const BUSY_GENERATION_MS = 1000
+const IDLE_GENERATION_MS = 50
 /** A long queue refuses new calls once its oldest has waited this many milliseconds. */
 const DELAY_MS_MAX = 250
 /** The share of its timeout for which a call may wait. The rest is for its execution. */
@@ -61,7 +65,7 @@ interface Queued {
   readonly sinceMs: number
 }
 
-/** The running calls that started in one interval of `GENERATION_MS`. */
+/** The running calls that started in one interval. */
 interface Generation {
   readonly number: number
   running: number
@@ -123,7 +127,8 @@ export class Admission {
   }
 
   private advance(nowMs: number): void {
-    const number = Math.floor(nowMs / GENERATION_MS)
+    const idleMs = this.options.idleMs()
+    const number = Math.floor((nowMs - idleMs) / BUSY_GENERATION_MS + idleMs / IDLE_GENERATION_MS)
     if (number === this.current.number) return
     this.previous = number === this.current.number + 1 ? this.current : undefined
     this.current = { number, running: 0 }

@@ -50,7 +50,8 @@ export class ClientServices {
     this.server = server
     this.options = options
     this.budget = new ByteBudget(requestsMax)
-    this.admission = new Admission({ ...TIME, bytesMax: requestsMax / 2 })
+    const idleMs = (): number => performance.nodeTiming.idleTime
+    this.admission = new Admission({ ...TIME, idleMs, bytesMax: requestsMax / 2 })
     const identify = access.isSecure ? access.identify : undefined
     server.addService(
       KV_SERVICE,

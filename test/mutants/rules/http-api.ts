@@ -67,8 +67,16 @@ export const HTTP_API: MutantGroup = {
       name: 'stuck-calls-fill-admission',
       rule: 'calls that wait for a leader or a lock do not keep out the others',
       where: 'src/net/session/admission.ts',
-      find: 'const GENERATION_MS = 50',
-      put: 'const GENERATION_MS = 1000',
+      find: 'const IDLE_GENERATION_MS = 50',
+      put: 'const IDLE_GENERATION_MS = 1000',
+      caughtBy: ADMISSION,
+    },
+    {
+      name: 'slow-calls-leave-admission',
+      rule: 'calls that wait for the processor keep out new ones',
+      where: 'src/net/session/admission.ts',
+      find: 'const BUSY_GENERATION_MS = 1000',
+      put: 'const BUSY_GENERATION_MS = 50',
       caughtBy: ADMISSION,
     },
     {

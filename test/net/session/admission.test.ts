@@ -8,6 +8,7 @@ import {
   type IncomingHttpHeaders,
 } from 'node:http2'
 import type { Server } from '@grpc/grpc-js'
+import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { Admission } from '../../../src/net/session/admission.ts'
@@ -21,7 +22,7 @@ import { listen, newServer, RecordingLog, until } from '../support.ts'
 const MIB = 2 ** 20
 
 /** Admission control with a clock and turns that the test drives. */
-function manual(bytesMax = 32 * MIB) {
+function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
   let due: (() => void)[] = []
   const state = {
     nowMs: 0,
@@ -36,6 +37,7 @@ function manual(bytesMax = 32 * MIB) {
   const admission = new Admission({
     clock: { monotonicMs: () => state.nowMs },
     scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
+    idleMs: () => (isBusy ? 0 : state.nowMs),
     bytesMax,
   })
   let id = 0
@@ -130,6 +132,17 @@ describe('admission control', () => {
       node.nowMs += 10
     }
     assert.deepEqual([node.started.length, node.refused.length], [10_000, 0])
+  })
+
+  it('does not take slow calls for stuck ones while its event loop is busy', () => {
+    const node = manual(128 * MIB, { isBusy: true })
+    for (let turn = 0; turn < 150; turn++) {
+      node.submit(50)
+      node.turns(1)
+      node.nowMs += 10
+    }
+    assert.equal(node.started.length, 1024)
+    assert.ok(node.refused.length > 5000)
   })
 
   it('starts a lease renewal within 100 ms of a burst of calls that wait for its lock', () => {
@@ -303,6 +316,9 @@ describe('admission control of unary gRPC calls', () => {
   it('takes a flood from one connection over several turns', async () => {
     control.submit(1024)
     control.nowMs += 300
+    // Socket buffers may spread the flood too, so check that the node itself stops reading.
+    const { _handle: socket } = session.socket as unknown as { _handle: object }
+    const readStop = sinon.spy(Object.getPrototypeOf(socket), 'readStop')
     const padding = { 'x-padding': 'a'.repeat(100), [sensitiveHeaders]: ['x-padding'] }
     const streams = Array.from({ length: 4000 }, () =>
       session
@@ -313,7 +329,9 @@ describe('admission control of unary gRPC calls', () => {
         .resume(),
     )
     await Promise.all(streams.map((stream) => once(stream, 'response')))
+    readStop.restore()
     assert.equal(rejected.length, 4000)
+    assert.ok(readStop.called || mostInTurn <= 1024, `${mostInTurn} calls in one turn`)
     // The last read of a turn has up to 64 KiB.
     assert.ok(mostInTurn < 2000, `${mostInTurn} calls in one turn`)
   })
