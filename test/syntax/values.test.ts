@@ -149,6 +149,13 @@ describe('kvctl: values', () => {
     )
   })
 
+  it('that are documents stay documents if they look like another type', () => {
+    for (const text of ['"a"', '5', '["a"]', '{"int":"5"}', '{"json":1}']) {
+      const exported = stringifyExactly(jsonOfValue(documentOf(text)))
+      assert.deepEqual(valueOfJson(exported), documentOf(text), text)
+    }
+  })
+
   it('that are documents are read back from their plain form', () => {
     fc.assert(
       fc.property(document, (value) => {

@@ -124,6 +124,7 @@ describe('a merge of documents', () => {
       ['rejects coordinates', [1, 2], [5, 2], [1, 7], CONFLICT],
       ['rejects repeated elements', ['a', 'a'], ['a', 'a', 't'], ['m', 'a', 'a'], CONFLICT],
       ['rejects repeated ids', [a], [a, item('a', 2)], [a, b], CONFLICT],
+      ['rejects a repeated new id', [a], [a, b, item(2, 2)], [c, a], CONFLICT],
       ['takes equal sides that are not mergeable', [1], [1, 2], [1, 2], [1, 2]],
     ])
   })
