@@ -12,7 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { KV_SERVICE } from '../src/net/grpc/services.ts'
 import { encodeMessage, wire } from '../src/net/wire/protobuf.ts'
 import { GrpcUnary } from './compare/grpc-unary.ts'
-import { pidsOf, startCluster } from './lib/cluster.ts'
+import { electionsOf, pidsOf, startCluster, totalOf } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { HttpPool, httpRequest } from './lib/http-pool.ts'
 import { Load, type StartOperation } from './lib/load.ts'
@@ -80,17 +80,6 @@ async function httpClient(): Promise<Client> {
   }
 }
 
-/** The sum of a counter over its labels and all nodes. */
-async function total(name: string): Promise<number> {
-  const texts = await Promise.all(
-    cluster.metricsPorts.map(async (port) =>
-      (await fetch(`http://127.0.0.1:${port}/metrics`)).text(),
-    ),
-  )
-  const samples = [...texts.join('\n').matchAll(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)$`, 'gm'))]
-  return samples.reduce((sum, [, value]) => sum + Number(value), 0)
-}
-
 async function peakOf(client: Client): Promise<number> {
   let served = 0
   const put: StartOperation = (done, index) => {
@@ -112,7 +101,7 @@ async function peakOf(client: Client): Promise<number> {
 async function overload(protocol: string, client: Client): Promise<Target[]> {
   const peak = await peakOf(client)
   const counters = () =>
-    Promise.all(['ringkv_elections_total', 'ringkv_overload_rejections_total'].map(total))
+    Promise.all([electionsOf(cluster), totalOf(cluster, 'ringkv_overload_rejections_total')])
   const before = await counters()
   const [served, failed] = [[] as number[], [] as number[]]
   let unsent = 0

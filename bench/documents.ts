@@ -10,11 +10,11 @@ import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { runBlock } from './compare/measure.ts'
 import { costsAt, historyBytesPerPatch } from './documents/core.ts'
-import { startCluster } from './lib/cluster.ts'
+import { electionsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { runLoad } from './lib/load.ts'
 import { checkTargets, table, targetsTable, type Target } from './lib/report.ts'
-import { median, sum } from './lib/statistics.ts'
+import { median } from './lib/statistics.ts'
 
 const { rounds, seconds, coreOnly } = parseFlags('documents', {
   rounds: [3, 'runs per workload'],
@@ -71,16 +71,6 @@ async function aimsOf(kv: RingKvClient): Promise<Target[]> {
   const measure = { workload: 'rmw', inFlight: CALLERS } as const
   const stm = await runBlock(etcd, measure, seconds * 1000, 1000).finally(() => etcd.stop())
   return [...aims, [`${CALLERS} callers: patches / etcd's STM`, patch! / stm.rate, '≥', 10]]
-}
-
-/** Elections won so far, without transfers of leadership. */
-async function electionsOf({ metricsPorts }: Cluster): Promise<number> {
-  const pages = metricsPorts.map(async (port) => {
-    const page = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
-    const counts = page.matchAll(/^ringkv_elections_total\{cause="(?!transfer)\w+"\} (\d+)$/gm)
-    return sum([...counts].map(([, count]) => Number(count)))
-  })
-  return sum(await Promise.all(pages))
 }
 
 async function electionsUnderPatches(cluster: Cluster, kv: RingKvClient): Promise<number> {

@@ -27,6 +27,10 @@ const flags = parseFlags('large-shard', {
   valueBytes: [262_144, 'size of the values that fill it'],
   rate: [50, 'puts per second during the phases'],
   putBytes: [4096, 'size of those puts'],
+  steady: [
+    10,
+    'seconds of writes before the move, to give a small shard as long a run as a large one',
+  ],
   nodeFlags: ['', 'further flags for the nodes, such as "--log-max 128MiB"'],
 })
 const MIB = 2 ** 20
@@ -117,7 +121,7 @@ try {
     const count = Math.ceil((flags.mib * MIB) / filler.length)
     return startLoad((index) => kv.put(`fill-${index}`, filler), { inFlight, count }).finished()
   })
-  await phase('steady', () => pause(10_000))
+  await phase('steady', () => pause(flags.steady * 1000))
 
   const { voters } = await holders()
   const [source, target] = [await follower(), cluster.nodes.find(({ id }) => !voters.includes(id))!]

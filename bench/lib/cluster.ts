@@ -43,3 +43,22 @@ export async function putsAndGets(
     return index % 2 === 0 ? kv.put(keyAt(step), VALUE) : kv.get(keyAt(step + (keys >> 1)))
   }
 }
+
+/** The sum of a counter over all nodes, and over the labels that match a regular expression. */
+export async function totalOf(
+  { metricsPorts }: Cluster,
+  name: string,
+  labels = '.*',
+): Promise<number> {
+  const pages = metricsPorts.map(async (port) =>
+    (await fetch(`http://127.0.0.1:${port}/metrics`)).text(),
+  )
+  const sample = new RegExp(`^${name}(?:\\{${labels}\\})? (\\S+)$`, 'gm')
+  const samples = [...(await Promise.all(pages)).join('\n').matchAll(sample)]
+  return samples.reduce((sum, [, value]) => sum + Number(value), 0)
+}
+
+/** Elections won so far, without the transfers of leadership that balance the load. */
+export function electionsOf(cluster: Cluster): Promise<number> {
+  return totalOf(cluster, 'ringkv_elections_total', 'cause="(?!transfer).*"')
+}
