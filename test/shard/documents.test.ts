@@ -30,6 +30,8 @@ import {
 
 const KEY = keyOfText('doc')
 const PLACE = { keyspace: KEYSPACE, key: KEY }
+/** Five of these exceed the parse budget of an entry, and four do not. */
+const LARGE = { n: 0, pad: 'x'.repeat(250_000) }
 const MILLION = { n: 0, pad: 'x'.repeat(1_000_000) }
 const NOTHING = absentContext(KEYSPACE, KEY, new Uint8Array(0))
 
@@ -56,8 +58,8 @@ describe('documents in a shard', () => {
     sequence = 0
   })
 
-  it('are deferred without effect once their entry has parsed 4 MiB, unlike other commands', () => {
-    shard.one(single(put('doc', doc(MILLION))))
+  it('are deferred without effect once their entry has parsed 1 MiB, unlike other commands', () => {
+    shard.one(single(put('doc', doc(LARGE))))
     const first = times(5, () => single(patch()))
     const later = [
       single(patch()),
@@ -78,7 +80,7 @@ describe('documents in a shard', () => {
   })
 
   it('count failed patches, merges and conflicts toward that budget', () => {
-    shard.one(single(put('doc', doc(MILLION))))
+    shard.one(single(put('doc', doc(LARGE))))
     for (const [operation, kind] of [
       [patch('test'), 'PATCH_FAILED'],
       [put('doc', doc({ m: 1 }), { context: NOTHING }), 'written'],
@@ -94,8 +96,8 @@ describe('documents in a shard', () => {
     ['lww', 'written'],
   ] as const) {
     it(`count no conflict under the policy ${policy}, which parses nothing`, () => {
-      shard.one(single(put('doc', doc(MILLION))))
-      const stale = put('doc', doc(MILLION), { context: NOTHING, policy })
+      shard.one(single(put('doc', doc(LARGE))))
+      const stale = put('doc', doc(LARGE), { context: NOTHING, policy })
       const kinds = shard.run(...times(6, () => single(stale))).map(kindOf)
       assert.deepEqual(
         kinds,
@@ -105,7 +107,7 @@ describe('documents in a shard', () => {
   }
 
   it('are deferred alike by a follower that has cached nothing', () => {
-    shard.one(single(put('doc', doc(MILLION))))
+    shard.one(single(put('doc', doc(LARGE))))
     shard.run(...times(8, () => single(patch())))
     const follower = new TestShard()
     follower.replica = new TestReplica({ cacheBytes: 1 })

@@ -71,7 +71,7 @@ const RUN_BYTES = 64 * 1024
  * Bytes of parsed JSON after which `run` leaves the remaining entries to the next turn. A replica
  * that catches up on patches would otherwise block the event loop for seconds.
  */
-const RUN_PARSED_BYTES = 4 << 20
+const RUN_PARSED_BYTES = 1 << 20
 
 function isNormal({ type }: Entry): boolean {
   return type === 'normal'

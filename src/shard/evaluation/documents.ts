@@ -8,7 +8,7 @@ import type { CommandReply } from '../messages/request.ts'
 import type { EntryContext } from './entry-context.ts'
 
 /** Once an entry has parsed this many bytes, its further document commands are deferred. */
-const ENTRY_PARSED_BYTES_MAX = 4 << 20
+const ENTRY_PARSED_BYTES_MAX = 1 << 20
 
 export const DEFERRED: CommandReply = { kind: 'deferred' }
 

@@ -10,7 +10,7 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 
 const KEYS = ['patched-0', 'patched-1', 'patched-2']
 const PAD = 'x'.repeat(48_000)
-/** Together they parse a little more than the 4 MiB of an entry. */
+/** Together they parse several times the 1 MiB of an entry. */
 const BURST = 100
 const BURST_PAUSE_MS = 2_000
 const PAUSE_MS = 300
