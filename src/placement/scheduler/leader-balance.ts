@@ -9,7 +9,7 @@ import { isJointMembership, replicaOn } from '../../shard/descriptor.ts'
 import type { Operator } from '../state/operator.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
-import type { Observations } from './observations.ts'
+import { unfitReplicas, type Observations } from './observations.ts'
 
 export interface LeaderMove {
   readonly shard: ShardId
@@ -83,9 +83,7 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   const move = (shard: ShardId, from: NodeId, load: number, mustLeave: boolean): boolean => {
     const descriptor = busy.has(shard) ? undefined : shards.byShard(shard)
     if (descriptor === undefined || isJointMembership(descriptor)) return false
-    const { broken, withoutRoom } = observations
-    const unfit = [...(broken.get(shard) ?? []), ...(withoutRoom?.get(shard) ?? [])]
-    const to = successorOf(descriptor, from, load, unfit, leading)
+    const to = successorOf(descriptor, from, load, unfitReplicas(observations, shard), leading)
     if (to === undefined || !(mustLeave || leading.helps(load, from, to.node))) return false
     leading.move(load, from, to.node)
     budget[kindOf(load)]--

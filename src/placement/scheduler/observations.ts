@@ -101,6 +101,11 @@ export function replicasWithoutRoom(
   return replicasNamedBy(view, alarms, isWithoutRoom)
 }
 
+/** The replicas of a shard that can neither lead nor count toward its quorum. */
+export function unfitReplicas({ broken, withoutRoom }: Observations, shard: ShardId): ReplicaId[] {
+  return [...(broken.get(shard) ?? []), ...(withoutRoom?.get(shard) ?? [])]
+}
+
 /** Whether the alarm is about a lagging voter that has no room for its snapshot. */
 function isWithoutRoom({ kind }: Alarm): boolean {
   return kind === 'catching-up'

@@ -10,7 +10,7 @@ import type { NodeRecord } from '../state/nodes.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { nextVoters, recordShard, type ShardsByLabel } from './domain-report.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
-import type { Observations } from './observations.ts'
+import { unfitReplicas, type Observations } from './observations.ts'
 import { domainOf } from './target-selector.ts'
 
 export interface RemovalProblem {
@@ -41,12 +41,11 @@ export function removalProblems(
   input: RemovalInput,
 ): readonly RemovalProblem[] {
   const { view, replicas, observations } = input
-  const { broken, withoutRoom } = observations
   const hosts = new ReplicaHosts(view.nodes(), observations, replicas, undefined)
   const problems: RemovalProblem[] = []
   for (const descriptor of affected(nodes, input)) {
     const { shard } = descriptor
-    const unfit = [...(broken.get(shard) ?? []), ...(withoutRoom?.get(shard) ?? [])]
+    const unfit = unfitReplicas(observations, shard)
     const voters = descriptor.replicas.filter(({ role }) => isVoting(role))
     const left = voters.filter(({ node, replica, role }) => {
       // A joint configuration needs a quorum of both voter sets, so count only voters that are in
