@@ -176,7 +176,6 @@ export class EngineBatches {
     this.closed = true
     this.stepTimer?.cancel()
     this.stepTimer = undefined
-    this.write()
     await Promise.all([this.caughtUp(), this.checkpointing])
   }
 
