@@ -9,7 +9,8 @@ import type { RingKvClient } from '../src/client/index.ts'
 import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { runBlock } from './compare/measure.ts'
-import { costsAt, historyBytesPerPatch } from './documents/core.ts'
+import { costsOf, historyBytesPerPatch } from './documents/core.ts'
+import { LARGEST_BYTES, OPERATIONS, SMALL_BYTES } from './documents/operations.ts'
 import { electionsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { runLoad } from './lib/load.ts'
@@ -23,8 +24,6 @@ const { rounds, seconds, coreOnly } = parseFlags('documents', {
 })
 
 const KIB = 1024
-/** The largest document under the default limit, which includes its tag and length. */
-const LARGEST_BYTES = KIB * KIB - 4
 const CALLERS = 64
 const KEYS = 1000
 const LARGE_DOCUMENTS = 8
@@ -86,14 +85,16 @@ async function electionsUnderPatches(cluster: Cluster, kv: RingKvClient): Promis
   return (await electionsOf(cluster)) - before
 }
 
-const [small, large] = [costsAt(100 * KIB), costsAt(LARGEST_BYTES)]
-const names = ['merge', 'patch', 'validation'] as const
-const costs = names.map((name) => [name, small[name], large[name]])
+const costs = OPERATIONS.map((name) => {
+  const [small, large] = costsOf(name, [SMALL_BYTES, LARGEST_BYTES])
+  return [name, small!, large!] as const
+})
 console.log(table(['CPU time, ms', '100 KiB', '1 MiB'], costs))
 const required: Target[] = [
-  ['history per patch of 100 KiB, bytes', await historyBytesPerPatch(100 * KIB), '≤', 2 * KIB],
-  ['merge, 1 MiB / 100 KiB', large.merge / small.merge, '≤', GROWTH_MAX],
-  ['patch, 1 MiB / 100 KiB', large.patch / small.patch, '≤', GROWTH_MAX],
+  ['history per patch of 100 KiB, bytes', await historyBytesPerPatch(SMALL_BYTES), '≤', 2 * KIB],
+  ...costs.map(([name, small, large]): Target => {
+    return [`${name}, 1 MiB / 100 KiB`, large / small, '≤', GROWTH_MAX]
+  }),
 ]
 if (!coreOnly) {
   const cluster = await startCluster()

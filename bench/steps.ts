@@ -2,7 +2,7 @@
  * A deterministic performance regression check for the hot paths. It counts the steps (function
  * calls and loop iterations) that the code in src/ executes per operation under a simulated load.
  * The count does not depend on the machine or its load. Exits with 1 if a count differs from
- * steps.json by more than 5%.
+ * steps.json by more than 5%, or if the work on a document grows faster than its size.
  *
  *   npm run check:steps
  *   npm run check:steps -- --write     records new counts; explain the change in the commit
@@ -12,6 +12,7 @@ import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
 import type { Workload } from '../src/cli/kvbench/plan.ts'
+import { LARGEST_BYTES, OPERATIONS, operationsAt, SMALL_BYTES } from './documents/operations.ts'
 import { startSimulatedLoad } from './lib/simulated-load.ts'
 
 const RECORD = 'bench/steps.json'
@@ -69,5 +70,17 @@ for (const [workload, steps] of Object.entries(counted)) {
   const advice = isNear ? '' : ': if this is intended, run "npm run check:steps -- --write"'
   console.log(`${workload}: ${steps} steps, recorded ${expected}${advice}`)
   if (!isNear) process.exitCode = 1
+}
+for (const name of OPERATIONS) {
+  const steps: number[] = []
+  for (const bytes of [SMALL_BYTES, LARGEST_BYTES]) {
+    const run = operationsAt(bytes)[name]
+    await takeSteps()
+    run()
+    steps.push(await takeSteps())
+  }
+  const growth = steps[1]! / steps[0]!
+  console.log(`${name}: ${growth.toFixed(2)} times the steps for 1 MiB as for 100 KiB`)
+  if (growth > ((1 + TOLERANCE) * LARGEST_BYTES) / SMALL_BYTES) process.exitCode = 1
 }
 process.exit()
