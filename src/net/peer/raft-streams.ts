@@ -82,10 +82,14 @@ export class RaftSender {
     return true
   }
 
-  /** As `send`. */
+  /**
+   * As `send`, but hands the frame to the stream at once. HTTP/2 writes at the start of the turn's
+   * last phase, so a frame from that phase leaves a turn later, which is long on a busy node.
+   */
   sendPeerHeartbeat(heartbeat: PeerHeartbeat): boolean {
     if (this.queue.unsentBytes >= UNSENT_BYTES_MAX) return false
     this.queue.add(FRAME_HEARTBEATS, wire.RaftBeat, encodePeerHeartbeat(heartbeat))
+    this.queue.flush()
     return true
   }
 

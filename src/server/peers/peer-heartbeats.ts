@@ -110,6 +110,14 @@ export class PeerHeartbeats {
     this.options.ticker.expedite()
   }
 
+  /**
+   * Counts ticks that the node was too busy to run toward the next heartbeat. Its peers have not
+   * missed them, and would take a node whose turns last half an election timeout for dead.
+   */
+  missTicks(count: number): void {
+    this.ticksToInterval = Math.max(1, this.ticksToInterval - count)
+  }
+
   /** Sends what is due. Call once per tick, after the Raft groups have ticked. */
   tick(): void {
     if (this.isStopped) return

@@ -95,6 +95,9 @@ export class Peers {
       announcements: this.announcements,
       recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
     })
+    context.eventLoopLag.onTick((lateMs) => {
+      this.heartbeats.missTicks(Math.floor(lateMs / config.raftTick))
+    })
   }
 
   /** All other nodes that this one knows, including those that are down. */

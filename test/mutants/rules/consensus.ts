@@ -235,6 +235,14 @@ export const CONSENSUS: MutantGroup = {
       caughtBy: { tests: ['test/server/context/ticker.test.ts'] },
     },
     {
+      name: 'missed-ticks-delay-heartbeats',
+      rule: 'a node with long event-loop turns sends a heartbeat in each',
+      where: 'src/server/peers/peer-heartbeats.ts',
+      find: 'Math.max(1, this.ticksToInterval - count)',
+      put: 'Math.max(1, this.ticksToInterval - 0 * count)',
+      caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
+    },
+    {
       name: 'heartbeat-later-than-announced',
       rule: 'the next peer heartbeat is sent at the time that the previous one announced',
       where: 'src/server/peers/heartbeat-schedule.ts',

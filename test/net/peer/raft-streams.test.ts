@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import { RaftSender, type ListenCall } from '../../../src/net/peer/raft-streams.ts'
+import type { RaftStreamOptions } from '../../../src/net/peer/raft-streams.ts'
+import { HeartbeatOutbox } from '../../../src/server/peers/heartbeat-outbox.ts'
+import { nodeId } from '../../../src/base/ids.ts'
+
+describe('the sender of a Raft stream', () => {
+  it('does not hold a heartbeat until the end of the turn', () => {
+    const call = { write: sinon.spy(), sendMetadata: sinon.spy() }
+    const options = { scheduler: { afterTurn: sinon.spy() }, clockReading: () => 1, bootId: 'a' }
+    const sender = new RaftSender(
+      call as unknown as ListenCall,
+      options as unknown as RaftStreamOptions,
+    )
+    const outbox = new HeartbeatOutbox(
+      { sendPeerHeartbeat: (_to, heartbeat) => void sender.sendPeerHeartbeat(heartbeat) },
+      'a',
+      () => 0,
+    )
+    outbox.to(nodeId(2))
+    outbox.flush()
+    assert.equal(call.write.callCount, 2, 'the frame with the boot id, and the heartbeat')
+  })
+})
