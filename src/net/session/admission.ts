@@ -4,11 +4,12 @@
  *
  * Calls start in order of arrival, a limited number in each event-loop turn, so that Raft runs in
  * between. The others wait here and not in socket buffers, where their delay could not be measured.
- * The queue absorbs a burst. Once it is both long and slow, new calls are refused before any work
- * is done for them.
+ * The queue absorbs a burst. Once it is both long and slow, each new call displaces the oldest,
+ * which is refused before any work is done for it. The faster calls arrive, the shorter the wait.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../base/errors.ts'
+import { CONCURRENCY_MAX, ConcurrencyLimit } from './concurrency-limit.ts'
 
 export interface WaitingCall {
   /** How long its client waits for the response, in milliseconds. */
@@ -30,14 +31,13 @@ export interface AdmissionOptions {
   readonly bytesMax: number
 }
 
-const STARTS_PER_TURN = 128
+/** A Raft heartbeat and its response take several turns, which must fit in an election timeout. */
+const STARTS_PER_TURN = 64
+const REFUSALS_PER_TURN = 128
+/** A shorter queue is no overload: clients with a fixed concurrency cause it. */
+const LONG_QUEUE = CONCURRENCY_MAX
 /**
- * This many commands share one Raft round, so running more calls only adds latency. A queue of up
- * to this length is no overload either: clients with a fixed concurrency cause it.
- */
-const CONCURRENCY = 1024
-/**
- * A call counts against `CONCURRENCY` for one to two generations. One that takes longer probably
+ * A call counts against the limit for one to two generations. One that takes longer probably
  * waits for a lock or a leader, and must not keep out the calls for other shards or those of the
  * lock's holder. On a busy node it may just as well wait for the processor, so a generation is long
  * there, and short while the event loop is idle. Both are in milliseconds. Twice the short one must
@@ -45,7 +45,7 @@ const CONCURRENCY = 1024
  */
 const BUSY_GENERATION_MS = 1000
 const IDLE_GENERATION_MS = 50
-/** A long queue refuses new calls once its oldest has waited this many milliseconds. */
+/** A long queue stops growing once its oldest call has waited this many milliseconds. */
 const DELAY_MS_MAX = 250
 /** The share of its timeout for which a call may wait. The rest is for its execution. */
 const TIMEOUT_SHARE = 0.5
@@ -76,6 +76,9 @@ export class Admission {
   /** The limit on running calls, and on waiting ones. */
   private readonly callsMax: number
   private readonly queue: Queued[] = []
+  /** Calls that were displaced from the queue, and are refused in the next turns. */
+  private readonly excess: WaitingCall[] = []
+  private readonly limit = new ConcurrencyLimit()
   private running = 0
   private current: Generation = { number: 0, running: 0 }
   private previous: Generation | undefined
@@ -85,12 +88,12 @@ export class Admission {
 
   constructor(options: AdmissionOptions) {
     this.options = options
-    this.callsMax = Math.max(CONCURRENCY, Math.floor(options.bytesMax / CALL_BYTES))
+    this.callsMax = Math.max(CONCURRENCY_MAX, Math.floor(options.bytesMax / CALL_BYTES))
   }
 
   /** The number of calls that have not started yet. */
   get waiting(): number {
-    return this.queue.length
+    return this.queue.length + this.excess.length
   }
 
   /** Starts or refuses the call, now or later. */
@@ -102,12 +105,16 @@ export class Admission {
       return
     }
     const delayMs = nowMs - (queue[0]?.sinceMs ?? nowMs)
-    const isStanding = queue.length >= CONCURRENCY && delayMs >= DELAY_MS_MAX
-    if (isStanding || isTooLate(call, delayMs) || queue.length >= this.callsMax) call.refuse()
-    else {
-      queue.push({ call, sinceMs: nowMs })
-      this.scheduleTurn()
+    const isStanding = queue.length >= LONG_QUEUE && delayMs >= DELAY_MS_MAX
+    const isFull = this.waiting >= this.callsMax
+    if (isStanding || isFull) this.limit.recordExcess()
+    if (isFull || isTooLate(call, delayMs)) {
+      call.refuse()
+      return
     }
+    if (isStanding) this.excess.push(queue.shift()!.call)
+    queue.push({ call, sinceMs: nowMs })
+    this.scheduleTurn()
   }
 
   /**
@@ -122,12 +129,14 @@ export class Admission {
     return () => {
       generation.running--
       this.running--
+      this.limit.recordFinish()
       if (this.queue.length > 0) this.scheduleTurn()
     }
   }
 
   private advance(nowMs: number): void {
     const idleMs = this.options.idleMs()
+    this.limit.advance(nowMs, idleMs)
     const number = Math.floor((nowMs - idleMs) / BUSY_GENERATION_MS + idleMs / IDLE_GENERATION_MS)
     if (number === this.current.number) return
     this.previous = number === this.current.number + 1 ? this.current : undefined
@@ -137,7 +146,7 @@ export class Admission {
   private mayStart(nowMs: number): boolean {
     this.advance(nowMs)
     const recent = this.current.running + (this.previous?.running ?? 0)
-    const hasRoom = recent < CONCURRENCY && this.running < this.callsMax
+    const hasRoom = recent < this.limit.value && this.running < this.callsMax
     return hasRoom && this.startedInTurn < STARTS_PER_TURN
   }
 
@@ -156,6 +165,8 @@ export class Admission {
   private readonly endTurn = (): void => {
     this.isTurnScheduled = false
     this.startedInTurn = 0
+    for (const call of this.excess.splice(0, REFUSALS_PER_TURN)) call.refuse()
+    if (this.excess.length > 0) this.scheduleTurn()
     if (this.queue.length === 0) return
     this.startWaiting()
     this.limitBufferedBytes()
@@ -173,14 +184,14 @@ export class Admission {
       if (isTooLate(call, nowMs - sinceMs)) call.refuse()
       else if (this.mayStart(nowMs)) this.start(call, nowMs - sinceMs)
       else break
-      if (++taken === CONCURRENCY) break
+      if (++taken === STARTS_PER_TURN + REFUSALS_PER_TURN) break
     }
     this.queue.splice(0, taken)
   }
 
   /** Refuses the newest calls, whose messages do not fit beside those of the older ones. */
   private limitBufferedBytes(): void {
-    let bytes = 0
+    let bytes = this.excess.reduce((sum, call) => sum + call.bufferedBytes(), 0)
     const { bytesMax } = this.options
     const first = this.queue.findIndex(({ call }) => (bytes += call.bufferedBytes()) > bytesMax)
     if (first >= 0) for (const { call } of this.queue.splice(first)) call.refuse()

@@ -33,8 +33,7 @@ export interface UnaryGateOptions {
  * Even refusals take time, and one connection can deliver thousands of calls at once. Beyond this
  * many calls in one turn, each connection that sends another is not read until a later turn.
  */
-const ARRIVALS_PER_TURN = 1024
-const RESUMED_PER_TURN = 4
+const ARRIVALS_PER_TURN = 128
 
 /** A list wait is idle most of the time, and has its own limit. */
 const BODY_BY_PATH = new Map<string | undefined, wire.Request['body']>(
@@ -47,8 +46,8 @@ export class UnaryGate {
   private readonly options: UnaryGateOptions
   /** The complete response to a refused call. */
   private readonly refusal: OutgoingHttpHeaders
-  /** In the order in which they are resumed. */
-  private readonly paused = new Set<Http2Session>()
+  /** In the order in which they are resumed, each with the calls that it sent beyond the limit. */
+  private readonly paused = new Map<Http2Session, number>()
   private arrivals = 0
   private isTurnScheduled = false
 
@@ -86,7 +85,10 @@ export class UnaryGate {
       if (stream.closed || stream.destroyed) stream.destroy()
       else stream.respond(this.refusal, { endStream: true })
       // Node.js itself discards the message of a stream that nothing has touched.
-      if (stream.isPaused()) stream.resume().close()
+      if (!stream.isPaused()) return
+      stream.resume()
+      // A reset takes a system call, and is needed only to stop the rest of a message.
+      if (stream.state.remoteClose === 0) stream.close()
     }
     // A client may reset its stream at any time.
     stream.on('error', ignore)
@@ -115,7 +117,7 @@ export class UnaryGate {
     this.scheduleTurn()
     if (++this.arrivals <= ARRIVALS_PER_TURN || session === undefined) return
     setReading(session, false)
-    this.paused.add(session)
+    this.paused.set(session, (this.paused.get(session) ?? 0) + 1)
   }
 
   private scheduleTurn(): void {
@@ -125,12 +127,19 @@ export class UnaryGate {
       this.isTurnScheduled = false
       this.arrivals = 0
       if (this.paused.size === 0) return
-      for (const session of [...this.paused].slice(0, RESUMED_PER_TURN)) {
-        this.paused.delete(session)
-        setReading(session, true)
-      }
+      this.resumeSome()
       this.scheduleTurn()
     })
+  }
+
+  /** Resumes connections for one turn's calls, if each sends as many as it did before. */
+  private resumeSome(): void {
+    let expected = 0
+    for (const [session, calls] of this.paused) {
+      this.paused.delete(session)
+      setReading(session, true)
+      if ((expected += calls) >= ARRIVALS_PER_TURN) return
+    }
   }
 }
 

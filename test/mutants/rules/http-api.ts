@@ -80,6 +80,22 @@ export const HTTP_API: MutantGroup = {
       caughtBy: ADMISSION,
     },
     {
+      name: 'all-refusals-in-one-turn',
+      rule: 'the refusals of a long queue leave Raft its turns',
+      where: 'src/net/session/admission.ts',
+      find: 'this.excess.splice(0, REFUSALS_PER_TURN)',
+      put: 'this.excess.splice(0)',
+      caughtBy: ADMISSION,
+    },
+    {
+      name: 'overload-keeps-concurrency',
+      rule: 'an overloaded node runs only as many calls as it can finish soon',
+      where: 'src/net/session/admission.ts',
+      find: 'recent < this.limit.value',
+      put: 'recent < CONCURRENCY_MAX',
+      caughtBy: ADMISSION,
+    },
+    {
       name: 'flood-read-in-one-turn',
       rule: 'a flood of refused calls leaves Raft its turns',
       where: 'src/net/session/unary-gate.ts',

@@ -73,7 +73,7 @@ describe('admission control', () => {
     const node = manual()
     node.submit(3000)
     for (let before = 0; before < 3000;) {
-      assert.equal(node.started.length, Math.min(3000, before + 128))
+      assert.equal(node.started.length, Math.min(3000, before + 64))
       before = node.started.length
       node.finishAll()
       node.nowMs += 50
@@ -82,39 +82,100 @@ describe('admission control', () => {
     assert.deepEqual([node.refused, node.started], [[], Array.from({ length: 3000 }, (_, i) => i)])
   })
 
-  it('refuses on arrival what exceeds the rate of service, and keeps the delay short', () => {
+  it('refuses what exceeds the rate of service, and keeps the delay short', () => {
     const node = manual()
     // In each turn of 20 ms, four times as many calls arrive as can start.
     for (let turn = 0; turn < 200; turn++) {
-      node.submit(512)
+      node.submit(256)
       node.turns(1)
       node.finishAll()
       node.nowMs += 20
     }
-    assert.ok(node.started.length >= 200 * 128)
+    assert.ok(node.started.length >= 200 * 64)
     assert.ok(node.admission.waiting <= 4096)
-    assert.equal(node.started.length + node.refused.length + node.admission.waiting, 200 * 512)
-    node.submit(1)
-    const refused = node.refused.length
-    node.turns(100)
-    assert.equal(node.refused.length, refused)
+    assert.equal(node.started.length + node.refused.length + node.admission.waiting, 200 * 256)
+    assert.ok(node.started.at(-1)! >= (200 - 500 / 20) * 256, 'it has waited for at most 500 ms')
   })
 
-  it('refuses behind a long queue once it is slow, but not behind a short one', () => {
-    const node = manual()
+  it('refuses the oldest call of a long queue once it is slow, but none of a short one', () => {
+    const node = manual(32 * MIB, { isBusy: true })
     node.submit(1024 + 1000)
-    node.turns(20)
+    node.turns(40)
     node.nowMs += 300
     node.submit(24)
-    assert.deepEqual([node.started.length, node.refused.length], [1024, 0])
+    node.turns(1)
+    assert.deepEqual([node.started.length, node.refused], [1024, []])
     node.submit(1)
-    assert.equal(node.refused.length, 1)
+    node.turns(1)
+    assert.deepEqual(node.refused, [1024])
+  })
+
+  it('spreads the refusals of a long queue over several turns', () => {
+    const node = manual(32 * MIB, { isBusy: true })
+    node.submit(2048)
+    node.turns(40)
+    node.nowMs += 300
+    node.submit(300)
+    const refused = [1, 2, 3].map(() => (node.turns(1), node.refused.length))
+    assert.deepEqual([refused, node.admission.waiting], [[128, 256, 300], 1024])
+  })
+
+  it('counts the messages of calls that it is about to refuse against its memory', () => {
+    const node = manual(32 * MIB, { isBusy: true })
+    node.submit(1024)
+    node.turns(40)
+    node.submit(1024, { bytes: 32 << 10 })
+    node.nowMs += 300
+    node.submit(1000, { bytes: 32 << 10 })
+    node.turns(1)
+    assert.equal(node.admission.waiting, 1024)
+  })
+
+  describe('on a node that finishes 400 calls a second', () => {
+    /** Returns how many calls are running after ten seconds. */
+    function runningAfter(node: ReturnType<typeof manual>, arrivalsPerTurn: number): number {
+      for (let turn = 0; turn < 200; turn++) {
+        node.finishers.splice(0, 20).forEach((finish) => finish())
+        node.submit(arrivalsPerTurn)
+        node.turns(1)
+        node.nowMs += 50
+      }
+      return node.finishers.length
+    }
+
+    it('runs as many calls as finish in half a second while it is overloaded', () => {
+      const running = runningAfter(manual(32 * MIB, { isBusy: true }), 80)
+      assert.ok(running >= 150 && running <= 250, `${running} calls`)
+    })
+
+    it('runs more again afterward', () => {
+      const node = manual(32 * MIB, { isBusy: true })
+      runningAfter(node, 80)
+      while (node.admission.waiting > 0) {
+        node.finishAll()
+        node.turns(1)
+      }
+      node.finishAll()
+      for (const ms of [500, 10_000]) {
+        node.nowMs += ms
+        node.submit(1)
+      }
+      node.submit(1022)
+      node.turns(40)
+      assert.equal(node.finishers.length, 1024)
+    })
+
+    it('does not run fewer if it refuses none', () => {
+      const node = manual(32 * MIB, { isBusy: true })
+      node.submit(900)
+      assert.equal(runningAfter(node, 20), 900)
+    })
   })
 
   it('refuses a call that would wait, or has waited, for half of its timeout', () => {
     const node = manual()
     node.submit(1024)
-    node.turns(20)
+    node.turns(40)
     node.submit(1, { timeoutMs: 400 })
     node.nowMs += 100
     node.submit(1, { timeoutMs: 150 })
@@ -148,10 +209,10 @@ describe('admission control', () => {
   it('starts a lease renewal within 100 ms of a burst of calls that wait for its lock', () => {
     const node = manual()
     node.submit(2000)
-    node.turns(20)
+    node.turns(40)
     node.submit(1, { timeoutMs: 250 })
     node.nowMs += 100
-    node.turns(20)
+    node.turns(40)
     assert.deepEqual([node.started.at(-1), node.refused], [2000, []])
   })
 
@@ -159,7 +220,7 @@ describe('admission control', () => {
     const node = manual(2500 * 8192)
     for (const expected of [1024, 2048, 2500, 2500]) {
       node.submit(1024)
-      node.turns(20)
+      node.turns(40)
       assert.equal(node.started.length, expected)
       node.nowMs += 2000
     }
@@ -168,7 +229,7 @@ describe('admission control', () => {
   it('refuses the newest waiting calls if their messages exceed its memory', () => {
     const node = manual(10 * MIB)
     node.submit(1024)
-    node.turns(20)
+    node.turns(40)
     node.submit(12, { bytes: MIB })
     node.turns(1)
     assert.deepEqual(node.refused, [1034, 1035])
@@ -323,7 +384,7 @@ describe('admission control of unary gRPC calls', () => {
     const streams = Array.from({ length: 4000 }, () =>
       session
         .request(
-          { ':method': 'POST', ':path': KV_SERVICE.Put.path, ...padding },
+          { ':method': 'POST', ':path': KV_SERVICE.Put.path, 'grpc-timeout': '100m', ...padding },
           { endStream: true },
         )
         .resume(),
@@ -331,8 +392,8 @@ describe('admission control of unary gRPC calls', () => {
     await Promise.all(streams.map((stream) => once(stream, 'response')))
     readStop.restore()
     assert.equal(rejected.length, 4000)
-    assert.ok(readStop.called || mostInTurn <= 1024, `${mostInTurn} calls in one turn`)
+    assert.ok(readStop.called || mostInTurn <= 128, `${mostInTurn} calls in one turn`)
     // The last read of a turn has up to 64 KiB.
-    assert.ok(mostInTurn < 2000, `${mostInTurn} calls in one turn`)
+    assert.ok(mostInTurn < 1000, `${mostInTurn} calls in one turn`)
   })
 })
