@@ -29,6 +29,8 @@ export interface AdmissionOptions {
   readonly idleMs: () => number
   /** The memory for running calls, and the same again for waiting ones, in bytes. */
   readonly bytesMax: number
+  /** Called about twice a second while calls are refused for lack of processor time. */
+  readonly onSaturated?: () => void
 }
 
 /** A Raft heartbeat and its response take several turns, which must fit in an election timeout. */
@@ -78,7 +80,7 @@ export class Admission {
   private readonly queue: Queued[] = []
   /** Calls that were displaced from the queue, and are refused in the next turns. */
   private readonly excess: WaitingCall[] = []
-  private readonly limit = new ConcurrencyLimit()
+  private readonly limit: ConcurrencyLimit
   private running = 0
   private current: Generation = { number: 0, running: 0 }
   private previous: Generation | undefined
@@ -88,6 +90,7 @@ export class Admission {
 
   constructor(options: AdmissionOptions) {
     this.options = options
+    this.limit = new ConcurrencyLimit(() => options.onSaturated?.())
     this.callsMax = Math.max(CONCURRENCY_MAX, Math.floor(options.bytesMax / CALL_BYTES))
   }
 

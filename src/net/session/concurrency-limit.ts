@@ -13,8 +13,14 @@ const INTERVAL_MS = 500
 const IDLE_SHARE_MAX = 0.1
 
 export class ConcurrencyLimit {
+  private readonly onSaturated: () => void
   private limit = CONCURRENCY_MAX
   private interval = { startMs: 0, idleMs: 0, finished: 0, hasExcess: false }
+
+  /** @param onSaturated called after each interval with refusals and a busy event loop */
+  constructor(onSaturated: () => void) {
+    this.onSaturated = onSaturated
+  }
 
   get value(): number {
     return this.limit
@@ -35,6 +41,7 @@ export class ConcurrencyLimit {
     const elapsedMs = nowMs - interval.startMs
     if (elapsedMs < INTERVAL_MS) return
     const isSaturated = interval.hasExcess && idleMs - interval.idleMs < elapsedMs * IDLE_SHARE_MAX
+    if (isSaturated) this.onSaturated()
     const target = isSaturated ? (interval.finished * INTERVAL_MS) / elapsedMs : CONCURRENCY_MAX
     // Calls finish in batches, so one interval moves the limit only halfway.
     const weight = 1 - 0.5 ** Math.floor(elapsedMs / INTERVAL_MS)

@@ -18,6 +18,7 @@ import { LeaderAnnouncer } from './leader-announcer.ts'
 import { PeerDiscovery } from './peer-discovery.ts'
 import { ownClockAfterMs } from './own-clock.ts'
 import { PeerHeartbeats } from './peer-heartbeats.ts'
+import { TimeoutStretch } from './timeout-stretch.ts'
 
 export interface PeersListener {
   /** Cluster time is known for the first time since the start. */
@@ -39,6 +40,7 @@ export class Peers {
   readonly suspends: SuspendDetector
   readonly announcements: LeaderAnnouncer
   readonly heartbeats: PeerHeartbeats
+  readonly timeouts: TimeoutStretch
   private readonly context: NodeContext
   private readonly listener: PeersListener
   private readonly clockMonitor: ClockMonitor
@@ -95,6 +97,7 @@ export class Peers {
       announcements: this.announcements,
       recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
     })
+    this.timeouts = new TimeoutStretch(raftTicks(config).electionTicks)
     context.eventLoopLag.onTick((lateMs) => {
       this.heartbeats.missTicks(Math.floor(lateMs / config.raftTick))
     })
@@ -157,7 +160,7 @@ export class Peers {
    */
   tick(count: number, groups: { tick(failed: readonly NodeId[]): void }): void {
     for (let i = 0; i < count; i++) {
-      groups.tick(this.heartbeats.failureDetector.tick())
+      if (this.timeouts.tick()) groups.tick(this.heartbeats.failureDetector.tick())
       this.heartbeats.tick()
     }
     const before = this.reachable

@@ -51,7 +51,8 @@ export class ClientServices {
     this.options = options
     this.budget = new ByteBudget(requestsMax)
     const idleMs = (): number => performance.nodeTiming.idleTime
-    this.admission = new Admission({ ...TIME, idleMs, bytesMax: requestsMax / 2 })
+    const onSaturated = (): void => node.peers.timeouts.reportOverload()
+    this.admission = new Admission({ ...TIME, idleMs, onSaturated, bytesMax: requestsMax / 2 })
     const identify = access.isSecure ? access.identify : undefined
     server.addService(
       KV_SERVICE,

@@ -243,6 +243,14 @@ export const CONSENSUS: MutantGroup = {
       caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
     },
     {
+      name: 'overload-keeps-timeouts',
+      rule: 'an overloaded node waits longer before it suspects its peers',
+      where: 'src/server/peers/timeout-stretch.ts',
+      find: 'const FACTOR = 3',
+      put: 'const FACTOR = 1',
+      caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
+    },
+    {
       name: 'heartbeat-later-than-announced',
       rule: 'the next peer heartbeat is sent at the time that the previous one announced',
       where: 'src/server/peers/heartbeat-schedule.ts',

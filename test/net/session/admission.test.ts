@@ -26,6 +26,7 @@ function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
   let due: (() => void)[] = []
   const state = {
     nowMs: 0,
+    saturations: 0,
     started: [] as number[],
     refused: [] as number[],
     finishers: [] as (() => void)[],
@@ -38,6 +39,7 @@ function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
     clock: { monotonicMs: () => state.nowMs },
     scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
     idleMs: () => (isBusy ? 0 : state.nowMs),
+    onSaturated: () => state.saturations++,
     bytesMax,
   })
   let id = 0
@@ -146,6 +148,19 @@ describe('admission control', () => {
     it('runs as many calls as finish in half a second while it is overloaded', () => {
       const running = runningAfter(manual(32 * MIB, { isBusy: true }), 80)
       assert.ok(running >= 150 && running <= 250, `${running} calls`)
+    })
+
+    it('reports saturation only if it both refuses calls and is busy', () => {
+      const reports = (isBusy: boolean, arrivalsPerTurn: number): boolean => {
+        const node = manual(32 * MIB, { isBusy })
+        runningAfter(node, arrivalsPerTurn)
+        assert.equal(node.refused.length > 0, arrivalsPerTurn > 20)
+        return node.saturations > 0
+      }
+      assert.deepEqual(
+        [reports(true, 80), reports(false, 80), reports(true, 20)],
+        [true, false, false],
+      )
     })
 
     it('runs more again afterward', () => {
