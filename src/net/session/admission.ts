@@ -36,6 +36,8 @@ export interface AdmissionOptions {
 /** A Raft heartbeat and its response take several turns, which must fit in an election timeout. */
 const STARTS_PER_TURN = 64
 const REFUSALS_PER_TURN = 128
+/** Beyond this many postponed refusals, a turn takes more, or they would outlast their clients. */
+const EXCESS_MAX = 8 * REFUSALS_PER_TURN
 /** A shorter queue is no overload: clients with a fixed concurrency cause it. */
 const LONG_QUEUE = CONCURRENCY_MAX
 /**
@@ -108,14 +110,12 @@ export class Admission {
       return
     }
     const delayMs = nowMs - (queue[0]?.sinceMs ?? nowMs)
-    const isStanding = queue.length >= LONG_QUEUE && delayMs >= DELAY_MS_MAX
-    const isFull = this.waiting >= this.callsMax
-    if (isStanding || isFull) this.limit.recordExcess()
-    if (isFull || isTooLate(call, delayMs)) {
-      call.refuse()
+    if (this.waiting >= this.callsMax || isTooLate(call, delayMs)) {
+      this.refuse(call)
       return
     }
-    if (isStanding) this.excess.push(queue.shift()!.call)
+    if (queue.length >= LONG_QUEUE && delayMs >= DELAY_MS_MAX) this.excess.push(queue.shift()!.call)
+    if (this.excess.length > EXCESS_MAX) this.refuse(this.excess.shift()!)
     queue.push({ call, sinceMs: nowMs })
     this.scheduleTurn()
   }
@@ -159,6 +159,11 @@ export class Admission {
     call.start(waitedMs)
   }
 
+  private refuse(call: WaitingCall): void {
+    this.limit.recordRefusal()
+    call.refuse()
+  }
+
   private scheduleTurn(): void {
     if (this.isTurnScheduled) return
     this.isTurnScheduled = true
@@ -168,7 +173,7 @@ export class Admission {
   private readonly endTurn = (): void => {
     this.isTurnScheduled = false
     this.startedInTurn = 0
-    for (const call of this.excess.splice(0, REFUSALS_PER_TURN)) call.refuse()
+    for (const call of this.excess.splice(0, REFUSALS_PER_TURN)) this.refuse(call)
     if (this.excess.length > 0) this.scheduleTurn()
     if (this.queue.length === 0) return
     this.startWaiting()
@@ -184,7 +189,7 @@ export class Admission {
     const nowMs = this.options.clock.monotonicMs()
     let taken = 0
     for (const { call, sinceMs } of this.queue) {
-      if (isTooLate(call, nowMs - sinceMs)) call.refuse()
+      if (isTooLate(call, nowMs - sinceMs)) this.refuse(call)
       else if (this.mayStart(nowMs)) this.start(call, nowMs - sinceMs)
       else break
       if (++taken === STARTS_PER_TURN + REFUSALS_PER_TURN) break
@@ -197,7 +202,7 @@ export class Admission {
     let bytes = this.excess.reduce((sum, call) => sum + call.bufferedBytes(), 0)
     const { bytesMax } = this.options
     const first = this.queue.findIndex(({ call }) => (bytes += call.bufferedBytes()) > bytesMax)
-    if (first >= 0) for (const { call } of this.queue.splice(first)) call.refuse()
+    if (first >= 0) for (const { call } of this.queue.splice(first)) this.refuse(call)
   }
 }
 

@@ -9,13 +9,15 @@
 export const CONCURRENCY_MAX = 1024
 const CONCURRENCY_MIN = 128
 const INTERVAL_MS = 500
+/** Fewer refusals in an interval may be those of a few calls with very short timeouts. */
+const REFUSALS_MIN = 32
 /** With an event loop that is idle for more than this share, running fewer calls gains nothing. */
 const IDLE_SHARE_MAX = 0.1
 
 export class ConcurrencyLimit {
   private readonly onSaturated: () => void
   private limit = CONCURRENCY_MAX
-  private interval = { startMs: 0, idleMs: 0, finished: 0, hasExcess: false }
+  private interval = { startMs: 0, idleMs: 0, finished: 0, refused: 0 }
 
   /** @param onSaturated called after each interval with refusals and a busy event loop */
   constructor(onSaturated: () => void) {
@@ -30,9 +32,8 @@ export class ConcurrencyLimit {
     this.interval.finished++
   }
 
-  /** Records that a call is refused because too many are waiting. */
-  recordExcess(): void {
-    this.interval.hasExcess = true
+  recordRefusal(): void {
+    this.interval.refused++
   }
 
   /** @param idleMs the total time for which the event loop has waited for events */
@@ -40,13 +41,14 @@ export class ConcurrencyLimit {
     const { interval } = this
     const elapsedMs = nowMs - interval.startMs
     if (elapsedMs < INTERVAL_MS) return
-    const isSaturated = interval.hasExcess && idleMs - interval.idleMs < elapsedMs * IDLE_SHARE_MAX
+    const isBusy = idleMs - interval.idleMs < elapsedMs * IDLE_SHARE_MAX
+    const isSaturated = isBusy && interval.refused >= REFUSALS_MIN
     if (isSaturated) this.onSaturated()
     const target = isSaturated ? (interval.finished * INTERVAL_MS) / elapsedMs : CONCURRENCY_MAX
     // Calls finish in batches, so one interval moves the limit only halfway.
     const weight = 1 - 0.5 ** Math.floor(elapsedMs / INTERVAL_MS)
     const next = Math.ceil(this.limit + (target - this.limit) * weight)
     this.limit = Math.min(CONCURRENCY_MAX, Math.max(CONCURRENCY_MIN, next))
-    this.interval = { startMs: nowMs, idleMs, finished: 0, hasExcess: false }
+    this.interval = { startMs: nowMs, idleMs, finished: 0, refused: 0 }
   }
 }

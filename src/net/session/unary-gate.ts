@@ -33,7 +33,7 @@ export interface UnaryGateOptions {
  * Even refusals take time, and one connection can deliver thousands of calls at once. Beyond this
  * many calls in one turn, each connection that sends another is not read until a later turn.
  */
-const ARRIVALS_PER_TURN = 128
+const ARRIVALS_PER_TURN = 1024
 
 /** A list wait is idle most of the time, and has its own limit. */
 const BODY_BY_PATH = new Map<string | undefined, wire.Request['body']>(

@@ -122,6 +122,34 @@ describe('admission control', () => {
     assert.deepEqual([refused, node.admission.waiting], [[128, 256, 300], 1024])
   })
 
+  it('refuses within the timeout, however much memory it has for waiting calls', () => {
+    const node = manual(256 * MIB, { isBusy: true })
+    for (let turn = 0; turn < 200; turn++) {
+      node.submit(256, { timeoutMs: 2000 })
+      node.turns(1)
+      node.finishAll()
+      node.nowMs += 100
+    }
+    assert.ok(node.admission.waiting <= 2048, `${node.admission.waiting} calls`)
+    assert.ok(node.refused.at(-1)! >= (200 - 10) * 256, 'it has waited for at most a second')
+  })
+
+  it('reports saturation for many calls with short timeouts, but not for a few', () => {
+    const saturations = [1, 200].map((count) => {
+      const node = manual(32 * MIB, { isBusy: true })
+      for (let turn = 0; turn < 100; turn++) {
+        node.submit(64)
+        node.submit(count, { timeoutMs: 10 })
+        node.finishAll()
+        node.nowMs += 20
+        node.turns(2)
+      }
+      assert.ok(node.refused.length >= 100)
+      return node.saturations
+    })
+    assert.deepEqual(saturations, [0, 3])
+  })
+
   it('counts the messages of calls that it is about to refuse against its memory', () => {
     const node = manual(32 * MIB, { isBusy: true })
     node.submit(1024)
@@ -407,8 +435,8 @@ describe('admission control of unary gRPC calls', () => {
     await Promise.all(streams.map((stream) => once(stream, 'response')))
     readStop.restore()
     assert.equal(rejected.length, 4000)
-    assert.ok(readStop.called || mostInTurn <= 128, `${mostInTurn} calls in one turn`)
+    assert.ok(readStop.called || mostInTurn <= 1024, `${mostInTurn} calls in one turn`)
     // The last read of a turn has up to 64 KiB.
-    assert.ok(mostInTurn < 1000, `${mostInTurn} calls in one turn`)
+    assert.ok(mostInTurn < 2000, `${mostInTurn} calls in one turn`)
   })
 })
