@@ -347,6 +347,7 @@ export function stateText(machine: ShardMachine): string {
   }
   return [
     { ...meta, gcPoints: [...gcPoints], confState, descriptor },
+    { usage: [...internals.usage], dropped: internals.dropped },
     ...outcomes.views(lastTimestamp),
     ...outcomes.marks(lastTimestamp),
     ...prepared.all(),
