@@ -132,6 +132,33 @@ describe('garbage', () => {
     }
   })
 
+  it('keeps a key that was written again, in the last batch of a closed replica', () => {
+    for (const moment of ['before heads are read', 'before staging'] as const) {
+      const shard = new TestShard({ cacheBytes: 0 })
+      const { garbage } = shard.machine
+      shard.one(write(id(), put('a', '1')))
+      shard.one(write(id(), remove('a')))
+      shard.collect()
+      shard.replica.flush()
+      shard.replica.budget.enforce()
+      const writeAndClose = () => {
+        shard.one(write(id(), put('a', 'again')))
+        shard.machine.close()
+      }
+      const sweep = garbage.begin()!
+      for (const list of shard.replica.engine.read(sweep.bounds)) garbage.take(sweep, list)
+      garbage.takenAll(sweep)
+      if (moment === 'before heads are read') writeAndClose()
+      const keys = garbage.requestHeads(sweep)
+      assert.equal(keys.length, 1, moment)
+      garbage.fill(sweep, [shard.replica.engine.get(keys[0]!)])
+      garbage.finish(sweep)
+      if (moment === 'before staging') writeAndClose()
+      shard.restart()
+      assert.equal(shard.value('a'), 'again', moment)
+    }
+  })
+
   it('does not lose lists that are created while others are being read', () => {
     const shard = new TestShard()
     const { garbage } = shard.machine

@@ -123,10 +123,10 @@ export class HeadCache {
 
   /**
    * Whether a key without an entry may have changed, and then been evicted, since the change
-   * counter was `since`.
+   * counter was `since`. A closed cache has no entries, but its changes may still be staged.
    */
   mayHaveChanged(since: number): boolean {
-    return this.evictedChange > since
+    return this.closed || this.evictedChange > since
   }
 
   /** Evicts the entry of a key whose row is being deleted, unless the entry is pinned or dirty. */

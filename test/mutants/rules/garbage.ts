@@ -91,6 +91,14 @@ export const GARBAGE_GROUP: MutantGroup = {
       caughtBy: { tests: [GARBAGE] },
     },
     {
+      name: 'closed-cache-vouches-for-heads',
+      rule: 'a cache that has dropped its dirty heads does not report them as unchanged',
+      where: 'src/shard/state/head-cache.ts',
+      find: 'return this.closed || this.evictedChange > since',
+      put: 'return this.evictedChange > since',
+      caughtBy: { tests: [GARBAGE] },
+    },
+    {
       name: 'recent-lists-forgotten',
       rule: 'a garbage list that a concurrent read could not see is not treated as absent',
       where: 'src/shard/state/garbage.ts',

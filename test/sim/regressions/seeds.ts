@@ -68,6 +68,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'the simulator asked a node for placement whose packets were still delayed',
     options: recorded(439),
   },
+  {
+    name: 'the last batch of a graceful stop swept a key that had been written again, since the cache was closed',
+    options: recorded(5),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {
