@@ -26,4 +26,6 @@ if ! option=$(
 fi
 # An administrator's own limit takes precedence.
 case ${NODE_OPTIONS:-} in *max?old?space?size*) option= ;; esac
+# Makes glibc return large buffers to the system when they are freed.
+export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-131072}"
 exec "$node" ${option:+"$option"} "$script" "$@"

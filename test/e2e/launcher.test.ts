@@ -58,6 +58,17 @@ describe('kvd', () => {
     assert.match(child.stderr, /caches are reduced .*--max-old-space-size=32768/)
   })
 
+  it("fixes glibc's mmap threshold, unless an administrator has set it", async function () {
+    if (process.platform !== 'linux') this.skip()
+    const threshold = async (environment: Record<string, string>) => {
+      const { child } = await startLarge(linked(), { node: 'env', environment })
+      const variables = readFileSync(`/proc/${child.pid}/environ`, 'utf8')
+      return /MALLOC_MMAP_THRESHOLD_=(\d+)/.exec(variables)?.[1]
+    }
+    const found = await Promise.all([threshold({}), threshold({ MALLOC_MMAP_THRESHOLD_: '65536' })])
+    assert.deepEqual(found, ['131072', '65536'])
+  })
+
   it('has eight threads in its pool, even when Node.js is given the file directly', async function () {
     if (process.platform !== 'linux') this.skip()
     const threads = async (environment: Record<string, string>): Promise<number> => {

@@ -85,6 +85,8 @@ export class ClusterNode {
     return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], {
       wrapper: through,
       node: this.runtime,
+      // As deploy/host/run.sh does.
+      environment: { MALLOC_MMAP_THRESHOLD_: '131072' },
     })
   }
 
