@@ -14,7 +14,9 @@ for manifest in /opt/ringkv/*/dist/cli/kvd.js; do
   version=${version%%/*}
   if [ ! -L "/opt/ringkv/$version" ]; then echo "version $version"; fi
 done
-if [ -L /opt/ringkv/current ]; then echo "current $(readlink /opt/ringkv/current)"; fi
+# use.sh sets the link before it installs the unit. If it was interrupted there, it must run again.
+has_unit() { [ -s /etc/systemd/system/ringkv@.service ] || systemctl is-active --quiet 'ringkv@*'; }
+if [ -L /opt/ringkv/current ] && has_unit; then echo "current $(readlink /opt/ringkv/current)"; fi
 # Prints the version that a node is running, which differs from "current" until the node restarts.
 running() {
   pid=$(systemctl show --property MainPID --value "ringkv@$1" 2>/dev/null)

@@ -34,7 +34,16 @@ export function scaling(story: Story): void {
       await story.killDuring(4, `${address}: install`, 'scale-out', ...packageFlag()),
       `${address}: `,
     )
-    await story.bootAndFinish(4, 'scale-out', ...packageFlag())
+    await story.hosts.boot(4)
+    // The worst moment for the failure: the version is current, but its unit is not installed yet.
+    story.hosts.run(
+      4,
+      `systemctl stop 'ringkv@*'; rm -f /etc/systemd/system/ringkv@.service; systemctl daemon-reload
+       mkdir -p /opt/ringkv && ln -sfn ${VERSION} /opt/ringkv/current`,
+    )
+    await story.administrator.deploy('scale-out', ...packageFlag())
+    await story.awaitBackupService()
+    await story.assertLoadHealthy()
   })
 
   it('repeats scale-in after the host fails, and leaves nothing on it', async () => {
