@@ -4,8 +4,8 @@
  * gives the peak rate, and an open loop then offers a multiple of it. A put is useful if it
  * succeeds within two seconds. One that finds every connection or stream busy is not sent.
  *
- * Exits with 1 if a node held an election or exceeded its memory, or if a put failed with anything
- * but OVERLOADED. A useful rate of 80% of the peak is an aim.
+ * Exits with 1 if a node held an election or exceeded its memory, if a put failed with anything but
+ * OVERLOADED, or if the useful rate is below 80% of the peak.
  */
 import { execFileSync } from 'node:child_process'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -17,7 +17,7 @@ import { parseFlags, refuse } from './lib/flags.ts'
 import { HttpPool, httpRequest } from './lib/http-pool.ts'
 import { Load, type StartOperation } from './lib/load.ts'
 import { peakMib } from './lib/process-usage.ts'
-import { checkTargets, shown, targetsTable, type Target } from './lib/report.ts'
+import { checkTargets, shown, type Target } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
 
 const values = parseFlags('admission', {
@@ -98,10 +98,7 @@ async function peakOf(client: Client): Promise<number> {
   return rate
 }
 
-async function overload(
-  protocol: string,
-  client: Client,
-): Promise<{ required: Target[]; aim: Target }> {
+async function overload(protocol: string, client: Client): Promise<Target[]> {
   const peak = await peakOf(client)
   const counters = () =>
     Promise.all([electionsOf(cluster), totalOf(cluster, 'ringkv_overload_rejections_total')])
@@ -137,7 +134,7 @@ async function overload(
   console.log(
     `${protocol}: peak ${shown(peak)} per second; served ${summary(served)}, refused ${summary(failed)}, not sent ${shown(unsent)}`,
   )
-  const required: Target[] = [
+  return [
     [`${protocol}: elections`, elections!, '≤', 0],
     [`${protocol}: failures other than OVERLOADED`, failed.length - refused!, '≤', 0],
     [
@@ -146,9 +143,8 @@ async function overload(
       '≤',
       values.memory,
     ],
+    [`${protocol}: useful rate / peak`, useful / values.seconds / peak, '≥', 0.8],
   ]
-  const share = useful / values.seconds / peak
-  return { required, aim: [`${protocol}: useful rate / peak`, share, '≥', 0.8] }
 }
 
 try {
@@ -156,14 +152,13 @@ try {
     for (const pid of pidsOf(cluster)) execFileSync('taskset', ['-apc', '0', String(pid)])
     execFileSync('taskset', ['-apc', '1', String(process.pid)])
   }
-  const results = []
+  const targets: Target[] = []
   for (const protocol of values.protocols) {
     if (protocol !== 'grpc' && protocol !== 'http') refuse(`"${protocol}" is not grpc or http`)
     const client = await (protocol === 'grpc' ? grpcClient() : httpClient())
-    results.push(await overload(protocol, client).finally(() => client.close()))
+    targets.push(...(await overload(protocol, client).finally(() => client.close())))
   }
-  checkTargets(...results.flatMap(({ required }) => required))
-  console.log(`\nAims\n\n${targetsTable(results.map(({ aim }) => aim))}`)
+  checkTargets(...targets)
 } finally {
   await cluster.destroy()
 }
