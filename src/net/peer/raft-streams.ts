@@ -83,8 +83,8 @@ export class RaftSender {
   }
 
   /**
-   * As `send`, but hands the frame to the stream at once. HTTP/2 writes at the start of the turn's
-   * last phase, so a frame from that phase leaves a turn later, which is long on a busy node.
+   * As `send`, but flushes at once. A frame that is flushed at the end of an event-loop turn
+   * reaches the socket only in the next one, which on a busy node can be too late for a heartbeat.
    */
   sendPeerHeartbeat(heartbeat: PeerHeartbeat): boolean {
     if (this.queue.unsentBytes >= UNSENT_BYTES_MAX) return false

@@ -82,7 +82,7 @@ export class Admission {
   private readonly queue: Queued[] = []
   /** Calls that were displaced from the queue, and are refused in the next turns. */
   private readonly excess: WaitingCall[] = []
-  private readonly limit: ConcurrencyLimit
+  private readonly limit = new ConcurrencyLimit()
   private running = 0
   private current: Generation = { number: 0, running: 0 }
   private previous: Generation | undefined
@@ -92,7 +92,6 @@ export class Admission {
 
   constructor(options: AdmissionOptions) {
     this.options = options
-    this.limit = new ConcurrencyLimit(() => options.onSaturated?.())
     this.callsMax = Math.max(CONCURRENCY_MAX, Math.floor(options.bytesMax / CALL_BYTES))
   }
 
@@ -139,7 +138,7 @@ export class Admission {
 
   private advance(nowMs: number): void {
     const idleMs = this.options.idleMs()
-    this.limit.advance(nowMs, idleMs)
+    if (this.limit.advance(nowMs, idleMs)) this.options.onSaturated?.()
     const number = Math.floor((nowMs - idleMs) / BUSY_GENERATION_MS + idleMs / IDLE_GENERATION_MS)
     if (number === this.current.number) return
     this.previous = number === this.current.number + 1 ? this.current : undefined

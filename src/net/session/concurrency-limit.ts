@@ -15,14 +15,8 @@ const REFUSALS_MIN = 32
 const IDLE_SHARE_MAX = 0.1
 
 export class ConcurrencyLimit {
-  private readonly onSaturated: () => void
   private limit = CONCURRENCY_MAX
   private interval = { startMs: 0, idleMs: 0, finished: 0, refused: 0 }
-
-  /** @param onSaturated called after each interval with refusals and a busy event loop */
-  constructor(onSaturated: () => void) {
-    this.onSaturated = onSaturated
-  }
 
   get value(): number {
     return this.limit
@@ -36,19 +30,22 @@ export class ConcurrencyLimit {
     this.interval.refused++
   }
 
-  /** @param idleMs the total time for which the event loop has waited for events */
-  advance(nowMs: number, idleMs: number): void {
+  /**
+   * Returns whether an interval with refusals and a busy event loop has just ended.
+   * @param idleMs the total time for which the event loop has waited for events
+   */
+  advance(nowMs: number, idleMs: number): boolean {
     const { interval } = this
     const elapsedMs = nowMs - interval.startMs
-    if (elapsedMs < INTERVAL_MS) return
+    if (elapsedMs < INTERVAL_MS) return false
     const isBusy = idleMs - interval.idleMs < elapsedMs * IDLE_SHARE_MAX
     const isSaturated = isBusy && interval.refused >= REFUSALS_MIN
-    if (isSaturated) this.onSaturated()
     const target = isSaturated ? (interval.finished * INTERVAL_MS) / elapsedMs : CONCURRENCY_MAX
     // Calls finish in batches, so one interval moves the limit only halfway.
     const weight = 1 - 0.5 ** Math.floor(elapsedMs / INTERVAL_MS)
     const next = Math.ceil(this.limit + (target - this.limit) * weight)
     this.limit = Math.min(CONCURRENCY_MAX, Math.max(CONCURRENCY_MIN, next))
     this.interval = { startMs: nowMs, idleMs, finished: 0, refused: 0 }
+    return isSaturated
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Lengthens the timeouts of an overloaded node, as Lifeguard's local health does (Dadgar, Phillips
- * and Currey, 2018). Its peers' messages are then probably late because of that load, and an
- * election would only add to it. Leases are measured with the clock, and do not change.
+ * Lengthens the timeouts of an overloaded node. Its peers' messages are probably late because of
+ * that load, and an election would only add to it. Leases are measured with the clock, and do not
+ * change.
  */
 
 const FACTOR = 3

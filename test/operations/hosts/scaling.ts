@@ -41,9 +41,7 @@ export function scaling(story: Story): void {
       `systemctl stop 'ringkv@*'; rm -f /etc/systemd/system/ringkv@.service; systemctl daemon-reload
        mkdir -p /opt/ringkv && ln -sfn ${VERSION} /opt/ringkv/current`,
     )
-    await story.administrator.deploy('scale-out', ...packageFlag())
-    await story.awaitBackupService()
-    await story.assertLoadHealthy()
+    await story.finish('scale-out', ...packageFlag())
   })
 
   it('repeats scale-in after the host fails, and leaves nothing on it', async () => {

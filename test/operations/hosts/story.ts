@@ -191,6 +191,11 @@ export class Story {
   /** Boots the host again, and asserts that the command now succeeds. */
   async bootAndFinish(id: number, ...args: readonly string[]): Promise<void> {
     await this.hosts.boot(id)
+    await this.finish(...args)
+  }
+
+  /** Asserts that the command succeeds, and that backups and the load continue. */
+  async finish(...args: readonly string[]): Promise<void> {
     await this.administrator.deploy(...args)
     await this.awaitBackupService()
     await this.assertLoadHealthy()
