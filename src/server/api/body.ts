@@ -39,7 +39,9 @@ export async function readBody(
     if (!uploads.take(declared)) throw tooManyOpen()
     uploads.release(declared)
   }
-  if (request.headers.expect !== undefined) response.writeContinue()
+  // An HTTP/1.0 client would take an interim response for the final one.
+  if (request.headers.expect !== undefined && request.httpVersion === '1.1')
+    response.writeContinue()
   // One growing buffer, because a list of many tiny chunks would take far more than its bytes.
   let body: Buffer = Buffer.allocUnsafe(Math.min(declared, UNRESERVED_BYTES))
   let size = 0

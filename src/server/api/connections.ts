@@ -99,7 +99,7 @@ export class Connections {
       socket.destroy()
       return
     }
-    const problem = this.errorOf(error.code)
+    const problem = errorOfParser(error)
     const { status, headers, body } = problemReply(problem)
     const all = {
       ...COMMON_HEADERS,
@@ -115,18 +115,29 @@ export class Connections {
     const timer = this.options.scheduler.after(LINGER_MS, () => socket.destroy())
     socket.once('close', () => timer.cancel())
   }
+}
 
-  private errorOf(code: string | undefined): RingKvError {
-    if (code === 'HPE_HEADER_OVERFLOW') {
-      return badRequest(
-        431,
-        `the URL and the headers are larger than the limit of ${HEADER_BYTES_MAX} bytes`,
-      )
-    }
-    if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
-      return badRequest(408, 'the request did not arrive in time')
-    return badRequest(400, 'the request is not valid HTTP/1.1')
+function errorOfParser({
+  code,
+  reason,
+}: {
+  code?: string | undefined
+  reason?: string
+}): RingKvError {
+  if (code === 'HPE_HEADER_OVERFLOW') {
+    return badRequest(
+      431,
+      `the URL and the headers are larger than the limit of ${HEADER_BYTES_MAX} bytes`,
+    )
   }
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
+    return badRequest(408, 'the request did not arrive in time')
+  // After a space in the URL, the parser expects the constant "HTTP/".
+  const cause =
+    code === 'HPE_INVALID_URL' || code === 'HPE_INVALID_CONSTANT'
+      ? 'percent-encode the spaces, control characters and non-ASCII characters of the URL'
+      : reason
+  return badRequest(400, `the request is not valid HTTP/1.1${cause ? `: ${cause}` : ''}`)
 }
 
 function tooMany(message: string): RingKvError {

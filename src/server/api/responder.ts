@@ -6,6 +6,7 @@ import type { ServerResponse } from 'node:http'
 import type { FastifyReply } from 'fastify'
 import type { Reader } from '../../net/session/open-requests.ts'
 import { hasBody } from './body.ts'
+import { JSON_PATCH_TYPE, MERGE_PATCH_TYPE } from './media-types.ts'
 import type { ApiOptions } from './options.ts'
 import { COMMON_HEADERS, type Headers, type Reply } from './replies.ts'
 
@@ -26,6 +27,11 @@ export class Responder implements Reader {
     this.reply = reply
     this.response = reply.raw
     this.isStopping = isStopping
+  }
+
+  /** Whether the client wants only the status and the headers. */
+  get isHead(): boolean {
+    return this.response.req.method === 'HEAD'
   }
 
   private get isGone(): boolean {
@@ -82,6 +88,8 @@ export class Responder implements Reader {
     const headers: Headers = { ...COMMON_HEADERS, ...own }
     const time = clockReading()
     if (time !== 0) headers['ringkv-time'] = time
+    if (status === 415 && this.response.req.method === 'PATCH')
+      headers['accept-patch'] = `${JSON_PATCH_TYPE}, ${MERGE_PATCH_TYPE}`
     if (this.isStopping()) headers['connection'] = 'close'
     return headers
   }

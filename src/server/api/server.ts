@@ -100,10 +100,12 @@ function application(serving: Serving): FastifyInstance {
     else refuse(reply, badRequest(404, 'there is no such route; GET /v1/openapi.json lists them'))
   })
   for (const route of ROUTES) {
+    // Every GET route serves HEAD too. A HEAD route is in the table only to be documented.
+    if (route.method === 'HEAD') continue
     const path = route.path.replace('{keyspace}', ':keyspace')
     for (const url of new Set([path.replace(KEY_PATH, '/*'), path.replace(KEY_PATH, '')])) {
       app.route({
-        method: route.method,
+        method: route.method === 'GET' ? ['GET', 'HEAD'] : route.method,
         url,
         handler: (request, reply) => void new Call(serving, route, request, reply).serve(),
       })

@@ -17,7 +17,10 @@ import { bytesOfParameter } from './target.ts'
 
 type WatchQuery = z.infer<typeof watchQuery>
 
-const HEADERS = { 'content-type': EVENTS_TYPE, 'x-accel-buffering': 'no' }
+/** Events are always UTF-8, but without the charset, general HTTP clients assume Latin-1. */
+const HEADERS = { 'content-type': `${EVENTS_TYPE}; charset=utf-8`, 'x-accel-buffering': 'no' }
+/** JSON allows these in a string, but line readers such as Python's end a line at them. */
+const UNICODE_LINE_BREAK = /[\u0085\u2028\u2029]/g
 /** After this many milliseconds a client reconnects. */
 const RECONNECT_MS = 1000
 /**
@@ -56,7 +59,7 @@ function replyTo(error: RingKvError): Reply {
   }
 }
 
-async function watch(request: ApiRequest<WatchQuery>): Promise<undefined> {
+async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined> {
   const { exchange, responder } = request
   const { scheduler, timeouts } = exchange.options
   const body = watchRequestOf(request)
@@ -74,6 +77,7 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<undefined> {
   request.detach()
   // The first response of a new watch has no changes, so every stream starts with `progress`.
   const first = await poll(resumedAt === undefined ? exchange.leftMs : RESUME_CHECK_MS)
+  if (responder.isHead) return { status: 200, headers: HEADERS }
   const start = resumedAt === undefined ? '' : eventOf('progress', {}, resumedAt)
   responder.open(HEADERS)
   const comments = scheduler.every(timeouts.commentMs, () => responder.writeIfIdle(':\n\n'))
@@ -87,6 +91,7 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<undefined> {
     comments.cancel()
   }
   responder.close()
+  return undefined
 }
 
 function watchRequestOf({
@@ -124,5 +129,9 @@ function eventsOf({
 }
 
 function eventOf(name: string, data: object, id?: string): string {
-  return `event: ${name}\n${id === undefined ? '' : `id: ${id}\n`}data: ${jsonText(data)}\n\n`
+  const line = jsonText(data).replace(
+    UNICODE_LINE_BREAK,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+  return `event: ${name}\n${id === undefined ? '' : `id: ${id}\n`}data: ${line}\n\n`
 }

@@ -61,6 +61,24 @@ describe('a watch over HTTP', () => {
     assert.deepEqual([resumed.events[0]!.type, resumed.changes()], ['progress', expected])
   })
 
+  it('names its charset, and has no character at which a line reader would cut an event', async () => {
+    const raw = await rawWatch(api, 'prefix=u')
+    const value = 'Å\u0085\u2028\u2029\v\f\x1c✅'
+    await api.ok('PUT /keys/u1', value)
+    await api.ok('PUT /keys/u2%E2%80%A8', { [value]: value })
+    await api.until(() => raw.received.match(/event: put\n.*\n\n/g)?.length === 2)
+    assert.match(raw.received, /^content-type: text\/event-stream; charset=utf-8\r$/m)
+    const rows = Buffer.from(raw.received, 'latin1')
+      .toString()
+      .split(/[\p{Cc}\p{Zl}\p{Zp}]/u)
+      .filter((line) => line.startsWith('data: {"key"'))
+      .map((line) => JSON.parse(line.slice('data: '.length)))
+    assert.deepEqual(Object.fromEntries(rows.map((row) => [row.key, row.value])), {
+      u1: value,
+      'u2\u2028': { json: { [value]: value } },
+    })
+  })
+
   it('gives an id only to the last event of a batch, and sends comments', async () => {
     const chatty = await rigs.another({ timeouts: { ...api.options.timeouts, commentMs: 10 } })
     const raw = await rawWatch(chatty, 'prefix=b')
@@ -87,7 +105,7 @@ describe('a watch over HTTP', () => {
       const { text, headers } = await failing.ok(`GET /watch?key=${code}`)
       assert.deepEqual(
         [text, headers['content-type']],
-        [`: ${code}\nretry: 1000\n\n`, 'text/event-stream'],
+        [`: ${code}\nretry: 1000\n\n`, 'text/event-stream; charset=utf-8'],
       )
     }
     assertProblem(await failing.send('GET /watch?key=SNAPSHOT_TOO_OLD'), 410, 'SNAPSHOT_TOO_OLD')
