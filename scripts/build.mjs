@@ -2,7 +2,7 @@
 // then bundles kvctl, kvd and the SDK into a few files each, because resolving hundreds of small
 // modules would take much of their startup time. kvctl starts once per command, so it is a single
 // file that includes its dependencies, except those that are rarely needed or not JavaScript.
-import { execFileSync } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import {
   copyFileSync,
   existsSync,
@@ -13,7 +13,8 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { createRequire } from 'node:module'
+import { dirname } from 'node:path'
+import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { CLIENT_BUNDLE } from './client-bundle.mjs'
 
@@ -21,12 +22,11 @@ import { CLIENT_BUNDLE } from './client-bundle.mjs'
 // running from dist/.
 if (process.env.npm_command === 'exec' && existsSync('dist/cli/kvctl.js')) process.exit(0)
 
-await import('./generate.mjs')
-const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc')
+execFileSync(process.execPath, ['scripts/generate.mjs'], { stdio: 'inherit' })
 rmSync('dist', { recursive: true, force: true })
-// `npm run check` checks the types. Doing so here too would slow down every installation.
-const compile = [tsc, '-p', 'tsconfig.build.json', '--noCheck']
-execFileSync(process.execPath, compile, { stdio: 'inherit' })
+// The slowest step, so it runs beside the others.
+const declarations = promisify(execFile)(process.execPath, ['scripts/declarations.mjs'])
+await compileFiles()
 mkdirSync('dist/gen', { recursive: true })
 for (const file of readdirSync('src/gen')) copyFileSync(`src/gen/${file}`, `dist/gen/${file}`)
 const BUNDLED = {
@@ -75,7 +75,7 @@ await build({
   },
 })
 
-// The browser part of the web console. It has its own tsconfig.json, so tsc has not compiled it.
+// The browser part of the web console. It has its own tsconfig.json.
 await build({
   entryPoints: ['main.tsx', 'index.html', 'icon.svg'].map((name) => `src/console/web/${name}`),
   outdir: 'dist/console/assets',
@@ -87,6 +87,29 @@ await build({
   banner: { js: ['preact', 'uplot'].map(licenseComment).join('\n') },
   logLevel: 'warning',
 })
+
+await declarations
+
+/** Compiles each source file on its own. The bundles replace some of the results. */
+async function compileFiles() {
+  const { outputFiles } = await build({
+    entryPoints: readdirSync('src', { recursive: true })
+      .filter((name) => /(?<!\.d)\.ts$/.test(name) && !name.startsWith('console/web/'))
+      .map((name) => `src/${name}`),
+    outdir: 'dist',
+    target: 'node20',
+    sourcemap: true,
+    sourcesContent: false,
+    write: false,
+    logLevel: 'warning',
+  })
+  // esbuild leaves import paths as they are. The length stays the same, so source maps still fit.
+  const relativeImport = /((?:from |import |import\()"\.[^"]+)\.ts"/g
+  for (const { path, text } of outputFiles) {
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, text.replace(relativeImport, '$1.js"'))
+  }
+}
 
 function licenseComment(name) {
   return `/*! ${name}\n${readFileSync(`node_modules/${name}/LICENSE`, 'utf8')}*/`

@@ -1,6 +1,8 @@
 // Generates src/gen/ with protobufjs-cli, and proto/descriptors.binpb with buf. The build runs it.
-// It writes only files that change, so that tools which compare times see no change.
+// It does nothing if neither its inputs nor its outputs have changed since an earlier run, and it
+// writes only files that change, so that tools which compare times see no change.
 import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import {
   cpSync,
   existsSync,
@@ -22,6 +24,17 @@ import { slim, slimTypes } from './slim-generated.mjs'
 const require = createRequire(import.meta.url)
 const bin = join(dirname(require.resolve('protobufjs-cli/package.json')), 'bin')
 const protos = readdirSync('proto/ringkv/v1').map((name) => join('proto/ringkv/v1', name))
+const DESCRIPTORS = 'proto/descriptors.binpb'
+const SCRIPTS = ['generate', 'method-tables', 'request-schema', 'slim-generated']
+const TOOLS = [
+  '@bufbuild/buf',
+  '@grpc/reflection',
+  'grpc-health-check',
+  'protobufjs',
+  'protobufjs-cli',
+]
+
+if (existsSync(stampPath())) process.exit(0)
 const out = mkdtempSync(join(tmpdir(), 'ringkv-gen-'))
 
 // Only uint64 and sint64 are encoded exactly; other 64-bit types would be rounded silently.
@@ -55,12 +68,29 @@ const generated = readdirSync(out).map((name) => [
   join('src/gen', name),
   readFileSync(join(out, name)),
 ])
-generated.push(['proto/descriptors.binpb', descriptorSet(join(out, 'proto'))])
+generated.push([DESCRIPTORS, descriptorSet(join(out, 'proto'))])
 rmSync(out, { recursive: true })
 
 mkdirSync('src/gen', { recursive: true })
 for (const [path, fresh] of generated) {
   if (!existsSync(path) || !fresh.equals(readFileSync(path))) writeFileSync(path, fresh)
+}
+const stamp = stampPath()
+mkdirSync(dirname(stamp), { recursive: true })
+writeFileSync(stamp, '')
+
+/** The file whose existence says that the present inputs have generated the present outputs. */
+function stampPath() {
+  const paths = [
+    ...protos,
+    ...SCRIPTS.map((name) => `scripts/${name}.mjs`),
+    ...TOOLS.map((name) => require.resolve(`${name}/package.json`)),
+    ...(existsSync('src/gen') ? readdirSync('src/gen') : []).map((name) => join('src/gen', name)),
+    DESCRIPTORS,
+  ]
+  const hash = createHash('sha256')
+  for (const path of paths.filter(existsSync)) hash.update(path).update(readFileSync(path))
+  return join('node_modules/.cache/ringkv-generate', hash.digest('hex'))
 }
 
 /** The descriptors of every service that a node serves, for gRPC reflection. */
