@@ -90,7 +90,7 @@ describe('kvctl load: JSON values', () => {
   })
 
   it('names the line and the path of an invalid document, and reads the others', async () => {
-    const values = ['{"a":{"b":1,"b":2}}', '{"n":[18446744073709551616]}', '{"ok":true}']
+    const values = ['{"a":{"b":1,"b":2}}', '{"n":[18446744073709551615]}', '{"ok":true}']
     const { pairs, errors } = await read(values.map((it) => `{"key":"k","value":${it}}\n`).join(''))
     assert.match(errors, /^line 1: .*"\/a\/b".*twice\nline 2: .*"\/n\/0".*64 bits.*$/)
     assert.deepEqual(pairs, [['k', { ok: true }]])

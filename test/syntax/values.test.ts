@@ -94,7 +94,7 @@ describe('kvctl: values', () => {
   it('are rejected with the path if they are invalid documents', () => {
     for (const [text, message] of [
       ['{"a":{"b":1,"b":2}}', /"\/a\/b": the name occurs twice/],
-      ['{"a":[9223372036854775808]}', /"\/a\/0": .*64 bits/],
+      ['{"a":[9223372036854775809]}', /"\/a\/0": .*64 bits/],
       ['{"a":"\\ud800"}', /"\/a": .*lone surrogate/],
       ['{"a":1e999}', /"\/a": .*too large/],
       [`${'['.repeat(65)}${']'.repeat(65)}`, /"\/0\/0.*more than 64 levels/],

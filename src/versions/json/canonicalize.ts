@@ -40,6 +40,8 @@ const LITERALS = ['true', 'false', 'null']
 /** An integer literal with up to this many characters fits in 64 bits; one with 21 never does. */
 const SHORT_INTEGER_LENGTH = 18
 const INTEGER_LENGTH_MAX = 20
+/** Significant digits that identify any double. */
+const DOUBLE_DIGITS = 17
 const SPACE = 0x20
 
 /**
@@ -61,6 +63,28 @@ export function isCanonical(bytes: string): boolean {
     if (error instanceof RingKvError) return false
     throw error
   }
+}
+
+function isInt64(literal: string): boolean {
+  if (literal.length <= SHORT_INTEGER_LENGTH) return true
+  return literal.length <= INTEGER_LENGTH_MAX && fitsInt64(BigInt(literal))
+}
+
+/**
+ * Whether serializers write `double` as this integer literal: with all of its digits, or with the
+ * shortest or the first 17 and then zeros. `JSON.stringify` uses no exponent below 10^21.
+ */
+function spellsDouble(literal: string, double: number): boolean {
+  const integer = BigInt(literal)
+  const padded = (text: string): bigint => {
+    const [, whole, fraction = '', exponent] = /^(-?\d)(?:\.(\d+))?e\+(\d+)$/.exec(text)!
+    return BigInt(whole! + fraction.padEnd(Number(exponent), '0'))
+  }
+  return (
+    integer === padded(double.toExponential()) ||
+    integer === BigInt(double) ||
+    integer === padded(double.toExponential(DOUBLE_DIGITS - 1))
+  )
 }
 
 /** A recursive-descent parser. Each rule returns canonical text, or undefined if it read that. */
@@ -210,16 +234,16 @@ class Canonicalizer {
       return this.replace(literal, literal)
     }
     const given = text.slice(at, NUMBER.lastIndex)
-    if (given === '-0' || FRACTION_OR_EXPONENT.test(given)) {
-      const number = Number(given)
-      if (!Number.isFinite(number)) throw this.invalid('the number is too large for a double')
-      return this.replace(given, numberText(number))
+    const isInteger = given !== '-0' && !FRACTION_OR_EXPONENT.test(given)
+    if (isInteger && isInt64(given)) return this.replace(given, given)
+    const number = Number(given)
+    if (!Number.isFinite(number)) throw this.invalid('the number is too large for a double')
+    if (isInteger && !spellsDouble(given, number)) {
+      throw this.invalid(
+        'the integer does not fit in 64 bits, and a double would round it; store it as a string',
+      )
     }
-    const fits =
-      given.length <= SHORT_INTEGER_LENGTH ||
-      (given.length <= INTEGER_LENGTH_MAX && fitsInt64(BigInt(given)))
-    if (!fits) throw this.invalid('the integer does not fit in 64 bits; store it as a string')
-    return this.replace(given, given)
+    return this.replace(given, numberText(number))
   }
 
   /** Moves past the token `given`. */

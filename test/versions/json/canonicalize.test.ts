@@ -38,8 +38,10 @@ describe('canonical JSON', () => {
     ['{"a":{"x":1,"\\u0078":2}}', /"\/a\/x": the name occurs twice/],
     ['{"a/b":"\\ud800"}', /"\/a~1b": a string has a lone surrogate/],
     ['"\ud800"', /lone surrogate/],
-    ['[9223372036854775808]', /"\/0": the integer does not fit in 64 bits/],
+    ['[9223372036854775809]', /"\/0": the integer does not fit in 64 bits/],
     ['-9223372036854775809', /does not fit in 64 bits/],
+    ['18446744073709551615', /a double would round it/],
+    ['9'.repeat(400), /the number is too large/],
     ['{"n":1e999}', /"\/n": the number is too large/],
     ['\ufeff{}', /expected a value/],
     ['{} {}', /expected the end of the text/],
@@ -49,6 +51,28 @@ describe('canonical JSON', () => {
       assert.throws(() => parseJson(given), { code: 'INVALID_ARGUMENT', message })
     })
   }
+
+  it('has one form for all spellings of a double beyond the 64-bit integers', () => {
+    const magnitude = fc.oneof(
+      fc.double({ min: 2 ** 63, max: 1e22, noNaN: true }),
+      fc.double({ min: 2 ** 63, noNaN: true, noDefaultInfinity: true }),
+    )
+    holds(
+      fc.property(magnitude, fc.constantFrom(1, -1), (size, sign) => {
+        const double = size * sign
+        fc.pre(size > 2 ** 63)
+        const spellings = [
+          JSON.stringify(double),
+          double.toLocaleString('en', { useGrouping: false }),
+          String(BigInt(double)),
+          `${BigInt(double)}.0`,
+          double.toExponential(16).replace('e+', 'E'),
+          double.toExponential(16).replace(/\.(\d+)e(.+)/, (_, d, e) => d.padEnd(+e, '0')),
+        ]
+        for (const text of spellings) assert.equal(canonical(text), double.toExponential(), text)
+      }),
+    )
+  })
 
   it('allows 64 levels, and rejects a million without overflowing the stack', () => {
     assert.equal(canonical(nested(64)), nested(64))
@@ -68,12 +92,7 @@ describe('canonical JSON', () => {
     const data = fc.jsonValue({ stringUnit: 'binary', maxDepth: 4 })
     holds(
       fc.property(data, fc.nat(3), (value, indent) => {
-        // `JSON.stringify` writes some doubles as integers of up to 21 digits.
-        const text = JSON.stringify(
-          value,
-          (_, v) => (typeof v === 'number' && Math.abs(v) > 2 ** 62 ? 0.5 : v),
-          indent,
-        )
+        const text = JSON.stringify(value, undefined, indent)
         assert.deepEqual(reference(canonical(text)), reference(text))
         assert(isCanonical(parseJson(text).value))
       }),
