@@ -1,6 +1,7 @@
 /**
- * Generates the reference pages in docs/reference/ from the code. With `--check`, writes nothing
- * and fails if a page is out of date. A missing description fails in both modes.
+ * Generates the reference pages in docs/reference/ and the table of cluster versions from the code.
+ * With `--check`, writes nothing and fails if a page is out of date. A missing description fails in
+ * both modes.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { openApiDocument } from '../src/server/api/openapi.ts'
@@ -13,6 +14,7 @@ import { errorsPage } from './docs/errors.ts'
 import { PageBuilder } from './docs/markdown.ts'
 import { metricsPage } from './docs/metrics.ts'
 import { sdkPage } from './docs/sdk.ts'
+import { withVersionTable } from './docs/versions.ts'
 
 const isCheck = process.argv.includes('--check')
 const declarations = new Declarations()
@@ -34,6 +36,8 @@ for (const [name, build] of Object.entries(PAGES)) {
   else write(path, page.text())
 }
 write('docs/reference/openapi.json', `${JSON.stringify(openApiDocument(ROUTES), null, 2)}\n`)
+const UPGRADE = 'docs/operations/upgrade.md'
+write(UPGRADE, await withVersionTable(UPGRADE, readFileSync(UPGRADE, 'utf8')))
 
 function write(path: string, text: string): void {
   if (!isCheck) writeFileSync(path, text)

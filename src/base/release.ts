@@ -1,8 +1,7 @@
 /**
- * The cluster versions that this software supports, and the features that each enables. The
- * placement group stores one version for the whole cluster. Any behavior that an older node could
- * not follow stays disabled until that version has been raised. To add such behavior, add a row to
- * `RELEASE` and a feature gate where it is used. See docs/internals/upgrades.md.
+ * The cluster versions that this software supports. The placement group stores one version for the
+ * whole cluster. Any behavior that an older node could not follow stays disabled until that version
+ * has been raised; features.ts lists what each version enables. See docs/internals/upgrades.md.
  */
 
 /** The inclusive range of cluster versions that a program supports. */
@@ -40,8 +39,6 @@ interface VersionFeatures {
   readonly evaluation: number
   /** Size in bytes from which a value is stored in a separate row; undefined = never. */
   readonly largeBytes?: number
-  /** Garbage lists name every changed key, and watches take a partition and a progress interval. */
-  readonly listsChanges?: boolean
 }
 
 /** The cluster versions that a build supports. The simulator also runs older and newer releases. */
@@ -54,25 +51,16 @@ export interface Release {
 /** The current release. Never change a row that has been released. */
 export const RELEASE: Release = releaseOf([
   { software: '0.1.0', evaluation: 1 },
-  // Nodes report the versions that they support, and placement stores the cluster version.
   { software: '0.2.0', evaluation: 1 },
   { software: '0.3.0', evaluation: 1, largeBytes: 65_536 },
-  // Operation ids are bound to users, and a revocation can name one certificate exactly.
   { software: '0.4.0', evaluation: 1, largeBytes: 65_536 },
-  // The replication factor can be changed.
   { software: '0.5.0', evaluation: 1, largeBytes: 65_536 },
-  // Backup and restore: the shard commands that import rows need evaluation version 2.
-  { software: '0.6.0', evaluation: 2, largeBytes: 65_536, listsChanges: true },
-  // Evaluation version 3 pops list elements, and list versions may be stored as deltas.
-  { software: '0.7.0', evaluation: 3, largeBytes: 65_536, listsChanges: true },
-  // Evaluation version 4 counts a TTL from its write, and corrects list merges and offline replays.
-  { software: '0.8.0', evaluation: 4, largeBytes: 65_536, listsChanges: true },
-  // Nodes keep the key index, and placement bounds the scatter width. Evaluation 5 has JSON.
-  { software: '0.9.0', evaluation: 5, largeBytes: 65_536, listsChanges: true },
+  { software: '0.6.0', evaluation: 2, largeBytes: 65_536 },
+  { software: '0.7.0', evaluation: 3, largeBytes: 65_536 },
+  { software: '0.8.0', evaluation: 4, largeBytes: 65_536 },
+  { software: '0.9.0', evaluation: 5, largeBytes: 65_536 },
+  { software: '0.10.0', evaluation: 6, largeBytes: 65_536 },
 ])
-
-/** The first cluster version whose nodes keep the key index and scan in key order. */
-export const KEY_INDEX_SINCE = 9
 
 /**
  * The version of a cluster that has none recorded. The software that bootstrapped it had no way to

@@ -19,6 +19,7 @@
  * delegate to a subdirectory.
  */
 import { assert } from '../base/assert.ts'
+import { FEATURES } from '../base/features.ts'
 import {
   timestamp,
   type KeyspaceId,
@@ -51,7 +52,6 @@ import { EntryContext, type ReleasedLocks } from './evaluation/entry-context.ts'
 import type { Garbage } from './state/garbage.ts'
 import type { HeadEntry } from './state/head-entry.ts'
 import type { HeadCacheBudget } from './state/head-cache-budget.ts'
-import { DELTAS_SINCE } from './rows/delta-rows.ts'
 import { newestAtOrBelow } from './rows/history-rows.ts'
 import { decodeHeadKey, shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
 import { commandBlocker } from './entries/command-locks.ts'
@@ -459,7 +459,7 @@ export class ShardMachine {
     this.checkBatch(batch)
     const context = new EntryContext(state, batch, index, this.fetch)
     context.needsReplies = needsReplies
-    state.storesDeltas = batch.evaluationVersion >= DELTAS_SINCE
+    state.storesDeltas = batch.evaluationVersion >= FEATURES.listDeltas.evaluation
     const replies: CommandReply[] = []
     for (let i = 0; i < batch.commands.length; i++) {
       const writeTimestamp = timestamp(batch.writeTimestamp + i)

@@ -43,7 +43,7 @@ describe('the copysets of nine nodes on three hosts', () => {
     const narrow = () => cluster.waitFor(changeSettings(cluster.node(9).node, change))
     await assert.rejects(narrow(), { code: 'UNIMPLEMENTED' })
     for (const { id } of cluster.all) await cluster.install(id, RELEASE)
-    await cluster.time.until(() => viewOf(cluster).clusterVersion.number === 9, 'version 9', 30_000)
+    await cluster.time.until(() => viewOf(cluster).clusterVersion.number >= 9, 'version 9', 30_000)
     await narrow()
     await cluster.time.pass(35_000)
     assert.deepEqual(replicaSets(cluster), before)

@@ -433,7 +433,7 @@ describe('documents and the edit loop below cluster version 9', () => {
     assert.equal(await run(kv.update<string>('old', (text) => `${text!}b`)), 'ab')
     await cluster.install(3, RELEASE)
     const isRaised = () =>
-      cluster.running.every(({ node }) => node.cluster.view.clusterVersion.number === 9)
+      cluster.running.every(({ node }) => node.cluster.view.clusterVersion.number >= 9)
     await cluster.time.until(isRaised, 'version 9 on every node')
     for (const call of calls) await run<unknown>(call())
     cluster.assertHealthy()

@@ -3,13 +3,14 @@
  * and sweep independently, must agree with each other and with one that stores full versions.
  */
 import assert from 'node:assert/strict'
+import { FEATURES } from '../../src/base/features.ts'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
 import type { Command, WriteOperation } from '../../src/shard/messages/command.ts'
 import type { CommandReply } from '../../src/shard/messages/request.ts'
 import { resolvedState, type DigestRequest } from '../../src/shard/range-digest.ts'
-import { DELTAS_SINCE, isDelta } from '../../src/shard/rows/delta-rows.ts'
+import { isDelta } from '../../src/shard/rows/delta-rows.ts'
 import type { Scalar } from '../../src/versions/value.ts'
 import { writeRow } from '../../src/versions/row-block.ts'
 import { ByteWriter } from '../../src/base/bytes.ts'
@@ -49,7 +50,7 @@ class Run {
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
     const limits = { ...LIMITS, valueBytes: 16_000, transactionBytes: 1 << 20 }
-    this.shard.batchFields = { limits, evaluationVersion: DELTAS_SINCE - 1 }
+    this.shard.batchFields = { limits, evaluationVersion: FEATURES.listDeltas.evaluation - 1 }
   }
 
   async step(): Promise<void> {
@@ -106,7 +107,7 @@ class Run {
     this.shard.replica.apply(entry)
     const replies = await this.full.apply(decodeBatch(entry))
     for (const replica of this.replicas) {
-      const batch = { ...decodeBatch(entry), evaluationVersion: DELTAS_SINCE }
+      const batch = { ...decodeBatch(entry), evaluationVersion: FEATURES.listDeltas.evaluation }
       assert.deepEqual(await replica.apply(batch), replies)
     }
     const [reply] = replies as [CommandReply]

@@ -1,5 +1,6 @@
 /** Makes the backup service follow the topology, for the commands that change a cluster. */
 import { RingKvError } from '../../base/errors.ts'
+import { FEATURES } from '../../base/features.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 import { backupFiles } from '../../deploy/backup/files.ts'
 import * as identity from '../../deploy/backup/identity.ts'
@@ -21,7 +22,7 @@ import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
 import type { BackupSection } from '../../deploy/topology/backup-schema.ts'
 import type { Host, Topology } from '../../deploy/topology/topology.ts'
-import { awaitBackup, CLUSTER_VERSION_MIN } from './backup-service.ts'
+import { awaitBackup } from './backup-service.ts'
 import { withAdmin } from './cluster-version.ts'
 import type { DeploySession } from './session.ts'
 
@@ -207,9 +208,9 @@ async function prepareCluster(
 ): Promise<boolean> {
   const { certificates, notify } = session
   const version = await clusterVersionOf(admin)
-  if (version < CLUSTER_VERSION_MIN) {
+  if (version < FEATURES.backups.since) {
     notify(
-      `the backup service is not installed yet, because it needs cluster version ${CLUSTER_VERSION_MIN}; ` +
+      `the backup service is not installed yet, because it needs cluster version ${FEATURES.backups.since}; ` +
         'upgrade to release 0.6.0 or newer, finalize the upgrade, and run "ringkv-deploy config"',
     )
     return false

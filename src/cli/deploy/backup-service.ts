@@ -1,5 +1,6 @@
 /** Starts, stops and observes the installed backup service. */
 import { systemClock } from '../../base/clock.ts'
+import { FEATURES } from '../../base/features.ts'
 import { AdminCaller } from '../../client/api/admin-caller.ts'
 import { BackupClient } from '../../client/api/backup-client.ts'
 import { backupStep } from '../../deploy/backup/plan.ts'
@@ -12,13 +13,11 @@ import { CliError, EXIT_NOT_FOUND, EXIT_UNAVAILABLE, EXIT_UNHEALTHY } from '../.
 import { formatSeconds } from '../../syntax/units.ts'
 import type { DeploySession } from './session.ts'
 
-export const CLUSTER_VERSION_MIN = 6
-
 /** Covers the lease of a killed writer and one round of S3 retries. */
 const START_TIMEOUT_MS = 60_000
 const CALL_TIMEOUT_MS = 5000
 
-const NOT_INSTALLED = `is not installed; it needs cluster version ${CLUSTER_VERSION_MIN} and "ringkv-deploy config"`
+const NOT_INSTALLED = `is not installed; it needs cluster version ${FEATURES.backups.since} and "ringkv-deploy config"`
 
 /** Splits the arguments of a command. Without any, it applies to all nodes and to the service. */
 export function selectionOf(

@@ -3,12 +3,13 @@
  * only place where callbacks become promises; the layers below use none.
  */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import type { Key } from '../../base/ids.ts'
 import type { CallKind, Header } from '../dispatch/call.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
 import { onAbort, reasonOf } from './abort.ts'
-import { gatedOption, GATED_OPTIONS_VERSION, optionUnavailable } from './gated-options.ts'
+import { gatedOption } from './gated-options.ts'
 import { keyspaceOr } from './operations.ts'
 import {
   checkTimeout,
@@ -175,7 +176,7 @@ export class ClientCore {
         signal,
         ({ begin }) => begin?.clusterVersion ?? 0,
       )
-      if (version < GATED_OPTIONS_VERSION) throw optionUnavailable(option)
+      requireFeature({ clusterVersion: { number: version } }, 'writeOptions', option)
       this.hasGatedOptions = true
     } catch (error) {
       this.dispatcher.ids.acknowledge(header.id)

@@ -2,11 +2,8 @@
  * The options of a write that nodes before release 0.9.0 would ignore, because they are new fields
  * of old requests. Only the client can refuse them, so it checks the cluster version first.
  */
-import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { WireRequest } from '../dispatch/session.ts'
-
-export const GATED_OPTIONS_VERSION = 9
 
 /** Names the first such option of a write; undefined if it has none. */
 export function gatedOption(request: WireRequest, sessionActor: string): string | undefined {
@@ -33,11 +30,4 @@ export function gatedOption(request: WireRequest, sessionActor: string): string 
 
 function hasTtl({ increment }: wire.Operation.$Properties): boolean {
   return Boolean(increment?.ttlMicros)
-}
-
-export function optionUnavailable(option: string): RingKvError {
-  return new RingKvError(
-    'UNIMPLEMENTED',
-    `${option} requires cluster version ${GATED_OPTIONS_VERSION}: "kvctl cluster show" lists the nodes that run older software`,
-  )
 }

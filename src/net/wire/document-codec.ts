@@ -1,5 +1,6 @@
-/** Decodes JSON documents, merge rules and patches, and has their feature gate. */
+/** Decodes JSON documents, merge rules and patches. */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import { keyText, type Key } from '../../base/ids.ts'
 import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { DocumentEdit } from '../../versions/edit.ts'
@@ -13,24 +14,8 @@ import type { wire } from './protobuf.ts'
 import { invalid, keyOf, keyspaceOf } from './request-context.ts'
 import { decodeValue } from './value-codec.ts'
 
-/** The first cluster version in which every replica can apply a write of a document. */
-const DOCUMENTS_VERSION = 9
 /** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
 const PATCH_SPARE_BYTES = 64 * 1024
-
-export function hasDocuments({ view }: Pick<VersionedContext, 'view'>): boolean {
-  return view.clusterVersion.number >= DOCUMENTS_VERSION
-}
-
-/** @throws RingKvError UNIMPLEMENTED */
-export function requireDocuments({ view }: Pick<VersionedContext, 'view'>, what: string): void {
-  if (hasDocuments({ view })) return
-  const version = view.clusterVersion.number
-  throw new RingKvError(
-    'UNIMPLEMENTED',
-    `${what} requires cluster version ${DOCUMENTS_VERSION}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,
-  )
-}
 
 /**
  * A value of any type, for a put or a condition on `key`.
@@ -43,7 +28,7 @@ export function decodeValueOf(
 ): Value {
   const text = value?.json
   if (text === null || text === undefined) return decodeValue(value)
-  requireDocuments(context, 'a JSON document')
+  requireFeature(context.view, 'documents', 'a JSON document')
   return forKey(key, () => parseJson(text, { bytes: textBytesWithin(context.limits.valueBytes) }))
 }
 
@@ -61,7 +46,7 @@ export function decodePatch(
   context: VersionedContext,
   request: wire.PatchRequest.$Properties,
 ): WriteOperation {
-  requireDocuments(context, 'a patch')
+  requireFeature(context.view, 'documents', 'a patch')
   const keyspace = keyspaceOf(context, request.keyspace).id
   const key = keyOf(context, request.key)
   const bytes = context.limits.valueBytes + PATCH_SPARE_BYTES

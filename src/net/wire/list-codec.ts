@@ -1,5 +1,5 @@
-/** Decodes pops and encodes range reads of lists, and has the feature gate of both. */
-import { RingKvError } from '../../base/errors.ts'
+/** Decodes pops and encodes range reads of lists. */
+import { requireFeature, type Versioned } from '../../base/features.ts'
 import type { PopOperation } from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import { asList, listRange, type ListBounds } from '../../versions/list-access.ts'
@@ -8,26 +8,10 @@ import type { wire } from './protobuf.ts'
 import { keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
 import { encodeValue } from './value-codec.ts'
 
-/** The first cluster version in which every replica can apply a pop or an edit without a result. */
-const QUEUES_VERSION = 7
-
 export const LENGTH_ONLY: ListBounds = { start: 0, end: 0 }
 
 export interface VersionedContext extends RequestContext {
-  readonly view: { readonly clusterVersion: { readonly number: number } }
-}
-
-export function supportsQueues({ view }: VersionedContext): boolean {
-  return view.clusterVersion.number >= QUEUES_VERSION
-}
-
-/** @throws RingKvError UNIMPLEMENTED */
-export function requireQueues(context: VersionedContext, what: string): void {
-  if (supportsQueues(context)) return
-  throw new RingKvError(
-    'UNIMPLEMENTED',
-    `${what} requires cluster version ${QUEUES_VERSION}, but the cluster is at version ${context.view.clusterVersion.number}: "kvctl cluster show" lists the nodes that run older software`,
-  )
+  readonly view: Versioned
 }
 
 /** @throws RingKvError UNIMPLEMENTED, KEYSPACE_UNKNOWN, KEY_INVALID */
@@ -35,7 +19,7 @@ export function decodePop(
   context: VersionedContext,
   request: wire.ListPopRequest.$Properties,
 ): PopOperation {
-  requireQueues(context, 'a pop')
+  requireFeature(context.view, 'listQueues', 'a pop')
   return {
     op: 'pop',
     keyspace: keyspaceOf(context, request.keyspace).id,

@@ -4,6 +4,7 @@
  * before anything is prepared. The error states the limit and the actual value.
  */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import {
   timestamp,
   type Key,
@@ -17,7 +18,7 @@ import type { ReadRow } from '../../shard/messages/request.ts'
 import type { RangeCheck, ReadCheck, WriteResult } from '../../txn/types.ts'
 import { listRange, type ListBounds } from '../../versions/list-access.ts'
 import { isOrdered, valueBytes } from '../../versions/value-codec.ts'
-import { encodeListRange, requireQueues, type VersionedContext } from './list-codec.ts'
+import { encodeListRange, type VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeRow } from './read-codec.ts'
 import { wire } from './protobuf.ts'
@@ -151,7 +152,7 @@ function decodeOperation(
   if (kind === undefined || !(kind in READS)) return decodeWrite(context, operation)
   // A length or range is read as a get, whose result `encodeTransactOutcome` cuts down.
   const get = operation[kind as ReadKind]!
-  if (kind !== 'get') requireQueues(context, 'a length or range read')
+  if (kind !== 'get') requireFeature(context.view, 'listQueues', 'a length or range read')
   if ((get.at ?? 0) !== 0) throw invalid('a get inside a transaction cannot specify a read time')
   const keyspace = keyspaceOf(context, get.keyspace).id
   return { op: 'get', keyspace, key: keyOf(context, get.key) }

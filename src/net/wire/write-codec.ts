@@ -4,7 +4,7 @@
  * would accept.
  */
 import { unreachable } from '../../base/assert.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { hasFeature, requireFeature } from '../../base/features.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { WriteResult } from '../../txn/types.ts'
@@ -12,8 +12,8 @@ import type { ListEdit } from '../../versions/edit.ts'
 import { expiryProblem } from '../../versions/expiry.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Policy, WriteOutcome } from '../../versions/version.ts'
-import { decodeRules, decodeValueOf, requireDocuments } from './document-codec.ts'
-import { supportsQueues, type VersionedContext } from './list-codec.ts'
+import { decodeRules, decodeValueOf } from './document-codec.ts'
+import type { VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { wire } from './protobuf.ts'
 import { bytesOf, checkValueSize, invalid, keyOf, keyspaceOf } from './request-context.ts'
@@ -29,9 +29,6 @@ const NO_DOTS: readonly number[] = []
  * It bounds the list that a shard must search.
  */
 const OWN_DOTS_MAX = 1024
-
-/** The first cluster version in which every replica can apply `ttlMicros` and `keepExpiry`. */
-const TTL_VERSION = 8
 
 /** Index = number of the enum on the wire. */
 const POLICY_OF_WIRE: readonly (Policy | undefined)[] = [undefined, 'auto', 'lww', 'abort', 'text']
@@ -64,18 +61,14 @@ export function decodePut(
   if (ttlMicros !== 0 || put.ownDots.length === 0) {
     throw invalid('only an offline edit (with own dots) without a TTL can keep the expiry')
   }
-  return context.view.clusterVersion.number < TTL_VERSION ? put : { ...put, keepExpiry: true }
+  return hasFeature(context.view, 'relativeTtls') ? { ...put, keepExpiry: true } : put
 }
 
 /** An older cluster falls back on the absolute expiry that the client computed. */
 function withTtl({ view }: VersionedContext, put: Put, ttlMicros: number): Put {
-  const version = view.clusterVersion.number
-  if (version >= TTL_VERSION) return { ...put, expiry: timestamp(0), ttlMicros }
-  if (put.expiry !== 0) return put
-  throw new RingKvError(
-    'UNIMPLEMENTED',
-    `ttl_micros requires cluster version ${TTL_VERSION}, but the cluster is at version ${version}: set expiry too`,
-  )
+  if (hasFeature(view, 'relativeTtls')) return { ...put, expiry: timestamp(0), ttlMicros }
+  if (put.expiry === 0) requireFeature(view, 'relativeTtls', 'ttl_micros without an expiry')
+  return put
 }
 
 /** @throws RingKvError */
@@ -106,7 +99,7 @@ export function decodeIncrement(
     by: BigInt(request.by ?? 0),
   } as const
   if (!request.ttlMicros) return increment
-  requireDocuments(context, 'an increment with a TTL')
+  requireFeature(context.view, 'documents', 'an increment with a TTL')
   return { ...increment, ttlMicros: request.ttlMicros }
 }
 
@@ -121,7 +114,9 @@ export function decodeListEdit(
   const elements = decodeScalars(request.elements)
   checkValueSize(context, key, valueBytes({ type: 'list', value: elements }))
   const edit = { op, keyspace, key, elements }
-  return request.omitValue === true && supportsQueues(context) ? { ...edit, omitValue: true } : edit
+  return request.omitValue === true && hasFeature(context.view, 'listQueues')
+    ? { ...edit, omitValue: true }
+    : edit
 }
 
 /**

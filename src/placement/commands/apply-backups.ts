@@ -1,5 +1,6 @@
 /** Applies the commands that protect history for a backup repository and that export metadata. */
 import type { BackupMetadata } from '../../base/backup-metadata.ts'
+import { hasFeature } from '../../base/features.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { keyspacesAt, selectedSince } from '../state/keyspace-history.ts'
@@ -13,7 +14,6 @@ import { recoveryEpochOf } from '../state/recovery-epoch.ts'
 import { abortImport, beginImport, noteImport, publishImports } from './apply-imports.ts'
 import { renameKeyspace } from './apply-keyspaces.ts'
 import type { BackupCommand, BackupCommandOf } from './backup-command.ts'
-import { BACKUP_PROBLEMS_SINCE } from './feature-gates.ts'
 
 export function applyBackupCommand(state: PlacementState, command: BackupCommand): Outcome {
   switch (command.kind) {
@@ -67,7 +67,7 @@ function protectBackup(state: PlacementState, command: BackupCommandOf<'protect-
   }
   const except = view.keyspaces().flatMap(({ id }) => (needed.has(id) ? [] : [id]))
   const backedUpTo = Math.max(command.backedUpTo, known?.backup?.backedUpTo ?? 0)
-  const problem = view.clusterVersion.number >= BACKUP_PROBLEMS_SINCE ? command.problem : undefined
+  const problem = hasFeature(view, 'backupProblems') ? command.problem : undefined
   const record: ProtectedTimestamp = {
     id: known?.id ?? state.next.hold++,
     keyspace: 0,

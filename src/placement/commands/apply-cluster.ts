@@ -1,4 +1,5 @@
 /** Applies cluster-wide commands: bootstrap, creation of the initial shards, and settings. */
+import { FEATURES } from '../../base/features.ts'
 import { replicaId, shardId, TOKEN_END } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { InitialMember, PlacementCommand } from './command.ts'
@@ -9,13 +10,12 @@ import { initialVotersOf, initialGroup } from '../state/initial-group.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import { mayHoldReplicas, profileOf } from '../state/nodes.ts'
 import type { initialPlacement } from '../balance/initial-placement.ts'
-import type { Settings } from '../state/settings.ts'
+import { featureOfSetting, type Settings } from '../state/settings.ts'
 import {
   DEFAULT_SETTINGS,
   lifetimeProblem,
   settingsProblem,
   splitSizeProblem,
-  versionOfSetting,
 } from '../state/settings.ts'
 import type { ClusterRecord, Outcome, PlacementState } from '../state/placement-state.ts'
 import { DONE, reject } from '../state/placement-state.ts'
@@ -93,7 +93,9 @@ export function createInitialShards(
 export function setSettings(state: PlacementState, command: Command<'set-settings'>): Outcome {
   // An older leader logs the command unchecked, and older members reject it.
   const { number } = state.view.clusterVersion
-  const unknown = Object.keys(command.changes).find((name) => versionOfSetting(name) > number)
+  const unknown = Object.keys(command.changes).find(
+    (name) => FEATURES[featureOfSetting(name)].since > number,
+  )
   if (unknown !== undefined) return reject('INVALID_ARGUMENT', `there is no setting ${unknown}`)
   const problem = settingsProblem(command.changes)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)

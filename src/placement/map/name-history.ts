@@ -1,11 +1,10 @@
 /** Which keyspaces a name has belonged to. A rename, a drop or a restore can pass a name on. */
+import { hasFeature } from '../../base/features.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import type { DroppedKeyspace, Keyspace } from '../state/keyspaces.ts'
 import type { ClusterView } from './cluster-view.ts'
 
-/** The first cluster version that records former names. */
-export const HISTORY_VERSION = 8
 /** Number of former names that each keyspace keeps. */
 const FORMER_NAMES_MAX = 32
 
@@ -23,7 +22,7 @@ export function renamedRecord(
   name: string,
   at: Timestamp,
 ): Keyspace {
-  if (view.clusterVersion.number < HISTORY_VERSION) return { ...keyspace, name }
+  if (!hasFeature(view, 'formerNames')) return { ...keyspace, name }
   const formerNames = [...(keyspace.formerNames ?? []), { name: keyspace.name, until: at }]
   return { ...keyspace, name, formerNames: formerNames.slice(-FORMER_NAMES_MAX) }
 }
@@ -34,7 +33,7 @@ export function droppedRecord(
   droppedAt: Timestamp,
 ): DroppedKeyspace {
   const { id, name, partition, formerNames } = keyspace
-  if (view.clusterVersion.number < HISTORY_VERSION) return { id, name, droppedAt }
+  if (!hasFeature(view, 'formerNames')) return { id, name, droppedAt }
   return { id, name, droppedAt, partition, ...(formerNames && { formerNames }) }
 }
 

@@ -10,8 +10,8 @@
  *
  * If a single token has all the data or load, a split cannot help, and that is only reported.
  */
+import { hasFeature } from '../../base/features.ts'
 import type { ShardId, Timestamp } from '../../base/ids.ts'
-import { LARGE_SHARDS_SINCE } from '../commands/feature-gates.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { ClusterRecord } from '../state/placement-state.ts'
 import type { Observations } from './observations.ts'
@@ -108,7 +108,7 @@ function replicasBeside({ context: { shards, targets } }: Round, shard: ShardId)
 }
 
 function splitForGrowth(round: Round, { view, nodes, origin }: SplitInput): void {
-  if (origin === undefined || view.clusterVersion.number < LARGE_SHARDS_SINCE) return
+  if (origin === undefined || !hasFeature(view, 'largeShards')) return
   const { initialShards, members } = origin
   if (nodes <= initialShards || initialShards < INITIAL_SHARDS_PER_MEMBER * members.length) return
   const { shards, running } = round.context

@@ -4,7 +4,7 @@
  * replicas per node, like the phases of YugabyteDB's automatic splitting: a small cluster spreads
  * its data early, and a large one has few, large shards.
  */
-import { LARGE_SHARDS_SINCE } from '../commands/feature-gates.ts'
+import { hasFeature } from '../../base/features.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { DEFAULT_SETTINGS, type Settings } from '../state/settings.ts'
 
@@ -25,7 +25,7 @@ const FIXED_SIZE: SplitSettings = {
 export function splitSettings(
   view: Pick<ClusterView, 'settings' | 'clusterVersion'>,
 ): SplitSettings {
-  return view.clusterVersion.number >= LARGE_SHARDS_SINCE ? view.settings : FIXED_SIZE
+  return hasFeature(view, 'largeShards') ? view.settings : FIXED_SIZE
 }
 
 /** The size in bytes above which a shard splits if its nodes have this many replicas. */

@@ -1,8 +1,8 @@
 /**
  * Which failure-domain rule (domain-rule.ts) applies to a cluster, given its nodes and settings.
  */
+import { FEATURES } from '../../base/features.ts'
 import { DomainRule } from '../balance/domain-rule.ts'
-import { DOMAIN_RULE_SINCE } from '../commands/feature-gates.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { NodeRecord } from './nodes.ts'
 
@@ -39,7 +39,7 @@ export function clusterRule(view: RuleInput, replicas: number): DomainRule | und
  * depends on that too: older releases, and replays of their logs, decide without the rule.
  */
 export function allowsSharing({ settings, clusterVersion }: RuleInput): boolean {
-  return settings.allowSharedDomains === 1 || clusterVersion.number < DOMAIN_RULE_SINCE
+  return settings.allowSharedDomains === 1 || clusterVersion.number < FEATURES.domainRule.since
 }
 
 /** The rule that placement must obey; undefined = it only prefers distinct domains. */

@@ -1,6 +1,6 @@
 /** The target number of voters in the placement group, and the rule for where they may be. */
+import { hasFeature } from '../../base/features.ts'
 import { DomainRule, FAILURE_DOMAIN_LABELS } from '../balance/domain-rule.ts'
-import { DOMAIN_RULE_SINCE } from '../commands/feature-gates.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { NodeRecord } from './nodes.ts'
 
@@ -20,7 +20,7 @@ export function groupSize(
 ): number {
   const members = view.nodes().filter(({ intent }) => intent === 'member')
   if (domainCount(members) >= FIVE) return FIVE
-  if (replicas >= FIVE && view.clusterVersion.number >= DOMAIN_RULE_SINCE) {
+  if (replicas >= FIVE && hasFeature(view, 'domainRule')) {
     const hosts = DomainRule.of(members, FIVE)?.capacity ?? members.length
     if (hosts >= FIVE) return FIVE
   }

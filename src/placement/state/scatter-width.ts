@@ -1,5 +1,5 @@
 /** Whether the setting `scatterWidth` constrains a cluster. */
-import { COPYSETS_SINCE } from '../commands/feature-gates.ts'
+import { FEATURES } from '../../base/features.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 
 /**
@@ -12,6 +12,6 @@ export function scatterBound(
   replicas: number,
 ): number {
   const { scatterWidth } = settings
-  const applies = clusterVersion.number >= COPYSETS_SINCE && replicas > 1
+  const applies = clusterVersion.number >= FEATURES.copysets.since && replicas > 1
   return applies && nodes - 1 > scatterWidth ? scatterWidth : 0
 }

@@ -4,12 +4,7 @@
  * configuration. A change is validated and applied as a whole.
  */
 import { describeValue } from '../../base/describe-value.ts'
-import {
-  COPYSETS_SINCE,
-  DOMAIN_RULE_SINCE,
-  LARGE_SHARDS_SINCE,
-  RESERVATIONS_SINCE,
-} from '../commands/feature-gates.ts'
+import { type Feature } from '../../base/features.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
@@ -153,19 +148,19 @@ export function splitSizeProblem({ splitMinBytes, splitMaxBytes }: Settings): st
     : undefined
 }
 
-/** The cluster version that introduced each setting that the first release lacks. */
-const SINCE: ReadonlyMap<string, number> = new Map<keyof Settings, number>([
-  ['allowSharedDomains', DOMAIN_RULE_SINCE],
-  ['reservationMaxMs', RESERVATIONS_SINCE],
-  ['splitMinBytes', LARGE_SHARDS_SINCE],
-  ['splitMaxBytes', LARGE_SHARDS_SINCE],
-  ['loadSplitReplicas', LARGE_SHARDS_SINCE],
-  ['scatterWidth', COPYSETS_SINCE],
+/** The feature that introduced each setting that the first release lacks. */
+const GATES: ReadonlyMap<string, Feature> = new Map<keyof Settings, Feature>([
+  ['allowSharedDomains', 'domainRule'],
+  ['reservationMaxMs', 'reservations'],
+  ['splitMinBytes', 'largeShards'],
+  ['splitMaxBytes', 'largeShards'],
+  ['loadSplitReplicas', 'largeShards'],
+  ['scatterWidth', 'copysets'],
 ])
 
-/** The cluster version from which a setting can be changed. */
-export function versionOfSetting(name: string): number {
-  return SINCE.get(name) ?? 1
+/** The feature without which a setting cannot be changed. */
+export function featureOfSetting(name: string): Feature {
+  return GATES.get(name) ?? 'base'
 }
 
 /**
@@ -174,7 +169,7 @@ export function versionOfSetting(name: string): number {
  */
 export function storedSettings(settings: Settings): Partial<Settings> {
   const isStored = ([name, value]: [string, unknown]): boolean =>
-    !SINCE.has(name) || value !== DEFAULT_SETTINGS[name as keyof Settings]
+    !GATES.has(name) || value !== DEFAULT_SETTINGS[name as keyof Settings]
   return Object.fromEntries(Object.entries(settings).filter(isStored))
 }
 

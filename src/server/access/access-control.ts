@@ -4,6 +4,7 @@
  * replicated with the cluster view. An insecure cluster allows every request.
  */
 import { RingKvError } from '../../base/errors.ts'
+import { hasFeature } from '../../base/features.ts'
 import type { Identify, Identity, CallerCredentials } from '../../net/grpc/caller.ts'
 import { REVOKED } from '../../net/grpc/revocations.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
@@ -14,7 +15,6 @@ import {
   type PasswordHash,
   type User,
 } from '../../placement/state/access.ts'
-import { gateProblem } from '../../placement/commands/feature-gates.ts'
 import { UserPermissions } from '../../placement/state/permissions.ts'
 import type { TokenKey } from '../../placement/state/token-keys.ts'
 import { readToken, signToken } from '../../security/access-token.ts'
@@ -284,7 +284,7 @@ function rulesOf({ view }: ClusterState): AccessRules | undefined {
   // A new cluster raises its version before it creates shards, so the version is meaningful only
   // from then on.
   if (access !== undefined || shards.size === 0) return access
-  const supportsUsers = gateProblem('change-access', clusterVersion.number) === undefined
+  const supportsUsers = hasFeature({ clusterVersion }, 'users')
   return supportsUsers ? undefined : RULES_BEFORE_USERS
 }
 

@@ -3,6 +3,7 @@
  * revocations.
  */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import {
   accessChangeProblem,
   needsBackups,
@@ -10,7 +11,6 @@ import {
   type AccessRules,
 } from '../../placement/state/access.ts'
 import type { PlacementReply } from '../../placement/commands/command.ts'
-import { gateProblem } from '../../placement/commands/feature-gates.ts'
 import { isAdmissionChange } from '../../placement/state/invitations.ts'
 import type { Node } from '../node/node.ts'
 import { proposeWithRetry } from './propose.ts'
@@ -42,8 +42,7 @@ export async function changeRules(
   const problem = accessChangeProblem(change)
   if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
   // The gate is here because a placement leader of the previous release would log the change.
-  const gate = gateProblem('protect-backup', node.cluster.view.clusterVersion.number)
-  if (gate !== undefined && needsBackups(change)) throw new RingKvError('UNIMPLEMENTED', gate)
+  if (needsBackups(change)) requireFeature(node.cluster.view, 'backups')
   const command = { kind: 'change-access', change, by } as const
   const reply = isAdmissionChange(change)
     ? await proposeWithRetry(node, command)

@@ -1,7 +1,7 @@
 /** The handlers of the Admin service for backup and restore. */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { gateProblem } from '../../placement/commands/feature-gates.ts'
 import { digestRows } from '../backup/digest-rows.ts'
 import { exportRows } from '../backup/export-rows.ts'
 import { ExportThrottle } from '../backup/export-throttle.ts'
@@ -92,6 +92,5 @@ async function checkReady({ cluster, membership, peers }: Node): Promise<void> {
   if (view.shards.size === 0 || !peers.time.known) {
     throw new RingKvError('NO_QUORUM', 'this node does not know the shard map or cluster time yet')
   }
-  const problem = gateProblem('protect-backup', view.clusterVersion.number)
-  if (problem !== undefined) throw new RingKvError('UNIMPLEMENTED', problem)
+  requireFeature(view, 'backups')
 }

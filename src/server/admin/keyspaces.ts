@@ -4,6 +4,7 @@
  * here sees it.
  */
 import { RingKvError } from '../../base/errors.ts'
+import { hasFeature } from '../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import { wire } from '../../net/wire/protobuf.ts'
@@ -19,7 +20,7 @@ import {
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { Node } from '../node/node.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
-import { formerHolders, HISTORY_VERSION } from '../../placement/map/name-history.ts'
+import { formerHolders } from '../../placement/map/name-history.ts'
 
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
@@ -58,7 +59,7 @@ export async function showKeyspace(
       ...totalsOf(reports).get(keyspace.id),
       usageUnknown: lacksShards(node, reports),
       formerHolders: formerHolders(node.cluster.view).get(name) ?? [],
-      recordsFormerHolders: node.cluster.view.clusterVersion.number >= HISTORY_VERSION,
+      recordsFormerHolders: hasFeature(node.cluster.view, 'formerNames'),
       writtenBytes: written?.bytes ?? 0,
       writtenSeconds: written?.seconds ?? 0,
     },

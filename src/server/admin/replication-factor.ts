@@ -1,9 +1,9 @@
 /** The Admin RPC that plans and starts a change of the replication factor. */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import { REPLICATION_FACTOR_MAX } from '../../base/replication-factor.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { resizeTolerance } from '../../placement/balance/fault-tolerance.ts'
-import { gateProblem } from '../../placement/commands/feature-gates.ts'
 import { nextVoters } from '../../placement/scheduler/domain-report.ts'
 import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
 import { clusterRule } from '../../placement/state/enforced-rule.ts'
@@ -34,8 +34,7 @@ export async function setReplicas(
     const message = `the replication factor must be from 1 to ${REPLICATION_FACTOR_MAX}, not ${to}`
     throw new RingKvError('INVALID_ARGUMENT', message)
   }
-  const gate = gateProblem('set-replicas', node.cluster.view.clusterVersion.number)
-  if (gate !== undefined) throw new RingKvError('UNIMPLEMENTED', gate)
+  requireFeature(node.cluster.view, 'replicationFactor')
   const input = await loadPlanningInput(node)
   const from = input.replicas
   const nothing = { nothing: `the replication factor is already ${to}` }

@@ -1,9 +1,9 @@
 /** The Admin RPCs for the cluster's certificate revocation list. */
 import { RingKvError } from '../../base/errors.ts'
+import { hasFeature } from '../../base/features.ts'
 import { timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { FINGERPRINTS_SINCE } from '../../placement/commands/feature-gates.ts'
 import { parseSerial, RevokedSet } from '../../security/certificate-id.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
@@ -25,7 +25,7 @@ export async function revokeCertificates(
   const now = node.clock.peek()
   // Older placement members would drop `fingerprint`, and their state would differ from the
   // others'.
-  const keepsFingerprints = node.cluster.view.clusterVersion.number >= FINGERPRINTS_SINCE
+  const keepsFingerprints = hasFeature(node.cluster.view, 'fingerprints')
   const certificates = request.certificates.map(({ serial, fingerprint, name, endsAt }) => ({
     serial: checkedSerial(serial ?? ''),
     ...(keepsFingerprints && fingerprint ? { fingerprint: fingerprint.toLowerCase() } : {}),

@@ -3,15 +3,15 @@
  * comes from this node's view.
  */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { versionProblem } from '../../placement/commands/feature-gates.ts'
 import {
   DEFAULT_SETTINGS,
   lifetimeProblem,
   settingBounds,
   settingsProblem,
   splitSizeProblem,
-  versionOfSetting,
+  featureOfSetting,
 } from '../../placement/state/settings.ts'
 import type { Node } from '../node/node.ts'
 
@@ -43,9 +43,7 @@ export async function changeSettings(
     lifetimeProblem(after, node.cluster.view.keyspaces()) ??
     splitSizeProblem(after)
   if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
-  const needed = Math.max(...Object.keys(values).map(versionOfSetting))
-  const gate = versionProblem(needed, node.cluster.view.clusterVersion.number)
-  if (gate !== undefined) throw new RingKvError('UNIMPLEMENTED', gate)
+  for (const name of Object.keys(values)) requireFeature(node.cluster.view, featureOfSetting(name))
   const changes = settingBounds().flatMap(([name]) => {
     const [from, to] = [before[name], values[name] ?? before[name]]
     return from === to ? [] : [{ name, from, to }]

@@ -1,7 +1,7 @@
 /** The routes that read: one key, a page of keys, and the history and conflicts of a key. */
 import { z } from 'zod'
+import { hasFeature } from '../../base/features.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
-import { hasDocuments } from '../../net/wire/document-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { invalid } from '../../net/wire/request-context.ts'
 import { jsonText, RawJson } from './json-writer.ts'
@@ -134,7 +134,7 @@ function get({
   headers: given,
 }: ApiRequest<GetQuery>): Promise<Reply> {
   const required = ifMatchOf(given)
-  const contextIfMissing = hasDocuments(exchange.options.cluster)
+  const contextIfMissing = hasFeature(exchange.options.cluster.view, 'documents')
   return exchange.ask(
     'get',
     { keyspace, key, contextIfMissing, ...readOptionsOf(query) },

@@ -2,9 +2,9 @@
  * Serves `ImportRows`: validates a block, groups its rows by shard, and proposes them in parallel.
  */
 import { RingKvError } from '../../base/errors.ts'
+import { requireFeature } from '../../base/features.ts'
 import { keyspaceId, token, type Token } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
-import { requireDocuments } from '../../net/wire/document-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Keyspace } from '../../placement/state/keyspaces.ts'
@@ -50,7 +50,7 @@ export async function importRows(
   checkFormat(format)
   const keyspace = hiddenKeyspace(view, id)
   checkBlock(block, keyspace.hidden.asOf)
-  if (hasDocument(block)) requireDocuments({ view }, 'a backup with JSON documents')
+  if (hasDocument(block)) requireFeature(view, 'documents', 'a backup with JSON documents')
   await distribute(view, calls, keyspace, block)
 }
 

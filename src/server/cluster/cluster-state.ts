@@ -3,6 +3,7 @@
  * be stale, so every action based on it is validated again by descriptor epochs. In addition to the
  * view, it holds derived structures for the hot paths.
  */
+import { hasFeature } from '../../base/features.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { featuresAt, RELEASE, type Release } from '../../base/release.ts'
 import type { RequestContext, KeyspaceRef } from '../../net/wire/request-context.ts'
@@ -146,7 +147,7 @@ export class ClusterState implements RequestContext {
       limits: this.limits,
       evaluationVersion: features.evaluation,
       largeBytes: features.largeBytes,
-      listsChanges: features.listsChanges,
+      listsChanges: hasFeature(this.view, 'changeIndex'),
       reservationMaxMs: this.view.settings.reservationMaxMs,
       keyspaces,
       wasDropped: (id) => this.view.isDropped(id),

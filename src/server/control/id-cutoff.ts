@@ -4,11 +4,11 @@
  * Without that phase a gateway that is partitioned from placement would keep accepting unbound ids
  * that others bind.
  */
+import { FEATURES } from '../../base/features.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp } from '../../base/ids.ts'
 import { EXPIRY_MICROS_MAX } from '../../base/operation-ids.ts'
 import type { StatusReport } from '../../net/peer/transport.ts'
-import { gateProblem } from '../../placement/commands/feature-gates.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
@@ -32,7 +32,7 @@ export class IdCutoff {
     const { view } = replica.machine
     const { number, idBinding } = view.clusterVersion
     if (this.isProposing || idBinding?.final === true) return
-    if (gateProblem('bind-operation-ids', number) !== undefined) return
+    if (number < FEATURES.boundIds.since) return
     const cutoff = timestamp(this.clock.peek() + EXPIRY_MICROS_MAX + MARGIN_MICROS)
     const final = idBinding !== undefined && this.isKnownToAll(view, reports)
     // While a node is unreachable, the provisional cutoff is extended before it limits any id.

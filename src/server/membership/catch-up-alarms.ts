@@ -2,15 +2,13 @@
  * Alarms for voters that are behind their leader's truncated log. Such a voter acknowledges no
  * write until it has installed a snapshot, even though its node is up.
  */
+import { FEATURES } from '../../base/features.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import { shardsText } from '../../placement/state/shard-name.ts'
 import type { ProgressView } from '../../raft/index.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-
-/** Older nodes would show an alarm of this kind as a damaged replica. */
-const SINCE_VERSION = 8
 
 /**
  * One alarm for each node that lags in shards which this node leads. Dead nodes are included, so
@@ -22,7 +20,7 @@ export function catchUpAlarms(
   firstIndexOf: (shard: ShardId) => number,
   clusterVersion: number,
 ): ReplicaAlarm[] {
-  if (clusterVersion < SINCE_VERSION) return []
+  if (clusterVersion < FEATURES.catchUpAlarms.since) return []
   const lagging = new Map<NodeId, ShardId[]>()
   for (const { raft, shard, descriptor } of replicas) {
     if (!raft.isLeader) continue

@@ -4,8 +4,8 @@
  * cluster map, and gives the other subsystems a client for placement commands. On a node that holds
  * a placement replica, it also serves the placement RPCs.
  */
+import { FEATURES } from '../../base/features.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
-import { KEY_INDEX_SINCE } from '../../base/release.ts'
 import type { StatusReportResponse } from '../../net/peer/transport.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { MapFeed, MapPublisher } from '../cluster/map-feed.ts'
@@ -80,7 +80,7 @@ export class ClusterMembership {
       currentVersion: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
       save: async (version) => {
         await environment.saveVersion(version)
-        if (version.number < KEY_INDEX_SINCE) return
+        if (version.number < FEATURES.keyIndex.since) return
         context.keyIndex.enable()
         dependencies.maintenance.index.tick()
       },

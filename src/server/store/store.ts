@@ -3,6 +3,7 @@
  * creates them for bootstrap, splits and moves, sends and installs their snapshots, and destroys
  * them. It also owns what they share: the cache budget and the truncation of the Raft log.
  */
+import { hasFeature } from '../../base/features.ts'
 import {
   PLACEMENT_SHARD,
   type NodeId,
@@ -53,12 +54,6 @@ import { MapReconciler } from './map-reconciler.ts'
 import { PlacementLifecycle, type PlacementLifecycleOptions } from './placement-lifecycle.ts'
 import { ReplicaRemoval } from './replica-removal.ts'
 import { Replicas } from './replicas.ts'
-
-/**
- * The first cluster version with alarms for voters without room. An older placement leader would
- * take such a voter for damaged and remove it.
- */
-const NO_ROOM_ALARMS_SINCE = 9
 
 export interface StoreDependencies {
   readonly peers: Pick<Peers, 'clock' | 'isLive' | 'isUnresponsive'>
@@ -237,8 +232,8 @@ export class Store extends Replicas implements ReplicaOwner {
 
   /** Alarms for local replicas that have lost their state, and followers that cannot catch up. */
   alarms(): ReplicaAlarm[] {
-    const version = this.options.cluster.view.clusterVersion.number
-    const withoutRoom = version < NO_ROOM_ALARMS_SINCE ? [] : this.snapshots.alarms()
+    const { view } = this.options.cluster
+    const withoutRoom = hasFeature(view, 'noRoomAlarms') ? this.snapshots.alarms() : []
     return [...this.lifecycle.alarms(), ...withoutRoom]
   }
 

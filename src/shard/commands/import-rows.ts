@@ -7,13 +7,14 @@
  * delayed duplicate can thus never overwrite what clients write after publication.
  */
 import { MalformedBytes } from '../../base/bytes.ts'
+import { FEATURES } from '../../base/features.ts'
 import { timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import { hasDocument, RowCursor } from '../../versions/row-block.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
 import { DONE, STALE_EPOCH } from '../evaluation/replies.ts'
-import { DOCUMENTS_SINCE, type CommandOf } from '../messages/command.ts'
+import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readKeyspace, readTimestamp } from '../rows/field-codecs.ts'
 import type { HeadPlace } from '../state/head-entry.ts'
@@ -27,7 +28,8 @@ const CLOSED = makeRejection('CONFLICT', 'the import is finished and accepts no 
 
 export const importRows: CommandDefinition<Import> = {
   number: 13,
-  since: ({ block }) => (hasDocument(block) ? DOCUMENTS_SINCE : 2),
+  since: ({ block }) =>
+    hasDocument(block) ? FEATURES.documents.evaluation : FEATURES.backups.evaluation,
   recorded: false,
   encode(writer, { keyspace, asOf, block }) {
     writer.varint(keyspace).varint(asOf).bytes(block)

@@ -1,4 +1,5 @@
 /** The `write` command applies one single-key write, deduplicated by its operation id. */
+import { FEATURES } from '../../base/features.ts'
 import { encodeContext } from '../../versions/context.ts'
 import {
   APPLIED_ONCE,
@@ -12,7 +13,7 @@ import { conflictRejection } from '../evaluation/conflict-rejection.ts'
 import { DEFERRED, isDeferred, needsDocuments } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'
-import { DOCUMENTS_SINCE, type CommandOf } from '../messages/command.ts'
+import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readOperationId } from '../rows/field-codecs.ts'
@@ -28,7 +29,7 @@ type Write = CommandOf<'write'>
 
 export const write: CommandDefinition<Write> = {
   number: 0,
-  since: (command) => (needsDocuments(command.write) ? DOCUMENTS_SINCE : 1),
+  since: (command) => (needsDocuments(command.write) ? FEATURES.documents.evaluation : 1),
   recorded: true,
   encode(writer, command) {
     writeIdentity(writer, command)
@@ -75,7 +76,8 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
       const result = { outcome, timestamp: writeTimestamp, value: evaluated.returned }
       // An older gateway cannot decode a reply with a context.
-      const isWanted = context.needsReplies && context.batch.evaluationVersion >= DOCUMENTS_SINCE
+      const isWanted =
+        context.needsReplies && context.batch.evaluationVersion >= FEATURES.documents.evaluation
       if (!isWanted || !revealsVersion(write, outcome)) return { kind: 'written', result }
       const seen = {
         incarnation: state.incarnation,

@@ -3,7 +3,8 @@
  * bytes can take milliseconds on a large document, so the size of an entry does not bound the time
  * that applying it blocks the event loop.
  */
-import { DOCUMENTS_SINCE, type Compare, type TransactOperation } from '../messages/command.ts'
+import { FEATURES } from '../../base/features.ts'
+import type { Compare, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { EntryContext } from './entry-context.ts'
 
@@ -33,7 +34,9 @@ export function evaluationOf(
 ): number {
   const comparesDocument = (compare: Compare): boolean =>
     compare.kind === 'value' && compare.value.type === 'json'
-  return operations.some(needsDocuments) || compares.some(comparesDocument) ? DOCUMENTS_SINCE : 1
+  return operations.some(needsDocuments) || compares.some(comparesDocument)
+    ? FEATURES.documents.evaluation
+    : 1
 }
 
 export function needsDocuments(operation: TransactOperation): boolean {

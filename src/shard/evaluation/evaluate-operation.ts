@@ -6,6 +6,7 @@
  * txn/stored-messages.ts).
  */
 import { maxSkewMicros } from '../../base/clock-skew.ts'
+import { FEATURES } from '../../base/features.ts'
 import { keyText, timestamp, type Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
@@ -22,12 +23,7 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import { sideOf } from '../../versions/explain.ts'
 import type { ConflictExplanation, Context, Version, WriteOutcome } from '../../versions/version.ts'
 import type { WriteInput } from '../../versions/write-input.ts'
-import {
-  DOCUMENTS_SINCE,
-  type OperationOf,
-  type PopOperation,
-  type WriteOperation,
-} from '../messages/command.ts'
+import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
@@ -50,13 +46,6 @@ export type Evaluated =
   | { readonly kind: 'unchanged'; readonly returned: Value }
   | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
   | { readonly kind: 'rejected'; readonly rejection: Rejection }
-
-/** The first evaluation version without `WriteInput.legacyMerge`. */
-const CORRECTED_MERGES_SINCE = 4
-/**
- * The first evaluation version that lets an offline edit be dated by the fastest accepted clock.
- */
-const SKEWED_DOTS_SINCE = 4
 
 const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
@@ -179,13 +168,13 @@ export function evaluateCompared(
     current,
     incoming,
     policy,
-    legacyMerge: batch.evaluationVersion < CORRECTED_MERGES_SINCE,
+    legacyMerge: batch.evaluationVersion < FEATURES.correctedMerges.evaluation,
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
     clockActors: Math.max(2, batch.limits.clockActors),
     clockMaxAheadMicros:
-      batch.evaluationVersion < SKEWED_DOTS_SINCE
+      batch.evaluationVersion < FEATURES.skewedDots.evaluation
         ? batch.limits.clockMaxAheadMicros
         : maxSkewMicros(batch.limits),
     valueByteLimit: batch.limits.valueBytes,
@@ -275,7 +264,7 @@ function contextOf(
   if (context.length === 0) return 'none'
   const decoded = decodeContext(keyspace, key, context)
   // Replicas of earlier releases cannot decode the context of a missing key.
-  if (decoded?.isAbsent && evaluationVersion < DOCUMENTS_SINCE) return 'invalid'
+  if (decoded?.isAbsent && evaluationVersion < FEATURES.documents.evaluation) return 'invalid'
   return decoded ?? 'invalid'
 }
 

@@ -7,6 +7,7 @@
  * The rejection messages in this file are stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
+import { FEATURES } from '../../base/features.ts'
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { appended } from '../../base/short-list.ts'
 import { describeValue } from '../../base/describe-value.ts'
@@ -31,7 +32,7 @@ import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
-import { PARTITION_RANGES_SINCE, validateRange, validateRead } from '../reads/validation.ts'
+import { validateRange, validateRead } from '../reads/validation.ts'
 import { WRITES, CODECS } from './operations.ts'
 
 /** Why a transaction cannot proceed: a key of another shard, a lock, or a rejection. */
@@ -124,7 +125,7 @@ export class TransactionWork {
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     for (const check of ranges) {
-      const usesRule = this.context.batch.evaluationVersion >= PARTITION_RANGES_SINCE
+      const usesRule = this.context.batch.evaluationVersion >= FEATURES.partitionRanges.evaluation
       const rule = usesRule ? this.context.rules(check.keyspace)?.partition : undefined
       const validity = validateRange(state, check, fetched, writeTimestamp, rule)
       if (validity.kind === 'changed') return validationFailed('a range')

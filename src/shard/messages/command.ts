@@ -298,7 +298,4 @@ export interface Batch {
  * must check `Batch.evaluationVersion`. An entry with a newer version stops the node with upgrade
  * instructions.
  */
-export const EVALUATION_VERSION = 5
-
-/** The first evaluation version with documents, merges of creations and contexts of writes. */
-export const DOCUMENTS_SINCE = 5
+export const EVALUATION_VERSION = 6

@@ -25,9 +25,6 @@ export type Validity =
   | { readonly kind: 'valid'; readonly leastExpiry: Timestamp }
   | { readonly kind: 'changed'; readonly keyspace: KeyspaceId; readonly key: Key }
 
-/** The first evaluation version that validates a range without other partitions of its token. */
-export const PARTITION_RANGES_SINCE = 3
-
 const NEVER = timestamp(0)
 const VALID: Validity = { kind: 'valid', leastExpiry: NEVER }
 

@@ -20,9 +20,6 @@ import { skipToValue, writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { readTimestamp } from './field-codecs.ts'
 
-/** The first evaluation version that stores deltas. */
-export const DELTAS_SINCE = 3
-
 /** No encoded version starts with this byte (versions/version-codec.ts). */
 const DELTA_MARK = 0x11
 /**

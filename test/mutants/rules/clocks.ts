@@ -44,9 +44,9 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'skewed-dots-in-old-entries',
       rule: 'an entry below evaluation version 4 keeps its limit on the date of an offline edit',
-      where: 'src/shard/evaluation/evaluate-operation.ts',
-      find: 'const SKEWED_DOTS_SINCE = 4',
-      put: 'const SKEWED_DOTS_SINCE = 1',
+      where: 'src/base/features.ts',
+      find: 'skewedDots: applied(8',
+      put: 'skewedDots: applied(1',
       caughtBy: { tests: ['test/cluster/client-time.test.ts'] },
     },
     {

@@ -151,9 +151,9 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'old-entries-merge-anew',
       rule: 'a log entry is merged by the rules of its evaluation version',
-      where: 'src/shard/evaluation/evaluate-operation.ts',
-      find: 'const CORRECTED_MERGES_SINCE = 4',
-      put: 'const CORRECTED_MERGES_SINCE = 1',
+      where: 'src/base/features.ts',
+      find: 'correctedMerges: applied(8',
+      put: 'correctedMerges: applied(1',
       caughtBy: { tests: [LATE] },
     },
     {
@@ -167,9 +167,9 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'ttl-before-cluster-version',
       rule: 'a relative TTL enters the log only once every replica can apply it',
-      where: 'src/net/wire/write-codec.ts',
-      find: 'const TTL_VERSION = 8',
-      put: 'const TTL_VERSION = 7',
+      where: 'src/base/features.ts',
+      find: 'relativeTtls: gated(8',
+      put: 'relativeTtls: gated(7',
       caughtBy: { tests: [TTL] },
     },
     {

@@ -24,9 +24,9 @@ export const COPYSET_MUTANTS: readonly Mutant[] = [
   {
     name: 'large-shards-before-upgrade',
     rule: 'shards grow beyond 256 MiB only once every node can handle them',
-    where: 'src/placement/scheduler/split-size.ts',
-    find: '>= LARGE_SHARDS_SINCE ?',
-    put: '>= LARGE_SHARDS_SINCE - 1 ?',
+    where: 'src/base/features.ts',
+    find: 'largeShards: gated(9',
+    put: 'largeShards: gated(8',
     caughtBy: SCHEDULER,
   },
   {

@@ -42,8 +42,8 @@ export const FAILURE_DOMAINS: MutantGroup = {
       name: 'domain-rule-applied-early',
       rule: 'below cluster version 5, apply decides as release 0.4.0 does',
       where: 'src/placement/state/enforced-rule.ts',
-      find: 'clusterVersion.number < DOMAIN_RULE_SINCE',
-      put: 'clusterVersion.number < DOMAIN_RULE_SINCE - 4',
+      find: 'clusterVersion.number < FEATURES.domainRule.since',
+      put: 'clusterVersion.number < FEATURES.domainRule.since - 4',
       caughtBy,
     },
     {

@@ -21,9 +21,9 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'former-names-before-version-8',
       rule: 'former names are recorded only from cluster version 8',
-      where: 'src/placement/map/name-history.ts',
-      find: 'HISTORY_VERSION = 8',
-      put: 'HISTORY_VERSION = 7',
+      where: 'src/base/features.ts',
+      find: 'formerNames: gated(8',
+      put: 'formerNames: gated(7',
       caughtBy: { tests: [NAMES] },
     },
     {

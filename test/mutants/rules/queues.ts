@@ -53,7 +53,7 @@ export const QUEUES: MutantGroup = {
       name: 'pop-before-version-7',
       rule: 'no pop is logged while a replica may be unable to apply it',
       where: 'src/net/wire/list-codec.ts',
-      find: "  requireQueues(context, 'a pop')\n",
+      find: "  requireFeature(context.view, 'listQueues', 'a pop')\n",
       put: '',
       caughtBy: { tests: [POP] },
     },

@@ -29,9 +29,9 @@ export const SCANS: MutantGroup = {
     {
       name: 'reverse-scan-before-its-version',
       rule: 'a reverse scan is rejected until every node supports it',
-      where: 'src/server/gateway/read/reads.ts',
-      find: "    if (page.reverse) requireVersion(context, REVERSE_SINCE_VERSION, 'a reverse scan')\n",
-      put: '',
+      where: 'src/base/features.ts',
+      find: 'reverseScans: gated(7',
+      put: 'reverseScans: gated(1',
       caughtBy: CLUSTER_TESTS,
     },
     {
@@ -86,8 +86,8 @@ export const SCANS: MutantGroup = {
       name: 'range-partition-in-old-entries',
       rule: 'an entry before evaluation version 3 validates a range against every key with its token',
       where: 'src/shard/evaluation/transaction-work.ts',
-      find: 'evaluationVersion >= PARTITION_RANGES_SINCE',
-      put: 'evaluationVersion >= PARTITION_RANGES_SINCE - 1',
+      find: 'evaluationVersion >= FEATURES.partitionRanges.evaluation',
+      put: 'evaluationVersion >= FEATURES.partitionRanges.evaluation - 1',
       caughtBy: VALIDATION_TESTS,
     },
   ],

@@ -1,5 +1,6 @@
 /** Raising the cluster version: the checks before the proposal and in the state machine. */
 import assert from 'node:assert/strict'
+import { featureProblem } from '../../../src/base/features.ts'
 import { nodeId } from '../../../src/base/ids.ts'
 import { RELEASE, releaseOf, type VersionRange } from '../../../src/base/release.ts'
 import {
@@ -7,7 +8,7 @@ import {
   versionOutlook,
   type VersionReport,
 } from '../../../src/placement/commands/cluster-version.ts'
-import { gateProblem, isKnownTo } from '../../../src/placement/commands/feature-gates.ts'
+import { COMMAND_GATES, isKnownTo } from '../../../src/placement/commands/feature-gates.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { registerCommand, send, started, type CommandOf } from '../sample-commands.ts'
 
@@ -116,9 +117,18 @@ describe('the reachable cluster version', () => {
 
 describe('a placement command', () => {
   it('is proposed only if all nodes support it', () => {
-    assert.match(gateProblem('set-cluster-version', 1)!, /requires cluster version 2/)
-    assert.equal(gateProblem('set-cluster-version', 2), undefined)
-    assert.equal(gateProblem('set-settings', 1), undefined)
+    assert.match(
+      featureProblem({ clusterVersion: { number: 1 } }, COMMAND_GATES['set-cluster-version'])!,
+      /requires cluster version 2/,
+    )
+    assert.equal(
+      featureProblem({ clusterVersion: { number: 2 } }, COMMAND_GATES['set-cluster-version']),
+      undefined,
+    )
+    assert.equal(
+      featureProblem({ clusterVersion: { number: 1 } }, COMMAND_GATES['set-settings']),
+      undefined,
+    )
   })
 
   it('is unknown to software that predates it', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
+import { FEATURES } from '../../../src/base/features.ts'
 import { keyOfText } from '../../../src/base/ids.ts'
-import { RESERVATIONS_SINCE } from '../../../src/placement/commands/feature-gates.ts'
 import { DEFAULT_SETTINGS } from '../../../src/placement/state/settings.ts'
 import { OneShotReservations } from '../../../src/server/gateway/txn/one-shot-reservations.ts'
 import { reservedReply } from '../../../src/server/replica/reservation-grants.ts'
@@ -31,7 +31,7 @@ function startWithin(timeoutMs: number) {
     tokenOf: (_keyspace: number, key: string) => (key === 'a' ? 0 : 1),
     cluster: {
       limits: { transactionParticipants: 2 },
-      view: { settings: DEFAULT_SETTINGS, clusterVersion: { number: RESERVATIONS_SINCE } },
+      view: { settings: DEFAULT_SETTINGS, clusterVersion: { number: FEATURES.reservations.since } },
     },
     options: { access: { isSecure: false }, monotonic: { monotonicMs: () => nowMs } },
   }

@@ -1,9 +1,10 @@
 /** Length and range reads of lists. The gateway reads the key, and responds with only that part. */
 import { RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
 import { keyText } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import { encodeListRange, requireQueues } from '../../../net/wire/list-codec.ts'
+import { encodeListRange } from '../../../net/wire/list-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodeGet } from '../../../net/wire/read-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
@@ -18,7 +19,7 @@ export function readListRange(
   body: wire.GetRequest.$Properties,
   bounds: ListBounds,
 ): void {
-  requireQueues(context.cluster, 'a length or range read')
+  requireFeature(context.cluster.view, 'listQueues', 'a length or range read')
   const get = decodeGet(context.cluster, body)
   context.checkReadTime(get.at)
   const token = context.tokenOf(get.keyspace, get.keys[0]!)

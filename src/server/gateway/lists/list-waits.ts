@@ -1,9 +1,9 @@
 /** The `ListWait` requests that are open on this gateway, with one queue for each list. */
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
 import { REQUEST_BYTES } from '../../../net/session/open-requests.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import { requireQueues } from '../../../net/wire/list-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   DEFAULT_KEYSPACE_NAME,
@@ -45,7 +45,7 @@ export class ListWaits {
   wait(from: Requester, request: wire.Request, body: wire.ListWaitRequest.$Properties): void {
     const { context } = this
     if (this.isDraining) throw shuttingDownError()
-    requireQueues(context.cluster, 'a wait for a list')
+    requireFeature(context.cluster.view, 'listQueues', 'a wait for a list')
     const keyspace = keyspaceOf(context.cluster, body.keyspace).id
     const key = keyOf(context.cluster, body.key)
     const keyspaceName = body.keyspace || DEFAULT_KEYSPACE_NAME

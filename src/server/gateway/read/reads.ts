@@ -2,10 +2,9 @@
  * The gateway's handlers for point reads, batch reads and scans. They decode the request and choose
  * its read timestamp.
  */
-import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../../base/ids.ts'
-import { KEY_INDEX_SINCE } from '../../../base/release.ts'
-import { hasDocuments, requireDocuments } from '../../../net/wire/document-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
@@ -24,9 +23,6 @@ import { scanInKeyOrder } from './ordered-scan.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 
-/** The first cluster version whose nodes can scan in descending order. */
-const REVERSE_SINCE_VERSION = 7
-
 export class GatewayReads {
   private readonly context: GatewayContext
 
@@ -38,7 +34,8 @@ export class GatewayReads {
     const { context } = this
     const read = decodeGet(context.cluster, body)
     const { contextIfMissing } = body
-    if (contextIfMissing === true) requireDocuments(context.cluster, 'the context of a missing key')
+    if (contextIfMissing === true)
+      requireFeature(context.cluster.view, 'documents', 'the context of a missing key')
     context.checkReadTime(read.at)
     const token = context.tokenOf(read.keyspace, read.keys[0]!)
     const routed = isStrict(body)
@@ -72,7 +69,7 @@ export class GatewayReads {
       else {
         const { readAt } = result
         const rows =
-          body.contextIfMissing === true && hasDocuments(context.cluster)
+          body.contextIfMissing === true && hasFeature(context.cluster.view, 'documents')
             ? result.rows.map((row) => withContext(read.keyspace, row))
             : result.rows
         from.respond(request.id, { batchGet: { rows: rows.map(encodeRow), readAt } })
@@ -85,8 +82,8 @@ export class GatewayReads {
     const { context } = this
     const page = decodeScan(context.cluster, body, context.options.clusterId)
     const isKeyOrder = page.cursorScope !== undefined
-    if (isKeyOrder) requireVersion(context, KEY_INDEX_SINCE, 'a scan in key order')
-    if (page.reverse) requireVersion(context, REVERSE_SINCE_VERSION, 'a reverse scan')
+    if (isKeyOrder) requireFeature(context.cluster.view, 'keyIndex', 'a scan in key order')
+    if (page.reverse) requireFeature(context.cluster.view, 'reverseScans', 'a reverse scan')
     context.checkReadTime(page.at)
     const timed = this.withReadTimestamp(page, body)
     if (isKeyOrder && page.token === undefined) scanInKeyOrder(context, from, request, timed)
@@ -117,19 +114,6 @@ export class GatewayReads {
         : [page.token]
     return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
   }
-}
-
-/**
- * An older replica cannot decode the read, and an older gateway cannot continue the scan.
- * @throws RingKvError UNIMPLEMENTED
- */
-function requireVersion({ cluster }: GatewayContext, since: number, what: string): void {
-  const version = cluster.view.clusterVersion.number
-  if (version >= since) return
-  throw rejectionError(
-    'UNIMPLEMENTED',
-    `${what} requires cluster version ${since}, but the cluster is at version ${version}: "kvctl cluster show" lists the nodes that run older software`,
-  )
 }
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {

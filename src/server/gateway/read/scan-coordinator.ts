@@ -18,6 +18,7 @@
  * range are discarded, and a new sub-scan reads the remainder.
  */
 import { RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
 import { encodeKeyCursor } from '../../../net/wire/key-cursor.ts'
@@ -54,8 +55,6 @@ const SEGMENTS_MAX = 16
  * rarely needs a second page for a few rows.
  */
 const SEGMENT_SHARE = 0.9
-/** The first cluster version whose nodes understand segment cursors. */
-const SEGMENTS_SINCE_VERSION = 2
 
 type Page = Extract<ReadReply, { kind: 'page' }>
 
@@ -315,8 +314,7 @@ export class ScanCoordinator {
    */
   private segmentsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
     const { token, after } = this.page
-    const supportsSegments =
-      this.context.cluster.view.clusterVersion.number >= SEGMENTS_SINCE_VERSION
+    const supportsSegments = hasFeature(this.context.cluster.view, 'parallelScans')
     const pageTokens = position.token - (after?.token ?? 0)
     const segmentTokens = Math.floor(pageTokens * SEGMENT_SHARE)
     const isDivisible = token === undefined && this.until === RING_END && segmentTokens > 0

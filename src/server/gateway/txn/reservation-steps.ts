@@ -1,8 +1,8 @@
 /** Renews and releases reservations at the shards that hold them. */
 import { RingKvError } from '../../../base/errors.ts'
+import { featureProblem } from '../../../base/features.ts'
 import { timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { RESERVATION_LEASE_MS } from '../../../base/reservation-limits.ts'
-import { RESERVATIONS_SINCE, versionProblem } from '../../../placement/commands/feature-gates.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 
@@ -10,7 +10,7 @@ import { participantsOf } from '../shared/shard-fragments.ts'
 export function reservationProblem({ cluster: { view } }: GatewayContext): string | undefined {
   return view.settings.reservationMaxMs === 0
     ? 'reservations are disabled, because the setting reservationMaxMs is 0'
-    : versionProblem(RESERVATIONS_SINCE, view.clusterVersion.number)
+    : featureProblem(view, 'reservations')
 }
 
 /**

@@ -7,6 +7,7 @@ import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { ByteBudget } from '../../../base/byte-budget.ts'
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { REQUEST_BYTES } from '../../../net/session/open-requests.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -237,13 +238,9 @@ export class GatewayWatches implements WatchHost {
    * @throws RingKvError UNIMPLEMENTED
    */
   private checkClusterVersion({ isOfPartition, progressMs }: Watch): void {
-    const { shardSettings, view } = this.context.cluster
     if (isOfPartition === undefined && progressMs === undefined) return
-    if (shardSettings.listsChanges === true) return
-    throw rejectionError(
-      'UNIMPLEMENTED',
-      `a watch of a partition or with a progress interval requires cluster version 6, but the cluster is at version ${view.clusterVersion.number}: "kvctl cluster show" lists the nodes that run older software`,
-    )
+    const what = 'a watch of a partition or with a progress interval'
+    requireFeature(this.context.cluster.view, 'changeIndex', what)
   }
 
   /** Ends a watch whose keyspace has lost its name. A drop is reported by the leaders. */

@@ -2,8 +2,8 @@
  * The gateway's handlers for non-transactional writes: single-key writes, batch puts and range
  * deletes.
  */
+import { hasFeature } from '../../../base/features.ts'
 import { decodeDeleteRange } from '../../../net/wire/delete-range-codec.ts'
-import { hasDocuments } from '../../../net/wire/document-codec.ts'
 import { keyOfBytes, type Token } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOf, invalid } from '../../../net/wire/request-context.ts'
@@ -247,7 +247,9 @@ class WriteRequest {
     // An edit that was stored earlier is recorded with the newest version, which may be another's.
     const mayBeReplay = isPutOrDelete && write.ownDots.length > 0 && outcome === 'APPLIED'
     const hasContext =
-      hasDocuments(this.context.cluster) && revealsVersion(write, outcome) && !mayBeReplay
+      hasFeature(this.context.cluster.view, 'documents') &&
+      revealsVersion(write, outcome) &&
+      !mayBeReplay
     if (!hasValue && !hasContext) {
       this.finish(withoutValue)
       return

@@ -1,0 +1,95 @@
+/**
+ * Every feature that an older node could not follow, with the cluster version that enables it. The
+ * table of versions in docs/operations/upgrade.md is generated from this one. See
+ * docs/internals/upgrades.md "Adding a gated feature".
+ */
+import { RingKvError } from './errors.ts'
+import { RELEASE } from './release.ts'
+
+interface FeatureRow {
+  /** The first cluster version that has the feature. */
+  readonly since: number
+  /** The feature's name in the manual. */
+  readonly title: string
+}
+
+/** A feature that changes what a shard computes when it applies an entry. */
+interface AppliedFeatureRow extends FeatureRow {
+  /** Apply knows no cluster version. It compares the entry's evaluation version with this one. */
+  readonly evaluation: number
+}
+
+function gated(since: number, title: string): FeatureRow {
+  return { since, title }
+}
+
+function applied(since: number, title: string): AppliedFeatureRow {
+  return { since, title, evaluation: RELEASE.versions[since - 1]!.evaluation }
+}
+
+export const FEATURES = {
+  base: gated(1, 'the base feature set'),
+  versionTracking: gated(2, 'tracking of the versions that nodes support'),
+  users: gated(2, 'users and roles'),
+  parallelScans: gated(2, 'parallel scans'),
+  largeValues: gated(3, 'separate storage rows for large values'),
+  boundIds: gated(4, 'operation ids that are bound to users'),
+  fingerprints: gated(4, 'revocation of one specific certificate'),
+  replicationFactor: gated(5, 'changing the replication factor'),
+  // The scheduler obeys the rule at any version, since only its results are logged.
+  domainRule: gated(5, 'failure domains as a hard rule'),
+  backups: applied(6, 'backup and restore'),
+  keyspaceRenames: gated(6, 'renaming keyspaces'),
+  changeIndex: gated(6, 'the watch options for partitions and progress'),
+  reservations: gated(7, 'reservations'),
+  reverseScans: gated(7, 'reverse scans'),
+  listQueues: gated(7, 'list pop, length, range and wait'),
+  listDeltas: applied(7, 'storing list edits as deltas'),
+  partitionRanges: applied(7, 'validating the scans of a transaction by partition'),
+  relativeTtls: gated(8, 'TTLs that count from the write'),
+  correctedMerges: applied(8, 'conflicts for list elements that both sides moved'),
+  skewedDots: applied(8, 'offline edits that are dated by the fastest accepted clock'),
+  formerNames: gated(8, 'retries across a keyspace rename'),
+  backupProblems: gated(8, 'alarms for broken backups'),
+  catchUpAlarms: gated(8, 'alarms for lagging voters'),
+  documents: applied(9, 'JSON documents and patches, and contexts of writes and of missing keys'),
+  writeOptions: gated(9, 'the actor of a single call, and the TTL of an increment'),
+  keyIndex: gated(9, 'scans in key order across partitions, and deletion of a prefix'),
+  largeShards: gated(9, 'the growing split size'),
+  copysets: gated(9, 'copysets'),
+  // An older placement leader would take such a voter for damaged and remove it.
+  noRoomAlarms: gated(9, 'alarms for voters without room for a snapshot'),
+}
+
+export type Feature = keyof typeof FEATURES
+
+/** Anything that knows the cluster version, such as a view of the cluster map. */
+export interface Versioned {
+  readonly clusterVersion: { readonly number: number }
+}
+
+export function hasFeature({ clusterVersion }: Versioned, feature: Feature): boolean {
+  return clusterVersion.number >= FEATURES[feature].since
+}
+
+/**
+ * Why the feature is not available yet; undefined if it is.
+ * @param what the subject of the message, such as "a reverse scan"
+ */
+export function featureProblem(
+  { clusterVersion: { number } }: Versioned,
+  feature: Feature,
+  what = 'this',
+): string | undefined {
+  const { since } = FEATURES[feature]
+  return number >= since
+    ? undefined
+    : `${what} requires cluster version ${since}, but the cluster is at version ${number}: ` +
+        '"kvctl cluster show" lists the nodes that run older software'
+}
+
+/** @throws RingKvError UNIMPLEMENTED */
+export function requireFeature(view: Versioned, feature: Feature, what?: string): void {
+  const problem = featureProblem(view, feature, what)
+  if (problem !== undefined) throw new RingKvError('UNIMPLEMENTED', problem)
+}
