@@ -77,7 +77,7 @@ const LAYERS = {
     replica: ['calls', 'cluster', 'key-index', 'multiraft'],
     routing: ['calls', 'cluster'],
     control: ['cluster', 'multiraft', 'peers', 'replica'],
-    snapshot: ['control', 'key-index', 'multiraft', 'peers', 'replica'],
+    snapshot: ['context', 'control', 'key-index', 'multiraft', 'peers', 'replica'],
     check: ['calls', 'cluster', 'replica', 'snapshot'],
     gateway: ['access', 'calls', 'cluster', 'routing'],
     store: [
@@ -97,7 +97,7 @@ const LAYERS = {
       ...['access', 'cluster', 'context', 'diagnostics', 'gateway', 'maintenance', 'membership'],
       ...['key-index', 'multiraft', 'peers', 'replica', 'routing', 'store'],
     ],
-    backup: ['cluster', 'routing'],
+    backup: ['cluster', 'context', 'routing'],
     admin: ['access', 'backup', 'diagnostics', 'node', 'peers'],
     api: ['access', 'cluster'],
     process: ['admin', 'api', 'context', 'membership', 'node', 'store'],

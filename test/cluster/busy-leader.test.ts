@@ -6,8 +6,8 @@ describe('a cluster under overload', () => {
   let cluster: RigCluster
   const leader = () => cluster.leader(cluster.shards[0]!).node
   const terms = () => cluster.shards.map((shard) => cluster.leader(shard).replica.raft.term)
-  const reportOverload = () => {
-    for (const { node } of cluster.all) node.peers.timeouts.reportOverload()
+  const reportOverload = (nodes = cluster.all) => {
+    for (const { node } of nodes) for (let i = 0; i < 100; i++) node.load.recordRefusal()
   }
 
   async function longTurn(ms: number): Promise<void> {
@@ -48,7 +48,7 @@ describe('a cluster under overload', () => {
     const others = cluster.all.filter((node) => node !== dead)
     cluster.crash(dead.id)
     for (let ms = 0; ms < 4500; ms += 500) {
-      for (const { node } of others) node.peers.timeouts.reportOverload()
+      reportOverload(others)
       await cluster.time.pass(500)
     }
     assert.ok(others.some(({ node }) => node.store.replica(shard!)?.raft.isLeader))

@@ -25,12 +25,9 @@ export interface WaitingCall {
 export interface AdmissionOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
-  /** The total time for which the event loop has waited for events, in milliseconds. */
-  readonly idleMs: () => number
+  readonly load: { readonly idleMs: number; readonly isOverloaded: boolean; recordRefusal(): void }
   /** The memory for running calls, and the same again for waiting ones, in bytes. */
   readonly bytesMax: number
-  /** Called about twice a second while calls are refused for lack of processor time. */
-  readonly onSaturated?: () => void
 }
 
 /** A Raft heartbeat and its response take several turns, which must fit in an election timeout. */
@@ -137,8 +134,9 @@ export class Admission {
   }
 
   private advance(nowMs: number): void {
-    const idleMs = this.options.idleMs()
-    if (this.limit.advance(nowMs, idleMs)) this.options.onSaturated?.()
+    const { load } = this.options
+    const { idleMs } = load
+    this.limit.advance(nowMs, load)
     const number = Math.floor((nowMs - idleMs) / BUSY_GENERATION_MS + idleMs / IDLE_GENERATION_MS)
     if (number === this.current.number) return
     this.previous = number === this.current.number + 1 ? this.current : undefined
@@ -159,7 +157,7 @@ export class Admission {
   }
 
   private refuse(call: WaitingCall): void {
-    this.limit.recordRefusal()
+    this.options.load.recordRefusal()
     call.refuse()
   }
 

@@ -37,8 +37,7 @@ const SHARD_TIME_SHARE = 0.9
 export function backupMethods(node: Node) {
   const { clock, scheduler } = node.environment
   const { cluster, requests } = node
-  const requestCount = (): number => requests.gateway.requestCount
-  const throttle = new ExportThrottle({ clock, scheduler, requestCount })
+  const throttle = new ExportThrottle({ scheduler, load: node.load })
   const gated =
     <In>(handle: Handle<In>): Handle<In> =>
     async (request, timeoutMs) => {

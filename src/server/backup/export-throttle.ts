@@ -3,34 +3,28 @@
  * their memory. While clients are sending requests, pages are small and each is followed by a
  * pause, so that an export delays a request by at most one short step.
  */
-import type { Clock, Scheduler } from '../../base/clock.ts'
+import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
+import type { NodeLoad } from '../context/node-load.ts'
 
 const PAGES_AT_ONCE = 2
 const WAITING_MAX = 256
-/** The node counts as busy for this long after a client request, in milliseconds. */
-const BUSY_MS = 200
 const BUSY_PAGE_BYTES = 128 << 10
 /** The pause after a page of `BUSY_PAGE_BYTES` on a busy node, in milliseconds. */
 const BUSY_PAUSE_MS = 10
 
 export interface ExportThrottleOptions {
-  readonly clock: Clock
   readonly scheduler: Scheduler
-  /** The number of client requests that the node has received. */
-  readonly requestCount: () => number
+  readonly load: Pick<NodeLoad, 'level'>
 }
 
 export class ExportThrottle {
   private readonly options: ExportThrottleOptions
   private readonly waiting: (() => void)[] = []
   private running = 0
-  private seenRequests: number
-  private busyUntilMs = -Infinity
 
   constructor(options: ExportThrottleOptions) {
     this.options = options
-    this.seenRequests = options.requestCount()
   }
 
   /**
@@ -44,7 +38,7 @@ export class ExportThrottle {
     await this.acquire()
     let pauseMs = 0
     try {
-      const isBusy = this.isBusy()
+      const isBusy = this.options.load.level !== 'idle'
       const page = await read(isBusy ? Math.min(maxBytes, BUSY_PAGE_BYTES) : maxBytes)
       if (isBusy) pauseMs = Math.floor((BUSY_PAUSE_MS * page.block.length) / BUSY_PAGE_BYTES)
       return page
@@ -68,13 +62,5 @@ export class ExportThrottle {
     const resume = this.waiting.shift()
     if (resume === undefined) this.running--
     else resume()
-  }
-
-  private isBusy(): boolean {
-    const nowMs = this.options.clock.monotonicMs()
-    const requests = this.options.requestCount()
-    if (requests !== this.seenRequests) this.busyUntilMs = nowMs + BUSY_MS
-    this.seenRequests = requests
-    return nowMs < this.busyUntilMs
   }
 }

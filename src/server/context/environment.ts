@@ -78,6 +78,8 @@ export interface NodeEnvironment {
   /** The latest log lines as JSON, oldest first, without secrets or user data. Default: none. */
   readonly recentLog?: () => readonly string[]
   readonly resources: () => Resources
+  /** The total time for which the event loop has waited for events, in milliseconds. Default: 0. */
+  readonly idleMs?: () => number
   /** Problems of the process itself. Default: none. */
   readonly alarms?: () => readonly ProcessAlarm[]
   /** Records a gzipped CPU profile of the process. Absent in a simulation. */

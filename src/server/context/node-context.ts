@@ -11,7 +11,7 @@ import type { Engine } from '../../storage/engine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KeyIndex } from '../key-index/key-index.ts'
 import type { NodeEnvironment } from './environment.ts'
-import type { EventLoopLag } from './event-loop-lag.ts'
+import type { NodeLoad } from './node-load.ts'
 import type { Ticker } from './ticker.ts'
 
 export interface NodeContext {
@@ -28,6 +28,5 @@ export interface NodeContext {
   readonly transport: Transport
   readonly meters: Meters
   readonly ticker: Ticker
-  /** Measured by the ticker. */
-  readonly eventLoopLag: EventLoopLag
+  readonly load: NodeLoad
 }

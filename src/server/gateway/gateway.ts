@@ -67,8 +67,6 @@ interface StatefulHandlers {
 }
 
 export class Gateway implements SessionHandler {
-  /** Number of client requests since the node started. */
-  requestCount = 0
   private readonly context: GatewayContext
   private readonly watches: GatewayWatches
   private readonly listWaits: ListWaits
@@ -189,7 +187,6 @@ export class Gateway implements SessionHandler {
       this.handleRequest(from, request)
       return
     }
-    this.requestCount++
     const metered = new MeteredRequest(this.observer, from, request)
     runInScope(metered, () => this.handleRequest(this.context.writerOf(metered), request))
   }

@@ -15,8 +15,8 @@ import type { NodeHandlers, Transport } from '../../net/peer/transport.ts'
 import { ClusterState } from '../cluster/cluster-state.ts'
 import type { NodeEnvironment } from '../context/environment.ts'
 import { joinedEngine } from '../context/joined-engine.ts'
-import { EventLoopLag } from '../context/event-loop-lag.ts'
 import type { NodeContext } from '../context/node-context.ts'
+import { NodeLoad } from '../context/node-load.ts'
 import { Ticker } from '../context/ticker.ts'
 import { Diagnostics } from '../diagnostics/diagnostics.ts'
 import { KeyIndex } from '../key-index/key-index.ts'
@@ -34,6 +34,9 @@ import { LeaderFitness } from './leader-fitness.ts'
 import { NodeStats } from './node-stats.ts'
 import { RequestPath } from './request-path.ts'
 
+/** Election timeouts for which a node stays overloaded after it has stopped refusing calls. */
+const OVERLOAD_ELECTIONS = 4
+
 export class ComposedNode implements Subsystems {
   readonly self: NodeId
   readonly config: NodeConfig
@@ -41,7 +44,7 @@ export class ComposedNode implements Subsystems {
   readonly cluster: ClusterState
   readonly handlers: NodeHandlers = nodeHandlers(this)
   readonly transport: Transport
-  readonly eventLoopLag = new EventLoopLag()
+  readonly load: NodeLoad
   readonly peers: Peers
   readonly driver: RaftDriver
   readonly fitness: LeaderFitness
@@ -59,19 +62,23 @@ export class ComposedNode implements Subsystems {
     this.environment = environment
     this.cluster = new ClusterState(environment.release)
     this.transport = environment.connect(this.handlers, () => this.peers.clockReading)
+    const { clock, idleMs = () => 0 } = environment
+    const meters = new Meters()
+    const holdMs = OVERLOAD_ELECTIONS * config.raftElection
+    this.load = new NodeLoad({ clock, meters, idleMs, holdMs })
     this.ticker = new Ticker({
-      clock: environment.clock,
+      clock,
       scheduler: environment.scheduler,
       tickMs: config.raftTick,
       ticksPerWakeup: () => this.ticksPerWakeup,
-      onLag: (lateMs) => this.eventLoopLag.record(lateMs),
+      onLag: (lateMs) => this.load.recordTick(lateMs),
     })
-    const { self, cluster, transport, ticker, eventLoopLag } = this
+    const { self, cluster, transport, ticker, load } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
     const context: NodeContext = {
-      ...{ self, config, environment, cluster, transport, ticker, eventLoopLag, keyIndex },
+      ...{ self, config, environment, cluster, transport, ticker, load, keyIndex },
       engine: { ...joinedEngine(environment.engine), write: (batch) => keyIndex.write(batch) },
-      meters: new Meters(),
+      meters,
     }
 
     const peers = new Peers(context, {

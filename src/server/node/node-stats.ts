@@ -37,7 +37,7 @@ export class NodeStats {
   private ticks = { count: 0, lateMs: 0 }
 
   constructor(context: NodeContext, sources: NodeStatsSources) {
-    const { self, meters, environment, eventLoopLag } = context
+    const { self, meters, environment, load } = context
     const { peers, store, requests } = sources
     this.context = context
     this.sources = sources
@@ -51,7 +51,7 @@ export class NodeStats {
       hasReplica: (shard) => store.replica(shard) !== undefined,
       isLive: (node) => peers.isLive(node),
     }
-    eventLoopLag.onTick((lateMs) => {
+    load.onTick((lateMs) => {
       this.eventLoopDelayMs = Math.max(this.eventLoopDelayMs, lateMs)
       this.ticks.count++
       this.ticks.lateMs += lateMs

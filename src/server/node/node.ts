@@ -142,6 +142,7 @@ export class Node extends ComposedNode {
   }
 
   private everySecond(): void {
+    this.load.everySecond(this.driver.takeSlowness())
     this.membership.everySecond()
     this.peers.everySecond()
     this.maintenance.everySecond()

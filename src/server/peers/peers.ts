@@ -18,7 +18,6 @@ import { LeaderAnnouncer } from './leader-announcer.ts'
 import { PeerDiscovery } from './peer-discovery.ts'
 import { ownClockAfterMs } from './own-clock.ts'
 import { PeerHeartbeats } from './peer-heartbeats.ts'
-import { TimeoutStretch } from './timeout-stretch.ts'
 
 export interface PeersListener {
   /** Cluster time is known for the first time since the start. */
@@ -31,6 +30,12 @@ export interface PeersListener {
   peerUnreachable(peer: NodeId): void
 }
 
+/**
+ * An overloaded node multiplies its timeouts by this. Its peers' messages are probably late because
+ * of that load, and an election would only add to it. Leases use the clock, and do not change.
+ */
+const OVERLOAD_TIMEOUT_FACTOR = 3
+
 export class Peers {
   readonly addressBook: AddressBook
   /** Cluster time: the wall clock time that a majority of nodes agrees on. */
@@ -40,7 +45,6 @@ export class Peers {
   readonly suspends: SuspendDetector
   readonly announcements: LeaderAnnouncer
   readonly heartbeats: PeerHeartbeats
-  readonly timeouts: TimeoutStretch
   private readonly context: NodeContext
   private readonly listener: PeersListener
   private readonly clockMonitor: ClockMonitor
@@ -48,6 +52,7 @@ export class Peers {
   private readonly known = new Set<NodeId>()
   /** Peers that were reachable at the last check. */
   private reachable: ReadonlySet<NodeId> = new Set()
+  private ticks = 0
 
   constructor(context: NodeContext, listener: PeersListener) {
     const { self, config, environment, cluster, transport, ticker } = context
@@ -97,8 +102,7 @@ export class Peers {
       announcements: this.announcements,
       recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
     })
-    this.timeouts = new TimeoutStretch(raftTicks(config).electionTicks)
-    context.eventLoopLag.onTick((lateMs) => {
+    context.load.onTick((lateMs) => {
       this.heartbeats.missTicks(Math.floor(lateMs / config.raftTick))
     })
   }
@@ -159,8 +163,9 @@ export class Peers {
    * groups tick between failure detection and sending, so that their heartbeats leave in this tick.
    */
   tick(count: number, groups: { tick(failed: readonly NodeId[]): void }): void {
+    const factor = this.context.load.isOverloaded ? OVERLOAD_TIMEOUT_FACTOR : 1
     for (let i = 0; i < count; i++) {
-      if (this.timeouts.tick()) groups.tick(this.heartbeats.failureDetector.tick())
+      if (++this.ticks % factor === 0) groups.tick(this.heartbeats.failureDetector.tick())
       this.heartbeats.tick()
     }
     const before = this.reachable

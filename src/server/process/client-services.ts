@@ -50,9 +50,7 @@ export class ClientServices {
     this.server = server
     this.options = options
     this.budget = new ByteBudget(requestsMax)
-    const idleMs = (): number => performance.nodeTiming.idleTime
-    const onSaturated = (): void => node.peers.timeouts.reportOverload()
-    this.admission = new Admission({ ...TIME, idleMs, onSaturated, bytesMax: requestsMax / 2 })
+    this.admission = new Admission({ ...TIME, load: node.load, bytesMax: requestsMax / 2 })
     const identify = access.isSecure ? access.identify : undefined
     server.addService(
       KV_SERVICE,

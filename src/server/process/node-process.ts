@@ -251,6 +251,7 @@ async function createAndStartNode(
     release: RELEASE,
     saveVersion: (version) => directory.saveVersion(version),
     resources: () => resources.latest,
+    idleMs: () => performance.nodeTiming.idleTime,
     secrets: security.secure ? systemSecrets : undefined,
     certificates: security.certificates && {
       get own() {

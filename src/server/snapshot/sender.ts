@@ -28,9 +28,10 @@ import { followerKey, type CatchUp, type CatchUps } from './catch-ups.ts'
 import { noRoomText } from './disk-room.ts'
 import { Refusals } from './refusals.ts'
 import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
-import { operationCount, SnapshotThrottle } from './snapshot-throttle.ts'
+import { SnapshotThrottle } from './snapshot-throttle.ts'
 import type { OutgoingSnapshots, SnapshotProgress } from '../replica/environment.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
+import type { LoadLevel } from '../context/node-load.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../peers/peers.ts'
 import { SnapshotTransfer } from './transfer.ts'
@@ -95,8 +96,8 @@ export interface SnapshotSenderOptions {
   readonly concurrentMax: number
   /** Combined rate limit of all transfers; 0 = unlimited. */
   readonly bytesPerSecond: number
-  /** Subscribes to the event loop lag of every tick, in milliseconds. */
-  readonly onLag: (listener: (lagMs: number) => void) => void
+  /** How busy the node is. */
+  readonly level: () => LoadLevel
   /** The least fraction of the rate that the throttle must leave, because the log is filling up. */
   readonly shareMin: () => number
   readonly replica: (shard: ShardId) => KvReplica | undefined
@@ -123,7 +124,6 @@ export class SnapshotSender implements OutgoingSnapshots {
     this.options = options
     this.refusals = new Refusals(options.clock, (shard) => options.driver.replica(shard)?.raft)
     this.rate = new ByteRateLimiter(options.clock, options.scheduler, options.bytesPerSecond)
-    options.onLag((lagMs) => this.throttle.recordLag(lagMs))
   }
 
   /** When the oldest open transfer started, in monotonic milliseconds; Infinity = none is open. */
@@ -244,9 +244,9 @@ export class SnapshotSender implements OutgoingSnapshots {
    * stalled.
    */
   tick(): void {
-    const { clock, driver, meters, catchUps } = this.options
+    const { clock, level, catchUps } = this.options
     const now = clock.monotonicMs()
-    this.throttle.update(operationCount(meters), driver.takeSlowness())
+    this.throttle.update(level())
     catchUps.tick()
     this.refusals.tick()
     for (const offer of this.offers.values()) {

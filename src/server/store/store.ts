@@ -153,7 +153,7 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   private createSender(
-    { self, config, environment, eventLoopLag, meters }: NodeContext,
+    { self, config, environment, load, meters }: NodeContext,
     peers: StoreDependencies['peers'],
     catchUps: CatchUps,
   ): SnapshotSender {
@@ -161,7 +161,7 @@ export class Store extends Replicas implements ReplicaOwner {
     const { engine, clock, scheduler, raftLog } = environment
     return new SnapshotSender({
       ...{ self, peers, engine, clock, scheduler, meters, catchUps },
-      onLag: (listener) => eventLoopLag.onTick(listener),
+      level: () => load.level,
       driver: this.options.driver,
       concurrentMax: config.snapshotConcurrent,
       bytesPerSecond: config.snapshotRate,

@@ -245,9 +245,9 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'overload-keeps-timeouts',
       rule: 'an overloaded node waits longer before it suspects its peers',
-      where: 'src/server/peers/timeout-stretch.ts',
-      find: 'const FACTOR = 3',
-      put: 'const FACTOR = 1',
+      where: 'src/server/peers/peers.ts',
+      find: 'const OVERLOAD_TIMEOUT_FACTOR = 3',
+      put: 'const OVERLOAD_TIMEOUT_FACTOR = 1',
       caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
     },
     {

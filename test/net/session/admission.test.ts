@@ -17,6 +17,8 @@ import type { Requester } from '../../../src/net/session/request-handler.ts'
 import { UnaryGate } from '../../../src/net/session/unary-gate.ts'
 import { ERROR_TRAILER } from '../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
+import { Meters } from '../../../src/metrics/meters.ts'
+import { NodeLoad } from '../../../src/server/context/node-load.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
 
 const MIB = 2 ** 20
@@ -26,7 +28,7 @@ function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
   let due: (() => void)[] = []
   const state = {
     nowMs: 0,
-    saturations: 0,
+    wasOverloaded: false,
     started: [] as number[],
     refused: [] as number[],
     finishers: [] as (() => void)[],
@@ -35,11 +37,13 @@ function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
     due.push(run)
     return { cancel: () => undefined }
   }
+  const clock = { monotonicMs: () => state.nowMs }
+  const idleMs = () => (isBusy ? 0 : state.nowMs)
+  const load = new NodeLoad({ clock, idleMs, meters: new Meters(), holdMs: 2000 })
   const admission = new Admission({
-    clock: { monotonicMs: () => state.nowMs },
+    clock,
     scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
-    idleMs: () => (isBusy ? 0 : state.nowMs),
-    onSaturated: () => state.saturations++,
+    load,
     bytesMax,
   })
   let id = 0
@@ -63,7 +67,9 @@ function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
       for (let i = 0; i < count; i++) {
         const now = due
         due = []
+        load.recordTick(0)
         for (const run of now) run()
+        state.wasOverloaded ||= load.isOverloaded
       }
     },
     finishAll: () => state.finishers.splice(0).forEach((finish) => finish()),
@@ -145,9 +151,9 @@ describe('admission control', () => {
         node.turns(2)
       }
       assert.ok(node.refused.length >= 100)
-      return node.saturations
+      return node.wasOverloaded
     })
-    assert.deepEqual(saturations, [0, 3])
+    assert.deepEqual(saturations, [false, true])
   })
 
   it('counts the messages of calls that it is about to refuse against its memory', () => {
@@ -183,7 +189,7 @@ describe('admission control', () => {
         const node = manual(32 * MIB, { isBusy })
         runningAfter(node, arrivalsPerTurn)
         assert.equal(node.refused.length > 0, arrivalsPerTurn > 20)
-        return node.saturations > 0
+        return node.wasOverloaded
       }
       assert.deepEqual(
         [reports(true, 80), reports(false, 80), reports(true, 20)],

@@ -52,7 +52,7 @@ export class ApiRig {
       timeouts: { ...FIXED_TIMEOUTS, requestMs: 120_000, slowReaderMs: 120_000 },
       log: this.recorded.log,
       connectionLimits: [],
-      admission: new Admission({ ...time, idleMs: () => 0, bytesMax: 32 * MIB }),
+      admission: new Admission({ ...time, load: node.load, bytesMax: 32 * MIB }),
       load: new OpenRequests(),
       budget: new ByteBudget(64 * MIB),
       uploads: new ByteBudget(32 * MIB),

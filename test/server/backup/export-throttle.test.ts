@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict'
 import { ExportThrottle } from '../../../src/server/backup/export-throttle.ts'
+import type { LoadLevel } from '../../../src/server/context/node-load.ts'
 import { NodeTime, RigTime } from '../../cluster/rig/rig-time.ts'
 
 const MIB = 1 << 20
 
 describe('the export throttle', () => {
   /** Reads six pages of 5 ms each, and returns their sizes and the times at which they started. */
-  async function pagesOf(requestCount: () => number): Promise<[bytes: number, atMs: number][]> {
+  async function pagesOf(level: LoadLevel): Promise<[bytes: number, atMs: number][]> {
     const rig = new RigTime()
     const time = new NodeTime(rig)
-    const throttle = new ExportThrottle({ clock: time, scheduler: time, requestCount })
+    const throttle = new ExportThrottle({ scheduler: time, load: { level } })
     const startMs = rig.nowMs
     const pages: [number, number][] = []
     const read = async (bytes: number) => {
@@ -24,15 +25,14 @@ describe('the export throttle', () => {
 
   it('reads two full pages at a time on an idle node', async () => {
     assert.deepEqual(
-      await pagesOf(() => 0),
+      await pagesOf('idle'),
       [0, 0, 5, 5, 10, 10].map((atMs) => [MIB, atMs]),
     )
   })
 
   it('reads small pages with pauses while clients send requests', async () => {
-    let requests = 0
     assert.deepEqual(
-      await pagesOf(() => requests++),
+      await pagesOf('serving'),
       [0, 0, 15, 15, 30, 30].map((atMs) => [MIB / 8, atMs]),
     )
   })

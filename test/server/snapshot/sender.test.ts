@@ -42,7 +42,6 @@ async function offering({ bytesPerSecond = 0, values = [1] } = {}) {
     pump: { caughtUp: () => Promise.resolve() },
     replica: () => ({ raft: node }),
     touch: () => undefined,
-    takeSlowness: () => 1,
   }
   const follower = { replica: FOLLOWER, node: nodeId(2), role: 'voter' }
   const descriptor = { replicas: [...machine.descriptor.replicas, follower] }
@@ -50,7 +49,7 @@ async function offering({ bytesPerSecond = 0, values = [1] } = {}) {
   const sender = new SnapshotSender({
     ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1, bytesPerSecond },
     peers: { isLive: () => true },
-    onLag: () => undefined,
+    level: () => 'idle',
     shareMin: () => 0,
     catchUps: new CatchUps(clock, () => node as never),
     meters: new Meters(),
