@@ -4,8 +4,8 @@
  * gives the peak rate, and an open loop then offers a multiple of it. A put is useful if it
  * succeeds within two seconds. One that finds every connection or stream busy is not sent.
  *
- * Exits with 1 if a node held an election or exceeded its memory, if a put failed with anything but
- * OVERLOADED, or if the useful rate is below 80% of the peak.
+ * It requires that no node holds an election or exceeds its memory, and that no put fails with
+ * anything but OVERLOADED. The aim is a useful rate of 80% of the peak.
  */
 import { execFileSync } from 'node:child_process'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -17,8 +17,9 @@ import { parseFlags, refuse } from './lib/flags.ts'
 import { HttpPool, httpRequest } from './lib/http-pool.ts'
 import { Load, type StartOperation } from './lib/load.ts'
 import { peakMib } from './lib/process-usage.ts'
-import { checkTargets, shown, type Target } from './lib/report.ts'
+import { shown } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
+import { checkTargets, type Target, type Targets } from './lib/targets.ts'
 
 const values = parseFlags('admission', {
   protocols: [['grpc', 'http'], 'grpc, http or both'],
@@ -98,7 +99,7 @@ async function peakOf(client: Client): Promise<number> {
   return rate
 }
 
-async function overload(protocol: string, client: Client): Promise<Target[]> {
+async function overload(protocol: string, client: Client): Promise<Targets> {
   const peak = await peakOf(client)
   const counters = () =>
     Promise.all([electionsOf(cluster), totalOf(cluster, 'ringkv_overload_rejections_total')])
@@ -134,7 +135,7 @@ async function overload(protocol: string, client: Client): Promise<Target[]> {
   console.log(
     `${protocol}: peak ${shown(peak)} per second; served ${summary(served)}, refused ${summary(failed)}, not sent ${shown(unsent)}`,
   )
-  return [
+  const requirements: Target[] = [
     [`${protocol}: elections`, elections!, '≤', 0],
     [`${protocol}: failures other than OVERLOADED`, failed.length - refused!, '≤', 0],
     [
@@ -143,8 +144,9 @@ async function overload(protocol: string, client: Client): Promise<Target[]> {
       '≤',
       values.memory,
     ],
-    [`${protocol}: useful rate / peak`, useful / values.seconds / peak, '≥', 0.8],
   ]
+  const share = useful / values.seconds / peak
+  return { requirements, aims: [[`${protocol}: useful rate / peak`, share, '≥', 0.8]] }
 }
 
 try {
@@ -152,13 +154,11 @@ try {
     for (const pid of pidsOf(cluster)) execFileSync('taskset', ['-apc', '0', String(pid)])
     execFileSync('taskset', ['-apc', '1', String(process.pid)])
   }
-  const targets: Target[] = []
   for (const protocol of values.protocols) {
     if (protocol !== 'grpc' && protocol !== 'http') refuse(`"${protocol}" is not grpc or http`)
     const client = await (protocol === 'grpc' ? grpcClient() : httpClient())
-    targets.push(...(await overload(protocol, client).finally(() => client.close())))
+    checkTargets(await overload(protocol, client).finally(() => client.close()))
   }
-  checkTargets(...targets)
 } finally {
   await cluster.destroy()
 }

@@ -3,8 +3,9 @@
  * machine. The systems take turns of a few seconds, so that background load affects all of them
  * equally. The results are the ratios within each round, reported as median and range.
  *
- * Systems that are not installed are skipped: `apt-get install etcd-server redis-server`.
+ * Systems that are not on the PATH are skipped. An etcd older than 3.5 is refused.
  */
+import { installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { isContended, runBlock, runRounds, titleOf } from './compare/measure.ts'
 import type { Block, Measure, WorkloadResults } from './compare/measure.ts'
@@ -54,6 +55,7 @@ for (const words of only) {
   if (ALL.some((measure) => matches(measure, words))) continue
   refuse(`--only "${words}" matches none of: ${ALL.map(titleOf).join('; ')}`)
 }
+if (against === '' && installedEtcd() === undefined) console.error('etcd is not installed: skipped')
 const FLAGS = reads === '' ? [] : ['--reads', reads]
 const OTHERS =
   against === '' ? [startEtcd, startRedis] : [() => startOtherBuild(against, pinLeaders)]

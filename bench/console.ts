@@ -19,8 +19,8 @@ import { Child } from '../test/e2e/harness/child.ts'
 import { kvctlProgram } from '../test/e2e/harness/program.ts'
 import { AT, machine, memberOf, NODES, REPLICAS, send, SHARDS } from './lib/large-placement.ts'
 import { parseFlags } from './lib/flags.ts'
-import { checkTargets, type Target } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 
 const { rounds, screenshots } = parseFlags('console', {
   rounds: [5, 'runs per page'],
@@ -125,12 +125,12 @@ async function renderMs(name: string, rendered: string): Promise<number> {
   }
 }
 
-const targets: Target[] = []
+const requirements: Target[] = []
 for (const [name, rendered] of Object.entries(PAGES)) {
   const times: number[] = []
   for (let run = 0; run < rounds; run++) times.push(Math.round(await renderMs(name, rendered)))
-  targets.push([`${name}: median of ${times.join(', ')} ms`, median(times), '≤', TARGET_MS])
+  requirements.push([`${name}: median of ${times.join(', ')} ms`, median(times), '≤', TARGET_MS])
 }
-checkTargets(...targets)
+checkTargets({ requirements })
 await browser.close()
 server.forceShutdown()

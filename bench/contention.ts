@@ -8,7 +8,7 @@ import { startOtherBuild, startRingKv, type RingKvSystem } from './compare/ringk
 import { count, prepareCounts } from './contention/counts.ts'
 import { MEASURES, targetsOf, type Findings } from './contention/targets.ts'
 import { parseFlags } from './lib/flags.ts'
-import { targetsTable } from './lib/report.ts'
+import { checkTargets, targetsTable } from './lib/targets.ts'
 
 const { against, ...flags } = parseFlags('contention', {
   rounds: [3, 'runs per workload'],
@@ -52,7 +52,10 @@ async function measureAll(systems: RingKvSystem[]): Promise<void> {
     const blocksOf = (wanted: Measure) =>
       found.find(({ measure }) => measure === wanted)!.blocks.get(system.name)!
     const targets = targetsOf({ start: starts[i]!, blocksOf, counts: await count(system) })
-    console.log(`\n${system.name} ${system.version}\n\n${targetsTable(targets)}`)
+    console.log(`\n${system.name} ${system.version}`)
+    // The other build is only there for reference.
+    if (i === 0) checkTargets(targets)
+    else console.log(`\n${targetsTable(targets)}`)
   }
 }
 

@@ -14,8 +14,9 @@ import { LARGEST_BYTES, OPERATIONS, SMALL_BYTES } from './documents/operations.t
 import { electionsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { runLoad } from './lib/load.ts'
-import { checkTargets, table, targetsTable, type Target } from './lib/report.ts'
+import { table } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 
 const { rounds, seconds, coreOnly } = parseFlags('documents', {
   rounds: [3, 'runs per workload'],
@@ -90,18 +91,19 @@ const costs = OPERATIONS.map((name) => {
   return [name, small!, large!] as const
 })
 console.log(table(['CPU time, ms', '100 KiB', '1 MiB'], costs))
-const required: Target[] = [
+const requirements: Target[] = [
   ['history per patch of 100 KiB, bytes', await historyBytesPerPatch(SMALL_BYTES), '≤', 2 * KIB],
   ...costs.map(([name, small, large]): Target => {
     return [`${name}, 1 MiB / 100 KiB`, large / small, '≤', GROWTH_MAX]
   }),
 ]
+const aims: Target[] = []
 if (!coreOnly) {
   const cluster = await startCluster()
   try {
     const kv = await cluster.connect({ timeoutMs: 120_000 })
-    console.log(`\nAims\n\n${targetsTable(await aimsOf(kv))}`)
-    required.push([
+    aims.push(...(await aimsOf(kv)))
+    requirements.push([
       'elections under patches of 1 MiB',
       await electionsUnderPatches(cluster, kv),
       '≤',
@@ -111,4 +113,4 @@ if (!coreOnly) {
     await cluster.destroy()
   }
 }
-checkTargets(...required)
+checkTargets({ requirements, aims })

@@ -6,7 +6,7 @@
  * latency.
  *
  * Isolation requires root and `ip` (network namespaces), and is skipped with a notice otherwise.
- * Exits with 1 if a target is missed: p50 0.9 s, p99 1.5 s and max 3 s.
+ * Exits with 1 if an outage exceeds its limit: p50 0.9 s, p99 1.5 s and max 3 s.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { newHistogram, recordMicros } from '../src/cli/kvbench/histogram.ts'
@@ -16,8 +16,9 @@ import { GatewayPuts } from '../test/e2e/harness/probes.ts'
 import { startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
-import { checkTargets, shown, type Target } from './lib/report.ts'
+import { shown } from './lib/report.ts'
 import { percentileMs } from './lib/statistics.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 
 const { rounds, nodes, shards } = parseFlags('failover', {
   rounds: [10, 'rounds of each fault'],
@@ -70,10 +71,10 @@ try {
 } finally {
   await cluster.destroy()
 }
-checkTargets(
-  ...[...outages].flatMap(([fault, all]): Target[] => [
+checkTargets({
+  requirements: [...outages].flatMap(([fault, all]): Target[] => [
     [`${fault}: median outage, ms`, percentileMs(all, 50), '≤', 900],
     [`${fault}: p99`, percentileMs(all, 99), '≤', 1500],
     [`${fault}: longest`, percentileMs(all, 100), '≤', 3000],
   ]),
-)
+})

@@ -2,7 +2,7 @@
  * Measures the effect of scaling on clients. A cluster of real nodes grows from three nodes to six
  * and then shrinks to four, under constant SDK load, while replicas are rebalanced automatically.
  *
- * Exits with 1 if a target is missed: no request fails; replica counts end within 15% of their
+ * Exits with 1 if a requirement is broken: no request fails; replica counts end within 15% of their
  * mean; p99 latency during rebalancing is at most three times the baseline; and at most 1.25 times
  * the minimum number of replicas are moved.
  */
@@ -11,8 +11,9 @@ import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvctl, putsAndGets, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
-import { checkTargets, shown } from './lib/report.ts'
+import { shown } from './lib/report.ts'
 import { imbalance, percentileMs } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const { rate, shards, keys, seconds } = parseFlags('grow', {
   rate: [500, 'requests per second, half of them puts'],
@@ -78,12 +79,14 @@ try {
   for (const text of new Set(failures.map(String))) console.log(text)
   // Growing must move half of the replicas, and shrinking a third.
   const least = shards * REPLICAS * (1 / 2 + 1 / 3)
-  checkTargets(
-    ['failed requests', failures.length, '≤', 0],
-    ['replicas per node, max / mean', await imbalanceOf(4), '≤', IMBALANCE_MAX],
-    ['p99 while replicas moved / before', worst / before, '≤', 3],
-    ['replicas moved / minimum', moved / least, '≤', 1.25],
-  )
+  checkTargets({
+    requirements: [
+      ['failed requests', failures.length, '≤', 0],
+      ['replicas per node, max / mean', await imbalanceOf(4), '≤', IMBALANCE_MAX],
+      ['p99 while replicas moved / before', worst / before, '≤', 3],
+      ['replicas moved / minimum', moved / least, '≤', 1.25],
+    ],
+  })
 } finally {
   await cluster.destroy()
 }

@@ -1,17 +1,19 @@
 /**
  * Compares puts and gets over the HTTP API with etcd's JSON gateway, on three nodes each and with
  * the same client. The systems take turns. RingKV's connections are spread over its nodes, and
- * etcd's all go to its leader, which saves it a hop. Exits with 1 below twice etcd's rate.
+ * etcd's all go to its leader, which saves it a hop. The aim is twice etcd's rate.
  */
 import { setTimeout as pause } from 'node:timers/promises'
+import { ETCD_NEEDED } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { HttpPool, httpRequest } from './lib/http-pool.ts'
 import { Load } from './lib/load.ts'
 import { cpuSeconds } from './lib/process-usage.ts'
-import { checkTargets, shownSpread, table, type Target } from './lib/report.ts'
+import { shownSpread, table } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 
 const values = parseFlags('http', {
   connections: [256, 'connections, each with one request in flight'],
@@ -50,7 +52,7 @@ async function measure({ ports, pids }: System, request: (key: string) => string
   return { rate, micros: ((cpu() - before) * 1e6) / latencies.totalCount }
 }
 
-const etcd = (await startEtcd()) ?? refuse('etcd is not installed')
+const etcd = (await startEtcd()) ?? refuse(ETCD_NEEDED)
 const cluster = await startCluster({ api: true }).catch(async (error: unknown) => {
   await etcd.stop()
   throw error
@@ -77,7 +79,7 @@ try {
   ]
   for (const system of systems) await measure(system, system.put, values.keys)
   const rows: string[][] = []
-  const targets: Target[] = []
+  const aims: Target[] = []
   for (const workload of WORKLOADS) {
     const runs = systems.map(() => ({ rates: [] as number[], micros: [] as number[] }))
     for (let round = 0; round < values.rounds; round++) {
@@ -91,7 +93,7 @@ try {
       workload,
       ...runs.flatMap(({ rates, micros }) => [shownSpread(rates), shownSpread(micros)]),
     ])
-    targets.push([
+    aims.push([
       `${workload}: RingKV / etcd`,
       median(runs[0]!.rates) / median(runs[1]!.rates),
       '≥',
@@ -104,7 +106,7 @@ try {
       rows,
     ),
   )
-  checkTargets(...targets)
+  checkTargets({ aims })
 } finally {
   await Promise.all([cluster.destroy(), etcd.stop()])
 }

@@ -32,6 +32,7 @@ import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
 import { cpuSeconds, peakMib } from './lib/process-usage.ts'
 import { median } from './lib/statistics.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 
 const {
   operations,
@@ -168,8 +169,8 @@ async function buildIndex(cluster: Cluster): Promise<void> {
   console.log(`built the key index: ${cost}`)
 }
 
-/** Prints the results of one build, and returns whether they are within the limits. */
-async function report(subjects: readonly Subject[], checkout: string): Promise<boolean> {
+/** Prints the results of one build, and returns its requirements. */
+async function report(subjects: readonly Subject[], checkout: string): Promise<Target[]> {
   console.log(`\n${resolve(checkout)}`)
   for (const { cluster } of subjects) {
     const node = cluster.node(1)
@@ -186,7 +187,7 @@ async function report(subjects: readonly Subject[], checkout: string): Promise<b
     )
     await buildIndex(cluster)
   }
-  let isWithinLimits = true
+  const requirements: Target[] = []
   for (const workload of WORKLOADS) {
     const costs = await alternate(subjects, workload)
     for (const [at, own] of costs.entries()) {
@@ -195,16 +196,18 @@ async function report(subjects: readonly Subject[], checkout: string): Promise<b
         `${medianOf(own, field).toFixed(1)} ${unit} (${ratio(field).toFixed(2)}×)`
       const figures = [shown('perSecond', '/s'), shown('cpuMicros', 'µs'), shown('readKib', 'KiB')]
       console.log(`cold ${workload}, ${subjects[at]!.keys} keys: ${figures.join(', ')} read`)
-      if (workload === 'get' && ratio('readKib') > READ_GROWTH_MAX) isWithinLimits = false
+      if (workload !== 'get' || at === 0) continue
+      const title = `growth of the bytes per get, ${subjects[at]!.keys} keys`
+      requirements.push([title, ratio('readKib'), '≤', READ_GROWTH_MAX])
     }
   }
   for (const { cluster, keys } of subjects) {
     const peak = peakMib(cluster.node(1).process!.pid)
     console.log(`peak memory, ${keys} keys: ${peak.toFixed(0)} of ${MEMORY_MIB} MiB`)
-    if (peak > MEMORY_MIB) isWithinLimits = false
+    requirements.push([`peak memory, ${keys} keys, MiB`, peak, '≤', MEMORY_MIB])
     await cluster.node(1).stop()
   }
-  return isWithinLimits
+  return requirements
 }
 
 const subjects: Subject[] = []
@@ -221,10 +224,7 @@ try {
     subjects.push({ keys, cluster, used: 0 })
     await fill(subjects.at(-1)!)
   }
-  if (!(await report(subjects, '.'))) {
-    console.error('the bytes per get or the memory exceed their limit')
-    process.exitCode = 1
-  }
+  checkTargets({ requirements: await report(subjects, '.') })
   if (against !== '') await report(subjects, against)
 } finally {
   for (const { cluster } of subjects) await cluster.destroy()

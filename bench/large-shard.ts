@@ -19,8 +19,9 @@ import { pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
 import { residentMib } from './lib/process-usage.ts'
-import { checkTargets, shown, table } from './lib/report.ts'
+import { shown, table } from './lib/report.ts'
 import { percentileMs, sum } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const flags = parseFlags('large-shard', {
   mib: [2048, 'size of the shard, in MiB'],
@@ -151,10 +152,12 @@ try {
   console.log(`\n${table(titles, rows)}`)
   console.log(`\nwrites were slowed ${logLines('writes are slowed until')} times`)
   for (const text of new Set(failures.map(String))) console.log(text)
-  checkTargets(
-    ['failed writes', failures.length, '≤', 0],
-    ['failed transfers', logLines('failed to receive a snapshot'), '≤', 0],
-  )
+  checkTargets({
+    requirements: [
+      ['failed writes', failures.length, '≤', 0],
+      ['failed transfers', logLines('failed to receive a snapshot'), '≤', 0],
+    ],
+  })
 } catch (error) {
   cluster.showLogs()
   throw error

@@ -16,8 +16,9 @@ import { Child } from '../test/e2e/harness/child.ts'
 import { kvbenchProgram } from '../test/e2e/harness/program.ts'
 import { pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
-import { checkTargets, shownSpread } from './lib/report.ts'
+import { shownSpread } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const values = parseFlags('overload', {
   times: [4, 'the offered rate, as a multiple of the peak'],
@@ -91,7 +92,7 @@ try {
     shares.push(overloaded.operationsPerSecond / peakRate)
   }
   console.log(`goodput / peak: ${shownSpread(shares)}; ${moved} leaders changed`)
-  checkTargets(['median goodput / peak', median(shares), '≥', 0.8])
+  checkTargets({ requirements: [['median goodput / peak', median(shares), '≥', 0.8]] })
 } finally {
   await cluster.destroy()
 }

@@ -36,8 +36,8 @@ import {
 } from './lib/large-placement.ts'
 import { parseFlags } from './lib/flags.ts'
 import { growthTargets } from './lib/placement-growth.ts'
-import { checkTargets } from './lib/report.ts'
 import { sum } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
@@ -240,15 +240,17 @@ function blockedRoundMs(): number {
 }
 
 const mean = (SHARDS * REPLICAS) / NODES
-checkTargets(
-  ['plan for one added node, s', sum(slices) / 1000, '≤', 5],
-  ['longest planning slice, ms', Math.max(...slices), '≤', 50],
-  ['scheduling round, ms', Math.min(...rounds), '≤', 50],
-  ['round with a zone down, ms', blockedRoundMs(), '≤', 500],
-  ['moves / minimum', moves.length / mean, '≤', 1.25],
-  ['replicas per node, max / mean', Math.max(...loads.values()) / mean, '≤', 1.15],
-  ['memory, MiB', memory, '≤', 1024],
-  ['shard map on a gateway, MiB', mapMiB(), '≤', 16],
-  ['status reports, cores', statusReportShare(), '≤', 0.3],
-)
-if (growth) checkTargets(...growthTargets())
+checkTargets({
+  requirements: [
+    ['plan for one added node, s', sum(slices) / 1000, '≤', 5],
+    ['longest planning slice, ms', Math.max(...slices), '≤', 50],
+    ['scheduling round, ms', Math.min(...rounds), '≤', 50],
+    ['round with a zone down, ms', blockedRoundMs(), '≤', 500],
+    ['moves / minimum', moves.length / mean, '≤', 1.25],
+    ['replicas per node, max / mean', Math.max(...loads.values()) / mean, '≤', 1.15],
+    ['memory, MiB', memory, '≤', 1024],
+    ['shard map on a gateway, MiB', mapMiB(), '≤', 16],
+    ['status reports, cores', statusReportShare(), '≤', 0.3],
+  ],
+})
+if (growth) checkTargets({ requirements: growthTargets() })

@@ -2,31 +2,39 @@
  * Measures the figures of docs/performance.md and of the README, and writes them between the
  * markers of those pages. Each part is written as soon as it is measured, and can be run alone.
  *
- * The comparison and YCSB share one cluster, whose keys are loaded once. Needs `etcd` on the PATH.
+ * The comparison and YCSB share one cluster, whose keys are loaded once. The comparison needs
+ * etcd 3.5 or newer on the PATH.
  */
-import { spawnSync } from 'node:child_process'
+import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { runBlock } from './compare/measure.ts'
 import { startRingKv, type RingKvSystem } from './compare/ringkv.ts'
 import type { LoadableSystem } from './compare/system.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
+import { cpuShares } from './lib/process-usage.ts'
 import { shown } from './lib/report.ts'
+import { sum } from './lib/statistics.ts'
+import { failed } from './lib/targets.ts'
 import { publishComparison } from './publish/comparison.ts'
 import { publishCost } from './publish/cost.ts'
 import { Pages } from './publish/pages.ts'
-import { failed, loadedKeys, type Settings } from './publish/settings.ts'
+import { loadedKeys, type Settings } from './publish/settings.ts'
 import { publishYcsb } from './publish/ycsb.ts'
 
 const PARTS = ['comparison', 'ycsb', 'cost']
 /** The defaults, which are also the least that the repository's pages may be measured with. */
-const LEAST = { keys: 1_000_000, seconds: 10, warmUp: 12 }
+const LEAST = { keys: 1_000_000, seconds: 10, warmUp: 12, rounds: 5, roundSeconds: 5 }
+/** Servers that use less than this share of a core have finished their background work. */
+const IDLE_SHARE = 0.15
+const SETTLE_SECONDS_MAX = 30
 
 const { parts, into, ...flags } = parseFlags('publish', {
   parts: [PARTS, 'the parts to measure'],
   keys: [LEAST.keys, 'keys of the comparison and of YCSB'],
-  seconds: [LEAST.seconds, 'measured duration of each run'],
+  seconds: [LEAST.seconds, 'measured duration of each run of YCSB and of the cost'],
   warmUp: [LEAST.warmUp, 'seconds of load that warm up three new nodes'],
-  rounds: [2, 'runs per store and workload in the comparison'],
+  rounds: [LEAST.rounds, 'runs per store and workload in the comparison'],
+  roundSeconds: [LEAST.roundSeconds, 'measured duration of each of those'],
   shards: [[12, 48, 384], 'shard counts for the cost on three nodes'],
   nodes: [[3, 6, 9], 'node counts for the cost with the default number of shards'],
   into: ['', 'write copies of the pages into this directory, and leave the repository unchanged'],
@@ -36,12 +44,11 @@ if (parts.some((part) => !PARTS.includes(part))) refuse(`--parts must be of: ${P
 if (![flags.keys, flags.rounds, ...flags.shards, ...flags.nodes].every(Number.isInteger)) {
   refuse('--keys, --rounds, --shards and --nodes must be whole numbers')
 }
-const isTrial =
-  flags.keys < LEAST.keys || flags.seconds < LEAST.seconds || flags.warmUp < LEAST.warmUp
+const isTrial = Object.entries(LEAST).some(
+  ([name, least]) => flags[name as keyof typeof LEAST] < least,
+)
 if (isTrial && into === '') refuse('a run with less than the default size needs --into')
-if (parts.includes('comparison') && spawnSync('etcd', ['--version']).status !== 0) {
-  refuse('the comparison needs etcd: apt-get install etcd-server')
-}
+if (parts.includes('comparison') && installedEtcd() === undefined) refuse(ETCD_NEEDED)
 const pages = new Pages('.', into || '.')
 
 async function step(title: string, work: () => Promise<unknown>): Promise<void> {
@@ -49,17 +56,33 @@ async function step(title: string, work: () => Promise<unknown>): Promise<void> 
   await work()
 }
 
-/** V8 optimizes the code of each workload separately, in the nodes and in this client. */
+/** Waits for compactions and the like, which would take CPU time from the other system's turn. */
+async function settle({ pids }: LoadableSystem): Promise<void> {
+  for (let second = 0; second < SETTLE_SECONDS_MAX; second++) {
+    if (sum(await cpuShares(pids, 1)) < IDLE_SHARE) return
+  }
+}
+
+/** Fills the caches. V8 optimizes the code of each workload separately, also in this client. */
 async function warmUp(system: LoadableSystem): Promise<void> {
   const [keys, ms] = [loadedKeys(settings), settings.warmUp * 1000]
-  await runBlock(system, { workload: 'mixed', inFlight: 256, ...keys }, ms, 0)
+  await runBlock(system, { workload: 'put', inFlight: 256, ...keys }, ms, 0)
+  await runBlock(system, { workload: 'get', inFlight: 256, ...keys }, ms / 2, 0)
   await runBlock(system, { workload: 'transfer', inFlight: 64 }, ms, 0)
+}
+
+/** The restart matters to etcd: a bulk load enlarges a buffer that its reads copy. */
+async function prepare(system: LoadableSystem): Promise<void> {
+  await step(`loading ${system.name}`, () => system.load(settings.keys))
+  await step('restarting', () => system.restart())
+  await step('settling', () => settle(system))
+  await step('warming up', () => warmUp(system))
 }
 
 async function publishComparisonWith(ringKv: RingKvSystem): Promise<void> {
   const etcd = (await startEtcd())!
   try {
-    await step('loading etcd', () => etcd.load(settings.keys))
+    await prepare(etcd)
     await step('comparison', () => publishComparison(ringKv, etcd, settings, pages))
   } finally {
     await etcd.stop()
@@ -69,8 +92,7 @@ async function publishComparisonWith(ringKv: RingKvSystem): Promise<void> {
 async function publishLoaded(): Promise<void> {
   const ringKv = await startRingKv()
   try {
-    await step('loading RingKV', () => ringKv.load(settings.keys))
-    await step('warming up', () => warmUp(ringKv))
+    await prepare(ringKv)
     // YCSB comes first, so that its scans do not depend on whether the comparison has run.
     if (parts.includes('ycsb')) {
       await step('YCSB', () => publishYcsb(ringKv, settings, pages)).catch(failed)

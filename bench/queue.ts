@@ -7,7 +7,8 @@ import { QueueCost } from '../test/cluster/rig/queue-cost.ts'
 import { RigCluster } from '../test/cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../test/cluster/rig/rig-sdk.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
-import { checkTargets, shown, table } from './lib/report.ts'
+import { shown, table } from './lib/report.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const MEASURED_JOBS = 1_000
 const DRAIN_CONCURRENCY = 64
@@ -42,7 +43,9 @@ finished = added
 const behind = await measure(small)
 
 console.log(table(['jobs', 'rows for the first job', 'rows per job'], [base, backlog, behind]))
-checkTargets(
-  ['rows per job with the long backlog, relative', backlog[2] / base[2], '≤', 2],
-  ['rows per job behind the finished jobs, relative', behind[2] / base[2], '≤', 2],
-)
+checkTargets({
+  requirements: [
+    ['rows per job with the long backlog, relative', backlog[2] / base[2], '≤', 2],
+    ['rows per job behind the finished jobs, relative', behind[2] / base[2], '≤', 2],
+  ],
+})

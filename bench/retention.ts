@@ -13,8 +13,9 @@ import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvctl, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { runLoad } from './lib/load.ts'
-import { checkTargets, shown } from './lib/report.ts'
+import { shown } from './lib/report.ts'
 import { sum } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const { write, retention, watch, keys, valueBytes } = parseFlags('retention', {
   write: [20, 'seconds of writing'],
@@ -51,10 +52,12 @@ async function observe(): Promise<void> {
     const usage = `live ${shown((keyspace?.bytes ?? 0) / MIB)}, history ${shown(historyMib)}`
     console.log(`${sizes.length * EVERY_SECONDS} s: ${disk}; ${usage}`)
   }
-  checkTargets(
-    ['engine size at the end / peak', sizes.at(-1)! / Math.max(...sizes), '≤', 0.25],
-    ['history at the end, MiB', historyMib, '≤', 0],
-  )
+  checkTargets({
+    requirements: [
+      ['engine size at the end / peak', sizes.at(-1)! / Math.max(...sizes), '≤', 0.25],
+      ['history at the end, MiB', historyMib, '≤', 0],
+    ],
+  })
 }
 
 try {

@@ -15,8 +15,9 @@ import { Cluster, type ClusterNode } from '../test/e2e/harness/real-cluster.ts'
 import { putsAndGets } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
-import { checkTargets, shown } from './lib/report.ts'
+import { shown } from './lib/report.ts'
 import { imbalance } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const flags = parseFlags('scale-model', {
   share: [0.12, 'the fraction of a core that each node gets'],
@@ -124,4 +125,8 @@ try {
   await cluster.destroy()
   for (const share of shares.values()) share.remove()
 }
-checkTargets(['rate per node, largest / smallest cluster', perNode.at(-1)! / perNode[0]!, '≥', 0.9])
+checkTargets({
+  requirements: [
+    ['rate per node, largest / smallest cluster', perNode.at(-1)! / perNode[0]!, '≥', 0.9],
+  ],
+})

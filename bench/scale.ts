@@ -25,8 +25,9 @@ import { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { pidsOf } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { cpuShares } from './lib/process-usage.ts'
-import { checkTargets, table } from './lib/report.ts'
+import { table } from './lib/report.ts'
 import { mean } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const NODES = 1000
 /** Number of nodes that replicate the placement log and send map updates to the others. */
@@ -219,7 +220,7 @@ async function main(): Promise<void> {
   ]
   console.log(table(['measurement', 'result', 'unit'], rows))
   const title = `with ${IDLE_HEARTBEATS_MAX} heartbeats per interval, % of a core`
-  checkTargets([title, percentWith(IDLE_HEARTBEATS_MAX), '≤', 10])
+  checkTargets({ requirements: [[title, percentWith(IDLE_HEARTBEATS_MAX), '≤', 10]] })
 }
 
 const [hub] = process.argv.slice(2)

@@ -15,8 +15,9 @@ import { startEtcdPages } from './compare/etcd-pages.ts'
 import { metricsAt, startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
-import { checkTargets, shownSpread, table } from './lib/report.ts'
+import { shownSpread, table } from './lib/report.ts'
 import { median } from './lib/statistics.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const flags = parseFlags('scans', {
   only: [['rows', 'pages', 'inserts'], 'the parts to run'],
@@ -112,7 +113,7 @@ async function measureRows([kv]: RingKvClient[], [cluster]: Cluster[]): Promise<
     ),
   )
   const growth = Math.max(...read.map((rows) => rows.at(-1)! / rows[0]!))
-  checkTargets(['growth of the rows read', growth, '≤', ROWS_GROWTH_MAX])
+  checkTargets({ requirements: [['growth of the rows read', growth, '≤', ROWS_GROWTH_MAX]] })
   const rateIn = (order: 'key' | 'ring') => async (): Promise<number> => {
     const startMs = performance.now()
     return ((await count(kv!, { order })) * 1000) / (performance.now() - startMs)

@@ -28,7 +28,8 @@ import { ProcessLog } from '../src/server/process/process-log.ts'
 import { freePorts } from '../test/e2e/harness/ports.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
-import { checkTargets, shown, shownSpread } from './lib/report.ts'
+import { shown, shownSpread } from './lib/report.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const TARGET_MS = 20
 /** The pause between scrapes, in milliseconds. The runs then span two samples of the history. */
@@ -173,6 +174,6 @@ console.log(`  of a scrape: ${summary(during, collections)}`)
 console.log(`  between scrapes: ${summary(between, collections)}`)
 console.log('the longest call of periodic work:')
 for (const [name, ms] of longestCalls) console.log(`  ${name}: ${ms.toFixed(1)} ms`)
-checkTargets(['scrape, metrics and diagnostics, ms', worstMs, '≤', TARGET_MS])
+checkTargets({ requirements: [['scrape, metrics and diagnostics, ms', worstMs, '≤', TARGET_MS]] })
 await node.stop()
 process.exit()

@@ -12,7 +12,7 @@ import { metricsAt, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { runLoad } from './lib/load.ts'
 import { peakMib } from './lib/process-usage.ts'
-import { checkTargets } from './lib/report.ts'
+import { checkTargets } from './lib/targets.ts'
 
 const { minutes, rate, keys, valueBytes, memory } = parseFlags('soak', {
   minutes: [20, 'duration of the load, rounded up'],
@@ -52,11 +52,13 @@ try {
     return index % 8 === 6 ? kv.get(key) : kv.put(key, VALUE)
   }
   const { errors } = await runLoad(operation, { rate }, observe())
-  checkTargets(
-    ['peak memory, MiB', Math.max(...pidsOf(cluster).map(peakMib)), '≤', memory],
-    ['growth in the last third', sizes.at(-1)! / sizes[Math.floor((minutes * 2) / 3)]!, '≤', 1.1],
-    ['failed requests', errors.length, '≤', 0],
-  )
+  checkTargets({
+    requirements: [
+      ['peak memory, MiB', Math.max(...pidsOf(cluster).map(peakMib)), '≤', memory],
+      ['growth in the last third', sizes.at(-1)! / sizes[Math.floor((minutes * 2) / 3)]!, '≤', 1.1],
+      ['failed requests', errors.length, '≤', 0],
+    ],
+  })
 } finally {
   await cluster.destroy()
 }

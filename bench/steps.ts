@@ -14,6 +14,7 @@ import { setFlagsFromString } from 'node:v8'
 import type { Workload } from '../src/cli/kvbench/plan.ts'
 import { LARGEST_BYTES, OPERATIONS, operationsAt, SMALL_BYTES } from './documents/operations.ts'
 import { startSimulatedLoad } from './lib/simulated-load.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 
 const RECORD = 'bench/steps.json'
 const TOLERANCE = 0.05
@@ -64,12 +65,14 @@ for (const { workload, shards, warmUpMs = PERIOD_MS } of CASES) {
 }
 if (process.argv.includes('--write')) writeFileSync(RECORD, `${JSON.stringify(counted, null, 2)}\n`)
 const recorded = JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, number>
+const requirements: Target[] = []
 for (const [workload, steps] of Object.entries(counted)) {
   const expected = recorded[workload] ?? 0
-  const isNear = Math.abs(steps - expected) < TOLERANCE * expected
-  const advice = isNear ? '' : ': if this is intended, run "npm run check:steps -- --write"'
+  const change = Math.abs(steps / expected - 1)
+  const advice =
+    change <= TOLERANCE ? '' : ': if this is intended, run "npm run check:steps -- --write"'
   console.log(`${workload}: ${steps} steps, recorded ${expected}${advice}`)
-  if (!isNear) process.exitCode = 1
+  requirements.push([`${workload}: change of the steps`, change, '≤', TOLERANCE])
 }
 for (const name of OPERATIONS) {
   const steps: number[] = []
@@ -79,8 +82,9 @@ for (const name of OPERATIONS) {
     run()
     steps.push(await takeSteps())
   }
-  const growth = steps[1]! / steps[0]!
-  console.log(`${name}: ${growth.toFixed(2)} times the steps for 1 MiB as for 100 KiB`)
-  if (growth > ((1 + TOLERANCE) * LARGEST_BYTES) / SMALL_BYTES) process.exitCode = 1
+  const growthOverLinear = steps[1]! / steps[0]! / (LARGEST_BYTES / SMALL_BYTES)
+  const title = `${name}: steps per byte, 1 MiB / 100 KiB`
+  requirements.push([title, growthOverLinear, '≤', 1 + TOLERANCE])
 }
+checkTargets({ requirements })
 process.exit()

@@ -9,6 +9,7 @@ import type { System, Variant } from './system.ts'
 import { since, type LagHistogram } from '../lib/event-loop-lag.ts'
 import { Load } from '../lib/load.ts'
 import { cpuSeconds, peakMib, runQueueSeconds } from '../lib/process-usage.ts'
+import { shown } from '../lib/report.ts'
 import { latenciesOf, sum } from '../lib/statistics.ts'
 
 export interface Measure extends Variant {
@@ -90,7 +91,6 @@ export async function runRounds(
   const found = measures.map((measure): WorkloadResults => ({ measure, blocks: new Map() }))
   for (let round = 0; round < rounds; round++) {
     for (const { measure, blocks } of found) {
-      console.error(`round ${round + 1} of ${rounds}: ${titleOf(measure)}`)
       const title = titleOf({ ...measure, lock: false })
       const withoutLock = found.find((other) => titleOf(other.measure) === title)
       for (const system of inTurns(systems, round)) {
@@ -98,11 +98,18 @@ export async function runRounds(
         const same = system.ignoresLock && withoutLock?.blocks.get(system.name)?.[round]
         const block = same ?? (await runBlock(system, measure, seconds * 1000, uncountedMs))
         blocks.set(system.name, [...(blocks.get(system.name) ?? []), block])
+        console.error(
+          `round ${round + 1}, ${titleOf(measure)}, ${system.name}: ${summaryOf(block)}`,
+        )
       }
     }
     await afterRound?.(found)
   }
   return found
+}
+
+function summaryOf({ rate, serverMicros, clientMicros }: Block): string {
+  return `${shown(rate)}/s, CPU µs/op ${shown(serverMicros)} in the servers, ${shown(clientMicros)} in the client`
 }
 
 /** @throws Error if an operation fails */

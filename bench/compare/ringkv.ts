@@ -132,13 +132,20 @@ export async function startRingKv(
   return {
     name: 'RingKV',
     version: VERSION,
-    pids: pidsOf(cluster),
+    get pids() {
+      return pidsOf(cluster)
+    },
     begin,
     load: async (keys) => {
       await loadPartitions(keys, (rows) => {
         return kv.transactOnce({ then: rows.map((row) => ({ op: 'put', ...row })) })
       })
       isLoaded = true
+    },
+    restart: async () => {
+      cluster.shards = (await admin.status()).shards
+      await Promise.all(cluster.nodes.map((node) => node.stop()))
+      await cluster.revive()
     },
     kv,
     admin,

@@ -31,6 +31,8 @@ export interface System {
 export interface LoadableSystem extends System {
   /** Writes the keys of the `partitioned` variant. Afterward, a read that finds nothing fails. */
   readonly load: (keys: number) => Promise<void>
+  /** Stops all servers and starts them on the same data, which drops what a load left in memory. */
+  readonly restart: () => Promise<void>
 }
 
 const LOAD_IN_FLIGHT = 32

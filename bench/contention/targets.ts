@@ -2,8 +2,8 @@
 import type { Block, Measure } from '../compare/measure.ts'
 import { attemptsPerCommit } from '../compare/report.ts'
 import type { Counts } from './counts.ts'
-import type { Target } from '../lib/report.ts'
 import { latenciesOf, median, ratios } from '../lib/statistics.ts'
+import type { Targets } from '../lib/targets.ts'
 
 /** With small elements, a list of 10,000 has room to grow below the value size limit. */
 const APPEND = { workload: 'append', valueBytes: 16, inFlight: 1 } as const
@@ -27,7 +27,8 @@ export interface Findings {
   readonly counts: Counts
 }
 
-export function targetsOf({ start, blocksOf, counts }: Findings): Target[] {
+/** Counts are requirements. Ratios of times vary with the machine, and are aims. */
+export function targetsOf({ start, blocksOf, counts }: Findings): Targets {
   const { alone, automatic, locked, shortList, longList } = MEASURES
   const tail = (measure: Measure): number => {
     const latencies = latenciesOf(blocksOf(measure))
@@ -36,16 +37,20 @@ export function targetsOf({ start, blocksOf, counts }: Findings): Target[] {
   const rateRatio = (measure: Measure, baseline: Measure): number =>
     median(ratios(blocksOf(measure), blocksOf(baseline), ({ rate }) => rate))
   const { slowAttempts, history, scanRequests } = counts
-  return [
-    ['one key: p99 / mean latency', tail(automatic), '≤', 2.5],
-    ['one key: attempts per commit', attemptsPerCommit(blocksOf(automatic)), '≤', 2.1],
-    ['one key with lock: p99 / mean latency', tail(locked), '≤', 2.5],
-    ['one key with lock: attempts per commit', attemptsPerCommit(blocksOf(locked)), '≤', 1.05],
-    ['one key with lock: rate / rate of one caller', rateRatio(locked, alone), '≥', 1.3],
-    ['slow-txn: attempts', slowAttempts, '≤', 3],
-    [`history bytes per append, of ${history.appends}`, history.bytesPerAppend, '≤', 2048],
-    ['append rate: list of 10,000 / list of 10', rateRatio(longList, shortList), '≥', 0.6],
-    ['scan-deleted: requests', scanRequests.limited, '≤', scanRequests.unlimited],
-    ['cold start: rate in the first 5 s / warm rate', start.cold / start.warm, '≥', 0.5],
-  ]
+  return {
+    requirements: [
+      ['one key: attempts per commit', attemptsPerCommit(blocksOf(automatic)), '≤', 2.1],
+      ['one key with lock: attempts per commit', attemptsPerCommit(blocksOf(locked)), '≤', 1.05],
+      ['slow-txn: attempts', slowAttempts, '≤', 3],
+      [`history bytes per append, of ${history.appends}`, history.bytesPerAppend, '≤', 2048],
+      ['scan-deleted: requests', scanRequests.limited, '≤', scanRequests.unlimited],
+    ],
+    aims: [
+      ['one key: p99 / mean latency', tail(automatic), '≤', 2.5],
+      ['one key with lock: p99 / mean latency', tail(locked), '≤', 2.5],
+      ['one key with lock: rate / rate of one caller', rateRatio(locked, alone), '≥', 1.3],
+      ['append rate: list of 10,000 / list of 10', rateRatio(longList, shortList), '≥', 0.6],
+      ['cold start: rate in the first 5 s / warm rate', start.cold / start.warm, '≥', 0.5],
+    ],
+  }
 }

@@ -1,7 +1,11 @@
 /** The command line of a benchmark. */
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { EXIT_USAGE } from '../../src/base/exit.ts'
 import { BENCHMARKS } from './list.ts'
 import { machineText } from './report.ts'
+
+/** What a shell reports for a process that SIGTERM has ended. */
+const EXIT_TERMINATED = 143
 
 type Value = boolean | number | string | number[] | string[]
 type Flags<Values> = { [Name in keyof Values]: readonly [fallback: Values[Name], help: string] }
@@ -19,17 +23,17 @@ export function parseFlags<Values extends object>(
     const flag = `--${key.replace(/[A-Z]/g, '-$&').toLowerCase()}`
     program.addOption(optionOf(flag, fallback, help).default(fallback))
   }
-  program.parse()
+  program.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE)).parse()
   // Unlike the default action, an exit also ends the nodes that the benchmark has started.
-  process.on('SIGTERM', () => process.exit(1))
+  process.on('SIGTERM', () => process.exit(EXIT_TERMINATED))
   console.log(`${name}: ${machineText()}\n`)
   return program.opts<Values>()
 }
 
-/** Ends the benchmark because of its command line. */
+/** Ends the benchmark because of its command line, or because a program that it needs is missing. */
 export function refuse(message: string): never {
   console.error(`error: ${message}`)
-  process.exit(1)
+  process.exit(EXIT_USAGE)
 }
 
 function optionOf(flag: string, fallback: Value, help: string): Option {

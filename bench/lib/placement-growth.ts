@@ -1,6 +1,6 @@
 /** The shape of simulated clusters that gain data and nodes, with the default settings. */
 import { GIB, GrowingCluster } from '../../test/placement/growing-cluster.ts'
-import type { Target } from './report.ts'
+import type { Target } from './targets.ts'
 
 const threeHosts = (index: number) => ({ host: `host-${index % 3}` })
 const fiveZones = (index: number) => ({ zone: `zone-${index % 5}`, host: `host-${index % 20}` })

@@ -31,23 +31,3 @@ export function table(titles: readonly string[], rows: readonly (readonly Cell[]
   const line = (at: number): string => `| ${columns.map((cells) => cells[at]).join(' | ')} |`
   return columns[0]!.map((_, at) => line(at)).join('\n')
 }
-
-export type Target = readonly [title: string, value: number, relation: '≤' | '≥', bound: number]
-
-function isMet([, value, relation, bound]: Target): boolean {
-  return relation === '≤' ? value <= bound : value >= bound
-}
-
-export function targetsTable(targets: readonly Target[]): string {
-  const rows = targets.map((target) => {
-    const [title, value, relation, bound] = target
-    return [title, value, `${relation} ${bound}`, isMet(target) ? 'yes' : '**no**']
-  })
-  return table(['measurement', 'result', 'target', 'met'], rows)
-}
-
-/** Prints results beside their targets. The process exits with 1 if one is missed. */
-export function checkTargets(...targets: readonly Target[]): void {
-  console.log(`\n${targetsTable(targets)}`)
-  if (!targets.every(isMet)) process.exitCode = 1
-}

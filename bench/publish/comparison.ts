@@ -1,6 +1,13 @@
 /** The comparison with etcd: its table, the plot of latencies, and the README's table. */
 import { percentileChart } from '../../src/cli/kvbench/chart.ts'
-import { runRounds, type Block, type Measure, type WorkloadResults } from '../compare/measure.ts'
+import {
+  isContended,
+  runRounds,
+  type Block,
+  type Measure,
+  type WorkloadResults,
+} from '../compare/measure.ts'
+import { attemptsPerCommit } from '../compare/report.ts'
 import type { RingKvSystem } from '../compare/ringkv.ts'
 import type { System } from '../compare/system.ts'
 import { shown, shownSpread, table } from '../lib/report.ts'
@@ -41,7 +48,8 @@ export async function publishComparison(
   pages: Pages,
 ): Promise<void> {
   const measures = Object.values(measuresOf(settings))
-  await runRounds([ringKv, etcd], measures, settings, uncountedMs(settings), (found) =>
+  const turns = { rounds: settings.rounds, seconds: settings.roundSeconds }
+  await runRounds([ringKv, etcd], measures, turns, uncountedMs(settings), (found) =>
     write(found, ringKv, etcd, settings, pages),
   )
 }
@@ -65,11 +73,12 @@ async function write(
       [`${result.measure.workload}, etcd`, latenciesOf(result.etcd)] as const,
     ]),
   )
-  const rounds = `${results[0]!.own.length} × ${settings.seconds} s`
+  const rounds = `${results[0]!.own.length} × ${settings.roundSeconds} s`
   await pages.write(
     'comparison',
     conditions(`etcd ${etcd.version}`, await layoutOf(ringKv, settings), rounds),
     comparisonTable(results),
+    costTable(results),
     pages.plot('latency', chart),
   )
   await pages.write(
@@ -79,19 +88,31 @@ async function write(
   )
 }
 
+function both({ own, etcd }: Result, figure: (blocks: readonly Block[]) => number): string {
+  return `${shown(figure(own))} / ${shown(figure(etcd))}`
+}
+
 function comparisonTable(results: readonly Result[]): string {
-  const rows = results.map(({ title, own, etcd }) => {
-    const both = (figure: (blocks: readonly Block[]) => number): string =>
-      `${shown(figure(own))} / ${shown(figure(etcd))}`
-    return [
-      title,
-      both(rateOf),
-      shownSpread(ratios(own, etcd, ({ rate }) => rate)),
-      ...[50, 99].map((at) => both((blocks) => percentileMs(latenciesOf(blocks), at))),
-      both((blocks) => Math.round(median(blocks.map(({ serverMicros }) => serverMicros)))),
-    ]
-  })
-  return table(['RingKV / etcd', 'ops/s', 'ratio', 'p50 ms', 'p99 ms', 'CPU µs/op'], rows)
+  const rows = results.map((result) => [
+    result.title,
+    both(result, rateOf),
+    shownSpread(ratios(result.own, result.etcd, ({ rate }) => rate)),
+    ...[50, 99].map((at) => both(result, (blocks) => percentileMs(latenciesOf(blocks), at))),
+  ])
+  return table(['RingKV / etcd', 'ops/s', 'ratio', 'p50 ms', 'p99 ms'], rows)
+}
+
+/** Shows where the time goes, and whether a client rather than its servers limits a rate. */
+function costTable(results: readonly Result[]): string {
+  const rows = results.map((result) => [
+    result.title,
+    ...(['serverMicros', 'clientMicros'] as const).map((cost) =>
+      both(result, (blocks) => Math.round(median(blocks.map((block) => block[cost])))),
+    ),
+    isContended(result.measure) ? both(result, attemptsPerCommit) : '',
+  ])
+  const titles = ['server CPU µs/op', 'client CPU µs/op', 'attempts per commit']
+  return table(['RingKV / etcd', ...titles], rows)
 }
 
 function headlineRow({ title, own, etcd }: Result): string[] {

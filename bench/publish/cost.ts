@@ -6,8 +6,9 @@ import { startRingKv } from '../compare/ringkv.ts'
 import { KEYS } from '../compare/system.ts'
 import { shown, table } from '../lib/report.ts'
 import { sum } from '../lib/statistics.ts'
+import { failed } from '../lib/targets.ts'
 import type { Pages } from './pages.ts'
-import { conditions, failed, type Settings } from './settings.ts'
+import { conditions, type Settings } from './settings.ts'
 
 const IN_FLIGHT = 256
 const BASE_NODES = 3

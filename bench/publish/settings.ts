@@ -10,6 +10,7 @@ export interface Settings {
   readonly seconds: number
   readonly warmUp: number
   readonly rounds: number
+  readonly roundSeconds: number
   readonly shards: readonly number[]
   readonly nodes: readonly number[]
 }
@@ -33,10 +34,4 @@ export function conditions(...facts: readonly string[]): string {
 /** The data and layout of a loaded cluster now. Shards may have split since it started. */
 export async function layoutOf(system: RingKvSystem, { keys }: Settings): Promise<string> {
   return `${shown(keys)} keys; shards led per node ${(await system.leaders()).join('/')}`
-}
-
-/** Reports a failure, and lets the remaining measurements run. */
-export function failed(error: unknown): undefined {
-  console.error(error)
-  process.exitCode = 1
 }
