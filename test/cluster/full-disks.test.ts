@@ -4,7 +4,10 @@
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
+import { Lock, WorkQueue } from '../../src/client/index.ts'
+import { RigAdmin } from './rig/rig-admin.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
+import { RigSdk } from './rig/rig-sdk.ts'
 
 const RESERVE = 2 ** 20
 const PROMPTLY_MS = 1_000
@@ -121,6 +124,63 @@ describe('disks that are nearly full on most nodes', () => {
       cluster.assertHealthy()
     })
   }
+
+  it('admit every way to remove data, and no transaction that may add some', async () => {
+    const cluster = await started(7)
+    const run = <Value>(promise: Promise<Value>): Promise<Value> => cluster.waitFor(promise)
+    const kv = await new RigSdk(cluster).connect('cleaner')
+    const admin = new RigAdmin(cluster)
+    const [a = '', b = '', c = '', d = '', e = '', f = ''] = keysOfShards(cluster).values()
+    for (const key of [a, b, c, d, e, f, 'old:1', 'old:2', '{p}1']) await run(kv.put(key, 'x'))
+    await run(kv.listAppend('list', ['a', 'b', 'c']))
+    await run(admin.createKeyspace({ name: 'spare' }))
+    await run(kv.put('k', 'x', { keyspace: 'spare' }))
+    const queue = new WorkQueue(kv, 'mail')
+    for (const payload of [1, 2]) await run(queue.enqueue(payload))
+    const jobs = [await run(queue.receive()), await run(queue.receive())]
+    const held = await run(new Lock(kv, 'lock', { ttlMs: 60_000 }).acquire())
+    fill(cluster, 1, 2, 3)
+    await cluster.time.pass(MOVED_MS)
+
+    const remove = (key: string) => ({ op: 'delete', key }) as const
+    const put = (key: string) => ({ op: 'put', key, value: 'y' }) as const
+    const compare = [{ key: a, exists: true }]
+    for (const adding of [
+      { compare, then: [remove(a)], else: [put(a)] },
+      { then: [remove(a), put(a)] },
+      { then: [remove(a), put(b)] },
+    ]) {
+      assert.equal(await rejectionOf(cluster, kv.transactOnce(adding)), 'DISK_FULL')
+    }
+    assert((await run(kv.transactOnce({ compare, then: [remove(a)] }))).succeeded)
+    await run(kv.transactOnce({ compare: [{ key: d, exists: true }], then: [b, c].map(remove) }))
+    await run(
+      kv.transact(async (tx) => {
+        for (const key of [d, e, f]) if (await tx.get(key)) tx.delete(key)
+      }),
+    )
+    await run(kv.deletePrefix('old:'))
+    await run(kv.deleteRange({ partitionOf: '{p}' }))
+    assert.equal(await run(kv.listPop('list')), 'a')
+    await run(kv.listRemove('list', ['b']))
+    assert.deepEqual(await run(kv.getList('list')), ['c'])
+    await run(jobs[0]!.ack())
+    await run(kv.transact((tx) => jobs[1]!.ack(tx)))
+    await run(held.release())
+    const { rows } = await run(kv.scanPage({}))
+    const left = rows.map(({ key }) => String(key)).filter((key) => !/cursor|floor|mark/.test(key))
+    assert.deepEqual(left, ['list'])
+
+    await run(admin.alterKeyspace({ name: 'default', retentionMs: 60_000 }))
+    await run(admin.dropKeyspace('spare'))
+    const replicas = cluster.running.flatMap(({ node }) => [...node.store.replicas()])
+    const isFreed = (): boolean =>
+      replicas.every(({ machine }) =>
+        [...machine.usage()].every((use) => use.keyspace === 1 && use.historyBytes === 0),
+      )
+    await cluster.time.until(isFreed, 'history and the dropped keyspace to be freed', 180_000)
+    cluster.assertHealthy()
+  })
 
   it('do not report a resend of an applied write as not applied', async () => {
     const cluster = await started(6)

@@ -3,6 +3,7 @@
  * gives up leadership wherever another node can lead, and rejects writes that add data. The reserve
  * is for in-flight writes, for deletes, and for what the node must write as a follower.
  */
+import type { RecordedCommand, TransactOperation } from '../../shard/messages/command.ts'
 import { rejected, type CallRejection } from '../calls/calls.ts'
 import type { ReplicaContext } from './replica-context.ts'
 
@@ -37,6 +38,27 @@ export class DiskSpace {
   get isNearlyOut(): boolean {
     return this.freeBytes < this.reserveBytes / 2
   }
+}
+
+/**
+ * Whether the command can only read or remove data, whichever branch runs. Each participant of a
+ * transaction judges its own part, and one rejection aborts them all.
+ */
+export function onlyRemoves(command: RecordedCommand): boolean {
+  switch (command.kind) {
+    case 'write':
+      return addsNothing(command.write)
+    case 'transact':
+      return command.then.every(addsNothing) && command.otherwise.every(addsNothing)
+    case 'prepare':
+      return command.writes.every(addsNothing)
+    case 'delete-range':
+      return true
+  }
+}
+
+function addsNothing({ op }: TransactOperation): boolean {
+  return op === 'delete' || op === 'pop' || op === 'remove' || op === 'get'
 }
 
 /**

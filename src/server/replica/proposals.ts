@@ -20,7 +20,7 @@ import { type Batch, type Command, type KeyspaceRules } from '../../shard/messag
 import { internalCall, rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
 import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
 import { EntryStages } from './entry-stages.ts'
-import { diskRejection } from './disk-space.ts'
+import { diskRejection, onlyRemoves } from './disk-space.ts'
 import { ProjectedLocks } from './projected-locks.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
 
@@ -306,7 +306,7 @@ export class Proposals {
         retryAfterMs: 50,
       })
     }
-    if (onlyDeletes(command)) return undefined
+    if (onlyRemoves(command)) return undefined
     const rejection = diskRejection(this.replica)
     if (rejection?.code !== 'DISK_FULL') return rejection
     // A client interprets this rejection as "no effect", which is wrong if an earlier copy is in
@@ -429,12 +429,6 @@ export class Proposals {
       return !keyspaceIds.has(keyspace)
     })
   }
-}
-
-/** Whether the command only deletes data. */
-function onlyDeletes(command: Command): boolean {
-  if (command.kind === 'delete-range') return true
-  return command.kind === 'write' && command.write.op === 'delete'
 }
 
 function isSplit({ command }: CommandCall): boolean {

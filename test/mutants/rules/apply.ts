@@ -126,6 +126,22 @@ export const DEDUPLICATION: MutantGroup = {
       caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
     },
     {
+      name: 'full-disk-rejects-prepared-deletes',
+      rule: 'a full disk admits a transaction that only removes data',
+      where: 'src/server/replica/disk-space.ts',
+      find: 'return command.writes.every(addsNothing)',
+      put: 'return command.writes.length === 0',
+      caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
+    },
+    {
+      name: 'full-disk-admits-other-branch',
+      rule: 'a full disk rejects a transaction that adds data in either branch',
+      where: 'src/server/replica/disk-space.ts',
+      find: ' && command.otherwise.every(addsNothing)',
+      put: '',
+      caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
+    },
+    {
       name: 'retry-waits-for-a-lock',
       rule: "a retry with a recorded outcome gets that outcome without waiting for the key's lock",
       where: 'src/server/replica/shard-leader.ts',
