@@ -11,10 +11,11 @@ import {
   type JsonData,
   type JsonDocument,
 } from '../client/wire/documents.ts'
-import { isList, type AnyValue, type Scalar } from '../client/wire/values.ts'
+import { decodeValue, isList, type AnyValue, type Scalar } from '../client/wire/values.ts'
 import { parseJson } from '../versions/json/canonicalize.ts'
+import { NotationReader } from '../versions/json/notation.ts'
 import { fromUtf8 } from '../versions/json/text.ts'
-import { bytesOfBase64, checkJson, intOfText, membersOfJson, partsOfJson } from './exact-json.ts'
+import { bytesOfBase64, checkJson, intOfText, orUsageError, resultOf } from './exact-json.ts'
 import { usageError } from '../base/exit.ts'
 
 type JsonScalar = string | number | { readonly int: string } | { readonly bytes: string }
@@ -97,42 +98,17 @@ export function valueCell(value: AnyValue): string {
 
 // ---- JSON ---------------------------------------------------------------------------------------
 
-/**
- * Converts valid JSON text into a value. A string, an integer, `{"bytes": base64}`,
- * `{"int": digits}` and an array of those are scalars and lists. `{"json": …}` is the document that
- * it encloses, and any other JSON is a document too. Throws a usage error for an invalid value.
- */
+/** The cluster checks the sizes. Earlier releases accepted a repeated tag. */
+const NOTATION = { valueBytes: Infinity, transactionBytes: Infinity, lastTagWins: true }
+
+/** Reads valid, trimmed JSON in the notation. Throws a usage error for an invalid value. */
 export function valueOfJson(text: string): AnyValue {
-  if (text.startsWith('[')) {
-    const elements = partsOfJson(text).map((part) => scalarReader(part))
-    const isScalars = elements.every((read) => read !== undefined)
-    return isScalars ? elements.map((read) => read()) : parseDocument(text)
-  }
-  const tagged = tagOf(text)
-  return scalarReader(text, tagged)?.() ?? parseDocument(tagged[0] === 'json' ? tagged[1] : text)
-}
-
-/** Undefined if the text is not a form of a scalar. The function throws if it is an invalid one. */
-function scalarReader(text: string, [tag, enclosed] = tagOf(text)): (() => Scalar) | undefined {
-  if (text.startsWith('"')) return () => JSON.parse(text) as string
-  if (/^-?\d+$/.test(text)) return () => intOfText(text)
-  if ((tag !== 'int' && tag !== 'bytes') || !enclosed.startsWith('"')) return undefined
-  return () => (tag === 'int' ? intOfText : bytesOfBase64)(JSON.parse(enclosed) as string)
-}
-
-/** The name and text of the only member of an object; empty for any other JSON. */
-function tagOf(text: string): readonly [string, string] {
-  const members = text.startsWith('{') ? new Map(membersOfJson(text)) : undefined
-  return members?.size === 1 ? [...members][0]! : ['', '']
+  return orUsageError(() => decodeValue(resultOf(new NotationReader(NOTATION).value(text)))!)
 }
 
 /** Parses any JSON as a document. Throws a usage error that names the path of a problem. */
 export function parseDocument(text: string, envelope = 0): JsonDocument {
-  try {
-    return documentOf(fromUtf8(parseJson(text, { envelope }).value))
-  } catch (error) {
-    throw usageError(messageOf(error))
-  }
+  return orUsageError(() => documentOf(fromUtf8(parseJson(text, { envelope }).value)))
 }
 
 /** The inverse of `valueOfJson`. Write it with `stringifyExactly`. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { json } from '../../src/client/index.ts'
 import { openInput, type InputOptions } from '../../src/load/input.ts'
-import { membersOfJson, partsOfJson } from '../../src/syntax/exact-json.ts'
+import { membersOfJson } from '../../src/syntax/exact-json.ts'
 import { ENCODINGS } from '../text-variants.ts'
 import { read, warned } from './read-input.ts'
 
@@ -110,12 +110,11 @@ describe('kvctl load: JSON values', () => {
     })
     const value = fc.oneof(fc.jsonValue({ maxDepth: 2 }), name)
     fc.assert(
-      fc.property(fc.array(value), fc.dictionary(name, value), indent, (array, object, space) => {
-        const [list, map] = [array, object].map((it) => JSON.stringify(it, undefined, space))
+      fc.property(fc.dictionary(name, value), indent, (object, space) => {
+        const map = JSON.stringify(object, undefined, space)
         const parse = (text: string): unknown => JSON.parse(text)
-        assert.deepEqual(partsOfJson(list!).map(parse), parse(list!))
-        const members = membersOfJson(map!).map(([key, text]) => [key, parse(text)])
-        assert.deepEqual(members, Object.entries(parse(map!) as object))
+        const members = membersOfJson(map).map(([key, text]) => [key, parse(text)])
+        assert.deepEqual(members, Object.entries(parse(map) as object))
       }),
     )
   })

@@ -28,15 +28,6 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
 
 /** Keys that several kinds of objects share. */
 export const RANGE_KEYS = { prefix: 1, start: 1, end: 1 }
-export const OVERWRITE_KEYS = { context: 1, ownDots: 1, onConflict: 1 }
-export const PUT_KEYS = {
-  ...OVERWRITE_KEYS,
-  ifAbsent: 1,
-  ttlMs: 1,
-  expiry: 1,
-  keepExpiry: 1,
-  merge: 1,
-}
 
 const warned = new Set<string>()
 

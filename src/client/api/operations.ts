@@ -6,7 +6,8 @@
 import { types } from 'node:util'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
-import { wire } from '../../net/wire/protobuf.ts'
+import { OPERATIONS, RELATION_NAMES, RELATIONS } from '../../net/wire/operation-table.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
 import { expiryProblem } from '../../versions/expiry.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import {
@@ -16,7 +17,7 @@ import {
   type PatchOptions,
 } from './document-options.ts'
 import type { OperationKey } from '../wire/errors.ts'
-import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS } from './known-keys.ts'
+import { KnownKeys } from './known-keys.ts'
 import {
   popOf,
   popRequest,
@@ -105,79 +106,44 @@ export type AnyOperation = Operation<AnyValueInput>
 export type AnyWriteOperation = WriteOperation<AnyValueInput>
 
 type WireOperation = wire.Operation.$Properties
-const RELATIONS = {
-  '=': wire.Compare.Relation.RELATION_EQUAL,
-  '!=': wire.Compare.Relation.RELATION_NOT_EQUAL,
-  '<': wire.Compare.Relation.RELATION_LESS,
-  '>': wire.Compare.Relation.RELATION_GREATER,
-} as const satisfies Record<Relation, wire.Compare.Relation>
 const NONE = new Uint8Array(0)
 /** The last millisecond that a timestamp can represent. */
 const LATEST_TIME = '2255-06-05T23:47:34.740Z'
 
 const TARGET = { key: 1, keyspace: 1 }
-const OPERATION = { op: 1, ...TARGET }
-const LIST_EDIT = new KnownKeys<Extract<AnyOperation, { elements: unknown }>>('a list edit', {
-  ...OPERATION,
-  elements: 1,
-  omitValue: 1,
-})
 
-interface OperationSpec<Op extends AnyOperation> {
-  readonly fields: KnownKeys<Op>
-  readonly encode: (keyspace: string, key: Key, op: Op, clock: ClusterClock) => WireOperation
+type Encoder<Op> = (keyspace: string, key: Key, op: Op, clock: ClusterClock) => object
+
+const keyOnly = (keyspace: string, key: Key): object => ({ keyspace, key: keyBytes(key) })
+const listEdit: Encoder<Extract<AnyOperation, { elements: unknown }>> = (keyspace, key, op) =>
+  listRequest(keyspace, key, op.elements, op)
+
+/** Each returns the message that the table of operations names. */
+const ENCODERS: { readonly [Op in AnyOperation as Op['op']]: Encoder<Op> } = {
+  put: (keyspace, key, op, clock) => putRequest(keyspace, key, op.value, op, clock),
+  delete: deleteRequest,
+  increment: (keyspace, key, op) => incrementRequest(keyspace, key, op.by, op),
+  get: keyOnly,
+  append: listEdit,
+  prepend: listEdit,
+  remove: listEdit,
+  pop: (keyspace, key, op) => popRequest(keyspace, key, popOf(op, op.count)),
+  patch: (keyspace, key, op) => patchRequest(keyspace, key, op, op),
+  mergePatch: (keyspace, key, op) => patchRequest(keyspace, key, op, op),
+  length: keyOnly,
+  range: rangeRequest,
 }
 
-const OPERATIONS: { readonly [Op in AnyOperation as Op['op']]: OperationSpec<Op> } = {
-  put: {
-    fields: new KnownKeys('a put', { ...OPERATION, value: 1, ...PUT_KEYS }),
-    encode: (keyspace, key, op, clock) => ({ put: putRequest(keyspace, key, op.value, op, clock) }),
-  },
-  delete: {
-    fields: new KnownKeys('a delete', { ...OPERATION, ...OVERWRITE_KEYS }),
-    encode: (keyspace, key, op) => ({ delete: deleteRequest(keyspace, key, op) }),
-  },
-  increment: {
-    fields: new KnownKeys('an increment', { ...OPERATION, by: 1, ttlMs: 1 }),
-    encode: (keyspace, key, op) => ({ increment: incrementRequest(keyspace, key, op.by, op) }),
-  },
-  get: {
-    fields: new KnownKeys('a get', OPERATION),
-    encode: (keyspace, key) => ({ get: { keyspace, key: keyBytes(key) } }),
-  },
-  append: {
-    fields: LIST_EDIT,
-    encode: (keyspace, key, op) => ({ listAppend: listRequest(keyspace, key, op.elements, op) }),
-  },
-  prepend: {
-    fields: LIST_EDIT,
-    encode: (keyspace, key, op) => ({ listPrepend: listRequest(keyspace, key, op.elements, op) }),
-  },
-  remove: {
-    fields: LIST_EDIT,
-    encode: (keyspace, key, op) => ({ listRemove: listRequest(keyspace, key, op.elements, op) }),
-  },
-  pop: {
-    fields: new KnownKeys('a pop', { ...OPERATION, from: 1, count: 1 }),
-    encode: (keyspace, key, op) => ({ listPop: popRequest(keyspace, key, popOf(op, op.count)) }),
-  },
-  patch: {
-    fields: new KnownKeys('a patch', { ...OPERATION, patch: 1, omitValue: 1 }),
-    encode: (keyspace, key, op) => ({ patch: patchRequest(keyspace, key, op, op) }),
-  },
-  mergePatch: {
-    fields: new KnownKeys('a merge patch', { ...OPERATION, patch: 1, omitValue: 1 }),
-    encode: (keyspace, key, op) => ({ patch: patchRequest(keyspace, key, op, op) }),
-  },
-  length: {
-    fields: new KnownKeys('a length', OPERATION),
-    encode: (keyspace, key) => ({ listLength: { keyspace, key: keyBytes(key) } }),
-  },
-  range: {
-    fields: new KnownKeys('a range', { ...OPERATION, start: 1, end: 1 }),
-    encode: (keyspace, key, op) => ({ listRange: rangeRequest(keyspace, key, op) }),
-  },
-}
+/** The compiler checks that the table has every member of the public types. */
+type Members<Op> = { readonly members: Record<Exclude<keyof Op, keyof Target | 'op'>, unknown> }
+const OPERATION_KEYS = new Map(
+  Object.entries(OPERATIONS satisfies { [Op in AnyOperation as Op['op']]: Members<Op> }).map(
+    ([op, { members }]) => [
+      op,
+      new KnownKeys(`the operation ${op}`, { op, ...TARGET, ...members }),
+    ],
+  ),
+)
 const COMPARE_KEYS = new KnownKeys<Compare<AnyValueInput>>('a compare', {
   ...TARGET,
   exists: 1,
@@ -299,19 +265,17 @@ export function encodeOperation(
   defaultKeyspace: string,
   clock: ClusterClock,
 ): WireOperation {
-  if (!Object.hasOwn(OPERATIONS, operation.op)) {
-    const known = Object.keys(OPERATIONS).join(', ')
-    throw invalid(
-      `the "op" of an operation must be one of ${known}, not ${describeValue(operation.op)}`,
-    )
+  const { op } = operation
+  const keys = OPERATION_KEYS.get(op)
+  if (keys === undefined) {
+    const known = Object.keys(ENCODERS).join(', ')
+    throw invalid(`the "op" of an operation must be one of ${known}, not ${describeValue(op)}`)
   }
-  const specs: Record<AnyOperation['op'], unknown> = OPERATIONS
-  const { fields, encode } = specs[operation.op] as OperationSpec<AnyOperation>
-  fields.require(operation)
+  keys.require(operation)
   const key = toKey(operation.key)
-  const { keyspace } = operation
-  const name = keyspace === undefined ? defaultKeyspace : keyspaceName(keyspace)
-  return encode(name, key, operation, clock)
+  const encode = ENCODERS[op] as Encoder<AnyOperation>
+  const keyspace = keyspaceOr(operation, defaultKeyspace)
+  return { [OPERATIONS[op].request]: encode(keyspace, key, operation, clock) }
 }
 
 /** The fields of all kinds of compare. One that is undefined counts as absent. */
@@ -339,7 +303,7 @@ export function encodeCompare(
   }
   if (exists !== undefined) return { ...target, relation: RELATIONS['='], exists }
   if (!Object.hasOwn(RELATIONS, is!)) {
-    throw invalid(`a compare's relation must be one of ${Object.keys(RELATIONS).join(' ')}`)
+    throw invalid(`a compare's relation must be one of ${RELATION_NAMES.join(' ')}`)
   }
   const relation = RELATIONS[is!]
   return value !== undefined

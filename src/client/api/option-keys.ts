@@ -4,7 +4,8 @@ import type { DeletePrefixOptions } from './delete-prefix.ts'
 import type { DeleteRangeOptions } from './delete-range.ts'
 import type { PatchOptions } from './document-options.ts'
 import type { UpdateOptions } from './edit-loop.ts'
-import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS, RANGE_KEYS } from './known-keys.ts'
+import { OVERWRITE_KEYS, PUT_KEYS } from '../../net/wire/operation-table.ts'
+import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
 import type {
   AdminConnectOptions,
   CallOptions,

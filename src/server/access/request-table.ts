@@ -6,7 +6,8 @@
  */
 import { keyBytes } from '../../base/ids.ts'
 import type { RequestKind } from '../../metrics/request-meters.ts'
-import { OPERATION_KINDS } from '../../net/wire/operations.ts'
+import { OPERATIONS } from '../../net/wire/operation-table.ts'
+import { OPERATION_KINDS, READS } from '../../net/wire/operations.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { scanBounds } from '../../net/wire/scan-bounds.ts'
 import type { Authorizer } from './authorizer.ts'
@@ -27,10 +28,20 @@ type KeyRef = Pick<wire.IncrementRequest.$Properties, 'keyspace' | 'key'>
 const ownKey = (body: KeyRef) => body
 const firstOfKeys = ({ keys }: { keys?: KeyRef[] | null }) => keys?.[0]
 
+/** Single-key operations. A write is taken to reveal stored data, unless it is listed below. */
+const SINGLE_KEY = Object.fromEntries(
+  Object.values(OPERATIONS).map(({ request, metric }): [string, RequestSpec<KeyRef>] => [
+    request,
+    { metric, firstKey: ownKey, authorize: request in READS ? checkRead : checkEdit },
+  ]),
+) as Record<(typeof OPERATIONS)[keyof typeof OPERATIONS]['request'], RequestSpec<KeyRef>>
+
 export const REQUESTS: {
   readonly [Body in RequestBody]: RequestSpec<NonNullable<wire.Request[Body]>>
 } = {
-  get: { metric: 'get', firstKey: ownKey, authorize: checkRead },
+  ...SINGLE_KEY,
+  put: { ...SINGLE_KEY.put, authorize: checkOverwrite },
+  delete: { ...SINGLE_KEY.delete, authorize: checkOverwrite },
   batchGet: {
     metric: 'batch_get',
     firstKey: ({ keyspace, keys }) => ({ keyspace: keyspace ?? '', key: keys?.[0] ?? null }),
@@ -53,16 +64,6 @@ export const REQUESTS: {
   },
   conflicts: { metric: 'conflicts', firstKey: ownKey, authorize: checkRead },
   history: { metric: 'history', firstKey: ownKey, authorize: checkRead },
-  put: { metric: 'put', firstKey: ownKey, authorize: checkOverwrite },
-  delete: { metric: 'delete', firstKey: ownKey, authorize: checkOverwrite },
-  increment: { metric: 'increment', firstKey: ownKey, authorize: checkEdit },
-  listAppend: { metric: 'list_edit', firstKey: ownKey, authorize: checkEdit },
-  listPrepend: { metric: 'list_edit', firstKey: ownKey, authorize: checkEdit },
-  listRemove: { metric: 'list_edit', firstKey: ownKey, authorize: checkEdit },
-  listPop: { metric: 'list_pop', firstKey: ownKey, authorize: checkEdit },
-  patch: { metric: 'patch', firstKey: ownKey, authorize: checkEdit },
-  listLength: { metric: 'list_read', firstKey: ownKey, authorize: checkRead },
-  listRange: { metric: 'list_read', firstKey: ownKey, authorize: checkRead },
   listWait: { metric: 'list_wait', firstKey: ownKey, authorize: checkRead },
   // The response reveals the number of keys.
   deleteRange: {

@@ -11,7 +11,7 @@ import { ClientRequest, type RequestOwner } from '../../net/session/client-reque
 import { requestOf, type RequestBody } from '../../net/session/kv-service.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { SLICE_LENGTH } from './json-reader.ts'
+import { SLICE_LENGTH } from '../../versions/json/reader.ts'
 import type { ApiOptions } from './options.ts'
 import type { Pacer } from './pacer.ts'
 import { errorOfResponse } from './replies.ts'

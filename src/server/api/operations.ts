@@ -1,93 +1,57 @@
 /** Converts the operations and conditions of a JSON request to those of the gateway. */
 import type { z } from 'zod'
+import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Sliced } from '../../base/sliced.ts'
-import { wire } from '../../net/wire/protobuf.ts'
+import { OPERATIONS, RELATIONS } from '../../net/wire/operation-table.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
+import { invalid } from '../../net/wire/request-context.ts'
 import { encodePolicy } from '../../net/wire/write-codec.ts'
-import { bytesOfBase64, keyOfJson, type NotationReader } from './notation.ts'
-import type { condition, mergeBody, operation, transactionBody } from './request-schemas.ts'
-
-type Operation = z.infer<typeof operation>
-type Merge = z.infer<typeof mergeBody>
-type Overwrite = Pick<Extract<Operation, { op: 'delete' }>, 'context' | 'onConflict'>
-
-const { Relation } = wire.Compare
-const RELATIONS = {
-  '=': Relation.RELATION_EQUAL,
-  '!=': Relation.RELATION_NOT_EQUAL,
-  '<': Relation.RELATION_LESS,
-  '>': Relation.RELATION_GREATER,
-}
-const LIST_EDITS = { append: 'listAppend', prepend: 'listPrepend', remove: 'listRemove' } as const
+import { bytesOfBase64, type NotationReader } from '../../versions/json/notation.ts'
+import { PATCH_ENVELOPE } from '../../versions/json/patch-steps.ts'
+import { keyOfJson } from './notation.ts'
+import type { condition, Members, operation, transactionBody } from './request-schemas.ts'
 
 export function microsOf(ttlMs = 0): number {
   return ttlMs * 1000
 }
 
-function overwriteOf({ context, onConflict }: Overwrite): wire.DeleteRequest.$Properties {
-  return {
-    context: context === undefined ? null : bytesOfBase64(context, 'context'),
-    onConflict: onConflict === undefined ? null : encodePolicy(onConflict),
-  }
-}
-
-/** The fields of a put, except for its key. */
-export function* putOf(
-  put: Overwrite & Omit<Merge, 'context'>,
+/** The fields of the gateway's message. A member that is not converted here has the same name. */
+export function* fieldsOf(
+  { context, onConflict, value, merge, ttlMs, by, elements, from, patch, ...same }: Members,
   reader: NotationReader,
+  op = 'put',
 ): Sliced<wire.PutRequest.$Properties> {
-  return {
-    ...overwriteOf(put),
-    value: yield* reader.value(put.value),
-    merge: Object.entries(put.merge ?? {}).map(([path, rule]) => ({ path, rule })),
-    ttlMicros: microsOf(put.ttlMs),
+  const fields: Record<string, unknown> = same
+  if (context !== undefined) fields['context'] = bytesOfBase64(context, 'context')
+  if (onConflict) fields['onConflict'] = encodePolicy(onConflict)
+  if (value) fields['value'] = yield* reader.value(value.text)
+  if (merge) fields['merge'] = Object.entries(merge).map(([path, rule]) => ({ path, rule }))
+  if (ttlMs) fields['ttlMicros'] = microsOf(ttlMs)
+  if (from) fields['back'] = from === 'back'
+  if (patch)
+    fields[op === 'patch' ? 'jsonPatch' : op] = yield* reader.document(patch.text, PATCH_ENVELOPE)
+  if (by) {
+    const read = yield* reader.value(by.text)
+    if (!('int' in read)) throw invalid(`${describeTyped(by.text)} is not an integer`)
+    fields['by'] = read.int
   }
+  if (elements) {
+    const read = yield* reader.value(elements.text)
+    if (!('list' in read))
+      throw invalid('elements must be an array of strings, integers and {"bytes": …}')
+    fields['elements'] = read.list.elements
+  }
+  return fields
 }
 
 function* operationOf(
-  given: Operation,
+  { op, key, keyspace: named, ...members }: z.infer<typeof operation>,
   keyspace: string,
   reader: NotationReader,
 ): Sliced<wire.Operation.$Properties> {
-  const target = { keyspace: given.keyspace ?? keyspace, key: keyOfJson(given.key) }
-  switch (given.op) {
-    case 'get':
-      return { get: target }
-    case 'put':
-      return {
-        put: { ...target, ...(yield* putOf(given, reader)), ifAbsent: given.ifAbsent === true },
-      }
-    case 'delete':
-      return { delete: { ...target, ...overwriteOf(given) } }
-    case 'increment':
-      return {
-        increment: {
-          ...target,
-          by: yield* reader.integer(given.by),
-          ttlMicros: microsOf(given.ttlMs),
-        },
-      }
-    case 'append':
-    case 'prepend':
-    case 'remove': {
-      const elements = yield* reader.list(given.elements)
-      return {
-        [LIST_EDITS[given.op]]: { ...target, elements, omitValue: given.omitValue === true },
-      }
-    }
-    case 'pop':
-      return { listPop: { ...target, count: given.count ?? 1, back: given.from === 'back' } }
-    case 'length':
-      return { listLength: target }
-    case 'range':
-      return { listRange: { ...target, start: given.start ?? 0, end: given.end ?? null } }
-    case 'patch':
-    case 'mergePatch': {
-      const text = yield* reader.patch(given.patch)
-      const patch = given.op === 'patch' ? { jsonPatch: text } : { mergePatch: text }
-      return { patch: { ...target, ...patch, omitValue: given.omitValue === true } }
-    }
-  }
+  const target = { keyspace: named ?? keyspace, key: keyOfJson(key) }
+  return { [OPERATIONS[op].request]: { ...target, ...(yield* fieldsOf(members, reader, op)) } }
 }
 
 function* compareOf(
@@ -101,7 +65,7 @@ function* compareOf(
     relation: RELATIONS[given.is ?? '='],
     exists: given.exists ?? null,
     timestamp: given.timestamp ?? null,
-    value: given.value === undefined ? null : yield* reader.value(given.value),
+    value: given.value === undefined ? null : yield* reader.value(given.value.text),
   }
 }
 

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { RingKvError } from '../../base/errors.ts'
 import { invalid } from '../../net/wire/request-context.ts'
-import { decodeBase64 } from './notation.ts'
+import { decodeBase64 } from '../../versions/json/notation.ts'
 import { httpError } from './replies.ts'
 import type { Conflict } from './results.ts'
 

@@ -6,6 +6,7 @@ import { describeTyped } from '../../base/describe-value.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../base/operation-ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { truncated } from '../../base/text.ts'
+import { OPERATION_NAMES, OPERATIONS, RELATION_NAMES } from '../../net/wire/operation-table.ts'
 import { SCAN_ROWS_MAX } from '../../net/wire/read-codec.ts'
 import { invalid } from '../../net/wire/request-context.ts'
 import type { RawJson } from './json-writer.ts'
@@ -158,50 +159,38 @@ export const mergeBody = z.strictObject({
 })
 
 const target = { key, keyspace: keyspace.optional() }
-const overwrite = { ...target, context: context.optional(), onConflict }
-const omitValue = z.boolean().describe('Do not return the new value.').optional()
 const position = z.int32().describe('From 0; a negative position counts from the end.').optional()
 
-export const operation = z.discriminatedUnion('op', [
-  z.strictObject({ op: z.literal('get'), ...target }),
-  z.strictObject({
-    op: z.literal('put'),
-    ...overwrite,
-    value,
-    merge,
-    ttlMs: ttlMs.optional(),
-    ifAbsent: z.boolean().optional(),
-  }),
-  z.strictObject({ op: z.literal('delete'), ...overwrite }),
-  z.strictObject({
-    op: z.literal('increment'),
-    ...target,
-    by: rawJson('An integer, or {"int": digits}.'),
-    ttlMs: ttlMs.optional(),
-  }),
-  z.strictObject({
-    op: z.enum(['append', 'prepend', 'remove']),
-    ...target,
-    elements: rawJson('An array of strings, integers, {"int": digits} and {"bytes": base64}.'),
-    omitValue,
-  }),
-  z.strictObject({
-    op: z.literal('pop'),
-    ...target,
-    count: z.int().min(1).max(UINT32_MAX).optional(),
-    from: z.enum(['front', 'back']).optional(),
-  }),
-  z.strictObject({ op: z.literal('length'), ...target }),
-  z.strictObject({ op: z.literal('range'), ...target, start: position, end: position }),
-  z.strictObject({
-    op: z.enum(['patch', 'mergePatch']),
-    ...target,
-    patch: rawJson(
-      'A JSON Patch (RFC 6902) for patch, and a JSON Merge Patch (RFC 7396) for mergePatch.',
-    ),
-    omitValue,
-  }),
-])
+/** The members that an operation can have over HTTP. Others in the table are for the SDK only. */
+const MEMBERS = {
+  context: context.optional(),
+  onConflict,
+  value,
+  merge,
+  ttlMs: ttlMs.optional(),
+  ifAbsent: z.boolean().optional(),
+  by: rawJson('An integer, or {"int": digits}.'),
+  elements: rawJson('An array of strings, integers, {"int": digits} and {"bytes": base64}.'),
+  omitValue: z.boolean().describe('Do not return the new value.').optional(),
+  count: z.int().min(1).max(UINT32_MAX).optional(),
+  from: z.enum(['front', 'back']).optional(),
+  start: position,
+  end: position,
+  patch: rawJson(
+    'A JSON Patch (RFC 6902) for patch, and a JSON Merge Patch (RFC 7396) for mergePatch.',
+  ),
+}
+export type Members = Partial<z.output<z.ZodObject<typeof MEMBERS>>>
+
+/** Operations that share their `members` in the table share a schema. */
+const variants = [...new Set(OPERATION_NAMES.map((op) => OPERATIONS[op].members))].map((shared) => {
+  const names = Object.keys(shared).filter((name): name is keyof Members => name in MEMBERS)
+  const members: object = Object.fromEntries(names.map((name) => [name, MEMBERS[name]]))
+  const op = z.literal(OPERATION_NAMES.filter((each) => OPERATIONS[each].members === shared))
+  return z.strictObject({ op, ...target, ...members })
+})
+
+export const operation = z.discriminatedUnion('op', [variants[0]!, ...variants.slice(1)])
 
 export const condition = z
   .strictObject({
@@ -209,7 +198,7 @@ export const condition = z
     exists: z.boolean().optional(),
     value: value.optional(),
     timestamp: timestamp.optional(),
-    is: z.enum(['=', '!=', '<', '>']).describe('For a value or timestamp. Default: =.').optional(),
+    is: z.enum(RELATION_NAMES).describe('For a value or timestamp. Default: =.').optional(),
   })
   .refine(
     (given) =>

@@ -5,12 +5,12 @@ import { keyOfBytes } from '../../base/ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { decodeContext, peekContext } from '../../versions/context.ts'
-import { JsonReader } from './json-reader.ts'
-import { RawJson } from './json-writer.ts'
+import { NotationReader } from '../../versions/json/notation.ts'
+import { JsonReader } from '../../versions/json/reader.ts'
 import { JSON_PATCH_TYPE, MERGE_PATCH_TYPE, NOTATION_TYPE, valueOfBody } from './media-types.ts'
-import { jsonOfValue, NotationReader, opaqueText } from './notation.ts'
+import { jsonOfValue, opaqueText } from './notation.ts'
 import { writeHeaderOf } from './operation-header.ts'
-import { microsOf, putOf } from './operations.ts'
+import { fieldsOf, microsOf } from './operations.ts'
 import { preconditionFailed, preconditionOfWrite, type Precondition } from './preconditions.ts'
 import { VALUE_CONTENT } from './read-routes.ts'
 import { detailsOf, JSON_TYPE, jsonReply, type Headers, type Reply } from './replies.ts'
@@ -94,7 +94,7 @@ export const mergeRoute: Route<WriteQuery> = {
   handle: async (request) => {
     const { exchange } = request
     const reader = new NotationReader(exchange.options.cluster.limits)
-    const put = await exchange.sliced(putOf(await envelopeOf(mergeBody, request), reader))
+    const put = await exchange.sliced(fieldsOf(await envelopeOf(mergeBody, request), reader))
     const written = await write(request, 'put', put)
     const isOwn = written.outcome === 'APPLIED' || written.outcome === 'WON'
     const value = isOwn ? jsonOfValue(put.value) : written.value
@@ -105,7 +105,7 @@ export const mergeRoute: Route<WriteQuery> = {
 
 function* valueInNotation({ exchange, body }: WriteRequest): Sliced<wire.Value.$Properties> {
   const reader = new JsonReader(utf8Of(body, 'the body'))
-  const raw = new RawJson(yield* reader.raw())
+  const raw = yield* reader.raw()
   reader.end()
   return yield* new NotationReader(exchange.options.cluster.limits).value(raw)
 }

@@ -1,6 +1,6 @@
 /** Texts in the requests of the HTTP API. */
 import fc from 'fast-check'
-import { decodeBase64 } from '../../../src/server/api/notation.ts'
+import { decodeBase64 } from '../../../src/versions/json/notation.ts'
 import { samplesOf, type Target } from '../target.ts'
 
 export const HTTP_TARGETS: readonly Target[] = [

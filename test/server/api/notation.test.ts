@@ -6,11 +6,13 @@ import { RingKvError } from '../../../src/base/errors.ts'
 import type { Sliced } from '../../../src/base/sliced.ts'
 import { stringifyExactly } from '../../../src/client/wire/documents.ts'
 import { readEnvelope } from '../../../src/server/api/json-reader.ts'
-import { jsonText, RawJson } from '../../../src/server/api/json-writer.ts'
-import { jsonOfValue, NotationReader } from '../../../src/server/api/notation.ts'
+import { jsonText, type RawJson } from '../../../src/server/api/json-writer.ts'
+import { jsonOfValue } from '../../../src/server/api/notation.ts'
 import { Pacer } from '../../../src/server/api/pacer.ts'
 import { validatedBody } from '../../../src/server/api/request-schemas.ts'
+import { checkJson } from '../../../src/syntax/exact-json.ts'
 import * as kvctl from '../../../src/syntax/values.ts'
+import { NotationReader } from '../../../src/versions/json/notation.ts'
 import { holds } from '../../properties.ts'
 
 const LIMITS = { valueBytes: 2 ** 20, transactionBytes: 2 ** 21 }
@@ -22,8 +24,7 @@ function run<Result>(work: Sliced<Result>): { result: Result; slices: number } {
   }
 }
 
-const valueOf = (text: string, reader = new NotationReader(LIMITS)) =>
-  run(reader.value(new RawJson(text)))
+const valueOf = (text: string, reader = new NotationReader(LIMITS)) => run(reader.value(text))
 
 function attempt(read: () => unknown, Expected: new (...all: never[]) => Error = Error): unknown {
   try {
@@ -59,6 +60,24 @@ describe('JSON in requests to the HTTP API', () => {
     )
   })
 
+  it('differs from kvctl only in refusing a repeated tag', () => {
+    for (const [text, value] of [
+      ['{"int":"1","int":"2"}', 2n],
+      ['[{"bytes":"","bytes":"AA=="}]', [Uint8Array.of(0)]],
+      ['{"json":1,"json":{}}', {}],
+    ] as const) {
+      assert.deepEqual(kvctl.valueOfJson(text), value)
+      assert.throws(() => valueOf(text), /occurs twice/)
+    }
+    for (const [text, value] of [
+      [`{"int":"+${'0'.repeat(30)}7"}`, '7'],
+      ['{"bytes":"-/8"}', '{"bytes":"+/8="}'],
+    ] as const) {
+      assert.equal(jsonOfValue(valueOf(text).result)!.text, value)
+      assert.equal(stringifyExactly(kvctl.jsonOfValue(kvctl.valueOfJson(text))), value)
+    }
+  })
+
   it('is accepted exactly if JSON.parse accepts it', () => {
     const pieces = fc.constantFrom('', ',', '"', ']', '}', '[', '{', ':', ' ', '\\', '0', '\u00a0')
     holds(
@@ -66,6 +85,11 @@ describe('JSON in requests to the HTTP API', () => {
         const at = position % whole.length
         const text = whole.slice(0, at) + piece + whole.slice(at + cut)
         const expected = attempt(() => JSON.parse(JSON.stringify(JSON.parse(text))))
+        // The padding selects kvctl's check for long texts.
+        assert.equal(
+          attempt(() => checkJson(text.padEnd(2000))) === 'refused',
+          expected === 'refused',
+        )
         assert.deepEqual(
           attempt(() => JSON.parse(jsonText(run(readEnvelope(text, 1000)).result)), RingKvError),
           expected,

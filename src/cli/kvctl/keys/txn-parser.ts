@@ -12,6 +12,11 @@
  */
 import { messageOf } from '../../../base/message-of.ts'
 import type { AnyValueInput, Compare, Operation, Relation } from '../../../client/index.ts'
+import {
+  OPERATION_NAMES,
+  RELATION_NAMES,
+  type OperationName,
+} from '../../../net/wire/operation-table.ts'
 import { intOfText } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
@@ -28,47 +33,74 @@ export interface Script {
   readonly else: Operation<AnyValueInput>[]
 }
 
-const SYNTAX: Readonly<Record<Operation['op'], string>> = {
-  put: 'put KEY VALUE [--int|--bytes|--json|--document] [--if-absent] [--ttl 10s]',
-  get: 'get KEY',
-  delete: 'del KEY',
-  increment: 'incr KEY [BY] [--ttl 10s]',
-  append: 'append KEY ELEMENT…',
-  prepend: 'prepend KEY ELEMENT…',
-  remove: 'remove KEY ELEMENT…',
-  pop: 'pop KEY [COUNT] [--back]',
-  length: 'length KEY',
-  range: 'range KEY [START [END]]',
-  patch: 'patch KEY OPERATIONS',
-  mergePatch: 'patch KEY CHANGES',
+type Flags = ReadonlyMap<string, string | true>
+
+interface Syntax {
+  /** The first word is the command. */
+  readonly usage: string
+  /** The least and the most words after the key, and what an error says about them. */
+  readonly words: readonly [least: number, most: number, problem: string]
+  readonly flags?: readonly string[]
+  /** Returns the members of the operation besides its key. */
+  readonly parse?: (words: readonly string[], flags: Flags) => object
 }
-const OPS = Object.keys(SYNTAX) as Operation['op'][]
+
+const KEY_ONLY = [0, 0, 'takes one key'] as const
+const LIST_EDIT: Omit<Syntax, 'usage'> = {
+  words: [1, Infinity, 'needs at least one element'],
+  flags: ['--int', '--bytes', '--json'],
+  parse: (words, flags) => ({ elements: words.map((it) => parseElement(it, valueFlags(flags))) }),
+}
+const PATCH: Omit<Syntax, 'usage'> = {
+  words: [1, 1, 'needs a key and one quoted patch'],
+  parse: ([text]) => parsePatchText(text!),
+}
+
+const SYNTAX: Readonly<Record<OperationName, Syntax>> = {
+  put: {
+    usage: 'put KEY VALUE [--int|--bytes|--json|--document] [--if-absent] [--ttl 10s]',
+    words: [1, 1, 'needs a key and one value (quote values with spaces)'],
+    flags: ['--int', '--bytes', '--json', '--document', '--if-absent', '--ttl'],
+    parse: ([text], flags) => ({ value: parseValue(text!, valueFlags(flags)) }),
+  },
+  get: { usage: 'get KEY', words: KEY_ONLY },
+  delete: { usage: 'del KEY', words: KEY_ONLY },
+  increment: {
+    usage: 'incr KEY [BY] [--ttl 10s]',
+    words: [0, 1, 'takes a key and a number'],
+    flags: ['--int', '--ttl'],
+    parse: ([by = '1']) => ({ by: intOfText(by) }),
+  },
+  append: { usage: 'append KEY ELEMENT…', ...LIST_EDIT },
+  prepend: { usage: 'prepend KEY ELEMENT…', ...LIST_EDIT },
+  remove: { usage: 'remove KEY ELEMENT…', ...LIST_EDIT },
+  pop: {
+    usage: 'pop KEY [COUNT] [--back]',
+    words: [0, 1, 'takes a key and a count'],
+    flags: ['--back'],
+    parse: ([count = '1'], flags) => ({
+      count: parseCount(count, 'the count of a pop'),
+      from: flags.has('--back') ? 'back' : 'front',
+    }),
+  },
+  length: { usage: 'length KEY', words: KEY_ONLY },
+  range: {
+    usage: 'range KEY [START [END]]',
+    words: [0, 2, 'takes a key, a start and an end'],
+    parse: ([start, end]) => parsePositions(start, end),
+  },
+  patch: { usage: 'patch KEY OPERATIONS', ...PATCH },
+  mergePatch: { usage: 'patch KEY CHANGES', ...PATCH },
+}
 
 /** The syntax of a put on one line, and that of the other operations in three columns. */
 export function operationsHelp(): string {
-  const [put, ...others] = Object.values(SYNTAX)
+  const [put, ...others] = Object.values(SYNTAX).map(({ usage }) => usage)
   const cells = others.map((text, i) => [`\n  ${text.padEnd(28)}`, text.padEnd(27), text][i % 3])
   return `  ${put!}${cells.join('').trimEnd()}`
 }
 
-const RELATIONS: readonly Relation[] = ['=', '!=', '<', '>']
-
-interface Parts {
-  /** The positional words. */
-  readonly words: readonly string[]
-  readonly flags: ReadonlyMap<string, string | true>
-}
-
-/** The flags of an operation, and whether each takes a value. */
-const FLAGS: Readonly<Record<string, boolean>> = {
-  '--int': false,
-  '--bytes': false,
-  '--json': false,
-  '--document': false,
-  '--if-absent': false,
-  '--ttl': true,
-  '--back': false,
-}
+const FLAGS = new Set(Object.values(SYNTAX).flatMap(({ flags = [] }) => flags))
 
 /** Parses one operation. Throws a usage error that quotes the line. */
 export function parseOperation(line: string): Operation<AnyValueInput> {
@@ -77,60 +109,18 @@ export function parseOperation(line: string): Operation<AnyValueInput> {
   if (name === undefined) throw usageError('an operation is empty')
   if (keyName === undefined) throw syntaxError(line, `${name} needs a key`)
   const key = keyOfArgument(keyName)
-  const allowed = (...names: string[]): void => {
-    for (const flag of flags.keys()) {
-      if (!names.includes(flag)) throw syntaxError(line, `${name} does not accept ${flag}`)
-    }
+  const op = OPERATION_NAMES.find((each) => SYNTAX[each].usage.startsWith(`${name} KEY`))
+  if (op === undefined) throw syntaxError(line, `unknown operation "${name}"`)
+  const {
+    flags: allowed = [],
+    words: [least, most, problem],
+    parse,
+  } = SYNTAX[op]
+  for (const flag of flags.keys()) {
+    if (!allowed.includes(flag)) throw syntaxError(line, `${name} does not accept ${flag}`)
   }
-  const op = OPS.find((each) => SYNTAX[each].split(' ')[0] === name)
-  switch (op) {
-    case 'put':
-      allowed('--int', '--bytes', '--json', '--document', '--if-absent', '--ttl')
-      if (rest.length !== 1)
-        throw syntaxError(line, 'put needs a key and one value (quote values with spaces)')
-      return {
-        op: 'put',
-        key,
-        value: parseValue(rest[0]!, valueFlags(flags)),
-        ...putOptions(flags),
-      }
-    case 'get':
-    case 'length':
-      allowed()
-      if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
-      return { op, key }
-    case 'delete':
-      allowed()
-      if (rest.length > 0) throw syntaxError(line, `${name} takes one key`)
-      return { op: 'delete', key }
-    case 'increment':
-      allowed('--int', '--ttl')
-      if (rest.length > 1) throw syntaxError(line, 'incr takes a key and a number')
-      return { op: 'increment', key, by: intOfText(rest[0] ?? '1'), ...putOptions(flags) }
-    case 'append':
-    case 'prepend':
-    case 'remove':
-      allowed('--int', '--bytes', '--json')
-      if (rest.length === 0) throw syntaxError(line, `${name} needs at least one element`)
-      return { op, key, elements: rest.map((text) => parseElement(text, valueFlags(flags))) }
-    case 'pop': {
-      allowed('--back')
-      if (rest.length > 1) throw syntaxError(line, 'pop takes a key and a count')
-      const count = parseCount(rest[0] ?? '1', 'the count of a pop')
-      return { op: 'pop', key, count, from: flags.has('--back') ? 'back' : 'front' }
-    }
-    case 'range':
-      allowed()
-      if (rest.length > 2) throw syntaxError(line, 'range takes a key, a start and an end')
-      return { op: 'range', key, ...parsePositions(rest[0], rest[1]) }
-    case 'patch':
-    case 'mergePatch':
-      allowed()
-      if (rest.length !== 1) throw syntaxError(line, 'patch needs a key and one quoted patch')
-      return { key, ...parsePatchText(rest[0]!) }
-    case undefined:
-      throw syntaxError(line, `unknown operation "${name}"`)
-  }
+  if (rest.length < least || rest.length > most) throw syntaxError(line, `${name} ${problem}`)
+  return { op, key, ...parse?.(rest, flags), ...putOptions(flags) } as Operation<AnyValueInput>
 }
 
 /** Parses one condition. Throws a usage error that shows the valid forms. */
@@ -169,7 +159,7 @@ export function parseScript(text: string): Script {
   return script
 }
 
-function partsOf(all: readonly Word[], line: string): Parts {
+function partsOf(all: readonly Word[], line: string): { words: string[]; flags: Flags } {
   const words: string[] = []
   const flags = new Map<string, string | true>()
   let literal = false
@@ -177,12 +167,12 @@ function partsOf(all: readonly Word[], line: string): Parts {
     const { text, quoted } = all[i]!
     if (literal || quoted || !text.startsWith('--')) words.push(text)
     else if (text === '--') literal = true
-    else if (FLAGS[text] === undefined) {
+    else if (!FLAGS.has(text)) {
       throw syntaxError(
         line,
         `unknown flag ${text}; if it is a value, quote it or put -- before it`,
       )
-    } else if (!FLAGS[text]) flags.set(text, true)
+    } else if (text !== '--ttl') flags.set(text, true)
     else {
       const next = all[++i]
       if (next === undefined) throw syntaxError(line, `${text} needs a value`)
@@ -192,7 +182,7 @@ function partsOf(all: readonly Word[], line: string): Parts {
   return { words, flags }
 }
 
-function valueFlags(flags: Parts['flags']): ValueFlags {
+function valueFlags(flags: Flags): ValueFlags {
   return {
     int: flags.has('--int'),
     bytes: flags.has('--bytes'),
@@ -201,7 +191,7 @@ function valueFlags(flags: Parts['flags']): ValueFlags {
   }
 }
 
-function putOptions(flags: Parts['flags']): { ifAbsent?: true; ttlMs?: number } {
+function putOptions(flags: Flags): { ifAbsent?: true; ttlMs?: number } {
   const ttl = flags.get('--ttl')
   return {
     ...(flags.has('--if-absent') ? { ifAbsent: true as const } : {}),
@@ -210,7 +200,7 @@ function putOptions(flags: Parts['flags']): { ifAbsent?: true; ttlMs?: number } 
 }
 
 function relationOf(text: string, line: string): Relation {
-  const relation = RELATIONS.find((known) => known === text)
+  const relation = RELATION_NAMES.find((known) => known === text)
   if (relation === undefined) throw invalidCondition(line)
   return relation
 }
