@@ -53,26 +53,32 @@ export class Election<Value = JsonData> {
     interruption: Interruption,
     callerSignal: AbortSignal | undefined,
   ): AsyncGenerator<Value | undefined, void, undefined> {
-    const { key } = this
-    const { runtime } = key
+    const { runtime } = this.key
     const { signal } = interruption
     try {
       interruption.follow(callerSignal)
       for (let last: string | undefined = ''; ;) {
-        const seenAt = runtime.clusterTime()
-        const seen = await runtime.retrying(Infinity, signal, () => key.read(signal))
-        key.checkIsLock(seen)
-        const holder = holderOf(seen.value)
-        if (holder === last) {
-          const wait = (): Promise<void> => key.waitForChange(seen, seenAt, Infinity, signal)
-          await runtime.retrying(Infinity, signal, wait)
-        } else yield (seen.value as Holder | undefined)?.value as Value | undefined
-        last = holder
+        // A failed wait starts over with a read, because the keyspace may have been replaced.
+        const seen = await runtime.retrying(Infinity, signal, () => this.readOther(last, signal))
+        yield (seen as Holder | undefined)?.value as Value | undefined
+        last = holderOf(seen)
       }
     } catch (error) {
       if (!interruption.isClosedByConsumer(error)) throw error
     } finally {
       interruption.end()
+    }
+  }
+
+  /** Waits until the key has another holder than `last`, and returns its value. */
+  private async readOther(last: string | undefined, signal: AbortSignal): Promise<unknown> {
+    const { key } = this
+    for (;;) {
+      const seenAt = key.runtime.clusterTime()
+      const seen = await key.read(signal)
+      key.checkIsLock(seen)
+      if (holderOf(seen.value) !== last) return seen.value
+      await key.waitForChange(seen, seenAt, Infinity, signal)
     }
   }
 }

@@ -2,9 +2,6 @@
  * One delivery of a job. Each method writes only if the job's slot still holds this delivery, so a
  * job is acknowledged at most once, and never by a worker that has lost it to another.
  */
-import { types } from 'node:util'
-import { describeTyped } from '../../base/describe-value.ts'
-import { messageOf } from '../../base/message-of.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
 import { KnownKeys } from '../api/known-keys.ts'
 import type { AnyOperation } from '../api/operations.ts'
@@ -12,6 +9,7 @@ import type { Transaction } from '../api/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
 import { checkFlag, checkOptions, checkRange, checkTransaction, invalid } from './arguments.ts'
+import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'
 import type { Producer } from './queue-producer.ts'
@@ -50,6 +48,8 @@ export class Job<Payload = JsonData> {
   readonly payload: Payload
   /** The number of deliveries, including this one. */
   readonly attempts: number
+  /** @internal Whether `ack` or `fail` has returned. The transaction of an `ack` may still fail. */
+  isSettled = false
   private readonly context: QueueContext
   private readonly producer: Producer
   private readonly key: string
@@ -84,7 +84,7 @@ export class Job<Payload = JsonData> {
       checkTransaction(tx)
       await this.deleteIn(tx)
     }
-    this.freeSlot()
+    this.settle()
   }
 
   /** Restarts the visibility timeout. */
@@ -97,19 +97,25 @@ export class Job<Payload = JsonData> {
    * with the message of `error`.
    */
   async fail(error: Error | string, options: FailOptions = {}): Promise<void> {
+    if (isFailOptions(error)) throw invalid('fail takes an Error or a string first, then options')
     checkOptions(FAIL_KEYS, options)
     checkFlag('retry', options.retry)
     const { kv, keys, maxAttempts } = this.context
     const { record } = this
     const backoffMs = Math.min(BACKOFF_MS * 2 ** (record.attempts - 1), BACKOFF_MS_MAX)
     const delayMs = checkRange('delayMs', options.delayMs ?? backoffMs, 0, DELAY_MS_MAX)
-    const message = wellFormed(truncated(textOf(error), ERROR_UNITS_MAX))
+    const message = wellFormed(truncated(failureText(error), ERROR_UNITS_MAX))
     await kv.transact(async (tx) => {
       await this.deleteIn(tx)
       if (options.retry !== false && record.attempts < maxAttempts) {
         await this.producer.addIn(tx, record, delayMs)
       } else tx.put(keys.deadKey(record.id), { ...record, error: message }, keys.scope)
     })
+    this.settle()
+  }
+
+  private settle(): void {
+    this.isSettled = true
     this.freeSlot()
   }
 
@@ -148,10 +154,12 @@ export class Job<Payload = JsonData> {
   }
 }
 
-/** Catches options in place of the error, which would be ignored. */
-function textOf(error: unknown): string {
-  if (typeof error === 'string' || types.isNativeError(error) || error instanceof Error) {
-    return messageOf(error)
+/** Catches options in place of the error. Any other value may come from a `catch`. */
+function isFailOptions(error: unknown): boolean {
+  try {
+    const names = Object.getOwnPropertyNames(error)
+    return names.length > 0 && names.every((name) => name === 'delayMs' || name === 'retry')
+  } catch {
+    return false
   }
-  throw invalid(`fail takes an Error or a string first, not ${describeTyped(error)}`)
 }

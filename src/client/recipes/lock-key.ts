@@ -61,7 +61,7 @@ export class LockKey {
    * Writes `next` if the key has the value `current`; undefined = no value. Otherwise the result
    * has the key's entry.
    */
-  replace(
+  async replace(
     current: Holder | undefined,
     next: Holder,
     options: { readonly timeoutMs?: number; readonly signal?: AbortSignal },
@@ -69,7 +69,10 @@ export class LockKey {
     const target = { key: this.key, ...this.keyspace }
     const compare = [current === undefined ? { ...target, exists: false } : this.isHeldBy(current)]
     const then = [{ op: 'put', ...target, value: next, ttlMs: this.storedTtlMs }] as const
-    return this.kv.transactOnce({ compare, then, else: [{ op: 'get', ...target }] }, options)
+    const oneShot = { compare, then, else: [{ op: 'get', ...target }] as const }
+    const result = await this.kv.transactOnce(oneShot, options)
+    this.runtime.sawKeyspace()
+    return result
   }
 
   async delete(holder: Holder): Promise<void> {
@@ -77,8 +80,10 @@ export class LockKey {
     await this.kv.transactOnce({ compare: [this.isHeldBy(holder)], then })
   }
 
-  read(signal: AbortSignal | undefined): Promise<Entry<unknown>> {
-    return this.kv.read(this.key, { ...this.keyspace, ...optional('signal', signal) })
+  async read(signal: AbortSignal | undefined): Promise<Entry<unknown>> {
+    const entry = await this.kv.read(this.key, { ...this.keyspace, ...optional('signal', signal) })
+    this.runtime.sawKeyspace()
+    return entry
   }
 
   async holderIn(tx: Transaction): Promise<string | undefined> {

@@ -2,13 +2,22 @@
  * Takes jobs. The concurrent calls of one queue object share a survey, its candidates and one
  * watch. A claim moves a job to a free slot in one request, provided that its key is unchanged.
  */
-import { RingKvError } from '../../base/errors.ts'
 import { Job } from './job.ts'
+import { bury, claim } from './queue-claim.ts'
 import { advance, isAdvanceDue } from './queue-cursor.ts'
 import type { QueueContext } from './queue-keys.ts'
+import { Obstacles } from './queue-obstacles.ts'
 import type { Producer } from './queue-producer.ts'
 import { Slots } from './queue-slots.ts'
-import { survey, waitForJob, type Candidate, type EmptySurvey } from './queue-survey.ts'
+import {
+  survey,
+  waitForJob,
+  type Candidate,
+  type EmptySurvey,
+  type Survey,
+} from './queue-survey.ts'
+import { Sweeper } from './queue-sweep.ts'
+import type { Turns } from './queue-turns.ts'
 import { ignore } from './runtime.ts'
 
 /** A survey reads twice as many jobs as were tried since the last one, within these bounds. */
@@ -18,12 +27,21 @@ const SURVEY_JOBS_MAX = 128
 const CANDIDATE_LIFE_MS = 1_000
 /** After this many lost claims in a row, other workers have probably taken all candidates. */
 const LOSSES_MAX = 4
+/** How long an empty first survey waits for its sweep, in milliseconds. */
+const FIRST_SWEEP_MS = 1_000
 /**
- * The hexadecimal digits of a claim's id. With all 32, an active job would be larger than a ready
- * one, and a keyspace over its quota would refuse the claim.
+ * The longest idle wait, in milliseconds. A watch misses the jobs of a keyspace that takes the name
+ * between the survey and the start of the watch.
  */
-const CLAIM_DIGITS = 16
-const TIMED_OUT = 'the visibility timeout passed'
+const IDLE_MS_MAX = 60_000
+/** When a worker looks again at an overdue job that it still runs itself, in milliseconds. */
+const OVERDUE_MS = 1_000
+
+export interface Delivery {
+  readonly job: Job<unknown>
+  /** Ends the job's turn. */
+  readonly end: () => void
+}
 
 /** The watch that idle calls share. */
 interface Wait {
@@ -36,6 +54,10 @@ export class Consumer {
   private readonly context: QueueContext
   private readonly producer: Producer
   private readonly slots: Slots
+  private readonly obstacles: Obstacles
+  private readonly sweeper: Sweeper
+  /** The claims of the jobs that have a turn. They are not taken again, even if they are overdue. */
+  private readonly running = new Set<string | undefined>()
   private candidates: Candidate[] = []
   private candidatesEndMs = 0
   /** Surveys are numbered as they start. */
@@ -53,19 +75,22 @@ export class Consumer {
     this.context = context
     this.producer = producer
     this.slots = new Slots(context)
+    this.obstacles = new Obstacles(context)
+    this.sweeper = new Sweeper(context, this.obstacles)
   }
 
-  /** See `WorkQueue.receive`. */
+  /** See `WorkQueue.receive`. With `turns`, the caller must end the delivery. */
   async receive(
     waitMs: number,
     signal: AbortSignal | undefined,
-  ): Promise<Job<unknown> | undefined> {
+    turns?: Turns,
+  ): Promise<Delivery | undefined> {
     const { runtime } = this.context
     const endMs = runtime.nowMs() + waitMs
     for (;;) {
       const outcome = await runtime.retrying(endMs, signal, async () => {
-        const found = await this.take(signal)
-        if (found instanceof Job) return found
+        const found = await this.take(signal, turns)
+        if ('job' in found) return found
         if (runtime.nowMs() >= endMs) return undefined
         await this.idle(found, endMs, signal)
         return 'again'
@@ -75,14 +100,17 @@ export class Consumer {
   }
 
   /** Returns a job, or a survey that began after this call and had no candidate. */
-  private async take(signal: AbortSignal | undefined): Promise<Job<unknown> | EmptySurvey> {
+  private async take(
+    signal: AbortSignal | undefined,
+    turns: Turns | undefined,
+  ): Promise<Delivery | EmptySurvey> {
     const { runtime } = this.context
     for (let needed = this.started + 1; ;) {
       if (runtime.nowMs() > this.candidatesEndMs) this.candidates = []
       const candidate = signal?.aborted === true ? undefined : this.candidates.shift()
       if (candidate !== undefined) {
-        const job = await this.claim(candidate)
-        if (job !== undefined) return job
+        const delivery = await this.deliver(candidate, signal, turns)
+        if (delivery !== undefined) return delivery
         needed = this.started + 1
         continue
       }
@@ -94,11 +122,14 @@ export class Consumer {
   }
 
   private async refresh(): Promise<void> {
-    const { context } = this
+    const { context, obstacles } = this
+    const { runtime } = context
     const number = ++this.started
+    const startMs = runtime.nowMs()
     const limit = Math.min(Math.max(2 * this.triedSinceSurvey, SURVEY_JOBS_MIN), SURVEY_JOBS_MAX)
     this.triedSinceSurvey = 0
-    const found = await survey(context, limit, this.slots.needsScan ? 0 : this.quietUntil)
+    const quietUntil = this.slots.needsScan ? 0 : this.quietUntil
+    const found = await survey(context, obstacles, limit, quietUntil)
     const { positions, first, readAt, due, active } = found
     if (isAdvanceDue(positions, readAt, this.triedSinceAdvance)) {
       this.triedSinceAdvance = 0
@@ -107,50 +138,99 @@ export class Consumer {
       // A process that takes one job and exits must advance them too.
       if (number === 1) await advanced
     }
-    const late = active?.expired ?? []
-    const expired = late.filter(({ record }) => record.attempts < context.maxAttempts)
-    const exhausted = late.filter((candidate) => !expired.includes(candidate))
-    const buried = await Promise.all(exhausted.map((candidate) => this.bury(candidate)))
-    // A job that another worker has just extended expires at a time that this survey lacks.
-    const nextMs = buried.includes('changed') ? 0 : found.nextMs
+    const late = await this.sortOut(active?.expired ?? [])
+    const candidates = [...late.expired, ...due]
+    const sweepMs = await this.sweepIfDue(found, candidates.length === 0, number === 1)
     if (active !== undefined) this.slots.reset(active.slots)
     this.quietUntil = active?.quietUntil ?? this.quietUntil
-    this.candidates = [...expired, ...due]
-    this.candidatesEndMs = context.runtime.nowMs() + CANDIDATE_LIFE_MS
+    this.candidates = candidates
+    this.candidatesEndMs = runtime.nowMs() + CANDIDATE_LIFE_MS
     this.losses = 0
-    this.latest = { number, empty: this.candidates.length > 0 ? undefined : { readAt, nextMs } }
+    const nextMs = Math.min(found.nextMs, late.nextMs, obstacles.nextMs(startMs), sweepMs)
+    const isEmpty = candidates.length === 0 && sweepMs > 0
+    this.latest = {
+      number,
+      empty: isEmpty ? { readAt, nextMs, cursor: positions.cursor } : undefined,
+    }
   }
 
-  /** It ignores an abort, which would leave the job invisible and use up one of its attempts. */
-  private async claim({ key, timestamp, record }: Candidate): Promise<Job<unknown> | undefined> {
-    const { context, slots } = this
-    const { scope } = context.keys
-    const claim = context.runtime.uniqueId().slice(0, CLAIM_DIGITS)
-    const value = { id: record.id, attempts: record.attempts + 1, payload: record.payload, claim }
+  /** Buries the overdue jobs that have no attempt left. Returns the others, and when to look again. */
+  private async sortOut(
+    overdue: readonly Candidate[],
+  ): Promise<{ expired: Candidate[]; nextMs: number }> {
+    const { context } = this
+    const abandoned = overdue.filter(({ record }) => !this.running.has(record.claim))
+    const expired = abandoned.filter(({ record }) => record.attempts < context.maxAttempts)
+    const burials = abandoned
+      .filter((job) => !expired.includes(job))
+      .map((job) => bury(context, job).catch((error: unknown) => this.obstacles.add(job, error)))
+    // A job that another worker has just extended expires at a time that the survey lacks.
+    if ((await Promise.all(burials)).includes(false)) return { expired, nextMs: 0 }
+    const waitMs = abandoned.length < overdue.length ? OVERDUE_MS : Infinity
+    return { expired, nextMs: context.runtime.nowMs() + waitMs }
+  }
+
+  /**
+   * Returns when an idle worker must survey again; 0 = the cursor was reset. The watch reports the
+   * result of a sweep that ends later, and every job that is written after the survey.
+   */
+  private async sweepIfDue(
+    { positions, readAt }: Survey,
+    isIdle: boolean,
+    isFirst: boolean,
+  ): Promise<number> {
+    const { runtime } = this.context
+    const dueMs = this.sweeper.dueMs(positions, readAt, isIdle)
+    const nowMs = runtime.nowMs()
+    if (dueMs > nowMs) return Math.min(dueMs, nowMs + IDLE_MS_MAX)
+    const sweep = this.sweeper.sweep(positions.cursor)
+    // A process that finds no job may exit.
+    const isReset = isFirst && (await runtime.race(sweep, nowMs + FIRST_SWEEP_MS, undefined))
+    return isReset === true ? 0 : nowMs + IDLE_MS_MAX
+  }
+
+  private async deliver(
+    candidate: Candidate,
+    signal: AbortSignal | undefined,
+    turns: Turns | undefined,
+  ): Promise<Delivery | undefined> {
+    const { context, slots, running } = this
+    const endTurn = await turns?.take(context.runtime, this.mustRunAlone(candidate), signal)
+    let claimed: Candidate | undefined
+    try {
+      claimed = await this.claim(candidate)
+    } finally {
+      if (claimed === undefined) endTurn?.()
+    }
+    if (claimed === undefined) return undefined
+    const { key, record } = claimed
+    if (turns !== undefined) running.add(record.claim)
+    const end = (): void => {
+      running.delete(record.claim)
+      endTurn?.()
+    }
+    return { job: new Job(context, this.producer, claimed, () => slots.free(key)), end }
+  }
+
+  /**
+   * Whether the job has timed out, and may be the cause. One lost worker is routine, so a second
+   * attempt runs beside others unless it is the last.
+   */
+  private mustRunAlone({ key, record }: Candidate): boolean {
+    const { keys, maxAttempts } = this.context
+    return key.startsWith(keys.active) && record.attempts >= Math.min(2, maxAttempts - 1)
+  }
+
+  private async claim(candidate: Candidate): Promise<Candidate | undefined> {
     this.triedSinceSurvey++
     this.triedSinceAdvance++
-    for (;;) {
-      const slot = slots.take()
-      const claimed = await context.kv.transactOnce({
-        compare: [
-          { ...scope, key, is: '=', timestamp },
-          { ...scope, key: slot, exists: false },
-        ],
-        then: [
-          { op: 'delete', ...scope, key },
-          { op: 'put', ...scope, key: slot, value },
-        ],
-        else: [{ op: 'get', ...scope, key: slot }],
-      })
-      if (claimed.succeeded) {
-        this.losses = 0
-        const delivery = { key: slot, timestamp: claimed.timestamp, record: value }
-        return new Job(context, this.producer, delivery, () => slots.free(slot))
-      }
-      const [read] = claimed.results ?? []
-      if (read?.kind === 'read' && read.entry !== undefined) continue
-      slots.free(slot)
-      this.giveWay()
+    try {
+      const claimed = await claim(this.context, this.slots, candidate)
+      if (claimed === undefined) this.giveWay()
+      else this.losses = 0
+      return claimed
+    } catch (error) {
+      this.obstacles.add(candidate, error)
       return undefined
     }
   }
@@ -161,31 +241,6 @@ export class Consumer {
     if (++this.losses >= LOSSES_MAX) candidates.length = 0
     const skipped = this.context.runtime.random.integer(0, candidates.length)
     candidates.push(...candidates.splice(0, skipped))
-  }
-
-  /** Makes a dead letter of a job whose last attempt has timed out. */
-  private async bury({ key, timestamp, record }: Candidate): Promise<'changed' | undefined> {
-    const { kv, keys } = this.context
-    const { scope } = keys
-    try {
-      const { succeeded } = await kv.transactOnce({
-        compare: [{ ...scope, key, is: '=', timestamp }],
-        then: [
-          { op: 'delete', ...scope, key },
-          {
-            op: 'put',
-            ...scope,
-            key: keys.deadKey(record.id),
-            value: { ...record, error: TIMED_OUT },
-          },
-        ],
-      })
-      return succeeded ? undefined : 'changed'
-    } catch (error) {
-      // The worker must go on to other jobs, because that is what makes room.
-      if (error instanceof RingKvError && error.code === 'QUOTA_EXCEEDED') return undefined
-      throw error
-    }
   }
 
   /** A wait that began at an earlier survey also ends for everything after a later one. */
@@ -208,9 +263,13 @@ export class Consumer {
 
   private startWait(found: EmptySurvey): Wait {
     const controller = new AbortController()
-    const over = waitForJob(this.context, found, controller.signal).finally(() => {
-      if (this.wait?.over === over) this.wait = undefined
-    })
+    const over = waitForJob(this.context, found, controller.signal)
+      .then((isBelowCursor) => {
+        if (isBelowCursor) this.sweeper.hurry()
+      })
+      .finally(() => {
+        if (this.wait?.over === over) this.wait = undefined
+      })
     return { over, controller, waiters: 0 }
   }
 }

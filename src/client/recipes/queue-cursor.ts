@@ -7,7 +7,8 @@
  *
  * A producer's write depends on the floor not having passed its due time (queue-producer.ts). The
  * jobs below a floor are therefore final once that floor is stored, and a later scan that starts at
- * the cursor finds the first of them. The cursor may move there.
+ * the cursor finds the first of them. The cursor may move there. Jobs that get below it in
+ * other ways are found by a sweep (queue-sweep.ts).
  */
 import type { Operation } from '../api/operations.ts'
 import { expectInt, expectString } from '../wire/entries.ts'
@@ -26,14 +27,17 @@ export interface Positions {
   readonly floor: number
   /** The version of the floor's key, which every advance writes; 0 = none. */
   readonly timestamp: number
+  /** The end of the stored pause between sweeps, in microseconds; 0 = none. */
+  readonly sweptUntil: number
 }
 
 export async function readPositions({ kv, keys }: QueueContext): Promise<Positions> {
-  const [cursor, floor] = await kv.getMany([keys.cursor, keys.floor], keys.scope)
+  const [cursor, floor, swept] = await kv.getMany([keys.cursor, keys.floor, keys.swept], keys.scope)
   return {
     cursor: cursor === undefined ? keys.ready : expectString(keys.cursor, cursor.value),
     floor: floor === undefined ? 0 : Number(expectInt(keys.floor, floor.value)),
     timestamp: floor?.timestamp ?? 0,
+    sweptUntil: swept?.expiry ?? 0,
   }
 }
 
@@ -45,7 +49,7 @@ export function isAdvanceDue({ timestamp }: Positions, readAt: number, jobs: num
 
 /**
  * Has no effect if another worker was faster.
- * @param first the first ready key in a scan that began after `positions` were read
+ * @param first the first job that was not skipped in a scan that began after `positions` were read
  * @param readAt the timestamp of that scan
  */
 export async function advance(

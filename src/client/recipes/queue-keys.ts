@@ -43,12 +43,15 @@ export class QueueKeys {
   readonly name: string
   /** The `keyspace` option of every request. */
   readonly scope: Scope
+  /** The prefix of all keys. */
+  readonly all: string
   readonly ready: string
   readonly active: string
   readonly dead: string
   readonly cursor: string
   readonly floor: string
   readonly floorMarks: string
+  readonly swept: string
 
   constructor(name: unknown, scope: Scope) {
     if (typeof name !== 'string' || name === '') {
@@ -58,12 +61,14 @@ export class QueueKeys {
     const keyOf = (part: string): string => orderedKey('queue', { tag: name }, part)
     this.name = name
     this.scope = scope
+    this.all = orderedKey('queue', { tag: name })
     this.ready = keyOf('ready')
     this.active = keyOf('active')
     this.dead = keyOf('dead')
     this.cursor = keyOf('cursor')
     this.floor = keyOf('floor')
     this.floorMarks = keyOf('floor-mark')
+    this.swept = keyOf('swept')
   }
 
   /** The least key of the jobs that are due at this time. */
@@ -79,10 +84,10 @@ export class QueueKeys {
     return this.active + orderedKey(visibilityMs, slot)
   }
 
-  /** The visibility timeout in the key of a slot. */
+  /** The visibility timeout in the key of a slot; 0 for any other key. */
   visibilityMsOf(slotKey: string): number {
     // A letter precedes the digits.
-    return Number.parseInt(slotKey.slice(this.active.length + 1))
+    return Number.parseInt(slotKey.slice(this.active.length + 1)) || 0
   }
 
   deadKey(id: string): string {
@@ -101,7 +106,7 @@ export class QueueKeys {
 
 /** @throws `TYPE_MISMATCH` if a program has written another value in the range of a queue. */
 export function recordOf(key: string, value: unknown): JobRecord {
-  const { id, attempts, payload, due } = value as Partial<JobRecord>
+  const { id, attempts, payload, due } = (value ?? {}) as Partial<JobRecord>
   const isDue = due === undefined || typeof due === 'number'
   if (typeof id === 'string' && Number.isInteger(attempts) && payload !== undefined && isDue) {
     return value as JobRecord

@@ -3,6 +3,7 @@ import { RingKvError } from '../../base/errors.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
 import { readPositions, type Positions } from './queue-cursor.ts'
 import { recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
+import type { Obstacles } from './queue-obstacles.ts'
 
 /** The shortest wait for a due time, in milliseconds, since the shard's clock may be behind. */
 const DUE_WAIT_MS_MIN = 20
@@ -28,7 +29,7 @@ export interface ActiveJobs {
 
 export interface Survey {
   readonly positions: Positions
-  /** The timestamp of the scan of the ready range, and its first key. */
+  /** The timestamp of the scan of the ready range, and its first job. */
   readonly readAt: number
   readonly first: string | undefined
   /** Ready jobs that are due, in order. */
@@ -39,7 +40,7 @@ export interface Survey {
   readonly nextMs: number
 }
 
-export type EmptySurvey = Pick<Survey, 'readAt' | 'nextMs'>
+export type EmptySurvey = Pick<Survey, 'readAt' | 'nextMs'> & Pick<Positions, 'cursor'>
 
 /**
  * @param limit the most jobs to read from each range
@@ -47,31 +48,50 @@ export type EmptySurvey = Pick<Survey, 'readAt' | 'nextMs'>
  */
 export async function survey(
   context: QueueContext,
+  obstacles: Obstacles,
   limit: number,
   quietUntil: number,
 ): Promise<Survey> {
-  const { kv, keys, runtime } = context
+  const { runtime } = context
   const positions = await readPositions(context)
-  const ready = { ...keys.range(keys.ready), start: positions.cursor, limit }
-  const { rows, readAt } = await kv.scanPage(ready)
+  runtime.sawKeyspace()
+  const { jobs, readAt } = await surveyReady(context, obstacles, positions, limit)
   const readMs = runtime.nowMs()
   const due: Candidate[] = []
   let next = Infinity
-  for (const candidate of rows.map(candidateOf)) {
+  for (const candidate of jobs) {
     const time = candidate.record.due ?? 0
     if (time <= readAt) due.push(candidate)
     else next = Math.min(next, time)
   }
 
   // This scan comes second, so that it finds a job that has left the ready range before the first.
-  const active = readAt < quietUntil ? undefined : await surveyActive(context, limit, readAt)
+  const active =
+    readAt < quietUntil ? undefined : await surveyActive(context, obstacles, limit, readAt)
   next = Math.min(next, active?.nextExpiry ?? quietUntil)
   const nextMs = readMs + Math.max((next - readAt) / 1000, DUE_WAIT_MS_MIN)
-  return { positions, readAt, first: rows[0]?.key, due, active, nextMs }
+  return { positions, readAt, first: jobs[0]?.key, due, active, nextMs }
+}
+
+/** Reads on until a page has a job that is not skipped. */
+async function surveyReady(
+  { kv, keys }: QueueContext,
+  obstacles: Obstacles,
+  positions: Positions,
+  limit: number,
+): Promise<{ jobs: Candidate[]; readAt: number }> {
+  const ready = { ...keys.range(keys.ready), start: positions.cursor, limit }
+  for (let page = await kv.scanPage(ready); ;) {
+    const { rows, cursor, readAt } = page
+    const jobs = rows.flatMap((row) => candidateOf(row, obstacles) ?? [])
+    if (jobs.length > 0 || cursor === undefined) return { jobs, readAt }
+    page = await kv.scanPage({ ...ready, cursor })
+  }
 }
 
 async function surveyActive(
   { kv, keys, visibilityMs }: QueueContext,
+  obstacles: Obstacles,
   limit: number,
   readAt: number,
 ): Promise<ActiveJobs> {
@@ -80,42 +100,66 @@ async function surveyActive(
   let nextExpiry = Infinity
   for await (const slot of kv.scan({ ...keys.range(keys.active), keysOnly: true })) {
     slots.push(slot.key)
+    if (obstacles.has(slot)) continue
     const expiry = slot.timestamp + keys.visibilityMsOf(slot.key) * 1000
     if (expiry > readAt) nextExpiry = Math.min(nextExpiry, expiry)
     else if (late.length < limit) late.push(slot)
     else nextExpiry = readAt
   }
-  const entries = await Promise.all(late.map(({ key }) => kv.get(key, keys.scope)))
+  const entries = await Promise.all(late.map(({ keyBytes }) => kv.get(keyBytes, keys.scope)))
   const expired: Candidate[] = []
   for (const [index, slot] of late.entries()) {
     const entry = entries[index]
-    if (entry?.timestamp === slot.timestamp) expired.push(candidateOf({ ...slot, ...entry }))
-    // Another worker has taken or extended the job, so the time of its expiry is not known.
-    else nextExpiry = readAt
+    // If another worker has taken or extended the job, the time of its expiry is not known.
+    if (entry?.timestamp !== slot.timestamp) nextExpiry = readAt
+    else {
+      const candidate = candidateOf({ ...slot, ...entry }, obstacles)
+      if (candidate !== undefined) expired.push(candidate)
+    }
   }
   const quietMs = late.length > 0 ? 0 : Math.min(visibilityMs, QUIET_MS_MAX)
   return { slots, expired, nextExpiry, quietUntil: Math.min(nextExpiry, readAt + quietMs * 1000) }
 }
 
-/** Resolves when a job was added after the survey, or when the next known one is available. */
+/**
+ * Resolves when a job was added after the survey, or when the next known one is available. Returns
+ * true if a job was written below the cursor.
+ */
 export async function waitForJob(
   { kv, keys, runtime }: QueueContext,
-  { readAt, nextMs }: EmptySurvey,
+  { readAt, nextMs, cursor }: EmptySurvey,
   signal: AbortSignal,
-): Promise<void> {
-  const events = kv.watch({ ...keys.range(keys.ready), from: readAt })
+): Promise<boolean> {
+  const events = kv.watch({ ...keys.range(keys.all), from: readAt })
   try {
-    for (;;) {
-      const next = await runtime.race(events.next(), nextMs, signal)
-      if (next?.value?.type !== 'delete') return
+    for (let endMs = nextMs; ;) {
+      const event = (await runtime.race(events.next(), endMs, signal))?.value
+      if (event === undefined || event.type === 'progress') return false
+      const { type, key, value } = event
+      if (key === keys.cursor && (typeof value !== 'string' || value < cursor)) return false
+      if (type === 'delete') continue
+      if (key.startsWith(keys.ready)) return key < cursor
+      // A revert or a load can bring back an active job, which has no worker.
+      if (key.startsWith(keys.active)) {
+        endMs = Math.min(endMs, runtime.nowMs() + keys.visibilityMsOf(key))
+      }
     }
   } catch (error) {
-    if (!(error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD')) throw error
+    if (error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD') return false
+    throw error
   } finally {
     await events.return()
   }
 }
 
-function candidateOf({ key, timestamp, value }: KeyedEntry): Candidate {
-  return { key, timestamp, record: recordOf(key, value) }
+/** Undefined = the key is skipped. */
+function candidateOf(row: KeyedEntry, obstacles: Obstacles): Candidate | undefined {
+  if (obstacles.has(row)) return undefined
+  const { key, timestamp, value } = row
+  try {
+    return { key, timestamp, record: recordOf(key, value) }
+  } catch (error) {
+    obstacles.add(row, error)
+    return undefined
+  }
 }

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { backoffMs } from '../../base/backoff.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 import type { Timer } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { Random } from '../../base/random.ts'
 import { onAbort, reasonOf } from '../api/abort.ts'
 import type { ClientCore } from '../api/client-core.ts'
@@ -21,6 +21,19 @@ const RETRY_MAX_MS = 2_000
 /** Applies until a node has reported the cluster's own bound. */
 const SKEW_MICROS_DEFAULT = maxSkewMicros({ clockMaxAheadMicros: 500_000 })
 
+/** Errors that a single call does not retry, but whose cause passes without the program's help. */
+const PASSING: readonly ErrorCode[] = [
+  'DISK_FULL',
+  'QUOTA_EXCEEDED',
+  'CLOCK_AHEAD',
+  'SNAPSHOT_TOO_OLD',
+  'OUTCOME_EXPIRED',
+  'INTERNAL',
+]
+/** How long a keyspace may be missing while it is replaced, in milliseconds. */
+const MISSING_MS_MAX = 60_000
+const WARN_EVERY_MS = 60_000
+
 export interface Scope {
   readonly keyspace: string
 }
@@ -28,6 +41,9 @@ export interface Scope {
 export class Runtime {
   readonly random: Random
   private readonly core: ClientCore
+  private hasSeenKeyspace = false
+  private missingSinceMs: number | undefined
+  private warnedMs = -Infinity
 
   constructor(kv: Client) {
     const core = (kv as Partial<Client> | null | undefined)?.core
@@ -57,6 +73,11 @@ export class Runtime {
   /** The default timeout of a call, in milliseconds. */
   get timeoutMs(): number {
     return this.core.defaults.timeoutMs
+  }
+
+  /** The same object for all locks and queues of a client. */
+  get connection(): object {
+    return this.core.dispatcher
   }
 
   get isClosed(): boolean {
@@ -95,9 +116,19 @@ export class Runtime {
     return this.core.pause(Math.min(delayMs, DELAY_MS_MAX), signal)
   }
 
+  /** Records a response from the keyspace. Until the first, an unknown name is a mistake. */
+  sawKeyspace(): void {
+    this.hasSeenKeyspace = true
+    this.missingSinceMs = undefined
+  }
+
   /** Whether the call that failed with `error` may succeed later. */
-  isTransient(error: unknown): boolean {
-    return error instanceof RingKvError && error.retry !== 'no' && !this.isClosed
+  isTransient(error: unknown): error is RingKvError {
+    if (!(error instanceof RingKvError) || this.isClosed) return false
+    if (error.code !== 'KEYSPACE_UNKNOWN')
+      return error.retry !== 'no' || PASSING.includes(error.code)
+    this.missingSinceMs ??= this.nowMs()
+    return this.hasSeenKeyspace && this.nowMs() - this.missingSinceMs < MISSING_MS_MAX
   }
 
   /** Repeats `step` after transient errors. After `endMs`, it throws them. */
@@ -106,6 +137,7 @@ export class Runtime {
     signal: AbortSignal | undefined,
     step: () => Promise<Result>,
   ): Promise<Result> {
+    let failingSinceMs: number | undefined
     for (let failures = 1; ; failures++) {
       throwIfAborted(signal)
       try {
@@ -113,10 +145,17 @@ export class Runtime {
       } catch (error) {
         throwIfAborted(signal)
         if (!this.isTransient(error) || this.nowMs() >= endMs) throw error
+        failingSinceMs ??= this.nowMs()
+        if (this.nowMs() - failingSinceMs >= this.timeoutMs) this.warnOfWait(error)
       }
-      const delayMs = backoffMs(failures, RETRY_BASE_MS, RETRY_MAX_MS, this.random)
-      await this.pause(Math.min(delayMs, endMs - this.nowMs()), signal)
+      await this.backOff(failures, endMs, signal)
     }
+  }
+
+  /** Pauses after this many failures in a row, at most until `endMs`. */
+  backOff(failures: number, endMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const delayMs = backoffMs(failures, RETRY_BASE_MS, RETRY_MAX_MS, this.random)
+    return this.pause(Math.min(delayMs, endMs - this.nowMs()), signal)
   }
 
   /**
@@ -139,6 +178,13 @@ export class Runtime {
       timer?.cancel()
       unsubscribe?.()
     })
+  }
+
+  /** An outage shows elsewhere, but a full disk or keyspace may stop only this client. */
+  private warnOfWait({ retry, message }: RingKvError): void {
+    if (retry !== 'no' || this.nowMs() - this.warnedMs < WARN_EVERY_MS) return
+    this.warnedMs = this.nowMs()
+    process.emitWarning(`RingKV: still waiting, because ${message}`, { code: 'RINGKV_WAITING' })
   }
 }
 

@@ -18,7 +18,6 @@ import {
 } from './arguments.ts'
 import { DELAY_MS_MAX, type Job } from './job.ts'
 import { Consumer } from './queue-consumer.ts'
-import { readPositions } from './queue-cursor.ts'
 import { QueueKeys, recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
 import { Producer } from './queue-producer.ts'
 import { processJobs, type ProcessOptions } from './queue-worker.ts'
@@ -131,32 +130,32 @@ export class WorkQueue<Payload = JsonData> {
   async receive(options: WaitOptions = {}): Promise<Job<Payload> | undefined> {
     checkOptions(WAIT_KEYS, options)
     const waitMs = checkRange('waitMs', options.waitMs ?? 0, 0, Infinity)
-    return this.consumer.receive(waitMs, options.signal) as Promise<Job<Payload> | undefined>
+    return (await this.consumer.receive(waitMs, options.signal))?.job as Job<Payload> | undefined
   }
 
   /**
    * Receives jobs and calls `handler` for each, while extending its visibility timeout. The job is
    * acknowledged when the handler returns, and failed when it throws, unless the handler has done
    * either itself. Resolves once the signal is aborted and the running handlers have finished.
-   * Rejects with an error that a retry cannot fix, such as `SHUTTING_DOWN` for a closed client.
+   * A job that keeps timing out runs alone. Outages, full disks and quotas only delay the worker.
+   * It rejects with an error that does not pass, such as `SHUTTING_DOWN` for a closed client.
    */
   process(handler: (job: Job<Payload>) => unknown, options: ProcessOptions = {}): Promise<void> {
     const untyped = handler as (job: Job<unknown>) => unknown
     return processJobs(this.context, this.consumer, untyped, options)
   }
 
-  /** Counts the jobs in one snapshot. It reads the key of each. */
+  /** Counts the jobs in one snapshot. It reads the key of each, and of recently finished ones. */
   async count(): Promise<JobCounts> {
     const { kv, keys } = this.context
-    const { cursor } = await readPositions(this.context)
     const { readAt: at } = await kv.scanPage({ ...keys.range(keys.cursor), limit: 1 })
-    const countOf = async (prefix: string, start = prefix): Promise<number> => {
-      const rows = kv.scan({ ...keys.range(prefix), start, at, keysOnly: true })
+    const countOf = async (prefix: string): Promise<number> => {
+      const rows = kv.scan({ ...keys.range(prefix), at, keysOnly: true })
       let count = 0
       while ((await rows.next()).done !== true) count++
       return count
     }
-    const counts = [countOf(keys.ready, cursor), countOf(keys.active), countOf(keys.dead)] as const
+    const counts = [countOf(keys.ready), countOf(keys.active), countOf(keys.dead)] as const
     const [waiting, active, dead] = await Promise.all(counts)
     return { waiting, active, dead }
   }

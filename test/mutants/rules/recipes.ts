@@ -52,8 +52,8 @@ export const RECIPES: MutantGroup = {
     {
       name: 'job-claimed-without-compare',
       rule: 'a claim takes only the version of a job that the worker has read',
-      where: 'src/client/recipes/queue-consumer.ts',
-      find: `          { ...scope, key, is: '=', timestamp },
+      where: 'src/client/recipes/queue-claim.ts',
+      find: `        { ...scope, key, is: '=', timestamp },
 `,
       put: '',
       caughtBy: { ...QUEUE, sim: JOBS },
@@ -61,7 +61,7 @@ export const RECIPES: MutantGroup = {
     {
       name: 'job-overwrites-used-slot',
       rule: 'a claim needs a free slot',
-      where: 'src/client/recipes/queue-consumer.ts',
+      where: 'src/client/recipes/queue-claim.ts',
       find: '{ ...scope, key: slot, exists: false },',
       put: '',
       caughtBy: QUEUE,
