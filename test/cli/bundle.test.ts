@@ -6,7 +6,7 @@ import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
 import { Bundle } from '../../src/cli/kvctl/diagnostics/bundle.ts'
 import { diagnose } from '../../src/doctor/diagnose.ts'
 import { AdminClient } from '../../src/client/api/admin-client.ts'
-import type { AdminMethod, AdminResponse } from '../../src/client/api/admin-connections.ts'
+import type { AdminMethod, AdminResponse } from '../../src/net/wire/admin-calls.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
 /** Has the calls of the first release, and reports differing replicas as release 0.5.0 does. */

@@ -2,10 +2,10 @@
  * Typed wrappers for the Admin service. Admin calls are rare, so they are plain unary calls
  * (admin-caller.ts).
  */
+import type { AdminMethod, AdminResponse } from '../../net/wire/admin-calls.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { summarizedShards } from '../../net/wire/shard-summaries.ts'
 import { AdminCaller, type AdminOptions } from './admin-caller.ts'
-import type { AdminResponse, AdminMethod } from './admin-connections.ts'
 
 /** Makes admin calls to a cluster. Connections are opened on demand; `close` closes them. */
 export class AdminClient {

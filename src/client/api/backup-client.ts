@@ -5,11 +5,11 @@
  */
 import type { BackupAccess, BackupMetadata, KeyspaceOptions } from '../../base/backup-metadata.ts'
 import { TOKEN_END } from '../../base/ids.ts'
+import type { AdminMethod, AdminResponse } from '../../net/wire/admin-calls.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { encodePolicy } from '../../net/wire/write-codec.ts'
 import { ROW_FORMAT, RowTally, type RowTotals } from '../../versions/row-block.ts'
-import type { AdminMethod, AdminResponse } from './admin-connections.ts'
 
 /** Delivers Admin calls to a cluster. */
 export interface AdminTransport {

@@ -5,7 +5,7 @@
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js'
 import { errorCodeOfWire, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { credentialsOf, type Identity } from '../../net/grpc/caller.ts'
-import type { ADMIN_SERVICE, Handlers } from '../../net/grpc/services.ts'
+import { ADMIN_CALLS, type AdminMethod } from '../../net/wire/admin-calls.ts'
 import {
   asRingKvError,
   encodeError,
@@ -14,18 +14,16 @@ import {
 } from '../../net/wire/error-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { UndecodableRequest } from '../../net/wire/request-check.ts'
-import { ADMIN_PERMISSIONS } from '../access/admin-permissions.ts'
-import type { Authorizer } from '../access/authorizer.ts'
+import { checkAdminCall } from '../access/admin-permissions.ts'
 import type { Node } from '../node/node.ts'
 import { auditEntryOf, type Audit } from './audit.ts'
 import { auditLogin } from './audit-login.ts'
 import { AuditSampler } from './audit-sampler.ts'
 import { idOfInvitation } from './invitation-id.ts'
 
-type Name = keyof typeof ADMIN_SERVICE
 type Call = ServerUnaryCall<unknown, unknown>
 type Callback = sendUnaryData<unknown>
-type Handler = (call: Call, callback: Callback) => void
+export type Handler = (call: Call, callback: Callback) => void
 type Failure = Parameters<Callback>[0]
 
 interface Caller {
@@ -49,18 +47,12 @@ export function hostOf(request: object): string | undefined {
 
 export function guarded(
   node: Node,
-  handlers: Handlers<typeof ADMIN_SERVICE>,
+  name: AdminMethod,
+  handler: Handler,
   audit: Audit | undefined,
-): Handlers<typeof ADMIN_SERVICE> {
-  const all = Object.entries(handlers).map(([name, handler]) => {
-    return [name, guardedBy(node, name as Name, handler as Handler, audit)]
-  })
-  return Object.fromEntries(all) as Handlers<typeof ADMIN_SERVICE>
-}
-
-function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | undefined): Handler {
+): Handler {
   const { access } = node.requests
-  const { changes, audit: mode } = ADMIN_PERMISSIONS[name]
+  const mode = ADMIN_CALLS[name].audit
   const sampler = mode === 'sampled' ? new AuditSampler(node.environment.clock) : undefined
   return (call, callback) => {
     const identity = access.isSecure ? access.identify(credentialsOf(call)) : undefined
@@ -80,7 +72,7 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     }
     if (identity !== undefined) attachCaller(call, identity)
     let logOutcome: ReturnType<Audit['begin']> | undefined
-    const isAudited = sampler?.isDue(user, call.request) ?? (changes || mode === 'always')
+    const isAudited = sampler?.isDue(user, call.request) ?? mode === 'always'
     if (isAudited && !(call.request instanceof UndecodableRequest)) {
       try {
         logOutcome = audit?.begin(auditEntryOf(call, user, audit))
@@ -117,7 +109,7 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
 
 function authorizationError(
   node: Node,
-  name: Name,
+  name: AdminMethod,
   identity: Identity | undefined,
   request: unknown,
 ): RingKvError | undefined {
@@ -125,15 +117,12 @@ function authorizationError(
   const { access } = node.requests
   // The handler reports the decoding error.
   if (request instanceof UndecodableRequest) return undefined
-  // `ADMIN_PERMISSIONS` pairs each RPC with a check of its request type.
-  const check = ADMIN_PERMISSIONS[name].check as
-    ((authorizer: Authorizer, request: unknown, view: typeof cluster.view) => void) | undefined
-  if (check === undefined) return undefined
+  if (ADMIN_CALLS[name].permission === 'none') return undefined
   if (!access.isReady) {
     return new RingKvError('NO_QUORUM', 'this node is starting and has not loaded the users yet')
   }
   try {
-    check(access.authorizerFor(identity), request, cluster.view)
+    checkAdminCall(name, access.authorizerFor(identity), request, cluster.view)
     return undefined
   } catch (error) {
     if (error instanceof RingKvError) return error

@@ -1,7 +1,6 @@
 /** The backup client on a rig cluster, and helpers that read whole exports with it. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
-import type { AdminMethod, AdminResponse } from '../../../src/client/api/admin-connections.ts'
 import {
   ringRanges,
   type AdminTransport,
@@ -9,6 +8,7 @@ import {
   type ExportQuery,
 } from '../../../src/client/api/backup-client.ts'
 import { ADMIN_SERVICE, type Method } from '../../../src/net/grpc/services.ts'
+import type { AdminMethod, AdminResponse } from '../../../src/net/wire/admin-calls.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { backupMethods } from '../../../src/server/admin/backup-handlers.ts'
 import { RowCursor, RowTally, type RowTotals } from '../../../src/versions/row-block.ts'

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { replacedName } from '../../../src/base/replaced-name.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
+import { ADMIN_CALLS } from '../../../src/net/wire/admin-calls.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import {
   CLUSTER_PERMISSIONS,
@@ -20,7 +21,7 @@ import {
 } from '../../../src/placement/state/access.ts'
 import { UserPermissions } from '../../../src/placement/state/permissions.ts'
 import type { ClusterView } from '../../../src/placement/map/cluster-view.ts'
-import { ADMIN_PERMISSIONS } from '../../../src/server/access/admin-permissions.ts'
+import { checkAdminCall } from '../../../src/server/access/admin-permissions.ts'
 import { Authorizer } from '../../../src/server/access/authorizer.ts'
 import { REQUESTS, specOf } from '../../../src/server/access/request-table.ts'
 
@@ -296,17 +297,14 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, Needed>> = {
 }
 
 describe('permissions of Admin RPCs', () => {
-  type Check = (authorizer: Authorizer, request: unknown, view: ClusterView) => void
   const PROTECTED_TIMESTAMP = 7
   const withProtectedTimestamp = {
     protectedTimestamps: [{ id: PROTECTED_TIMESTAMP, keyspace: 1 }],
     keyspace: () => ({ name: KEYSPACE }),
   } as unknown as ClusterView
   const allows = (authorizer: Authorizer, name: keyof typeof ADMIN, request: object): boolean => {
-    const check = ADMIN_PERMISSIONS[name].check as Check | undefined
     return (
-      check === undefined ||
-      denial(() => check(authorizer, request, withProtectedTimestamp)) === undefined
+      denial(() => checkAdminCall(name, authorizer, request, withProtectedTimestamp)) === undefined
     )
   }
   const on = (keyspace: string, prefix: string): Grant => ({ right: 'admin', keyspace, prefix })
@@ -321,7 +319,7 @@ describe('permissions of Admin RPCs', () => {
 
   it('are defined for every RPC', () => {
     assert.deepEqual(Object.keys(ADMIN).sort(), rpcsIn('admin.proto'))
-    assert.deepEqual(Object.keys(ADMIN_PERMISSIONS).sort(), rpcsIn('admin.proto'))
+    assert.deepEqual(Object.keys(ADMIN_CALLS).sort(), rpcsIn('admin.proto'))
   })
 
   it("are not needed to change one's own password with the old one", () => {
