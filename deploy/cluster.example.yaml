@@ -1,4 +1,5 @@
-# The topology of a RingKV cluster, deployed over SSH. To validate this file and the hosts, run:
+# The topology of a RingKV cluster, deployed over SSH. Replace the hosts with yours. Then, to
+# validate this file and the hosts, run:
 #
 #   ringkv-deploy check
 #
@@ -22,7 +23,7 @@ cluster:
 #   settings: {logMax: 1GiB}   # see "kvd --help"
 
 hosts:
-  - address: 10.0.0.1 # the name, IPv4 or IPv6 address at which clients and other nodes reach this host
+  - address: your-host-1.example # the name, IPv4 or IPv6 address at which clients and other nodes reach this host
     # listen: 0.0.0.0          # the IP address to listen on, if it is not the address, as behind NAT
     # names: [one.example]     # additional names for the host's certificate
     # ssh: admin@one.example   # the SSH destination, by default the address; ~/.ssh/config applies
@@ -31,18 +32,18 @@ hosts:
     disks: [/var/lib] # an existing directory on each data disk, such as [/mnt/disk1, /mnt/disk2]
     # Or list the nodes yourself, without "disks":
     # nodes: [{data: /mnt/disk1/ringkv, cores: 0-3}, {data: /mnt/disk2/ringkv, cores: 4-7}]
-  - address: 10.0.0.2
+  - address: your-host-2.example
     labels: { zone: b }
     nodes: auto
     disks: [/var/lib]
-  - address: 10.0.0.3
+  - address: your-host-3.example
     labels: { zone: c }
     nodes: auto
     disks: [/var/lib]
 
 # A continuous backup; see docs/operations/backup.md. File names are relative to this file.
 # backup:
-#   host: 10.0.0.1             # the host that runs it
+#   host: your-host-1.example  # the host that runs it
 #   repository: s3://backups/example # or a directory on that host, such as a network mount
 #   credentialsFile: backup.env # for S3: lines such as AWS_ACCESS_KEY_ID=…
 #   keyFile: backup.key        # encrypts it; create with: (umask 077; openssl rand -hex 32 > backup.key)

@@ -22,7 +22,7 @@ describe('a topology file', () => {
     const { hosts } = readTopology(EXAMPLE, 'cluster.yaml')
     assert.deepEqual(
       hosts.map(({ ssh }) => ssh),
-      ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
+      ['your-host-1.example', 'your-host-2.example', 'your-host-3.example'],
     )
   })
 

@@ -41,6 +41,9 @@ const RETRY_ADVICE = 'completed steps are kept; fix the errors and run the comma
 
 const DEFAULT_FILE = 'cluster.yaml'
 
+/** The hosts of the template and of the manual. Their domain is reserved for examples (RFC 2606). */
+const PLACEHOLDER_HOST = /^your-host-\d+\.example$/
+
 /** Timeout of one admin call, across all nodes that it tries. */
 const CALL_TIMEOUT_MS = 10_000
 
@@ -340,11 +343,19 @@ function topologyIn(file: string): Topology {
     )
   }
   try {
-    return readTopology(text, file)
+    return withoutPlaceholders(readTopology(text, file), file)
   } catch (error) {
     if (error instanceof TopologyError) throw usageError(`invalid topology\n${error.message}`)
     throw error
   }
+}
+
+function withoutPlaceholders(topology: Topology, file: string): Topology {
+  const host = topology.hosts.find(({ address }) => PLACEHOLDER_HOST.test(address))
+  if (host === undefined) return topology
+  throw usageError(
+    `${file} still has the example host ${host.address}; replace it with one of yours`,
+  )
 }
 
 function limited({ hosts }: Topology, names: readonly string[] | undefined): readonly Host[] {

@@ -16,7 +16,7 @@ const ON_LOOPBACK =
 
 export function addTargetsCommand(program: Command, environment: Environment): void {
   const command = withHosts(program.command('targets [file]')).description(
-    'write the scrape targets for Prometheus to a JSON file, or to standard output',
+    'write the scrape targets for Prometheus to a JSON file, or to standard output; asks the hosts for derived ports over SSH',
   )
   command.action((file: string | undefined) =>
     withSession(command, environment, ({ topology, hosts, layout, notify }) => {
