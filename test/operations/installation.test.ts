@@ -65,6 +65,15 @@ describe('installing the npm packages', () => {
     assert.match(await run(project, process.execPath, 'readme.mjs'), /^user:1:name Ada$/m)
   }
 
+  function assertReadmeLinksWork(project: string, name: string): void {
+    const root = join(project, 'node_modules', name)
+    const links = [
+      ...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/\]\((?!https:)([^)#]+)/g),
+    ]
+    assert.ok(links.length > 0)
+    for (const [, link] of links) assert.ok(existsSync(join(root, link!)), link)
+  }
+
   describe('ringkv-client', () => {
     let project: string
 
@@ -91,10 +100,7 @@ describe('installing the npm packages', () => {
     })
 
     it('contains every page that its README links to', () => {
-      const root = join(project, 'node_modules', 'ringkv-client')
-      const links = [...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/\]\(([^)#]+)/g)]
-      assert.ok(links.length > 0)
-      for (const [, link] of links) assert.ok(existsSync(join(root, link!)), link)
+      assertReadmeLinksWork(project, 'ringkv-client')
     })
 
     it('works as two copies in one bundle, without node_modules', async () => {
@@ -149,6 +155,8 @@ describe('installing the npm packages', () => {
         '-r',
         'deploy',
         'dist',
+        'docs',
+        'examples',
         'proto',
         'LICENSE',
         'NOTICE',
@@ -163,6 +171,10 @@ describe('installing the npm packages', () => {
         join(directory, `ringkv-${VERSION}.tgz`),
         clientTarball,
       )
+    })
+
+    it('contain every page that the README links to', () => {
+      assertReadmeLinksWork(project, 'ringkv')
     })
 
     it('run the example of the README and kvd', async () => {
