@@ -16,10 +16,11 @@ export function mayBecomeConsulExport(head: string): boolean {
   return /^\[[\r\n]+\t\{/.test(head) && !/[\r\n]\t\}/.test(head)
 }
 
-export function consulValue(json: unknown): Value {
-  if (json === null) return ''
-  if (typeof json !== 'string') throw usageError('a value from Consul must be a base64 string')
-  return valueOfBase64(json)
+/** @param json valid and trimmed */
+export function consulValue(json: string): Value {
+  if (json === 'null') return ''
+  if (!json.startsWith('"')) throw usageError('a value from Consul must be a base64 string')
+  return valueOfBase64(JSON.parse(json) as string)
 }
 
 /** Returns text if the decoded value is UTF-8, and otherwise bytes. */

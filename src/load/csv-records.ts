@@ -4,11 +4,20 @@ import { CsvError, parse } from 'csv-parse'
 import { usageError } from '../base/exit.ts'
 import { checkJson } from '../syntax/exact-json.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
+import { checkValueSize } from '../syntax/value-size.ts'
 import { parseValue, type ValueFlags } from '../syntax/values.ts'
+import { ColumnTypes } from './column-types.ts'
 import { parserOptions, type CsvLayout } from './csv-header.ts'
 import { checkedCell, enclosedRows, inQuotes, isQuotedRow, type QUOTE_MODES } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
-import { rowOf, wholeRowOf, type Fields, type LoadRow, type RowOptions } from './row.ts'
+import {
+  rowOf,
+  warnOfFraction,
+  wholeRowOf,
+  type Fields,
+  type LoadRow,
+  type RowOptions,
+} from './row.ts'
 import { lineEndsIn, type Chunks } from './text-stream.ts'
 
 export interface CsvOptions extends RowOptions, ValueFlags {
@@ -45,6 +54,7 @@ export async function* csvRecords(
   let line = 1
   while (line < layout.line) yield skipped(line++)
   let width = 0
+  const types = options.json === true ? new ColumnTypes(options) : undefined
   const parsed = parsedRows(chunks, layout, options.quotes === 'literal')
   const isAmbiguous = layout.delimiter === '\t' && options.quotes === undefined
   try {
@@ -59,7 +69,7 @@ export async function* csvRecords(
       yield {
         line: line++,
         size: text.length + 1,
-        parse: () => loadRowOf(row, width, layout, options),
+        parse: (bytesMax) => loadRowOf(row, layout, options, { width, types, bytesMax }),
       }
       while (line < next) yield skipped(line++)
     }
@@ -141,12 +151,18 @@ async function* parsedRows(
   if (failure) throw failure
 }
 
-/** @param width maximum number of cells in a row, including empty ones */
+interface RowChecks {
+  /** Maximum number of cells in a row, including empty ones. */
+  readonly width: number
+  readonly types: ColumnTypes | undefined
+  readonly bytesMax: number | undefined
+}
+
 function loadRowOf(
   { record, raw }: ParsedRow,
-  width: number,
   { fields, header, isPadded, delimiter }: CsvLayout,
   options: CsvOptions,
+  { width, types, bytesMax }: RowChecks,
 ): LoadRow | undefined {
   const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
   const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
@@ -187,10 +203,15 @@ function loadRowOf(
         ? []
         : [[name, jsonOfCell(textAt(column, `column ${column + 1}`), options)]]
     })
-    return wholeRowOf(members, options, texts.key)
+    const row = wholeRowOf(members, options, bytesMax, texts.key)
+    types?.check(members)
+    return row
   }
-  const value = options.int === true ? texts.value!.replace(WHOLE_DECIMAL, '$1') : texts.value!
-  return rowOf(texts.key!, parseValue(value, options), (field) => texts[field] ?? '', options)
+  const text = options.int === true ? texts.value!.replace(WHOLE_DECIMAL, '$1') : texts.value!
+  if (options.json === true || options.document === true) checkValueSize(text, bytesMax)
+  const value = parseValue(text, options)
+  if (options.json === true) warnOfFraction(text.trim(), value, options)
+  return rowOf(texts.key!, value, (field) => texts[field] ?? '', options)
 }
 
 /** A cell is a string, unless `--json` is given and it is valid JSON. */

@@ -15,6 +15,9 @@ import { fieldNamed, plainRow, valueOfField, type LoadRow, type RowOptions } fro
 
 export type Collection = 'map' | 'etcd'
 
+/** The rows share the size of their object in proportion to their `length`. */
+type CollectedRow = Pick<InputRecord, 'parse'> & { readonly length: number }
+
 /** Stands for the text of a record that cannot be read. */
 const INVALID = 'invalid'
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count']
@@ -93,7 +96,7 @@ export async function* collectionRecords(
 ): AsyncGenerator<InputRecord> {
   for await (const object of objects) {
     const { line, size } = object
-    let rows: (() => LoadRow)[]
+    let rows: CollectedRow[]
     try {
       const text = object.text()
       if (text === '') continue
@@ -102,33 +105,38 @@ export async function* collectionRecords(
     } catch (error) {
       throw usageError(`line ${line}: ${messageOf(error)}`)
     }
-    for (const parse of rows) yield { line, size: size / rows.length, parse }
+    const total = rows.reduce((sum, { length }) => sum + length, 0)
+    for (const { length, parse } of rows) yield { line, size: (size * length) / total, parse }
   }
 }
 
-function rowsOfMap(text: string, options: RowOptions): (() => LoadRow)[] {
-  return membersOfJson(text).map(([key, value]) => () => {
-    try {
-      return plainRow(key, valueOfField(value, options))
-    } catch (error) {
-      throw usageError(`key ${quoted(describeValue(key))}: ${messageOf(error)}`)
-    }
-  })
+function rowsOfMap(text: string, options: RowOptions): CollectedRow[] {
+  return membersOfJson(text).map(([key, value]) => ({
+    length: value.length,
+    parse: (bytesMax) => {
+      try {
+        return plainRow(key, valueOfField(value, options, bytesMax))
+      } catch (error) {
+        throw usageError(`key ${quoted(describeValue(key))}: ${messageOf(error)}`)
+      }
+    },
+  }))
 }
 
-function rowsOfEtcd(text: string, { warn }: RowOptions): (() => LoadRow)[] {
+function rowsOfEtcd(text: string, { warn }: RowOptions): CollectedRow[] {
   // etcdctl omits what is empty.
   const { header, kvs = [], more } = JSON.parse(text) as Record<string, unknown>
   if (header === undefined || !Array.isArray(kvs)) {
     throw usageError('expected the output of "etcdctl get -w json", with "header" and "kvs"')
   }
   if (more === true) warn?.(PARTIAL_NOTICE)
-  return kvs.map((pair: unknown) => () => {
+  const rowOf = (pair: unknown): LoadRow => {
     const { key, value = '', lease = 0 } = isRecord(pair) ? pair : {}
     if (typeof key !== 'string' || typeof value !== 'string') {
       throw usageError('an item of "kvs" must have a key and a value in base64')
     }
     if (lease !== 0) warn?.(LEASE_NOTICE)
     return plainRow(bytesOfBase64(key), valueOfBase64(value))
-  })
+  }
+  return kvs.map((pair: unknown) => ({ length: 1, parse: () => rowOf(pair) }))
 }

@@ -11,9 +11,13 @@ import { rowOfJson, type LoadRow, type RowOptions } from './row.ts'
 import type { Chunks } from './text-stream.ts'
 
 /** Returns undefined for a blank line. Throws a usage error for an invalid line. */
-export function parseLoadLine(line: string, options: RowOptions = {}): LoadRow | undefined {
+export function parseLoadLine(
+  line: string,
+  options: RowOptions = {},
+  bytesMax?: number,
+): LoadRow | undefined {
   const text = jsonTextOf(line)
-  return text === '' ? undefined : rowOfJson(text, options)
+  return text === '' ? undefined : rowOfJson(text, options, bytesMax)
 }
 
 /** Trims and validates a record. Throws a usage error unless it is JSON or blank. */
@@ -71,7 +75,7 @@ export async function* elementRecords(
 
 function recordOf(line: number, bytes: string, options: RowOptions): JsonRecord {
   const decoded = (): string => textOfBytes(Buffer.from(bytes, 'latin1'), 'it', NOT_UTF8_ADVICE)
-  const parse = (): LoadRow | undefined => parseLoadLine(decoded(), options)
+  const parse: InputRecord['parse'] = (bytesMax) => parseLoadLine(decoded(), options, bytesMax)
   return { line, size: bytes.length + 1, parse, text: () => jsonTextOf(decoded()) }
 }
 

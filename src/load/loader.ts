@@ -46,6 +46,8 @@ export interface LoaderOptions {
   readonly errorsMax: number
   /** Microseconds since 1970. */
   readonly now: () => number
+  /** Returns the limit on a value. It is called once, and only if there is a large row. */
+  readonly valueBytesMax?: () => Promise<number>
   /** Called before each put, with the keyspace that its row names. */
   readonly onPut?: (keyspace: string | undefined) => void
   /** `number` counts the records from 1. Several elements of an array may share a `line`. */
@@ -54,6 +56,8 @@ export interface LoaderOptions {
 
 /** Maximum input bytes in flight, which bounds memory use with large values. */
 const BYTES_IN_FLIGHT = 8 << 20
+/** A row of up to this many bytes is parsed in little memory, whatever it contains. */
+const SMALL_ROW_BYTES = 1 << 20
 /** Maximum attempts for a line whose put repeatedly loses its response and resolves as aborted. */
 const TRIES_MAX = 3
 /** Backoff before retrying a put that was rejected with OVERLOADED. */
@@ -81,6 +85,8 @@ export class Loader {
   readonly unresolved: UnresolvedOperation[] = []
   /** The keys of the stored rows. */
   readonly seen = new SeenKeys()
+  /** The part of `counts.bytes` that an earlier run stored. */
+  skippedBytes = 0
   private readonly target: PutTarget
   private readonly options: LoaderOptions
   private readonly done = new Set<number>()
@@ -92,6 +98,7 @@ export class Loader {
   private failure: unknown = undefined
   private wake: (() => void) | undefined
   private stopping = false
+  private valueBytesMax: number | undefined
 
   /** Skips the first `skipLines` lines, which an earlier run stored. */
   constructor(target: PutTarget, skipLines: number, options: LoaderOptions) {
@@ -120,8 +127,11 @@ export class Loader {
         number++
         if (number <= skip) {
           this.counts.bytes += record.size
+          this.skippedBytes += record.size
           continue
         }
+        if (record.size > SMALL_ROW_BYTES)
+          this.valueBytesMax ??= await this.options.valueBytesMax?.()
         await this.waitForCapacity()
         if (this.mustEnd) break
         this.start(number, record)
@@ -140,7 +150,7 @@ export class Loader {
   private start(number: number, record: InputRecord): void {
     let line: Line
     try {
-      const row = record.parse()
+      const row = record.parse(this.valueBytesMax)
       const isExpired = row !== undefined && row.expiry > 0 && row.expiry <= this.options.now()
       if (row === undefined || isExpired) {
         if (isExpired) this.counts.expired++

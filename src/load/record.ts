@@ -12,8 +12,11 @@ export interface InputRecord {
   readonly line: number
   /** Bytes of input. */
   readonly size: number
-  /** Undefined for a blank line or a header. Throws a usage error for an invalid row. */
-  parse(): LoadRow | undefined
+  /**
+   * Undefined for a blank line or a header. Throws a usage error for an invalid row.
+   * @param valueBytesMax a value that is evidently larger is refused without being parsed
+   */
+  parse(valueBytesMax?: number): LoadRow | undefined
 }
 
 /** Large enough for the largest request in base64. A reader buffers at most one such record. */

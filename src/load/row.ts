@@ -11,6 +11,7 @@ import type { AnyValue } from '../client/wire/values.ts'
 import { usageError } from '../base/exit.ts'
 import { parseMoment } from '../syntax/times.ts'
 import { membersOfJson } from '../syntax/exact-json.ts'
+import { checkValueSize } from '../syntax/value-size.ts'
 import { parseDocument, valueOfJson } from '../syntax/values.ts'
 import { consulValue } from './consul.ts'
 
@@ -54,6 +55,8 @@ const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
  */
 const OUTPUT_ONLY = ['timestamp', 'author', 'context', 'clock', 'token', 'type']
 
+/** Bounds the arrays and objects that are parsed in place of a key, a time or a keyspace. */
+const FIELD_BYTES_MAX = 1 << 16
 /** Matches valid JSON that is a number. */
 const NUMBER = /^-?\d/
 const FRACTION_NOTICE =
@@ -75,7 +78,7 @@ export function fieldNamed(name: string, options: RowOptions): Field | undefined
   return isIgnored(name, options) ? undefined : OPTIONAL.find((field) => field === plain)
 }
 
-function isIgnored(name: string, { ignoreColumn = [] }: RowOptions): boolean {
+export function isIgnored(name: string, { ignoreColumn = [] }: RowOptions): boolean {
   return ignoreColumn.some((ignored) => normalized(ignored) === normalized(name))
 }
 
@@ -89,10 +92,13 @@ export function warnUnused(name: string, options: RowOptions): void {
 }
 
 /** @param text valid JSON, trimmed. Throws a usage error for an invalid row. */
-export function rowOfJson(text: string, options: RowOptions): LoadRow {
+export function rowOfJson(text: string, options: RowOptions, bytesMax?: number): LoadRow {
   if (!text.startsWith('{')) throw usageError('not a JSON object with "key" and "value"')
+  // A row may also be too large by the number of its fields.
+  if (options.wholeRow === true && options.ignoreColumn === undefined)
+    checkValueSize(text, bytesMax)
   const all = membersOfJson(text)
-  if (options.wholeRow === true) return wholeRowOf(all, options)
+  if (options.wholeRow === true) return wholeRowOf(all, options, bytesMax)
   const members = new Map(all)
   const fields: Fields = {}
   const unused: string[] = []
@@ -115,9 +121,7 @@ export function rowOfJson(text: string, options: RowOptions): LoadRow {
   if (!isConsul && unused.some((name) => normalized(name) === 'flags')) {
     options.warn?.('if these rows are from Consul, use --format consul to decode their base64')
   }
-  const value = isConsul
-    ? consulValue(JSON.parse(fields.value))
-    : valueOfField(fields.value, options)
+  const value = isConsul ? consulValue(fields.value) : valueOfField(fields.value, options, bytesMax)
   return rowOf(
     keyOfJson(fields.key, options),
     value,
@@ -127,12 +131,17 @@ export function rowOfJson(text: string, options: RowOptions): LoadRow {
 }
 
 /** @param text valid JSON, trimmed. Throws a usage error for an invalid value. */
-export function valueOfField(text: string, { document, warn }: RowOptions): AnyValue {
-  if (document === true) return parseDocument(text)
+export function valueOfField(text: string, options: RowOptions, bytesMax?: number): AnyValue {
+  checkValueSize(text, bytesMax)
+  if (options.document === true) return parseDocument(text)
   const value = valueOfJson(text)
-  // Among prices, 20 would become an integer and 19.99 a document.
-  if (NUMBER.test(text) && typeof value !== 'bigint') warn?.(FRACTION_NOTICE)
+  warnOfFraction(text, value, options)
   return value
+}
+
+/** Among prices in the notation, 20 would become an integer and 19.99 a document. */
+export function warnOfFraction(text: string, value: AnyValue, { warn }: RowOptions): void {
+  if (NUMBER.test(text) && typeof value !== 'bigint') warn?.(FRACTION_NOTICE)
 }
 
 /**
@@ -142,10 +151,12 @@ export function valueOfField(text: string, { document, warn }: RowOptions): AnyV
 export function wholeRowOf(
   members: readonly (readonly [string, string])[],
   options: RowOptions,
+  bytesMax: number | undefined,
   key = keyAmong(members, options),
 ): LoadRow {
   const stored = members.filter(([name]) => !isIgnored(name, options))
   const text = stored.map(([name, member]) => `${JSON.stringify(name)}:${member}`).join(',')
+  checkValueSize(text, bytesMax)
   return plainRow(key, parseDocument(`{${text}}`))
 }
 
@@ -218,6 +229,7 @@ function optionalField<Parsed>(
 /** A number gives the same key as in CSV. */
 function keyOfJson(text: string, { keyColumn = 'key' }: RowOptions): KeyInput {
   if (NUMBER.test(text)) return textOfNumber(text)
+  checkValueSize(text, FIELD_BYTES_MAX)
   const key = valueOfJson(text)
   if (typeof key === 'bigint') return key.toString()
   if (typeof key === 'string' || key instanceof Uint8Array) return key
@@ -226,6 +238,7 @@ function keyOfJson(text: string, { keyColumn = 'key' }: RowOptions): KeyInput {
 
 function textOfJson(field: Field, text = 'null'): string {
   if (NUMBER.test(text)) return textOfNumber(text)
+  checkValueSize(text, FIELD_BYTES_MAX)
   const given: unknown = JSON.parse(text) ?? ''
   if (typeof given === 'string') return given
   const int = isRecord(given) ? new Map(membersOfJson(text)).get('int') : undefined

@@ -142,6 +142,34 @@ describe('kvctl load --whole-row', () => {
     }
   })
 
+  it('warns of a column with several types, and of numbers whose spelling changes', async () => {
+    const warningsOf = async (cells: string[], more: InputOptions = {}) => {
+      const rows = cells.map((cell, i) => `k${i};${cell}\n`).join('')
+      return (await warned(`id;a\n${rows}`, { ...WHOLE, json: true, ...more })).warnings
+    }
+    for (const cells of [
+      ['02134', '90210'],
+      ['1', 'null', 'n/a'],
+      ['1', ''],
+      ['true', 'TRUE'],
+      ['[]', '0'],
+    ]) {
+      assert.match(
+        await warningsOf(cells),
+        /^the column "a" has both \w+ and \w+;[^\n]*$/,
+        cells.join(),
+      )
+    }
+    for (const cell of ['12E3', '1.10', '5.0', '-0', '0.12345678901234567890123']) {
+      assert.match(await warningsOf([cell, cell]), /^the column "a" .* spelling[^\n]*$/, cell)
+    }
+    assert.equal(await warningsOf(['1', '-19.99', 'null', '9223372036854775807']), '')
+    assert.equal(await warningsOf(['12E3', 'x'], { ignoreColumn: ['a'] }), '')
+    assert.equal((await warned('id;a\n1;12E3\n2;x\n', WHOLE)).warnings, '')
+    const values = await warned('key,value\na,20\nb,19.99\n', { json: true })
+    assert.match(values.warnings, /a fraction is stored as a document/)
+  })
+
   it('keeps a cell that resembles the end of a member inside its field', async () => {
     const { pairs } = await read('id,a\n1,"1,""admin"":true"', { ...WHOLE, json: true })
     assert.deepEqual(pairs, [['1', { id: 1, a: '1,"admin":true' }]])

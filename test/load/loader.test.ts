@@ -261,6 +261,7 @@ describe('kvctl load', () => {
       renderProgress({ rows: 5000, fraction: 0.5 }, 10_000),
       '[############------------]  50 %  5,000 rows  500/s  ETA 10s',
     )
+    assert.match(renderProgress({ rows: 1, fraction: 0.75, resumedAt: 0.5 }, 10_000), /ETA 10s$/)
     assert.equal(renderProgress({ rows: 10, fraction: undefined }, 1000), '10 rows  10/s')
     assert.match(renderProgress({ rows: 0, fraction: 0 }, 0), /ETA …$/)
   })

@@ -8,6 +8,7 @@ export async function read(
   input: string | Buffer,
   options: InputOptions = {},
   chunkBytes = 1 << 16,
+  valueBytesMax?: number,
 ) {
   const bytes = Buffer.from(input).toString('latin1')
   const chunks = bytes.match(new RegExp(`[^]{1,${chunkBytes}}`, 'g')) ?? []
@@ -15,7 +16,7 @@ export async function read(
   const errors = []
   for await (const record of (await openInput(Readable.from(chunks), options)).records) {
     try {
-      const row = record.parse()
+      const row = record.parse(valueBytesMax)
       if (row !== undefined) rows.push(row)
     } catch (error) {
       errors.push(`line ${record.line}: ${(error as Error).message}`)

@@ -11,6 +11,7 @@ import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
 import { Loader, loadFailure } from '../../../load/loader.ts'
+import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
@@ -136,12 +137,14 @@ async function load(
     inFlight,
     errorsMax,
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
+    valueBytesMax: async () => (kv && (await valueLimitOf(session))) ?? REQUEST_BYTES_MAX,
     onPut: (keyspace) => checkpoint?.writesTo(keyspace ?? kv!.core.defaults.keyspace),
     onBadLine: (line, error, number) => print(describeBadRow(unit, line, number, error)),
   })
   const progress = new ProgressLine(process.stderr, (elapsedMs) => {
     const { stored: rows, bytes } = loader.counts
-    return renderProgress({ rows, fraction: size ? bytes / size : undefined }, elapsedMs)
+    const [fraction, resumedAt] = size ? [bytes / size, loader.skippedBytes / size] : []
+    return renderProgress({ rows, fraction, resumedAt }, elapsedMs)
   })
   print = (text) => progress.printAbove(text)
   const checkpointer = new Checkpointer(loader, checkpoint, session.timeoutMs, print)
@@ -164,6 +167,15 @@ async function load(
       'lines that an earlier run of this load reported as invalid were not stored',
     )
   }
+}
+
+/** The cluster's `valueBytes`; undefined if it is unavailable, or the user may not see it. */
+async function valueLimitOf(session: CliSession): Promise<number | undefined> {
+  const settings = await session
+    .admin()
+    .listSettings()
+    .catch(() => [])
+  return settings.find(({ name }) => name === 'valueBytes')?.value ?? undefined
 }
 
 function distinctWarnings(print: (text: string) => void): (text: string) => void {

@@ -12,19 +12,21 @@ export interface ProgressState {
   readonly rows: number
   /** From 0 to 1; undefined if the total is unknown. */
   readonly fraction: number | undefined
+  /** The part of `fraction` that an earlier run did. */
+  readonly resumedAt?: number | undefined
 }
 
 /** `[########----------------]  33 %  12,345 rows  4,321/s  ETA 12s`. */
 export function renderProgress(state: ProgressState, elapsedMs: number): string {
   const rate = elapsedMs > 0 ? Math.round((state.rows * 1000) / elapsedMs) : 0
   const counts = `${state.rows.toLocaleString('en-US')} rows  ${rate.toLocaleString('en-US')}/s`
-  const { fraction } = state
+  const { fraction, resumedAt = 0 } = state
   if (fraction === undefined) return counts
   const filled = Math.round(Math.min(1, fraction) * BAR_WIDTH)
   const bar = '#'.repeat(filled) + '-'.repeat(BAR_WIDTH - filled)
   const percent = String(Math.floor(fraction * 100)).padStart(3)
-  const eta =
-    fraction > 0.001 ? formatSeconds((elapsedMs / 1000) * (1 / Math.min(1, fraction) - 1)) : '…'
+  const [done, left] = [fraction - resumedAt, Math.max(0, 1 - fraction)]
+  const eta = done > 0.001 ? formatSeconds((elapsedMs / 1000) * (left / done)) : '…'
   return `[${bar}] ${percent} %  ${counts}  ETA ${eta}`
 }
 
