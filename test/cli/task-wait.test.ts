@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { EXIT_FAILED, exitCodeOf } from '../../src/base/exit.ts'
-import type { Task } from '../../src/cli/kvctl/layouts/task.ts'
+import { timeLeftText, type Task } from '../../src/cli/kvctl/layouts/task.ts'
 import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
 import { waitForTask } from '../../src/cli/kvctl/tasks/task-wait.ts'
 
@@ -29,4 +29,11 @@ describe('waiting for a task', () => {
       })
     })
   }
+})
+
+describe('the time left of a task', () => {
+  it('follows from the period that the node measured, which on an older node is a minute', () => {
+    assert.equal(timeLeftText({ left: 6, lately: 2, latelyMs: 3000 }), '9s')
+    assert.equal(timeLeftText({ left: 6, lately: 2, latelyMs: 0 }), '3m 0s')
+  })
 })

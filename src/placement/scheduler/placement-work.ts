@@ -29,8 +29,10 @@ export interface TaskReport {
   readonly done: number
   /** Moves that are no longer applicable because their shard has changed. */
   readonly dropped: number
-  /** Work completed in the last minute. */
+  /** Work completed in the last minute, or since the task began if that was later. */
   readonly lately: Amount
+  /** The length of that period. A leader of an earlier release omits it. */
+  readonly latelyMs?: number
   /** The first blocked shards, with the reasons. */
   readonly waiting: readonly Waiting[]
 }
@@ -85,8 +87,18 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
   const { done, dropped } = progressOf(task, input.shards)
   const bytes = copiesData(request) ? bytesOf(left, input) : 0
   const waiting = input.waiting.filter(({ shard }) => isOfTask.has(shard)).slice(0, WAITING_SHOWN)
-  const lately = recentlyDone(task, input)
-  return { task: shown, left: { count: left.length, bytes }, done, dropped, lately, waiting }
+  const since = Math.max(task.createdAt, input.now - RECENT_US)
+  const lately = recentlyDone(task, since, input)
+  const latelyMs = Math.max(1, Math.round((input.now - since) / 1000))
+  return {
+    task: shown,
+    left: { count: left.length, bytes },
+    done,
+    dropped,
+    lately,
+    latelyMs,
+    waiting,
+  }
 }
 
 function copiesData(request: Task['request']): boolean {
@@ -122,14 +134,14 @@ function shardsLeft(
  * An operator does not record the node of the replica that it removed. Completed moves can
  * therefore be attributed to a drain only while it is the sole running drain.
  */
-function recentlyDone({ request }: Task, input: WorkInput): Amount {
-  const { operators, tasks, now } = input
+function recentlyDone({ request }: Task, since: number, input: WorkInput): Amount {
+  const { operators, tasks } = input
   const drains = tasks.filter(({ state, request: { kind } }) => {
     return state === 'running' && (kind === 'drain' || kind === 'remove')
   })
   const shards = operators
     .filter(({ state, changedAt, action, reason, shard }) => {
-      if (state !== 'done' || changedAt + RECENT_US < now || action.kind !== 'replace') return false
+      if (state !== 'done' || changedAt < since || action.kind !== 'replace') return false
       if (request.kind === 'move') {
         return request.moves.some((move) => move.shard === shard && move.to === action.add)
       }

@@ -75,11 +75,13 @@ export function taskInfo(task: Task): wire.TaskInfo.$Properties {
 }
 
 function reportInfo(report: TaskReport): wire.TaskInfo.$Properties {
-  const { task, left, done, dropped, lately, waiting } = report
+  const { task, left, done, dropped, lately, latelyMs = 0, waiting } = report
   return {
     ...taskInfo(task),
     ...{ left: left.count, bytesLeft: left.bytes, done, dropped },
-    ...{ lately: lately.count, bytesLately: lately.bytes },
+    lately: lately.count,
+    bytesLately: lately.bytes,
+    latelyMs,
     waiting: waiting.map(({ shard, code, detail }) => ({ shard, code, detail })),
   }
 }

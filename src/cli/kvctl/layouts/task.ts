@@ -88,10 +88,12 @@ export const EVENTS: Layout<wire.EventInfo.$Properties> = {
   empty: 'no recent events',
 }
 
-/** Estimated remaining time at the rate of the last minute; empty if there was no progress. */
-export function timeLeftText({ left, lately, bytesLeft, bytesLately }: Task): string {
+/** Estimated remaining time at the recent rate; empty if there was no progress. */
+export function timeLeftText({ left, lately, bytesLeft, bytesLately, latelyMs }: Task): string {
   const [remaining, moved] = bytesLately ? [bytesLeft, bytesLately] : [left, lately]
-  return moved && remaining ? formatSeconds((remaining / moved) * 60) : ''
+  return moved && remaining
+    ? formatSeconds((remaining / moved) * ((latelyMs || 60_000) / 1000))
+    : ''
 }
 
 /** The first waiting shard and the number of others. */
