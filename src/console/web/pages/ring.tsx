@@ -132,7 +132,7 @@ function Toolbar({
 function Changes({ ring: { changes } }: { readonly ring: Ring }): VNode {
   const { data, failure } = useApi('work', {}, LIVE)
   return (
-    <Card title="Live changes" class="changes">
+    <Card title="Live changes" class="live-changes">
       {data && !failure && <Moves work={data} />}
       {changes.length > 0 ? (
         <Events label="Live changes" events={changes} />
