@@ -61,7 +61,14 @@ const RESPONSE_HEADERS: Readonly<Record<ResponseHeader | 'ringkv-time' | 'retry-
 }
 
 const STRING = { type: 'string' }
-const CONVERSION = { io: 'input', unrepresentable: 'any' } as const
+const INT32_MAX = 2 ** 31 - 1
+const CONVERSION = { io: 'input', unrepresentable: 'any', override: markInt64 } as const
+
+/** Code generators take an integer without a format to have 32 bits. */
+function markInt64({ jsonSchema }: { jsonSchema: Schema }): void {
+  if (jsonSchema.type === 'integer' && (jsonSchema.maximum ?? Infinity) > INT32_MAX)
+    jsonSchema.format = 'int64'
+}
 
 export function openApiDocument(routes: readonly Route[]): object {
   const paths: Record<string, Record<string, object>> = {}
@@ -127,7 +134,7 @@ function parametersOf(route: Route, path: string): object[] {
   })
   const hasKeyInPath = path.endsWith(KEY_PATH)
   // The output has the types that the texts stand for.
-  const { properties = {} } = z.toJSONSchema(route.query, { io: 'output' })
+  const { properties = {} } = z.toJSONSchema(route.query, { ...CONVERSION, io: 'output' })
   const query = Object.entries(properties as Record<string, Schema>)
     .filter(([name]) => name !== 'key' || !hasKeyInPath)
     .map(([name, { description, ...schema }]) => {

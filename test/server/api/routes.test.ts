@@ -34,6 +34,15 @@ describe('the routes of the HTTP API', () => {
     assert.equal(json.paths['/v1/keyspaces/{keyspace}/keys/{key}'].put.operationId, 'put')
   })
 
+  it('are described with int64 for every integer beyond 32 bits', async () => {
+    const formats = new Set<unknown>()
+    JSON.parse((await api.ok('GET /v1/openapi.json')).text, (_, node) => {
+      if (node?.type === 'integer' && !(node.maximum < 2 ** 31)) formats.add(node.format)
+      return node
+    })
+    assert.deepEqual([...formats], ['int64'])
+  })
+
   it('store each type of value by its media type, and return it as itself', async () => {
     const cases = [
       [{}, 'plain é', 'text/plain; charset=utf-8', 'plain é'],
