@@ -113,44 +113,52 @@ function runDue(queue: (() => void)[]): void {
   }
 }
 
+/** The functions of the runtime on which a `Scheduler` is built. */
+export interface Timers {
+  readonly monotonicMs: () => number
+  readonly after: (delayMs: number, run: () => void) => Timer
+  /** Runs after the pending events have been handled. */
+  readonly defer: (run: () => void) => void
+}
+
+export function schedulerOf({ monotonicMs, after, defer }: Timers): Scheduler {
+  const queue = new EndOfTurnQueue(defer)
+  return {
+    // Newer Node.js versions print a warning for a negative delay, which would break the JSON log.
+    after: (delayMs, run) => after(Math.max(0, delayMs), run),
+    every(intervalMs, run) {
+      // Fire at multiples of the interval, so that an idle process wakes only once for all timers
+      // with that interval. A timer may fire slightly early: rounding keeps it from running twice.
+      const schedule = (): Timer => {
+        const nowMs = monotonicMs()
+        const next = Math.round(nowMs / intervalMs) + 1
+        return after(next * intervalMs - nowMs, () => {
+          timer = schedule()
+          run()
+        })
+      }
+      let timer = schedule()
+      return { cancel: () => timer.cancel() }
+    },
+    endOfTurn: (run) => queue.addWork(run),
+    afterTurn: (run) => queue.addFlush(run),
+  }
+}
+
 /** `Clock` and `Scheduler` of the operating system and Node's event loop. */
 export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMicros: () => Date.now() * 1000,
 }
 
-const systemQueue = new EndOfTurnQueue((run) => void setImmediate(run))
-
-export const systemScheduler: Scheduler = {
+export const systemScheduler: Scheduler = schedulerOf({
+  monotonicMs: () => performance.now(),
   after(delayMs, run) {
-    // Newer Node.js versions print a warning for a negative delay, which would break the JSON log.
-    const timer = setTimeout(run, Math.max(0, delayMs))
+    const timer = setTimeout(run, delayMs)
     return { cancel: () => clearTimeout(timer) }
   },
-  every(intervalMs, run) {
-    // Fire at multiples of the interval, so that an idle process wakes only once for all timers
-    // with that interval. A timer may fire slightly early: rounding keeps it from running twice.
-    const schedule = (): NodeJS.Timeout => {
-      const nowMs = performance.now()
-      const next = Math.round(nowMs / intervalMs) + 1
-      return setTimeout(
-        () => {
-          timer = schedule()
-          run()
-        },
-        next * intervalMs - nowMs,
-      )
-    }
-    let timer = schedule()
-    return { cancel: () => clearTimeout(timer) }
-  },
-  endOfTurn(run) {
-    systemQueue.addWork(run)
-  },
-  afterTurn(run) {
-    systemQueue.addFlush(run)
-  },
-}
+  defer: (run) => void setImmediate(run),
+})
 
 /** Like `systemScheduler.every`, but the timer does not keep the process alive. */
 export function everyInBackground(intervalMs: number, run: () => void): Timer {

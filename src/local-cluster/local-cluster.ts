@@ -1,4 +1,5 @@
 /** Starts and stops the nodes of a local cluster. A dead node is reported, not restarted. */
+import { realClock, realScheduler } from '../base/real-time.ts'
 import { CliError, EXIT_FAILED } from '../base/exit.ts'
 import type { AdminClient } from '../client/api/admin-client.ts'
 import type { wire } from '../net/wire/protobuf.ts'
@@ -29,13 +30,13 @@ export class LocalCluster {
       if (node.plan.id > this.plan.bootstrap.nodes && !node.isMember) joining.push(node)
       else node.start(kvd, inherited)
     }
-    const giveUpAt = performance.now() + STUCK_AFTER_MS
+    const giveUpAt = realClock.monotonicMs() + STUCK_AFTER_MS
     for (const node of joining) {
       if (this.hasFailed()) return
       node.start(kvd, inherited)
       while (!node.isMember) {
-        if (this.hasFailed() || performance.now() > giveUpAt) return
-        await new Promise((wake) => setTimeout(wake, POLL_MS))
+        if (this.hasFailed() || realClock.monotonicMs() > giveUpAt) return
+        await new Promise<void>((wake) => realScheduler.after(POLL_MS, wake))
       }
     }
   }
@@ -52,21 +53,21 @@ export class LocalCluster {
     const options = { timeoutMs: 2000, tls, clusterId }
     const admins = nodes.map(({ listen }) => new AdminClient([listen], options))
     try {
-      let giveUpAt = performance.now() + STUCK_AFTER_MS
+      let giveUpAt = realClock.monotonicMs() + STUCK_AFTER_MS
       const progress = (text: string): void => {
-        if (text !== status.text) giveUpAt = performance.now() + STUCK_AFTER_MS
+        if (text !== status.text) giveUpAt = realClock.monotonicMs() + STUCK_AFTER_MS
         status.text = text
       }
       while (!this.stopping && !(await this.isReady(admins, progress))) {
         if (this.failure !== undefined) throw new CliError(EXIT_FAILED, this.failure)
-        if (performance.now() > giveUpAt) {
+        if (realClock.monotonicMs() > giveUpAt) {
           throw new CliError(
             EXIT_FAILED,
             `the cluster did not become ready: no progress for ${STUCK_AFTER_MS / 1000} s ` +
               `(${status.text}); see the logs in ${this.plan.data}`,
           )
         }
-        await new Promise((wake) => setTimeout(wake, POLL_MS))
+        await new Promise<void>((wake) => realScheduler.after(POLL_MS, wake))
       }
     } finally {
       for (const admin of admins) admin.close()

@@ -5,7 +5,7 @@
  *
  * gRPC is loaded lazily at the first call, because loading it dominates kvctl's startup time.
  */
-import { systemClock } from '../../base/clock.ts'
+import { realClock } from '../../base/real-time.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { AdminResponse, AdminConnections, AdminMethod } from './admin-connections.ts'
 import type { LoginOptions } from './login-options.ts'
@@ -67,7 +67,7 @@ export class AdminCaller {
 
   async call<Name extends AdminMethod>(name: Name, request: object): Promise<AdminResponse<Name>> {
     const { closeCount, options } = this
-    const deadlineMs = systemClock.monotonicMs() + options.timeoutMs
+    const deadlineMs = realClock.monotonicMs() + options.timeoutMs
     const { AdminConnections, NoResponse, Unreachable } = await import('./admin-connections.ts')
     const { closedError } = await import('../wire/errors.ts')
     if (closeCount !== this.closeCount) throw closedError()
@@ -83,7 +83,7 @@ export class AdminCaller {
     let rejection: RingKvError | undefined
     let mayHaveApplied = false
     for (const [index, address] of addresses.entries()) {
-      const leftMs = deadlineMs - systemClock.monotonicMs()
+      const leftMs = deadlineMs - realClock.monotonicMs()
       if (leftMs <= 0 || connections.isClosed) break
       // A hung node must leave time for the others. Once a change is sent, the node gets all the
       // remaining time.
@@ -132,7 +132,7 @@ export class AdminCaller {
   /** Discovers nodes in the background. A user without the permission keeps using the seeds. */
   private discoverIfDue(connections: AdminConnections, address: string): void {
     const { discover, timeoutMs } = this.options
-    const nowMs = systemClock.monotonicMs()
+    const nowMs = realClock.monotonicMs()
     this.discoverAtMs ??= nowMs + DISCOVER_AFTER_MS
     if (discover !== true || nowMs < this.discoverAtMs) return
     this.discoverAtMs = nowMs + DISCOVER_EVERY_MS

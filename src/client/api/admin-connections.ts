@@ -3,7 +3,7 @@
  * password login.
  */
 import { Metadata, status, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
-import { systemClock, systemScheduler } from '../../base/clock.ts'
+import { realClock, realScheduler } from '../../base/real-time.ts'
 import { VERSION } from '../../base/version.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { dial } from '../../net/grpc/channel.ts'
@@ -75,8 +75,7 @@ export class AdminConnections {
     cluster: ClusterPin | string | undefined,
   ) {
     checkLogin(login)
-    this.cluster =
-      cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, systemScheduler)
+    this.cluster = cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, realScheduler)
     this.getCredentials = credentialsProvider(tls)
     this.login = login
     this.token = login.token ?? ''
@@ -118,7 +117,7 @@ export class AdminConnections {
       throw isBusy ? new Unreachable(error.message, { cause: error }) : error
     })
     this.token = response.token
-    this.reloginAtMs = systemClock.monotonicMs() + response.lifeMs / 2
+    this.reloginAtMs = realClock.monotonicMs() + response.lifeMs / 2
     return response
   }
 
@@ -134,9 +133,9 @@ export class AdminConnections {
     timeoutMs: number,
     connectTimeoutMs: number,
   ): Promise<AdminResponse<Name>> {
-    const endMs = systemClock.monotonicMs() + timeoutMs
-    const leftMs = (): number => Math.max(1, endMs - systemClock.monotonicMs())
-    const logsIn = systemClock.monotonicMs() >= this.reloginAtMs
+    const endMs = realClock.monotonicMs() + timeoutMs
+    const leftMs = (): number => Math.max(1, endMs - realClock.monotonicMs())
+    const logsIn = realClock.monotonicMs() >= this.reloginAtMs
     if (logsIn) await this.logIn(address, timeoutMs, connectTimeoutMs)
     try {
       return await this.callNode(address, name, request, leftMs(), connectTimeoutMs)
@@ -212,7 +211,7 @@ export class AdminConnections {
     connectTimeoutMs: number,
   ): Promise<AdminResponse<Name>> {
     if (this.closed) throw new Unreachable(closedError().message)
-    const deadline = systemClock.wallMicros() / 1000 + timeoutMs
+    const deadline = realClock.wallMicros() / 1000 + timeoutMs
     const link = this.linkTo(address)
     const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminResponse<Name>>
     link.calls++
@@ -267,7 +266,7 @@ function sessionHeaders(connection: Connection): Promise<Metadata> {
 /** @throws Unreachable if `step` takes longer than `timeoutMs` */
 function within(timeoutMs: number, step: Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => {
-    const timer = systemScheduler.after(timeoutMs, () => reject(new Unreachable(TIMEOUT_REASON)))
+    const timer = realScheduler.after(timeoutMs, () => reject(new Unreachable(TIMEOUT_REASON)))
     step.finally(() => timer.cancel()).then(resolve, reject)
   })
 }

@@ -2,7 +2,8 @@
  * Password authentication for sessions. The client logs in, presents the resulting bearer token,
  * and renews it at any node before it expires.
  */
-import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
+import type { Timer } from '../../base/clock.ts'
+import { realClock, realScheduler } from '../../base/real-time.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { TokenSource } from '../../net/session/session-client.ts'
 import type { ClusterPin } from '../dispatch/cluster-pin.ts'
@@ -103,7 +104,7 @@ export class SessionToken implements TokenSource {
     if (!this.hasPassword || this.connections.isClosed) return false
     if (this.state === 'valid') {
       this.state = 'renewing'
-      this.renewAfter(Math.max(0, this.loggedInMs + RETRY_MS - systemClock.monotonicMs()))
+      this.renewAfter(Math.max(0, this.loggedInMs + RETRY_MS - realClock.monotonicMs()))
     }
     return this.state === 'renewing'
   }
@@ -114,12 +115,12 @@ export class SessionToken implements TokenSource {
   }
 
   private async renew(timeoutMs: number): Promise<void> {
-    const deadlineMs = systemClock.monotonicMs() + timeoutMs
+    const deadlineMs = realClock.monotonicMs() + timeoutMs
     const addresses = [...new Set([...this.knownAddresses(), ...this.seeds])]
     const failures: string[] = []
     let rejection: RingKvError | undefined
     for (const [index, address] of addresses.entries()) {
-      const leftMs = deadlineMs - systemClock.monotonicMs()
+      const leftMs = deadlineMs - realClock.monotonicMs()
       if (leftMs <= 0) break
       // A hung node must leave time for the others. A node that accepts the connection gets more
       // time, because password hashing is slow on a busy node.
@@ -151,7 +152,7 @@ export class SessionToken implements TokenSource {
   private setToken(token: string, lifeMs: number): void {
     this.token = token
     this.state = 'valid'
-    this.loggedInMs = systemClock.monotonicMs()
+    this.loggedInMs = realClock.monotonicMs()
     // The next login is minutes away.
     this.connections.disconnect()
     for (const listener of this.listeners) listener(token)
@@ -161,7 +162,7 @@ export class SessionToken implements TokenSource {
   private renewAfter(delayMs: number): void {
     if (this.connections.isClosed) return
     this.timer?.cancel()
-    this.timer = systemScheduler.after(delayMs, () => {
+    this.timer = realScheduler.after(delayMs, () => {
       if (this.state === 'valid') this.state = 'renewing'
       this.renew(RENEWAL_TIMEOUT_MS).catch((error: unknown) => this.renewalFailed(error))
     })

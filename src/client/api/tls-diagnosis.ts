@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net'
 import { connect, type ConnectionOptions } from 'node:tls'
-import { systemScheduler } from '../../base/clock.ts'
+import { realScheduler } from '../../base/real-time.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
 import { contextOptionsOf } from '../../security/tls-options.ts'
@@ -87,7 +87,7 @@ function probeConnection(address: string, files: ClientFiles | undefined): Promi
       socket.destroy()
       resolve(how)
     }
-    const timer = systemScheduler.after(PROBE_TIMEOUT_MS, () => end('silent'))
+    const timer = realScheduler.after(PROBE_TIMEOUT_MS, () => end('silent'))
     socket.on('data', () => end('open'))
     let handshakeDone = false
     socket.on('secureConnect', () => (handshakeDone = true))

@@ -7,7 +7,8 @@
  * slow or failing. Names whose last lookup was slow take turns, which leaves one thread free. While
  * DNS is fast, every dial gets a fresh result.
  */
-import { systemClock, systemScheduler, type Clock, type Scheduler } from '../../base/clock.ts'
+import type { Clock, Scheduler } from '../../base/clock.ts'
+import { realClock, realScheduler } from '../../base/real-time.ts'
 
 /** A lookup is slow after this time, milliseconds. It is well below the timeout of a dial. */
 const SLOW_MS = 1000
@@ -94,4 +95,4 @@ export class HostLookups {
   }
 }
 
-export const hostLookups = new HostLookups(systemClock, systemScheduler)
+export const hostLookups = new HostLookups(realClock, realScheduler)
