@@ -10,8 +10,13 @@ const WRONG_UNIT_BELOW = 1e14
 
 /** Why an absolute expiry is invalid, or undefined. Other past times expire the value at once. */
 export function expiryProblem(expiry: number): string | undefined {
-  if (expiry < WRONG_UNIT_FROM || expiry >= WRONG_UNIT_BELOW) return undefined
-  return `expiry ${expiry} looks like seconds or milliseconds, but must be in microseconds since 1970`
+  return timeUnitProblem('expiry', expiry)
+}
+
+/** Why a timestamp is evidently not in microseconds, or undefined. `what` names it. */
+export function timeUnitProblem(what: string, micros: number): string | undefined {
+  if (!(micros >= WRONG_UNIT_FROM && micros < WRONG_UNIT_BELOW)) return undefined
+  return `${what} ${micros} looks like seconds or milliseconds, but must be in microseconds since 1970`
 }
 
 /** The expiry of a value written at `at`, or the greatest timestamp if that is earlier. */

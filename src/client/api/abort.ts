@@ -2,6 +2,8 @@
  * Shares one listener per AbortSignal among all calls that use the signal. Node.js warns of a leak
  * beyond ten listeners, and adding a listener takes time proportional to their number.
  */
+import { types } from 'node:util'
+import { tagOf } from '../wire/documents.ts'
 
 interface Subscription {
   readonly callbacks: Set<() => void>
@@ -26,7 +28,11 @@ export function onAbort(signal: AbortSignal, callback: () => void): () => void {
 
 /** The reason of an aborted signal, as an error. */
 export function reasonOf(signal: AbortSignal): Error {
-  return signal.reason instanceof Error ? signal.reason : new Error(String(signal.reason))
+  const reason: unknown = signal.reason
+  // In a test runner's sandbox, Node.js creates the default reasons with another `Error`.
+  const isError =
+    reason instanceof Error || types.isNativeError(reason) || tagOf(reason) === 'DOMException'
+  return isError ? (reason as Error) : new Error(String(reason))
 }
 
 function subscribe(signal: AbortSignal): Subscription {

@@ -1,4 +1,5 @@
 /** Validates and normalizes the keys, key ranges and keyspace names that programs pass. */
+import { types } from 'node:util'
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyOfText, keyText, type Key } from '../../base/ids.ts'
 import { checkText } from './texts.ts'
@@ -51,7 +52,7 @@ export function toKeyBound(input: KeyInput, what: string): Key {
     checkText(input, what, 'KEY_INVALID')
     return keyOfText(input)
   }
-  if (input instanceof Uint8Array) return keyOfBytes(input)
+  if (types.isUint8Array(input)) return keyOfBytes(input)
   throw new RingKvError('KEY_INVALID', `${what} must be a string or a Uint8Array`)
 }
 

@@ -1,4 +1,5 @@
 /** Builds text keys whose byte order is the order of their parts. */
+import { types } from 'node:util'
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { checkText } from './texts.ts'
@@ -38,8 +39,7 @@ export function orderedKey(...parts: readonly KeyPart[]): string {
 }
 
 function encodePart(part: unknown, what: string): string {
-  // `Date` is only a type here; reading the clock is not allowed.
-  if (part instanceof globalThis.Date) {
+  if (types.isDate(part)) {
     const year = part.getUTCFullYear()
     if (year >= 0 && year <= YEAR_MAX) return part.toISOString()
     throw new RingKvError(

@@ -7,6 +7,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodeGet, encodeRow } from '../../../net/wire/read-codec.ts'
+import { encodePolicy } from '../../../net/wire/write-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
@@ -33,7 +34,9 @@ export function readHistory(
   const rows: wire.Row.$Properties[] = []
   let bytes = 0
   const respond = (complete: boolean): void => {
-    from.respond(request.id, { history: { rows, complete } })
+    const rules = context.cluster.rules(read.keyspace)
+    const policy = rules === undefined ? null : encodePolicy(rules.policy)
+    from.respond(request.id, { history: { rows, complete, policy } })
   }
   const addRow = (row: ReadRow): void => {
     if (row.timestamp === 0) {
